@@ -68,6 +68,22 @@ public enum Behaviour {
   /// A listen key can be ended before its time.
   @inlinable public static var endedListenKeys: UInt32 { 6 }
 
+  /// No single operator can credit or redirect money or gain access to a customer's account, and the
+  /// audit log describes the complete command.
+  @inlinable public static var strictApprovals: UInt32 { 7 }
+
+  /// A password change disables withdrawal keys, and account recovery removes recent payees.
+  @inlinable public static var accountRecovery: UInt32 { 7 }
+
+  /// Hexadecimal transaction ids are normalised, and a reversed deposit holds the account's withdrawals.
+  @inlinable public static var custodyChecks: UInt32 { 7 }
+
+  /// An order can be replaced atomically, and a cancel-replace reports a rejected new order.
+  @inlinable public static var atomicReplace: UInt32 { 7 }
+
+  /// A symbol can be listed halted, and its tick and step sizes can change until its first order.
+  @inlinable public static var symbolCorrections: UInt32 { 7 }
+
   /// The newest version that this program can apply.
-  @inlinable public static var newest: UInt32 { people }
+  @inlinable public static var newest: UInt32 { 7 }
 }
