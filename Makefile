@@ -29,7 +29,7 @@ test:
 	@exec scripts/test.sh
 
 test-web:
-	@bash -c '. scripts/common.sh && need_packages librocksdb-dev libssl-dev && build_products'
+	@bash -c '. scripts/common.sh && need_build_packages && build_products'
 	@CASTLE_WEB_ROUNDS=10 CASTLE_WEB_SECONDS=600 exec scripts/web.sh
 
 test-upgrade:
@@ -48,7 +48,7 @@ check:
 	@exec scripts/check.sh
 
 build:
-	@bash -c '. scripts/common.sh && need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev && build_products'
+	@bash -c '. scripts/common.sh && need_build_packages && build_products'
 
 install:
 	@PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" exec scripts/install.sh
@@ -69,7 +69,7 @@ mutants:
 	@SEEDS=$(SEEDS) JOBS=$(JOBS) exec scripts/sim.sh mutants
 
 rules:
-	@bash -c '. scripts/common.sh && need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev python3'
+	@bash -c '. scripts/common.sh && need_build_packages python3'
 	@exec scripts/rules.py $(CASES)
 
 fuzz:

@@ -77,6 +77,8 @@ let package = Package(
     .systemLibrary(name: "CArgon2", pkgConfig: "libargon2", providers: [.apt(["libargon2-dev"])]),
     .systemLibrary(name: "CQR", pkgConfig: "libqrencode", providers: [.apt(["libqrencode-dev"])]),
     .systemLibrary(name: "CLibSSL", pkgConfig: "libssl", providers: [.apt(["libssl-dev"])]),
+    .systemLibrary(
+      name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
     .target(name: "CMatch"),
     .target(name: "CRocksCheck"),
     .target(name: "CLinux"),
@@ -91,7 +93,7 @@ let package = Package(
     room("Match", ["Engine", "CMatch"]),
     room("Replica", ["Raft", "Engine", "Schema", "Wire"]),
     room("Storage", ["Raft", "Wire", "CRocksDB", "CRocksCheck", "CLinux"]),
-    room("Remote", ["Wire", "CLibSSL"]),
+    room("Remote", ["Wire", "CLibSSL", "CCurl"]),
     room("Gateway", ["Market", "Schema", "Wire", "COpenSSL", "CArgon2", "CQR"]),
     room("Admin", ["Gateway", "Replica", "Raft", "Market", "Schema", "Wire"]),
     room("Simulator", ["Replica", "Storage", "Raft", "Engine", "Schema", "Wire"], singleThreaded),

@@ -47,7 +47,7 @@ part() {
   esac
 }
 
-need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev
+need_build_packages
 build_products
 mkdir -p "$dir"
 for name in $parts; do

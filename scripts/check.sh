@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
 
-need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev python3 python3-venv
+need_build_packages python3 python3-venv
 scripts/lint.sh
 swift format lint --strict --parallel --recursive Package.swift Sources Tests || die "swift format lint failed"
 swift build -c release --build-tests --quiet || die "the build failed"

@@ -27,6 +27,11 @@ need_packages() {
     die "swift is missing: install a Swift 6.3 toolchain (https://www.swift.org/install/linux)"
 }
 
+# Installs the libraries that the build needs, and any further packages named.
+need_build_packages() {
+  need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev libcurl4-openssl-dev "$@"
+}
+
 # The time of this file is the start of the last build that made all products.
 built_mark=.build/castle-built
 

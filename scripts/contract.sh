@@ -6,7 +6,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
 . scripts/python.sh
 
-need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev python3 python3-venv
+need_build_packages python3 python3-venv
 need_python
 swift build -c release --build-tests --quiet || die "the build failed"
 CASTLE_CONTRACT=write swift test -c release --skip-build --quiet --filter '^GatewayTests\.ContractTests' ||

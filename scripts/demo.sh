@@ -386,7 +386,7 @@ if [[ ${1:-} == code ]]; then
   exit
 fi
 if [[ -z ${CASTLE_BUILD:-} ]]; then
-  need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev
+  need_build_packages
   build_products
 fi
 mkdir -p "$folder"

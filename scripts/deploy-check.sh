@@ -109,7 +109,7 @@ check_root() (
   apart "${test[@]}" -x Tests/Deploy/test_boot.py
 )
 
-need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev python3 python3-venv \
+need_build_packages python3 python3-venv \
   iproute2 jq openssl shellcheck
 [[ -n ${CASTLE_BUILD:-} ]] || build_products
 if [[ " ${parts[*]} " =~ \ (package|moto|root)\  ]]; then need_python Tests/Deploy/tools.txt; else need_python; fi

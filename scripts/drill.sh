@@ -120,7 +120,7 @@ start_restored() {
 }
 
 if [[ -z ${CASTLE_BUILD:-} ]]; then
-  need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev
+  need_build_packages
   build_products
 fi
 bin=$(realpath -- "${CASTLE_BUILD:-.build/release}")

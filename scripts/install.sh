@@ -74,7 +74,7 @@ install_demo() {
 need_packages binutils patchelf python3
 python3 -m pip --version >/dev/null 2>&1 || need_packages python3-pip
 if [[ -z ${CASTLE_BUILD:-} ]]; then
-  need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev
+  need_build_packages
   build_products
 fi
 bin=${CASTLE_BUILD:-.build/release}

@@ -9,7 +9,7 @@ part=${1:-run}
 commit=$(git rev-parse --short=8 HEAD 2>/dev/null || echo unknown)
 exsim=.build/release/exsim
 if [[ $part != ci || ! -x $exsim ]]; then
-  need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev
+  need_build_packages
   echo "Building exsim in release (the first time takes several minutes)"
   swift build -c release --quiet --product exsim || die "the build failed"
 fi

@@ -24,7 +24,7 @@ build_release() {
   touch "$folder/built"
 }
 
-need_packages librocksdb-dev libssl-dev libargon2-dev libqrencode-dev python3 python3-venv
+need_build_packages python3 python3-venv
 [[ -n ${CASTLE_RELEASE:-} ]] || build_release
 [[ -n ${CASTLE_BUILD:-} ]] || build_products
 need_python
