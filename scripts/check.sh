@@ -6,7 +6,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
 need_build_packages python3 python3-venv
 scripts/lint.sh
-swift format lint --strict --parallel --recursive Package.swift Sources Tests || die "swift format lint failed"
 swift build -c release --build-tests --quiet || die "the build failed"
 swift test -c release --skip-build --quiet --filter '^TidyTests\.' || die "a house rule is broken"
 echo "Clean"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# lint.sh: linters for Python and shell, and the type checker for the Python that is no test. Builds nothing.
+# lint.sh: linters for Swift, Python and shell, and the type checker for the Python that is no test. Builds nothing.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
@@ -17,6 +17,7 @@ declare -A meant_in=(
 
 need_python ${ALL:+Tests/Compat/bots.txt}
 failed=()
+swift format lint --strict --parallel --recursive Package.swift Sources Tests || failed+=(swift-format)
 .venv/bin/ruff check --quiet scripts Tests || failed+=(ruff)
 # A script may use the helpers of the tests, which have no types.
 MYPYPATH=Tests/Cluster .venv/bin/mypy --strict --no-error-summary --cache-dir .build/mypy --follow-imports silent \

@@ -46,7 +46,7 @@ build() {
   mv "$built_mark.new" "$built_mark"
 }
 
-need_build_packages librdkafka1  python3 python3-venv
+need_build_packages librdkafka1 python3 python3-venv
 build
 mkdir -p .build/test-logs
 for part in "${parts[@]}"; do

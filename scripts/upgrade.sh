@@ -8,7 +8,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/python.sh
 
 # The commit of the last release.
-release=e1fb382
+release=fe94dda
 
 build_release() {
   local folder=$PWD/.build-$release

@@ -4,6 +4,7 @@
 // Not here: what settings mean (NodeSettings), what a node does (NodeProcess), what
 // signals do (NodeEnd).
 
+import Admin
 import ArgumentParser
 import Glibc
 import Logging
@@ -69,7 +70,7 @@ struct ExnodeMain {
   static func readSettings() throws -> NodeSettings {
     let flags = parseFlags()
     if flags.version {
-      let line = Array("exnode \(NodeFacts.version)\n".utf8)
+      let line = Array("exnode \(ProductVersion.current)\n".utf8)
       write(1, line, line.count)
       exit(0)
     }

@@ -2,6 +2,7 @@
 //
 // Not here: business rules (Engine, behind the admin API).
 
+import Admin
 import ArgumentParser
 import Glibc
 
@@ -16,7 +17,7 @@ import Glibc
 
       \(ExitStatus.help)
       """,
-    version: "0.1.0",
+    version: ProductVersion.current,
     subcommands: [
       StatusCommand.self, HealthCommand.self, LeaderCommand.self, MemberCommand.self,
       VerifyCommand.self, AccountCommand.self,

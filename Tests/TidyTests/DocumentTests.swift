@@ -38,6 +38,23 @@ import Testing
     #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
   }
 
+  @Test func `the changelog and deployment files name the current version`() throws {
+    func text(_ path: String) throws -> String {
+      try String(contentsOfFile: Source.root + "/" + path, encoding: .utf8)
+    }
+    let source = try text("Sources/Admin/ProductVersion.swift")
+    let version = try #require(source.split(separator: "\"").dropFirst().first)
+    let expected = [
+      ("CHANGELOG.md", "# Changelog\n\n## \(version)\n"),
+      ("deploy/aws/terraform.tfvars.example", "castle_\(version)_amd64.deb"),
+      ("deploy/kubernetes/base/kustomization.yaml", "newTag: \(version)}"),
+      ("deploy/kubernetes/backup/kustomization.yaml", "newTag: \(version)}"),
+    ]
+    for (path, fragment) in expected {
+      #expect(try text(path).contains(fragment), "\(path) does not name version \(version)")
+    }
+  }
+
   private func documented(_ file: Source, before number: Int) -> Bool {
     var at = number - 1
     while at >= 0 {

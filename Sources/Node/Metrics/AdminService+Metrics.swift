@@ -2,6 +2,7 @@
 //
 // Not here: counters and histograms (Metrics).
 
+import Admin
 import Gateway
 import Replica
 import Synchronization
@@ -148,7 +149,7 @@ extension AdminService {
       out += "# HELP castle_\(name) \(help)\n# TYPE castle_\(name) gauge\n"
     }
     head("build_info", "1 for the program's version.")
-    out += "castle_build_info{version=\"\(NodeFacts.version)\"} 1\n"
+    out += "castle_build_info{version=\"\(ProductVersion.current)\"} 1\n"
     head("role", "1 for the role that the node has.")
     out += "castle_role{role=\"\(status.role.rawValue)\"} 1\n"
     head("peer_connected", "1 if this node can send to the peer.")

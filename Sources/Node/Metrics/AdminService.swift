@@ -19,7 +19,6 @@ struct NodeFacts: Sendable {
   var started = SystemClock.monotonic()
   /// The same moment, since 1970.
   var startTime = SystemClock.wall()
-  static let version = "0.1.0"
 }
 
 /// Serves `/admin/v1`, `/metrics` and `/health`.
@@ -115,7 +114,7 @@ final class AdminService: HTTPService {
     var status = NodeStatus(replica)
     status.clusterID = facts.clusterID
     status.genesisHash = facts.genesisHash
-    status.version = NodeFacts.version
+    status.version = ProductVersion.current
     status.newestBehaviour = Drills.newestBehaviour()
     status.ready = isReady(replica)
     status.reason = obstacle ?? Self.reason(replica, status.ready)

@@ -3,7 +3,7 @@ apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [services.yaml, nodes.yaml]
 images:
-  - {name: castle, newName: castle, newTag: 0.1.0}
+  - {name: castle, newName: castle, newTag: 0.3.0}
 # Without hashes in their names: a changed setting restarts nobody; it holds when a pod is deleted next.
 generatorOptions: {disableNameSuffixHash: true}
 configMapGenerator:

@@ -9,6 +9,7 @@
 // operators' console.
 // Not here: the files themselves (CWeb), one of them (WebFile).
 
+import Admin
 import CWeb
 import Gateway
 import NIOHTTP1
@@ -157,7 +158,7 @@ final class WebSite: Sendable {
       $0.object {
         $0.field("name", settings.name)
         $0.field("hasLogo", settings.logo != nil)
-        $0.field("version", NodeFacts.version)
+        $0.field("version", ProductVersion.current)
         $0.field("login", login.isAllowed ? "people" : "key")
         $0.key("addresses")
         $0.array { for url in settings.nodeURLs { $0.string(url) } }
