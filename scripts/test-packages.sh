@@ -34,6 +34,7 @@ try_archive() {
 try_image() {
   inside python3 Tests/Packages/image.py deploy/docker/Dockerfile dist "$root" \
     /check/trade.sh /check/README.md -- demo >"$root/image.txt" 2>&1 || die "the image does not work: $(tail -n 30 "$root/image.txt")"
+  system ldconfig -p | grep librdkafka.so.1 >/dev/null || die "the image lacks librdkafka, which Kafka export needs"
 }
 
 # Somebody's package takes the present commit as a version, and is built in debug and release.

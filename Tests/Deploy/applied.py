@@ -20,8 +20,6 @@ PROVIDER = """provider "aws" {{
   }}
 }}
 """
-# moto has no image of Debian.
-IMAGE = 'module "castle" {{\n  ami_id = "{}"\n}}\n'
 
 
 class Module:
@@ -31,13 +29,14 @@ class Module:
         self.aws, self.folder = aws, copy(folder)
         zone = aws.aws("route53", "create-hosted-zone", "--name", DOMAIN, "--caller-reference", "once",
                        "--query", "HostedZone.Id").rpartition("/")[2]
+        # moto has no image of Debian.
         image = aws.aws("ec2", "describe-images", "--owners", "amazon", "--query", "Images[0].ImageId")
         self.variables = {
             "region": REGION, "package": "castle_0.0.0_amd64.deb", "domain": {"zone_id": zone, "name": DOMAIN},
-            "nodes": {"1": "a", "2": "b", "3": "c"}, "readers": {"min": 1, "max": 2}, "history_days": 30, **variables}
-        provider = PROVIDER.format(aws.url)
-        for root, text in ((self.folder / "secrets", provider), (self.folder, provider + IMAGE.format(image))):
-            (root / "override.tf").write_text(text)
+            "nodes": {"1": "a", "2": "b", "3": "c"}, "readers": {"min": 1, "max": 2}, "history_days": 30,
+            "ami_id": image, **variables}
+        for root in (self.folder / "secrets", self.folder):
+            (root / "override.tf").write_text(PROVIDER.format(aws.url))
             terraform(root, "init", env=aws.env)
         terraform(self.folder / "secrets", "apply", "-auto-approve", f"-var=region={REGION}", env=aws.env)
 

@@ -142,8 +142,9 @@ class Site:
         return made
 
     def volume(self) -> str:
-        """The device of an empty disk."""
+        """The device of a new disk. Like an encrypted EBS volume, it starts with random data."""
         file = self.folder / "volume"
+        file.write_bytes(os.urandom(128 << 20))
         run("truncate", "--size", "10G", file)
         device = run("losetup", "--find", "--show", file)
         # A device that is detached while it is open goes with its last user, also if the tests are killed.

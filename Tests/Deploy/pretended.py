@@ -16,8 +16,8 @@ from pathlib import Path
 from castle import ROOT, free_ports, until
 
 REGION = "us-east-1"
-# Without the first there is no policy for Session Manager; without the second a certificate takes a minute.
-MOTO = {"MOTO_IAM_LOAD_MANAGED_POLICIES": "true", "MOTO_ACM_VALIDATION_WAIT": "1", "AWS_EC2_METADATA_DISABLED": "true"}
+# Without the first setting a certificate takes a minute.
+MOTO = {"MOTO_ACM_VALIDATION_WAIT": "1", "AWS_EC2_METADATA_DISABLED": "true"}
 
 
 class Account:

@@ -2,6 +2,7 @@
 
 import json
 import os
+import random
 import re
 import shutil
 import ssl
@@ -32,6 +33,72 @@ def test_plans_say_what_they_should(tmp_path: Path) -> None:
     folder = copy(tmp_path) / "cluster"
     terraform(folder, "init", "-backend=false")
     assert re.search(r"Success! \d+ passed, 0 failed", terraform(folder, "test"))
+
+
+def test_the_root_module_passes_every_variable() -> None:
+    names = re.findall(r'^variable "(\w+)"', (FOLDER / "cluster" / "variables.tf").read_text(), re.M)
+    assert names and names == re.findall(r"^  (\w+) += var\.\1$", (FOLDER / "main.tf").read_text(), re.M)[1:]
+
+
+def test_nodes_can_read_only_their_own_parameters() -> None:
+    text = "".join(file.read_text() for file in (FOLDER / "cluster").glob("*.tf"))
+    assert "iam::aws:policy" not in text, "a managed policy grants more than this module can check"
+    grants = [line for line in text.splitlines() if re.search(r'"ssm:(GetParam|\*)', line)]
+    assert grants and all('Resource = "${local.parameters}/' in line for line in grants)
+
+
+def test_the_balancer_closes_idle_connections_before_the_node_does() -> None:
+    balancer = int(re.search(r"idle_timeout += (\d+)", (FOLDER / "cluster" / "page.tf").read_text())[1])
+    sources = "".join(file.read_text() for file in (ROOT / "Sources" / "Node").rglob("*.swift"))
+    node = int(re.search(r"idleMicroseconds: Int64 = ([\d_]+)", sources)[1]) / 1e6
+    assert balancer <= node - 10
+
+
+def format_if_new(device: Path) -> subprocess.CompletedProcess[str]:
+    function = re.search(r"^format_if_new\(\).*?^}$", (FOLDER / "cluster/node/boot.sh").read_text(), re.M | re.S)[0]
+    return subprocess.run(
+        ["bash", "-euo", "pipefail", "-c", f'{function}\nformat_if_new "$0"', device], capture_output=True, text=True)
+
+
+def superblock(device: Path) -> bytes:
+    with open(device, "rb") as file:
+        return file.read(4096)[1024:2048]
+
+
+def new_volume(folder: Path, content: bytes) -> Path:
+    device = folder / "volume"
+    device.write_bytes(content)
+    os.truncate(device, 1 << 30)
+    return device
+
+
+@pytest.mark.parametrize("content", ["zeros", "random"])
+def test_a_new_volume_is_formatted_once(content: str, tmp_path: Path) -> None:
+    device = new_volume(tmp_path, random.Random(1).randbytes(132 << 20) if content == "random" else b"")
+    assert format_if_new(device).returncode == 0
+    first = superblock(device)
+    assert first[56:58] == b"\x53\xef", "no ext4 magic number"
+    assert format_if_new(device).returncode == 0
+    assert superblock(device) == first
+
+
+def test_a_volume_with_a_corrupt_superblock_is_not_formatted(tmp_path: Path) -> None:
+    device = new_volume(tmp_path, b"")
+    assert format_if_new(device).returncode == 0
+    with open(device, "r+b") as file:
+        file.write(bytes(4096))
+    done = format_if_new(device)
+    assert done.returncode != 0 and "e2fsck" in done.stdout
+    assert superblock(device) == bytes(1024)
+
+
+def test_a_volume_with_other_contents_is_not_formatted(tmp_path: Path) -> None:
+    device = new_volume(tmp_path, b"")
+    subprocess.run(["mkswap", device], check=True, capture_output=True)
+    before = superblock(device)
+    done = format_if_new(device)
+    assert done.returncode != 0 and "TYPE=swap" in done.stdout
+    assert superblock(device) == before
 
 
 def test_each_alarm_is_a_heading_of_the_manual() -> None:

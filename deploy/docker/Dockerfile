@@ -17,7 +17,7 @@ COPY castle_*.deb /tmp/
 # The system's packages are the newest of Debian 12: what is pinned gets no repairs.
 # hadolint ignore=DL3008
 RUN apt-get update \
-  && apt-get install -y --no-install-recommends ca-certificates curl libcurl4 openssl python3 /tmp/castle_*.deb \
+  && apt-get install -y --no-install-recommends ca-certificates curl librdkafka1 openssl python3 /tmp/castle_*.deb \
   && rm -rf /tmp/castle_*.deb /var/lib/apt/lists/*
 
 USER 65532:65532

@@ -52,7 +52,7 @@ resource "aws_cloudwatch_metric_alarm" "not_ready" {
 
 # AWS moves a machine whose hardware fails by itself. One whose system hangs is started anew by this.
 resource "aws_cloudwatch_metric_alarm" "hangs" {
-  for_each            = var.nodes
+  for_each            = local.nodes
   alarm_name          = "${var.name} CastleNodeDown ${each.key}"
   alarm_description   = "docs/OPERATOR.md, CastleNodeDown"
   namespace           = "AWS/EC2"

@@ -42,7 +42,7 @@ resource "aws_lb_target_group" "nodes" {
 }
 
 resource "aws_lb_target_group_attachment" "node" {
-  for_each         = var.nodes
+  for_each         = local.nodes
   target_group_arn = aws_lb_target_group.nodes.arn
   target_id        = aws_instance.node[each.key].id
 }

@@ -5,6 +5,8 @@
 
 data "aws_region" "here" {}
 
+data "aws_availability_zones" "here" {}
+
 resource "aws_vpc" "own" {
   cidr_block           = var.cidr
   enable_dns_hostnames = true
@@ -33,6 +35,13 @@ resource "aws_subnet" "zone" {
   availability_zone = "${data.aws_region.here.region}${each.key}"
   cidr_block        = cidrsubnet(var.cidr, 8, local.places[each.key])
   tags              = { Name = "${var.name}-${each.key}" }
+
+  lifecycle {
+    precondition {
+      condition     = contains(data.aws_availability_zones.here.names, "${data.aws_region.here.region}${each.key}")
+      error_message = "This account has no zone ${data.aws_region.here.region}${each.key}. Set zones to letters from: ${join(", ", data.aws_availability_zones.here.names)}."
+    }
+  }
 }
 
 resource "aws_route_table_association" "zone" {
@@ -50,6 +59,7 @@ resource "aws_vpc_endpoint" "s3" {
 }
 
 locals {
+  nodes     = var.nodes != null ? var.nodes : tomap({ for id in [1, 2, 3] : id => element(var.zones, id - 1) })
   places    = { for place, letter in split("", "abcdefghijklmnopqrstuvwxyz") : letter => place }
-  addresses = { for id, zone in var.nodes : id => cidrhost(cidrsubnet(var.cidr, 8, local.places[zone]), 10 + tonumber(id)) }
+  addresses = { for id, zone in local.nodes : id => cidrhost(cidrsubnet(var.cidr, 8, local.places[zone]), 10 + tonumber(id)) }
 }

@@ -19,7 +19,7 @@ data "aws_ami" "debian" {
 locals {
   architecture = contains(data.aws_ec2_instance_type.node.supported_architectures, "arm64") ? "arm64" : "amd64"
   # Only while the nodes are exactly the founders may they found an exchange.
-  is_new = toset(keys(var.nodes)) == var.founders
+  is_new = toset(keys(local.nodes)) == var.founders
   scheme = local.is_secure ? "https" : "http"
   peers  = join(",", [for id, address in local.addresses : "${id}=${address}:9081"])
 
@@ -73,13 +73,13 @@ locals {
       # This node's comes first: it makes the snapshots that are saved from here.
       ADMINS = join(",", distinct(concat(["${local.scheme}://${address}:7081"], local.admin_urls)))
       STATE  = local.is_new ? "new" : "existing"
-      ZONE   = "${data.aws_region.here.region}${var.nodes[id]}"
+      ZONE   = "${data.aws_region.here.region}${local.nodes[id]}"
     })
   }
 }
 
 resource "aws_ebs_volume" "node" {
-  for_each          = var.nodes
+  for_each          = local.nodes
   availability_zone = aws_subnet.zone[each.value].availability_zone
   type              = "gp3"
   size              = var.volume.gib
@@ -90,7 +90,7 @@ resource "aws_ebs_volume" "node" {
 }
 
 resource "aws_instance" "node" {
-  for_each                    = var.nodes
+  for_each                    = local.nodes
   ami                         = local.image
   instance_type               = var.instance_type
   subnet_id                   = aws_subnet.zone[each.value].id
@@ -135,7 +135,7 @@ resource "aws_instance" "node" {
 }
 
 resource "aws_volume_attachment" "node" {
-  for_each    = var.nodes
+  for_each    = local.nodes
   device_name = "/dev/sdf"
   volume_id   = aws_ebs_volume.node[each.key].id
   instance_id = aws_instance.node[each.key].id

@@ -51,8 +51,9 @@ resource "aws_lb" "page" {
   internal           = true
   subnets            = [for zone in var.zones : aws_subnet.zone[zone].id]
   security_groups    = [aws_security_group.page["page"].id]
-  # Streams are pinged every 20 s.
-  idle_timeout = 75
+  # Longer than the 20 s between WebSocket pings. Shorter than the node's idle timeout of 75 s, or the balancer could
+  # reuse a connection that the node is closing and return 502.
+  idle_timeout = 60
 }
 
 resource "aws_lb_target_group" "page" {
@@ -75,7 +76,7 @@ resource "aws_lb_target_group" "page" {
 }
 
 resource "aws_lb_target_group_attachment" "page" {
-  for_each         = var.cdn ? var.nodes : {}
+  for_each         = var.cdn ? local.nodes : {}
   target_group_arn = aws_lb_target_group.page["page"].arn
   target_id        = aws_instance.node[each.key].id
 }

@@ -21,12 +21,6 @@ resource "aws_iam_instance_profile" "node" {
   role        = aws_iam_role.node.name
 }
 
-# Session Manager: a shell without open ports and keys, in the account's audit trail.
-resource "aws_iam_role_policy_attachment" "shell" {
-  role       = aws_iam_role.node.name
-  policy_arn = "arn:${data.aws_partition.here.partition}:iam::aws:policy/AmazonSSMManagedInstanceCore"
-}
-
 resource "aws_iam_role_policy" "node" {
   name = "castle"
   role = aws_iam_role.node.id

@@ -13,6 +13,7 @@ variable "name" {
   description = "The name of the exchange. The secrets stand under /NAME/ (see ../secrets)."
   type        = string
   default     = "castle"
+  nullable    = false
   validation {
     condition     = can(regex("^[a-z][a-z0-9-]{1,19}$", var.name))
     error_message = "The name has 2 to 20 small letters, digits and hyphens, and begins with a letter."
@@ -40,6 +41,7 @@ variable "cdn" {
   description = "Whether CloudFront and a firewall (WAF) stand in front of the page's name. Programs keep api.NAME."
   type        = bool
   default     = false
+  nullable    = false
   validation {
     condition     = !var.cdn || var.domain != null
     error_message = "cdn = true needs a domain."
@@ -47,16 +49,18 @@ variable "cdn" {
 }
 
 variable "nodes" {
-  description = "The nodes: id = letter of the zone. Ids count up, and none is ever used twice."
+  description = <<-EOT
+    The nodes, as id = zone letter. Ids count up and are never reused. Null: nodes 1 to 3, spread over the first zones.
+  EOT
   type        = map(string)
-  default     = { "1" = "a", "2" = "b", "3" = "c" }
+  default     = null
   validation {
-    condition     = alltrue([for id in keys(var.nodes) : can(regex("^([1-9]|[1-9][0-9]|1[0-9][0-9]|200)$", id))])
+    condition     = alltrue([for id in keys(coalesce(var.nodes, {})) : can(regex("^([1-9]|[1-9][0-9]|1[0-9][0-9]|200)$", id))])
     error_message = "The id of a node is a number from 1 to 200."
   }
   validation {
-    condition     = alltrue([for zone in values(var.nodes) : contains(var.zones, zone)])
-    error_message = "Each node stands in one of the zones."
+    condition     = alltrue([for zone in values(coalesce(var.nodes, {})) : contains(var.zones, zone)])
+    error_message = "Each node's zone letter must be listed in zones (${join(", ", var.zones)})."
   }
 }
 
@@ -64,12 +68,14 @@ variable "founders" {
   description = "The nodes that found the exchange. Never changed afterwards."
   type        = set(string)
   default     = ["1", "2", "3"]
+  nullable    = false
 }
 
 variable "zones" {
-  description = "The letters of the zones. More may be added at the end."
+  description = "The letters of the availability zones, such as a, c and d in ap-northeast-1. More may be added at the end."
   type        = list(string)
   default     = ["a", "b", "c"]
+  nullable    = false
   validation {
     condition     = length(var.zones) >= 2 && alltrue([for zone in var.zones : can(regex("^[a-z]$", zone))])
     error_message = "The zones are two letters or more, such as [\"a\", \"b\", \"c\"]."
@@ -92,6 +98,7 @@ variable "instance_type" {
   description = "The machine type. Its processor decides which system image and which package it needs."
   type        = string
   default     = "c6a.large"
+  nullable    = false
 }
 
 variable "ami_id" {
@@ -104,6 +111,7 @@ variable "volume" {
   description = "Each node's disk. It may grow while the node runs."
   type        = object({ gib = number, iops = optional(number, 3000), mibs = optional(number, 125) })
   default     = { gib = 50 }
+  nullable    = false
   validation {
     condition     = var.volume.gib >= 10 && var.volume.iops >= 3000 && var.volume.mibs >= 125
     error_message = "A volume has at least 10 GiB, 3000 operations and 125 MiB a second."
@@ -127,6 +135,7 @@ variable "settings" {
   description = "Further lines of /etc/castle/castle.conf on new machines, such as { web-name = \"My venue\" }."
   type        = map(string)
   default     = {}
+  nullable    = false
   validation {
     condition     = alltrue([for value in values(var.settings) : !can(regex("['\n]", value))])
     error_message = "A setting is one line, without single quotes."
@@ -143,18 +152,21 @@ variable "clients" {
   description = "Address ranges that reach the balancer."
   type        = list(string)
   default     = ["0.0.0.0/0"]
+  nullable    = false
 }
 
 variable "scrapers" {
   description = "Security groups that may read the metrics, each under a name: { prometheus = \"sg-0123\" }."
   type        = map(string)
   default     = {}
+  nullable    = false
 }
 
 variable "backup_days" {
   description = "How long backups are kept. Nobody can delete them before, not even the account's owner."
   type        = number
   default     = 30
+  nullable    = false
   validation {
     condition     = var.backup_days >= 1 && floor(var.backup_days) == var.backup_days
     error_message = "backup_days is a whole number of days."
@@ -168,6 +180,7 @@ variable "history_days" {
   EOT
   type        = number
   default     = 0
+  nullable    = false
   validation {
     condition     = var.history_days >= 0 && var.history_days <= 3650 && floor(var.history_days) == var.history_days
     error_message = "history_days is a whole number of days from 0 to 3650."
@@ -178,12 +191,14 @@ variable "alarm_topics" {
   description = "Topics (SNS) that alarms are sent to."
   type        = list(string)
   default     = []
+  nullable    = false
 }
 
 variable "cidr" {
   description = "The address range of the own network, a /16."
   type        = string
   default     = "10.71.0.0/16"
+  nullable    = false
   validation {
     condition     = can(cidrhost(var.cidr, 0)) && endswith(var.cidr, "/16")
     error_message = "cidr is an address range that ends in /16."

@@ -30,7 +30,26 @@ if [[ -z $VOLUME ]]; then
   ADMINS=$SCHEME://$ADDRESS:7081,$ADMINS
 fi
 
-# -- the volume: it comes after the machine has started, and is formatted only if nothing was ever written to it
+# -- the volume: it comes after the machine has started, and is formatted only if it holds no file system
+
+# A new encrypted volume can read as random data, so this looks for signatures instead of zeros.
+format_if_new() { # format_if_new DEVICE
+  local found status=0
+  found=$(blkid --probe --output export "$1") || status=$?
+  grep -qx TYPE=ext4 <<<"$found" && return
+  # Status 2 means no signature. Random data often passes for an Atari partition table, which has no magic number.
+  if ((status != 0 && status != 2)) || grep -qE '^TYPE=|^PTTYPE=(dos|gpt|PMBR)$' <<<"$found"; then
+    echo "$1 is not an ext4 or blank volume (blkid: ${found//$'\n'/ }, status $status); attach the right volume"
+    return 1
+  fi
+  # blkid also returns 2 for an unreadable device, and for ext4 with a corrupt primary superblock.
+  head --bytes=4M "$1" >/dev/null || return
+  if dumpe2fs -h -o superblock=32768 -o blocksize=4096 "$1" 2>/dev/null | grep -q '^Filesystem UUID'; then
+    echo "$1 holds ext4 with a corrupt superblock; repair it with e2fsck, or replace the node under a new id"
+    return 1
+  fi
+  mkfs.ext4 -q -F -m 0 "$1"
+}
 
 mount_volume() {
   local device second
@@ -40,7 +59,7 @@ mount_volume() {
     sleep 1
   done
   [[ -b $device ]] || { echo "the volume $VOLUME did not come" && exit 1; }
-  if cmp --silent --bytes=67108864 "$device" /dev/zero; then mkfs.ext4 -q -m 0 "$device"; fi
+  format_if_new "$device"
   grep -q " /var/lib/castle " /etc/fstab || echo "$device /var/lib/castle ext4 noatime,nofail 0 2" >>/etc/fstab
   mountpoint -q /var/lib/castle || mount /var/lib/castle
 }

@@ -4,6 +4,9 @@ mock_provider "aws" {
   mock_data "aws_region" {
     defaults = { region = "eu-central-1" }
   }
+  mock_data "aws_availability_zones" {
+    defaults = { names = ["eu-central-1a", "eu-central-1b", "eu-central-1c", "eu-central-1d"] }
+  }
   mock_data "aws_partition" {
     defaults = { partition = "aws" }
   }
@@ -60,6 +63,32 @@ run "three_nodes_in_three_zones" {
     condition     = length(aws_s3_bucket.history) == 0 && local.common_boot.HISTORY == "" && !anytrue([for key in keys(local.configuration) : startswith(key, "history")])
     error_message = "Nobody asked for a bucket of old history."
   }
+}
+
+run "default_nodes_follow_the_zones" {
+  command = plan
+  variables {
+    zones  = ["a", "c", "d"]
+    volume = { gib = 80, iops = null }
+    name   = null
+  }
+
+  assert {
+    condition     = [for volume in aws_ebs_volume.node : volume.availability_zone] == ["eu-central-1a", "eu-central-1c", "eu-central-1d"]
+    error_message = "The nodes are not in the configured zones."
+  }
+  assert {
+    condition     = aws_ebs_volume.node["1"].size == 80 && aws_ebs_volume.node["1"].iops == 3000 && aws_lb.own.name == "castle"
+    error_message = "A null from the root module does not select the default."
+  }
+}
+
+run "a_missing_zone_is_rejected" {
+  command = plan
+  variables {
+    zones = ["a", "b", "e"]
+  }
+  expect_failures = [aws_subnet.zone]
 }
 
 run "a_domain_brings_tls" {
