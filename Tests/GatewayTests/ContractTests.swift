@@ -1,5 +1,5 @@
-// ContractTests: routes, parameters and streams that were released are still there, as Tests/Releases/contract.txt
-// lists them. `CASTLE_CONTRACT=write` adds the routes that are new.
+// ContractTests: checks the released routes, WebSocket API methods, parameters and streams listed in
+// Tests/Releases/contract.txt. `CASTLE_CONTRACT=write` adds new routes and methods to the list.
 //
 // Not here: programs, the admin port and metrics (Tests/Releases/contract.py).
 
@@ -18,30 +18,30 @@ import Testing
       .filter { $0.hasPrefix(kind + " ") }.map { String($0.dropFirst(kind.count + 1)) }
   }
 
-  /// Each route, and each of its parameters with it.
-  private func routes() -> Set<String> {
-    var items: Set<String> = []
-    for route in RouteTable.standard.all {
-      let name = "\(route.method) \(route.path)"
-      items.insert(name)
-      for parameter in route.operation.parameters { items.insert("\(name) \(parameter)") }
+  /// Checks that every released operation still exists and accepts its parameters.
+  private func check(_ kind: String, _ operations: [(String, Gateway.Operation)]) throws {
+    var now: Set<String> = []
+    for (name, operation) in operations {
+      now.insert(name)
+      for parameter in operation.parameters { now.insert("\(name) \(parameter)") }
     }
-    return items
-  }
-
-  @Test func `every released route takes its parameters`() throws {
-    let now = routes()
     if ProcessInfo.processInfo.environment["CASTLE_CONTRACT"] == "write" {
       let old = try String(contentsOf: Self.list, encoding: .utf8).split(separator: "\n")
-      let all = Set(old.map(String.init)).union(now.map { "route \($0)" })
+      let all = Set(old.map(String.init)).union(now.map { "\(kind) \($0)" })
       let text = all.sorted { $0.utf8.lexicographicallyPrecedes($1.utf8) }
         .map { $0 + "\n" }.joined()
       try text.write(to: Self.list, atomically: true, encoding: .utf8)
     }
-    let released = try released("route")
+    let released = try released(kind)
     #expect(!released.isEmpty)
     let gone = released.filter { !now.contains($0) }
-    #expect(gone.isEmpty, "released, and gone now: \(gone.joined(separator: ", "))")
+    #expect(gone.isEmpty, "released, but missing now: \(gone.joined(separator: ", "))")
+  }
+
+  @Test func `every released route and WebSocket API method accepts its parameters`() throws {
+    try check("route", RouteTable.standard.all.map { ("\($0.method) \($0.path)", $0.operation) })
+    let served = MethodTable.standard.operations.filter { $0.value.endpoint != .unsupported }
+    try check("method", served.map { ($0.key, $0.value) })
   }
 
   @Test func `every released stream name is served`() throws {

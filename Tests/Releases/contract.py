@@ -15,10 +15,11 @@ from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Cluster"))
 from castle import BUILD, Cluster, exchange, free_ports  # noqa: E402
+from contract_users import keys, user_routes  # noqa: E402
 
 LIST = pathlib.Path(__file__).with_name("contract.txt")
 PROGRAMS = ("exnode", "exctl", "exbench")
-KINDS = (*PROGRAMS, "admin", "metric")
+KINDS = (*PROGRAMS, "admin", "page", "metric")
 
 # Where each verb of a withdrawal leads to: after these others.
 WITHDRAWALS = {
@@ -120,17 +121,6 @@ def programs() -> Iterator[str]:
             yield from variables([f"--{name}" for name in sorted(set(names) - {"help", "version"})])
 
 
-def keys(answer: object, place: str = "") -> Iterator[str]:
-    """The members of an answer, with those of the objects in them."""
-    if isinstance(answer, dict):
-        for name, value in answer.items():
-            yield f"{place}{name}"
-            yield from keys(value, f"{place}{name}.")
-    elif isinstance(answer, list):
-        for value in answer:
-            yield from keys(value, place)
-
-
 def ask(cluster: Cluster, method: str, path: str, body: object) -> tuple[int, object]:
     """The answer of the node that can give one: some questions only the leader answers."""
     raw = b"" if body is None else json.dumps(body).encode()
@@ -169,7 +159,8 @@ def served(cluster: Cluster) -> Iterator[str]:
 def offered() -> set[str]:
     """Everything that today's programs offer."""
     with Cluster() as cluster:
-        return {*programs(), *served(cluster)}
+        found = {*programs(), *served(cluster)}
+    return found | user_routes()
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 Not here: what was recorded of a release (its folder), comparing (test_stored), making such a folder (record).
 """
 
+import base64
 import json
 import os
 import pathlib
@@ -10,7 +11,18 @@ import subprocess
 import time
 import urllib.parse
 
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+
 from castle import BUILD, Customer, exchange, free_ports
+
+
+class Ed25519Customer(Customer):
+    """Signs with an Ed25519 key; `secret` is the seed in hexadecimal."""
+
+    def sign(self, params, timestamp=None, recv_window=5000):
+        query = urllib.parse.urlencode({**params, "recvWindow": recv_window, "timestamp": timestamp})
+        signature = Ed25519PrivateKey.from_private_bytes(bytes.fromhex(self.secret)).sign(query.encode())
+        return f"{query}&signature={urllib.parse.quote(base64.b64encode(signature), safe='')}"
 
 
 class StoredCluster:
@@ -22,7 +34,17 @@ class StoredCluster:
         self.customers: dict[str, Customer] = {}
         self.ports: dict[int, list[int]] = {}
         self.ahead = 0
+        self.tls = None
+        self.token_file = "admin.token"
         self.join(*nodes)
+
+    @property
+    def client_ports(self) -> list[int]:
+        return [self.ports[node][0] for node in self.processes]
+
+    @property
+    def admin_ports(self) -> list[int]:
+        return [self.ports[node][2] for node in self.processes]
 
     def __enter__(self) -> "StoredCluster":
         return self
@@ -73,7 +95,7 @@ class StoredCluster:
         urls = ",".join(f"http://127.0.0.1:{self.ports[n][2]}" for n in asked)
         return subprocess.run(
             [str(self.build / "exctl"), *words], cwd=self.folder, capture_output=True, text=True, timeout=120,
-            env={**os.environ, "CASTLE_ADMIN_URLS": urls, "CASTLE_ADMIN_TOKEN_FILE": "admin.token"})
+            env={**os.environ, "CASTLE_ADMIN_URLS": urls, "CASTLE_ADMIN_TOKEN_FILE": self.token_file})
 
     def run(self, *words: str) -> str:
         """What exctl prints for people."""
@@ -90,7 +112,8 @@ class StoredCluster:
     def know(self, keys: dict[str, dict[str, object]]) -> None:
         """Takes the keys of accounts, as `exctl account create` printed them."""
         for name, key in keys.items():
-            self.customers[name] = Customer(self, name, key["apiKey"], key["secretKey"], key["accountId"])
+            kind, secret = (Ed25519Customer, key["seed"]) if "seed" in key else (Customer, key["secretKey"])
+            self.customers[name] = kind(self, name, key["apiKey"], secret, key.get("accountId"))
 
     def call(self, method: str, path: str, who: str | None = None, place: int = 0, **parameters: object) -> object:
         """What a running node answers to a request, which `who` signs; errors are answers, too."""

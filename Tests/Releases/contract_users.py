@@ -1,0 +1,204 @@
+"""Calls the routes for users, funds and the web page, and lists each route with the JSON keys of its response.
+
+Not here: the rest of the contract (contract.py), or whether the responses are correct (Tests/Cluster).
+"""
+
+import itertools
+import json
+import re
+
+from browser import PASSWORD, Browser
+from castle import Cluster, exchange, until
+from mail_server import Mailbox
+from people import App, Clock
+
+ADDRESS = "bc1qar0srrr7xfkvy5l643lydnw9re59gtzzwf5mdq"
+DAY = 86_400
+
+
+def keys(answer, place=""):
+    """Yields the keys of a JSON value, including those of nested objects."""
+    if isinstance(answer, dict):
+        for name, value in answer.items():
+            yield f"{place}{name}"
+            yield from keys(value, f"{place}{name}.")
+    elif isinstance(answer, list):
+        for value in answer:
+            yield from keys(value, place)
+
+
+class Recorder:
+    """Sends requests and collects contract lines. A `{name}` in a path is filled from the keyword arguments."""
+
+    def __init__(self, cluster, clock, mailbox):
+        self.cluster, self.clock, self.mailbox = cluster, clock, mailbox
+        self.lines = set()
+
+    def record(self, kind, method, path, answer):
+        route = f"{kind} {method} {path.partition('?')[0]}"
+        self.lines |= {route, *(f"{route}: {key}" for key in keys(answer))}
+        return answer
+
+    def admin(self, method, path, body=None, token=None, code=None, **names):
+        headers = {"Authorization": f"Bearer {token or self.cluster.token}"}
+        if code:
+            headers["X-Castle-Code"] = code
+        raw = json.dumps(body or {}).encode() if method == "POST" else b""
+        target = f"/admin/v1/{path.format(**names)}"
+        status, _, answer = exchange(self.cluster.admin_ports[0], method, target, raw, headers)
+        assert status < 300, f"{method} {target}: {status} {answer}"
+        return self.record("admin", method, path, answer)
+
+    def page(self, browser, method, path, body=None, **names):
+        return self.record("page", method, path, browser.send(method, path.format(**names), body))
+
+    def customer(self, name):
+        browser = Browser(self.cluster)
+        link = self.admin("POST", "people", {"name": name, "account": "new", "level": 0})["link"]
+        self.page(browser, "POST", "signup/confirm", {"token": link, "password": PASSWORD})
+        return browser
+
+    def operator(self, name, *roles):
+        """Returns the session token and the unused recovery codes of a new operator."""
+        sent = {"token": self.admin("POST", "people", {"name": name, "roles": roles})["link"], "password": PASSWORD}
+        setup = self.admin("POST", "accept", sent)
+        code = App(setup["secret"], self.clock).code()
+        codes = self.admin("POST", "accept", {**sent, "setup": setup["setup"], "code": code})["recoveryCodes"]
+        return self.admin("POST", "login", {"name": name, "password": PASSWORD, "code": codes.pop()})["token"], codes
+
+
+def configuration(r):
+    r.admin("POST", "behaviour", {"level": r.admin("GET", "settings")["newestLevel"]})
+    r.admin("POST", "policy", {"signUp": "open", "newAddressHours": 0})
+    r.admin("POST", "networks", {
+        "asset": "BTC", "network": "BTC", "deposits": True, "withdrawals": True, "default": True, "fee": "0.0001",
+        "min": "0.001", "aloneMax": "1", "oneMax": "5", "confirmations": 2, "addressPattern": "bc1[a-z0-9]+"})
+    r.admin("POST", "allowances", {"asset": "BTC", "levels": [{"level": 0, "amount": "3"}]})
+    r.admin("POST", "notice", {"text": "Maintenance on Sunday.", "until": "2098-06-01T06:30"})
+    r.admin("POST", "mail/test", {"address": "test@example.com"})
+    for path in ("policy", "networks", "allowances", "notice", "node/settings", "node/log"):
+        r.admin("GET", path)
+
+
+def funds(r):
+    """One customer adds a second factor, deposits, trades and withdraws."""
+    ada = r.customer("ada@example.com")
+    r.page(ada, "PUT", "profile", {"name": "Ada", "phishingWord": "heron", "quote": "USDT"})
+    setup = r.page(ada, "POST", "factor", {"password": PASSWORD})
+    app = App(setup["secret"], r.clock)
+    codes = r.page(ada, "POST", "factor/confirm", {"setup": setup["setup"], "code": app.code()})["recoveryCodes"]
+    payee = r.page(ada, "POST", "payees", {"asset": "BTC", "address": ADDRESS, "label": "cold", "code": app.code()})
+    # A new second factor holds withdrawals for a while.
+    r.clock.move(4 * DAY)
+    login = r.page(ada, "POST", "login", {"name": "ada@example.com", "password": PASSWORD, "code": app.code()})
+
+    wallet = r.admin("POST", "services", {"name": "wallet", "role": "custody"})["token"]
+    r.admin("POST", "custody/addresses", {"network": "BTC", "addresses": ["bc1first", "bc1second"]}, wallet)
+    address = r.page(ada, "GET", "deposits/address?asset=BTC")["address"]
+    r.admin("POST", "custody/deposits", {
+        "network": "BTC", "txId": "in", "address": address, "asset": "BTC", "amount": "5", "confirmations": 2}, wallet)
+    r.admin("POST", "custody/holdings", {"asset": "BTC", "amount": "5"}, wallet)
+    made = r.page(ada, "POST", "withdrawals", {"payee": payee["number"], "amount": "0.1", "code": app.code()})
+    r.admin("POST", "withdrawals/approve", {"id": made["id"]})
+    r.admin("GET", "custody/withdrawals", token=wallet)
+    r.admin("POST", "withdrawals/claim", {"id": made["id"]}, wallet)
+    r.admin("POST", "withdrawals/release", {"id": made["id"]})
+    r.page(ada, "DELETE", "withdrawals/{id}", id=made["id"])
+
+    sell = "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&quantity=0.02&price=60000"
+    ada.send("POST", f"/api/v3/order?{sell}&timestamp={int(r.clock.time() * 1000)}&recvWindow=60000")
+    buyer = r.cluster.customer("buyer", USDT=1000)
+    buy = {"symbol": "BTCUSDT", "side": "BUY", "type": "MARKET", "quantity": "0.01"}
+    buyer.send_signed("POST", "/api/v3/order", buyer.sign(buy, int(r.clock.time() * 1000), 60_000))
+    r.admin("GET", "orders?symbol=BTCUSDT")
+    r.admin("POST", "orders/cancel", {"account": login["account"]})
+
+    key = r.page(ada, "POST", "keys", {"label": "bot", "addresses": ["127.0.0.0/8"], "code": codes.pop()})["apiKey"]
+    for path in ("venue", "web", "me", "keys", "activity", "wallet", "networks", "payees", "deposits", "withdrawals"):
+        r.page(ada, "GET", path)
+    assert ada.raw("GET", "/castle/v1/statement")[0] == 200
+    r.record("page", "GET", "statement", None)
+    for path in ("custody/addresses", "custody/holdings", "deposits?account={account}", "reports/fees",
+                 "accounts/{account}/statement", "people/{name}"):
+        r.admin("GET", path, account=login["account"], name="ada@example.com")
+    r.page(ada, "DELETE", "keys/{key}", key=key)
+    r.page(ada, "DELETE", "payees/{number}", number=payee["number"])
+    codes = r.page(ada, "POST", "factor/codes", {"password": PASSWORD, "code": codes.pop()})["recoveryCodes"]
+    r.page(ada, "DELETE", "factor", {"password": PASSWORD, "code": codes.pop()})
+    r.admin("POST", "keys/revoke", {"apiKey": buyer.key})
+    r.admin("POST", "keys/reseal")
+
+
+def logins(r):
+    """A customer signs up, changes the login details and freezes the account; another closes theirs."""
+    name, passwords = "bob@example.com", (f"{PASSWORD}, {count}" for count in itertools.count())
+    bob, other = Browser(r.cluster), Browser(r.cluster)
+    r.page(bob, "POST", "signup", {"name": name})
+    bob.accept(r.mailbox.token(name, "signup"))
+    other.login(name)
+    session = next(one for one in r.page(bob, "GET", "sessions")["sessions"] if not one["isThis"])
+    r.page(bob, "DELETE", "sessions/{number}", number=session["number"])
+    r.page(bob, "DELETE", "sessions")
+    r.page(bob, "POST", "password", {"current": PASSWORD, "new": next(passwords)})
+    r.page(bob, "POST", "logout")
+    r.page(bob, "POST", "recover", {"name": name})
+    password = next(passwords)
+    r.page(bob, "POST", "recover/confirm", {"token": r.mailbox.token(name, "password"), "password": password})
+    r.page(bob, "POST", "email", {"name": "robert@example.com", "password": password})
+    r.page(bob, "POST", "email/confirm", {"token": r.mailbox.token("robert@example.com", "email")})
+    link = re.search(r"/#freeze=(\S+)", r.mailbox.to(name, "/#freeze=")[-1])[1]
+    r.page(Browser(r.cluster), "POST", "freeze", {"token": link})
+    r.page(r.customer("eve@example.com"), "DELETE", "me", {"password": PASSWORD})
+
+
+def administration(r):
+    """Operators manage a customer and decide two proposals."""
+    r.customer("lou@example.com")
+    for action, body in (
+            ("level", {"level": 1}), ("watch", {"watched": True}), ("profile", {}), ("link", {}),
+            ("password-link", {}), ("end-sessions", {}), ("lift-hold", {}), ("lock", {}), ("unlock", {}),
+            ("close", {}), ("erase", {})):
+        r.admin("POST", "people/{name}/" + action, body, name="lou@example.com")
+    (ann, ann_codes), (ben, ben_codes) = r.operator("ann", "admin"), r.operator("ben", "admin")
+    r.operator("cleo", "support")
+    r.admin("POST", "people/{name}/roles", {"roles": ["support", "auditor"]}, name="cleo")
+    for action in ("end-factors", "keep-factors"):
+        r.admin("POST", "people/{name}/" + action, name="cleo")
+    r.admin("POST", "policy", {"others": 1})
+    for action in ("approve", "refuse"):
+        number = r.admin("POST", "policy", {"keepDays": len(action)}, ann, ann_codes.pop())["proposal"]
+        r.admin("GET", "proposals")
+        r.admin("POST", "proposals/{number}/" + action, token=ben, code=ben_codes.pop(), number=number)
+    for path in ("whoami", "people", "audit"):
+        r.admin("GET", path, token=ann)
+    r.admin("POST", "logout", token=ann)
+
+
+def operations(r):
+    for path in ("events?limit=1", "log?from=1"):
+        r.admin("GET", path)
+    until(30, "the node has no figures", lambda: r.admin("GET", "figures")["figures"])
+    r.admin("GET", "nodes")
+    snapshot = r.admin("POST", "snapshots")["snapshot"]
+    for method, path in (("GET", "manifest"), ("GET", "files/0"), ("POST", "copied")):
+        r.admin(method, "snapshots/{id}/" + path, id=snapshot)
+    for action in ("drain", "undrain"):
+        r.admin("POST", "nodes/1/" + action)
+    for kind, port in (("page", r.cluster.client_ports[0]), ("admin", r.cluster.admin_ports[0])):
+        assert exchange(port, "GET", "/")[0] == 200
+        r.record(kind, "GET", "/", None)
+
+
+def user_routes():
+    """Returns the contract lines."""
+    with Mailbox() as mailbox:
+        cluster = Cluster(extra=[
+            "--mail-url", f"smtp://127.0.0.1:{mailbox.port}", "--mail-from", "venue@castle.example",
+            "--request-weight-per-minute", "1000000"])
+        cluster.extra += ["--public-url", f"http://127.0.0.1:{cluster.client_ports[0]}"]
+        clock = Clock(cluster)
+        with cluster.environment(clock.variables), cluster:
+            recorder = Recorder(cluster, clock, mailbox)
+            for scenario in (configuration, funds, logins, administration, operations):
+                scenario(recorder)
+            return recorder.lines
