@@ -5,6 +5,7 @@ CASTLE_RELEASE names the folder with the last release's programs (scripts/upgrad
 """
 
 import itertools
+import json
 import os
 import pathlib
 import signal
@@ -13,7 +14,9 @@ import time
 
 import pytest
 
-from castle import BUILD, Cluster, Unanswered
+from browser import customer
+from castle import BUILD, Cluster, Unanswered, Worker, exchange
+from money import COLD, open_money
 from test_exctl import ok
 from test_handover import Crowd
 
@@ -81,6 +84,44 @@ class Operator(threading.Thread):
             self.ask(f"withdrawals/{verb}", id=f"out-{day}", note=f"{verb}-{day}")
 
 
+class Connector(Worker):
+    """Reports each deposit to a customer's address, with an id that behaviour version 7 normalises."""
+
+    def __init__(self, cluster):
+        super().__init__()
+        self.cluster, self.reported = cluster, []
+        open_money(cluster)
+        self.token = cluster.admin("POST", "/admin/v1/services", {"name": "wallet", "role": "custody"})["token"]
+        self.ask("custody/addresses", network="BTC", addresses=[COLD])
+        self.owner = customer(cluster, "ada@example.com")
+        self.owner.send("GET", "deposits/address?asset=BTC")
+
+    def ask(self, path, **body):
+        headers = {"Authorization": f"Bearer {self.token}"}
+        for port in itertools.cycle(self.cluster.admin_ports):
+            try:
+                status, _, answer = exchange(port, "POST", f"/admin/v1/{path}", json.dumps(body).encode(), headers)
+            except Unanswered:  # the node is restarting
+                time.sleep(0.05)
+                continue
+            if status != 503:
+                assert status == 200, answer
+                return answer
+
+    def report(self, transaction):
+        self.ask("custody/deposits", network="BTC", txId=transaction, address=COLD, asset="BTC", amount="1",
+                 confirmations=2)
+
+    def one(self):
+        self.reported.append(f"0xAbC{len(self.reported):061X}")
+        self.report(self.reported[-1])
+        time.sleep(0.1)
+
+    def credited(self):
+        balances = self.owner.send("GET", "wallet")["balances"]
+        return next(float(one["free"]) for one in balances if one["asset"] == "BTC")
+
+
 @pytest.fixture
 def fleet():
     """Founded by three nodes of the last release."""
@@ -94,15 +135,14 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
     cluster.customer("vault", USDT=1_000_000)
     cluster.customer("petty")
     operator = Operator(cluster)
-    with Crowd(cluster) as crowd:
+    with Crowd(cluster) as crowd, Connector(cluster) as connector:
         operator.start()
         for forward in (True, False, True):
             fleet.move(forward)
-        # The last release speaks no TLS.
-        assert any("in plain" in cluster.log(node) for node in range(3))
+        assert not any("in plain" in cluster.log(node) for node in range(3))
         assert all("by TLS" in cluster.log(node) for node in range(3))
         newest = {node["newestLevel"] for node in ok(cluster, "status")}
-        assert len(newest) == 1
+        assert len(newest) == 1 and ok(cluster, "settings")["level"] < max(newest)
         assert ok(cluster, "settings", "level", str(max(newest)))["level"] == max(newest)
         before = crowd.acknowledged()
         time.sleep(3)
@@ -116,4 +156,7 @@ def test_a_cluster_changes_its_program_node_by_node_and_nobody_notices(fleet):
         assert cluster.kill(node, signal.SIGTERM) == 0
         cluster.start(node)
     cluster.wait_ready()
+    for transaction in connector.reported:
+        connector.report(transaction.lower().removeprefix("0x"))
+    assert connector.credited() == len(connector.reported)
     cluster.check_hashes()
