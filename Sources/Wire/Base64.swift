@@ -1,6 +1,6 @@
-// Base64: RFC 4648, as keys and signatures are written.
+// Base64: encodes and decodes Base64 (RFC 4648), the text form of keys and signatures.
 //
-// Not here: which texts hold it.
+// Not here: the formats that contain Base64.
 
 /// Base64 with the standard alphabet.
 public enum Base64 {
@@ -13,8 +13,8 @@ public enum Base64 {
     return values
   }()
 
-  /// The bytes that `text` spells, or `nil`. The padding may be missing; line breaks and other blanks are skipped, as
-  /// many programs break long texts.
+  /// Decodes `text`, or returns `nil` if it is invalid. Padding is optional. Whitespace is ignored
+  /// because many tools wrap long lines.
   public static func decode(_ text: some Sequence<UInt8>) -> [UInt8]? {
     var bytes: [UInt8] = []
     var bits: UInt32 = 0
@@ -36,7 +36,7 @@ public enum Base64 {
     }
     let rest = letters % 4
     guard padding == 0 || padding == (4 - rest) % 4, rest != 1 else { return nil }
-    // Bits that are left over must be zero: one text for each value.
+    // Unused trailing bits must be zero, so that each value has a single encoding.
     if rest == 2 {
       guard bits & 0xF == 0 else { return nil }
       bytes.append(UInt8(truncatingIfNeeded: bits >> 4))
@@ -48,7 +48,7 @@ public enum Base64 {
     return bytes
   }
 
-  /// `bytes` as text, padded, in one line.
+  /// Encodes `bytes` as a single padded line.
   public static func encode(_ bytes: [UInt8]) -> String {
     var text: [UInt8] = []
     text.reserveCapacity((bytes.count + 2) / 3 * 4)

@@ -1,12 +1,13 @@
-// ByteReader: reads what ByteWriter wrote, never past the end, never more than a stated limit.
+// ByteReader: decodes the output of ByteWriter, with bounds checks and length limits.
 //
 // Invariant: 0 <= offset <= end <= bytes.count.
-// Not here: knowledge of any message.
+// Not here: message layouts.
 
-/// A bounded cursor over bytes. Each read either returns a whole value and moves on, or throws.
+/// A bounds-checked cursor over a byte array. Each read either returns a complete value and
+/// advances the cursor, or throws.
 public struct ByteReader: Sendable {
   @usableFromInline let bytes: [UInt8]
-  /// The position of the next byte, counted from the start of the array.
+  /// The offset of the next byte from the start of the array.
   @inlinable public var offset: Int { position }
   @usableFromInline var position: Int
   @usableFromInline let end: Int
@@ -17,7 +18,7 @@ public struct ByteReader: Sendable {
     end = bytes.count
   }
 
-  /// Reads only `range` of the array.
+  /// Creates a reader that is restricted to `range` of the array.
   @inlinable public init(_ bytes: [UInt8], in range: Range<Int>) {
     precondition(range.lowerBound >= 0 && range.upperBound <= bytes.count, "range outside bytes")
     self.bytes = bytes
@@ -25,7 +26,7 @@ public struct ByteReader: Sendable {
     end = range.upperBound
   }
 
-  /// How many bytes are left.
+  /// The number of unread bytes.
   @inlinable public var left: Int { end - position }
 
   @inlinable @inline(__always)
@@ -40,7 +41,7 @@ public struct ByteReader: Sendable {
   public mutating func i64() throws(WireError) -> Int64 { Int64(bitPattern: try u64()) }
   @inlinable public mutating func u128() throws(WireError) -> UInt128 { try integer(UInt128.self) }
 
-  /// One byte that must be 0 or 1.
+  /// Reads one byte, which must be 0 or 1.
   @inlinable public mutating func bool() throws(WireError) -> Bool {
     switch try u8() {
     case 0: return false
@@ -49,40 +50,40 @@ public struct ByteReader: Sendable {
     }
   }
 
-  /// The next `count` bytes.
+  /// Reads the next `count` bytes.
   public mutating func raw(_ count: Int) throws(WireError) -> [UInt8] {
     guard count >= 0, count <= left else { throw .truncated(needed: count, left: left) }
     defer { position += count }
     return Array(bytes[position..<position + count])
   }
 
-  /// A 16-bit length, then that many bytes; lengths above `limit` are refused before reading.
+  /// Reads bytes with a 16-bit length prefix. Throws if the length exceeds `limit`.
   public mutating func blob16(limit: Int = Int(UInt16.max)) throws(WireError) -> [UInt8] {
     let count = Int(try u16())
     guard count <= limit else { throw .tooLong(length: count, limit: limit) }
     return try raw(count)
   }
 
-  /// A 32-bit length, then that many bytes; lengths above `limit` are refused before reading.
+  /// Reads bytes with a 32-bit length prefix. Throws if the length exceeds `limit`.
   public mutating func blob32(limit: Int) throws(WireError) -> [UInt8] {
     let count = Int(try u32())
     guard count <= limit else { throw .tooLong(length: count, limit: limit) }
     return try raw(count)
   }
 
-  /// UTF-8 text with a 16-bit length; invalid UTF-8 is refused.
+  /// Reads a string with a 16-bit length prefix. Throws if it is not valid UTF-8.
   public mutating func text(limit: Int = 1024) throws(WireError) -> String {
     let utf8 = try blob16(limit: limit)
     guard let text = String(validating: utf8, as: UTF8.self) else { throw .invalid("text") }
     return text
   }
 
-  /// Refuses bytes after the end of a value.
+  /// Throws if any bytes remain unread.
   @inlinable public func finish() throws(WireError) {
     guard left == 0 else { throw .trailingBytes(count: left) }
   }
 
-  /// Reads the checksum of everything before it, and refuses bytes after it.
+  /// Reads and verifies a checksum of all preceding bytes. Throws if any bytes follow it.
   public mutating func finishChecked() throws(WireError) {
     let checked = 0..<position
     guard try u32() == CRC32C.of(bytes, in: checked) else { throw .checksum }

@@ -1,11 +1,11 @@
 // ByteWriter: appends fixed-width big-endian values to a byte array.
 //
-// Invariant: everything is big-endian, so that encoded row keys sort as their values do.
-// Not here: knowledge of any message, and no length limits (the reader enforces those).
+// Invariant: all values are big-endian, so encoded row keys sort in the order of their values.
+// Not here: message layouts, and length limits (the reader enforces them).
 
-/// Appends values to a growing byte array. Reuse one with `removeAll()` to keep its capacity.
+/// Appends values to a growing byte array. Call `removeAll()` to reuse its capacity.
 public struct ByteWriter: Sendable {
-  /// What was written so far.
+  /// The bytes written so far.
   public private(set) var bytes: [UInt8]
 
   public init(capacity: Int = 64) {
@@ -13,10 +13,9 @@ public struct ByteWriter: Sendable {
     bytes.reserveCapacity(capacity)
   }
 
-  /// The number of bytes written so far.
   public var count: Int { bytes.count }
 
-  /// Forgets what was written, keeping the capacity.
+  /// Removes all bytes and keeps the capacity.
   public mutating func removeAll() { bytes.removeAll(keepingCapacity: true) }
 
   public mutating func u8(_ value: UInt8) { append(value) }
@@ -27,26 +26,28 @@ public struct ByteWriter: Sendable {
   public mutating func i64(_ value: Int64) { append(UInt64(bitPattern: value)) }
   public mutating func u128(_ value: UInt128) { append(value) }
 
-  /// The bytes as they are, without a length.
+  /// Appends bytes without a length prefix.
   public mutating func raw(_ value: some Sequence<UInt8>) { bytes.append(contentsOf: value) }
 
-  /// A 16-bit length, then the bytes. Traps above 65,535 bytes: the caller bounds its fields.
+  /// Appends bytes with a 16-bit length prefix. Traps above 65,535 bytes, so the caller must limit
+  /// the size of its fields.
   public mutating func blob16(_ value: [UInt8]) { short(value) }
 
-  /// A 32-bit length, then the bytes.
+  /// Appends bytes with a 32-bit length prefix.
   public mutating func blob32(_ value: [UInt8]) {
     precondition(value.count <= Int(UInt32.max), "blob32 above 4 GiB")
     u32(UInt32(value.count))
     bytes.append(contentsOf: value)
   }
 
-  /// UTF-8 with a 16-bit length.
+  /// Appends a UTF-8 string with a 16-bit length prefix.
   public mutating func text(_ value: String) {
     var value = value
     value.withUTF8 { short($0) }
   }
 
-  /// Overwrites four bytes at `offset`, for lengths and checksums that are known only afterwards.
+  /// Overwrites four bytes at `offset`. Use it to fill in a length or checksum after writing the
+  /// data.
   public mutating func patch32(at offset: Int, _ value: UInt32) {
     precondition(offset >= 0 && offset + 4 <= bytes.count, "patch32 outside of what was written")
     for i in 0..<4 { bytes[offset + i] = UInt8(truncatingIfNeeded: value >> UInt32(24 - 8 * i)) }

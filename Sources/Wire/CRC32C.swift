@@ -1,14 +1,16 @@
-// CRC32C (Castagnoli, reflected polynomial 0x82F63B78; RFC 3720 appendix B.4): the processor's instruction where there
-// is one, else slicing by eight.
+// CRC32C: the Castagnoli CRC (reflected polynomial 0x82F63B78; RFC 3720, appendix B.4).
+//
+// Uses the CPU's CRC instruction if available, and the slicing-by-8 algorithm otherwise.
 // Not here: where checksums are stored, and keyed hashes (RowHash).
 
 import CLinux
 
-/// The checksum of everything that reaches a disk or a peer. Detects damage, not malice.
+/// The checksum for all data written to disk or sent to a peer. It detects accidental corruption,
+/// not tampering.
 public enum CRC32C {
-  /// The checksum of `bytes`, continuing from `seed` (the checksum of what precedes them; 0 at the start).
+  /// Returns the checksum of `bytes`. To continue a running checksum, pass its value as `seed`.
   ///
-  /// - Complexity: O(n), about a tenth of a nanosecond a byte, or one without the instruction.
+  /// - Complexity: O(n); about 0.1 ns per byte, or 1 ns without hardware support.
   public static func of(_ bytes: UnsafeRawBufferPointer, seed: UInt32 = 0) -> UInt32 {
     guard isAccelerated else { return sliced(bytes, seed: seed) }
     return ~cw_crc32c(~seed, bytes.baseAddress, bytes.count)
@@ -16,7 +18,7 @@ public enum CRC32C {
 
   private static let isAccelerated = cw_has_crc32c() != 0
 
-  /// The same by tables, for processors without the instruction.
+  /// The table-driven fallback for CPUs without a CRC instruction.
   static func sliced(_ bytes: UnsafeRawBufferPointer, seed: UInt32 = 0) -> UInt32 {
     var crc = ~seed
     var i = 0
@@ -39,12 +41,12 @@ public enum CRC32C {
     return ~crc
   }
 
-  /// The checksum of an array.
+  /// Returns the checksum of an array.
   public static func of(_ bytes: [UInt8], seed: UInt32 = 0) -> UInt32 {
     bytes.withUnsafeBytes { of($0, seed: seed) }
   }
 
-  /// The checksum of a part of an array.
+  /// Returns the checksum of the bytes in `range`.
   public static func of(_ bytes: [UInt8], in range: Range<Int>) -> UInt32 {
     bytes.withUnsafeBytes { of(UnsafeRawBufferPointer(rebasing: $0[range])) }
   }

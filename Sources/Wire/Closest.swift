@@ -1,13 +1,14 @@
-// Closest: which of the words that there are somebody meant who wrote one that there is not.
+// Closest: suggests the closest known word for a misspelled command or setting.
 //
-// Not here: who writes what (settings, verbs).
+// Not here: the lists of known words (settings, subcommands).
 
-/// Finds the word that was misspelt.
+/// Spelling suggestions based on edit distance.
 public enum Closest {
-  /// The word of `known` that `word` is a slip away from; `nil` if none is close, or several are.
+  /// Returns the word in `known` that is closest to `word`, or `nil` if none is close enough or
+  /// there is a tie.
   ///
-  /// A slip is a letter too many or too few, another one, or two that changed places; one is forgiven for each three
-  /// letters, and one in any word. Longer than 64 bytes is no word.
+  /// An edit inserts, deletes or replaces a letter, or swaps two adjacent letters. One edit is
+  /// allowed per three letters, with a minimum of one. Words over 64 bytes never match.
   public static func to(_ word: String, among known: [String]) -> String? {
     let letters = Array(word.lowercased().utf8)
     guard (1...64).contains(letters.count) else { return nil }
@@ -18,7 +19,7 @@ public enum Closest {
     return best.count == 1 ? best[0].word : nil
   }
 
-  /// The fewest slips that make one of the other.
+  /// Returns the edit distance between two words.
   private static func slips(_ one: [UInt8], _ other: [UInt8]) -> Int {
     var before: [Int] = []
     var above = Array(0...other.count)

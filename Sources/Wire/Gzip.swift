@@ -1,14 +1,15 @@
-// Gzip: bytes in memory to one gzip member and back, by the system's zlib.
+// Gzip: in-memory gzip compression and decompression using the system's zlib.
 //
-// Not here: what is worth compressing.
+// Not here: deciding which data to compress.
 
 import CLinux
 
-/// Compresses and expands bytes in memory.
+/// Compresses and decompresses byte arrays.
 public enum Gzip {
-  /// The bytes as gzip (RFC 1952), with an effort from 1 (fast) to 9 (small). Also where that makes them more.
+  /// Compresses `plain` to gzip (RFC 1952), even if the result is larger than the input. `effort`
+  /// ranges from 1 (fastest) to 9 (smallest).
   public static func compress(_ plain: [UInt8], effort: Int32) -> [UInt8] {
-    // What cannot be made smaller grows by five bytes in 16 KiB, and by head and tail.
+    // Incompressible data grows by five bytes per 16 KiB, plus the header and trailer.
     let room = plain.count + plain.count >> 10 + 64
     let made = [UInt8](unsafeUninitializedCapacity: room) { bytes, count in
       count = cg_compress(plain, plain.count, bytes.baseAddress, room, effort)
@@ -17,10 +18,11 @@ public enum Gzip {
     return made
   }
 
-  /// What was compressed; `nil` if the bytes are not one whole gzip member, or hold more than `bytesMax`.
+  /// Decompresses `bytes`. Returns `nil` unless they are exactly one gzip member that expands to at
+  /// most `bytesMax` bytes.
   public static func expand(_ bytes: [UInt8], bytesMax: Int) -> [UInt8]? {
     guard bytes.count >= 18 else { return nil }
-    // The member ends with the size of what it holds.
+    // The last four bytes hold the uncompressed size.
     let size = bytes.suffix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
     guard size <= bytesMax else { return nil }
     var isWhole = false

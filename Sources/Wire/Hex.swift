@@ -1,10 +1,10 @@
-// Hex: hexadecimal digits, always lower-case when written.
+// Hex: encodes and decodes hexadecimal text. Output is always lower case.
 //
-// Not here: comparing signatures (Gateway's HMACKey).
+// Not here: comparing signatures (HMACKey).
 
-/// Hexadecimal text.
+/// Hexadecimal encoding and decoding.
 public enum Hex {
-  /// The value of one digit of either case, or `nil`.
+  /// Returns the value of an upper- or lower-case hex digit, or `nil` for any other byte.
   @inlinable public static func value(_ byte: UInt8) -> UInt8? {
     switch byte {
     case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
@@ -14,7 +14,7 @@ public enum Hex {
     }
   }
 
-  /// The bytes that pairs of digits spell, or `nil`.
+  /// Decodes pairs of hex digits, or returns `nil` if the text is invalid.
   @inlinable public static func decode(_ text: some Collection<UInt8>) -> [UInt8]? {
     guard text.count.isMultiple(of: 2) else { return nil }
     var bytes: [UInt8] = []
@@ -32,7 +32,7 @@ public enum Hex {
     return bytes
   }
 
-  /// Two digits for each byte.
+  /// Encodes each byte as two hex digits.
   @inlinable public static func encode(_ bytes: some Sequence<UInt8>) -> String {
     let digits = Array("0123456789abcdef".utf8)
     var text: [UInt8] = []
@@ -43,14 +43,14 @@ public enum Hex {
     return String(decoding: text, as: UTF8.self)
   }
 
-  /// All digits of a number, with leading zeros: 16 for 64 bits.
+  /// Encodes a number with leading zeros, for example as 16 digits for a 64-bit value.
   public static func encode<Number: FixedWidthInteger & UnsignedInteger>(_ number: Number) -> String
   {
     let digits = String(number, radix: 16)
     return String(repeating: "0", count: Number.bitWidth / 4 - digits.count) + digits
   }
 
-  /// The number that `encode` wrote; `nil` for anything else.
+  /// Parses a number in exactly the form that `encode` produces, or returns `nil`.
   public static func number(_ text: some StringProtocol) -> UInt64? {
     guard let number = UInt64(text, radix: 16), encode(number) == text else { return nil }
     return number

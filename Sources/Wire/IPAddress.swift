@@ -1,17 +1,19 @@
-// IPAddress: an address of either family as 128 bits, and ranges of them (CIDR).
+// IPAddress: IPv4 and IPv6 addresses stored as 128 bits, and CIDR ranges.
 //
-// Invariants: an IPv4 address has one form, also where it is written as an IPv6 one; the bits of a range beyond its
-// length are zero, so equal ranges are equal values.
-// Not here: resolving names, ports (NodeAddress), which addresses count as one client (Gateway's ClientAddress).
+// Invariants:
+//   * An IPv4 address has one representation, even when it is written in IPv6 notation.
+//   * A range's bits after the prefix are zero, so equal ranges compare equal.
+// Not here: name resolution, ports (NodeAddress), and grouping addresses by client (Gateway's
+// ClientAddress).
 
 /// An IPv4 or IPv6 address.
 public struct IPAddress: Hashable, Sendable, CustomStringConvertible {
-  /// The address; an IPv4 one as ::ffff:a.b.c.d.
+  /// The address bits. IPv4 addresses are stored as ::ffff:a.b.c.d.
   public let bits: UInt128
 
   public init(bits: UInt128) { self.bits = bits }
 
-  /// `nil` unless `text` is an address. The zone of a link-local one (`%eth0`) is left out.
+  /// Parses an address, or returns `nil` if it is invalid. Ignores an IPv6 zone such as `%eth0`.
   public init?(_ text: some StringProtocol) {
     guard text.utf8.count <= 64 else { return nil }
     guard text.utf8.contains(UInt8(ascii: ":")) else {
@@ -23,13 +25,12 @@ public struct IPAddress: Hashable, Sendable, CustomStringConvertible {
     self.bits = bits
   }
 
-  /// ::ffff:0:0, under which all IPv4 addresses lie.
+  /// The prefix of IPv4-mapped addresses, ::ffff:0:0.
   private static let mapped: UInt128 = 0xFFFF_0000_0000
 
-  /// Whether it is an IPv4 address.
   public var isIPv4: Bool { bits >> 32 == 0xFFFF }
 
-  /// Dotted, or as RFC 5952 has it.
+  /// The address in dotted-decimal form for IPv4, or RFC 5952 form for IPv6.
   public var description: String {
     if isIPv4 {
       return (0..<4).reversed().map { String((bits >> UInt128(8 * $0)) & 0xFF) }
@@ -44,7 +45,7 @@ public struct IPAddress: Hashable, Sendable, CustomStringConvertible {
     words.map { String($0, radix: 16) }.joined(separator: ":")
   }
 
-  /// The first of the longest runs of at least two zeros.
+  /// Returns the longest run of two or more zero groups. The first run wins a tie.
   private static func longestGap(_ words: [UInt16]) -> Range<Int>? {
     var best = 0..<1
     var start = 0
@@ -54,14 +55,14 @@ public struct IPAddress: Hashable, Sendable, CustomStringConvertible {
     return best.count > 1 ? best : nil
   }
 
-  // MARK: Reading
+  // MARK: Parsing
 
   private static func dotted(_ text: some StringProtocol) -> UInt32? {
     let parts = text.split(separator: ".", omittingEmptySubsequences: false)
     guard parts.count == 4 else { return nil }
     var number: UInt32 = 0
     for part in parts {
-      // Some read a leading zero as octal: nobody is to wonder which address is meant.
+      // Reject leading zeros as ambiguous: some parsers read them as octal.
       guard part.utf8.allSatisfy({ (0x30...0x39).contains($0) }), let byte = UInt8(part),
         part.utf8.count == 1 || part.utf8.first != 0x30
       else { return nil }
@@ -87,7 +88,7 @@ public struct IPAddress: Hashable, Sendable, CustomStringConvertible {
     words.reduce(0) { $0 << 16 | UInt128($1) }
   }
 
-  /// Groups between colons; the last one may be dotted.
+  /// Parses colon-separated groups. The last group may be a dotted IPv4 address.
   private static func numbers(_ text: Substring) -> [UInt16]? {
     if text.isEmpty { return [] }
     var numbers: [UInt16] = []
@@ -106,21 +107,21 @@ public struct IPAddress: Hashable, Sendable, CustomStringConvertible {
   }
 }
 
-/// All addresses that begin with the same bits.
+/// A CIDR range: all addresses with a common prefix.
 public struct AddressRange: Hashable, Sendable, CustomStringConvertible {
-  /// The lowest address.
+  /// The lowest address in the range.
   public let first: IPAddress
-  /// How many leading bits all have, of 128; an IPv4 range has at least 96.
+  /// The prefix length out of 128 bits. It is at least 96 for an IPv4 range.
   public let length: UInt8
 
-  /// `nil` if the length is none. Bits beyond it are dropped.
+  /// Creates a range, clearing the bits after the prefix. Returns `nil` if `length` exceeds 128.
   public init?(_ address: IPAddress, length: UInt8) {
     guard length <= 128 else { return nil }
     first = IPAddress(bits: address.bits & Self.mask(length))
     self.length = length
   }
 
-  /// `10.0.0.0/8`, `2001:db8::/32`, or one address; `nil` for anything else.
+  /// Parses `10.0.0.0/8`, `2001:db8::/32` or a single address. Returns `nil` for anything else.
   public init?(_ text: some StringProtocol) {
     let parts = text.split(separator: "/", maxSplits: 1, omittingEmptySubsequences: false)
     guard let address = parts.first.flatMap({ IPAddress($0) }) else { return nil }
@@ -128,7 +129,7 @@ public struct AddressRange: Hashable, Sendable, CustomStringConvertible {
       self.init(address, length: 128)
       return
     }
-    // A range that is written as one of IPv6 has the length of one.
+    // In IPv6 notation the prefix length is out of 128 bits, even for a mapped IPv4 address.
     let isDotted = !parts[0].utf8.contains(UInt8(ascii: ":"))
     guard (1...3).contains(parts[1].utf8.count),
       parts[1].utf8.allSatisfy({ (0x30...0x39).contains($0) }),
@@ -141,12 +142,12 @@ public struct AddressRange: Hashable, Sendable, CustomStringConvertible {
     length == 0 ? 0 : ~0 << UInt128(128 - length)
   }
 
-  /// Whether `address` is one of them.
+  /// Returns whether `address` is in the range.
   public func contains(_ address: IPAddress) -> Bool {
     address.bits & Self.mask(length) == first.bits
   }
 
-  /// In the form that `init` reads, with the length always.
+  /// The range in CIDR notation, always with a prefix length.
   public var description: String {
     first.isIPv4 && length >= 96 ? "\(first)/\(length - 96)" : "\(first)/\(length)"
   }

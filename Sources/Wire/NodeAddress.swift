@@ -1,8 +1,8 @@
-// NodeAddress: a host and a port, as flags and files write them, alone or in a URL.
+// NodeAddress: parses the `host:port` addresses and node URLs used in flags and files.
 //
-// Not here: resolving names (whoever binds or connects does).
+// Not here: name resolution, which happens when binding or connecting.
 
-/// `host:port`, with an IPv6 host in brackets.
+/// A `host:port` address. An IPv6 host is written in brackets.
 public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
   public var host: String
   public var port: Int
@@ -12,7 +12,8 @@ public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
     self.port = port
   }
 
-  /// `nil` unless `text` is `host:port` with a port from 0 to 65535 (0 lets the system choose one; for tests).
+  /// Parses `host:port`, or returns `nil` if it is invalid. The port must be in 0...65535; tests
+  /// use 0 to let the system choose one.
   public init?(_ text: String) {
     guard let colon = text.lastIndex(of: ":") else { return nil }
     var host = String(text[..<colon])
@@ -34,7 +35,7 @@ public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
 
   public var description: String { host.contains(":") ? "[\(host)]:\(port)" : "\(host):\(port)" }
 
-  /// Only this machine can reach it.
+  /// Whether the address is reachable only from this machine.
   public var isLoopback: Bool {
     if host == "localhost" || host == "::1" { return true }
     let parts = host.split(separator: ".", omittingEmptySubsequences: false)
@@ -42,11 +43,11 @@ public struct NodeAddress: Hashable, Sendable, CustomStringConvertible {
   }
 }
 
-/// Where a node answers HTTP.
+/// The base URL of a node's HTTP server.
 public struct NodeURL: Hashable, Sendable, CustomStringConvertible {
   public let host: String
   public let port: Int
-  /// Whether it speaks TLS.
+  /// Whether the server uses TLS.
   public let isSecure: Bool
 
   public init(host: String, port: Int, isSecure: Bool = false) {
@@ -55,8 +56,8 @@ public struct NodeURL: Hashable, Sendable, CustomStringConvertible {
     self.isSecure = isSecure
   }
 
-  /// Takes `http://host:port`, `https://host:port`, `host:port` and `[::1]:port`, with or without a slash at the end.
-  /// Without a port, `https://host` means 443.
+  /// Parses `http://host:port`, `https://host:port`, `host:port` or `[::1]:port`, with an optional
+  /// trailing slash. For `https`, the port defaults to 443.
   public init?(_ text: some StringProtocol) {
     var rest = String(text)
     let isSecure = rest.hasPrefix("https://")
@@ -68,7 +69,7 @@ public struct NodeURL: Hashable, Sendable, CustomStringConvertible {
     self.init(host: address.host, port: address.port, isSecure: isSecure)
   }
 
-  /// A comma-separated list; `nil` if it is empty or one of its parts is no URL.
+  /// Parses a comma-separated list. Returns `nil` if the list is empty or any URL is invalid.
   public static func list(_ text: String) -> [NodeURL]? {
     let parts = text.split(separator: ",")
     let urls = parts.compactMap { NodeURL($0.filter { $0 != " " }) }

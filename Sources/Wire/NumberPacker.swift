@@ -1,34 +1,38 @@
-// NumberPacker: numbers in as few bytes as they need, with their lengths apart, four bits each.
+// NumberPacker: a variable-length integer encoding that stores the lengths separately, four bits
+// each.
 //
-// Most numbers of an order are far below 2^64; most of what is stored is orders.
-// Invariants: a number has one encoding (its last byte is not zero, and zero has no byte); reading is bounded and
-// never traps.
-// Not here: which numbers stand where (the owners of the layouts).
+// This saves space because orders make up most stored data and their fields are usually far below
+// 2^64.
+// Invariants:
+//   * Each number has one encoding: its last byte is non-zero, and zero takes no bytes.
+//   * Decoding is bounds-checked and never traps.
+// Not here: the order of fields, which each layout defines.
 
-/// Packs numbers one after the other, least significant byte first.
+/// Writes a sequence of variable-length integers, least significant byte first.
 public struct NumberPacker {
   @usableFromInline let memory: UnsafeMutableRawPointer
-  /// Where the next number goes.
+  /// The offset at which the next number will be written.
   @inlinable public var end: Int { position }
   @usableFromInline var position: Int
-  /// The bytes that each number takes, the first number's in the lowest four bits; of at most 16 numbers.
+  /// The byte lengths of up to 16 numbers, four bits each, starting at the lowest bits.
   @inlinable public var lengths: UInt64 { packedLengths }
   @usableFromInline var packedLengths: UInt64 = 0
   @usableFromInline var shift: UInt64 = 0
 
-  /// Packs from `offset` of `memory` on. Each number needs room for eight bytes there, even if it keeps fewer.
+  /// Creates a packer that writes to `memory` from `offset`. Every write touches eight bytes, even
+  /// for a shorter number, so the buffer must have space for them.
   @inlinable @inline(__always)
   public init(_ memory: UnsafeMutableRawPointer, at offset: Int) {
     self.memory = memory
     position = offset
   }
 
-  /// Packs a number.
+  /// Appends a number.
   @inlinable @inline(__always)
   public mutating func put(_ value: UInt64) {
     memory.storeBytes(of: value.littleEndian, toByteOffset: position, as: UInt64.self)
-    // The highest bit of what is looked at is one above the value's, or the value's own if it is the last; zero
-    // leaves bit 0, which counts as none.
+    // Compute the byte count without branching. The shift moves the highest set bit up by one
+    // (unless it is already bit 63). For zero only bit 0 is set, which gives a count of 0.
     let marked = (value &<< 1 | 1) | value
     let count = (70 &- marked.leadingZeroBitCount) &>> 3
     packedLengths |= UInt64(truncatingIfNeeded: count) &<< shift
@@ -36,20 +40,20 @@ public struct NumberPacker {
     position &+= count
   }
 
-  /// Packs `count` zeros.
+  /// Appends `count` zero values.
   @inlinable @inline(__always)
   public mutating func skip(_ count: UInt64) { shift &+= 4 &* count }
 
-  /// Packs a number that is hardly ever negative: one that is takes eight bytes.
+  /// Appends a signed number. Negative values take eight bytes, so they should be rare.
   @inlinable @inline(__always)
   public mutating func put(_ value: Int64) { put(UInt64(bitPattern: value)) }
 }
 
-/// The lengths of numbers that are read one after the other.
+/// Decodes the numbers written by `NumberPacker`, given their packed lengths.
 public struct NumberLengths {
   @usableFromInline var lengths: UInt64
 
-  /// As `NumberPacker` made them.
+  /// Creates a decoder from `NumberPacker.lengths`.
   @inlinable public init(_ lengths: UInt64) { self.lengths = lengths }
 
   /// Reads the next number.
@@ -59,27 +63,27 @@ public struct NumberLengths {
     return try reader.number(Int(truncatingIfNeeded: lengths & 15))
   }
 
-  /// The same, of a number that may be negative.
+  /// Reads the next number as a signed value.
   @inlinable @inline(__always)
   public mutating func signed(_ reader: inout RawReader) throws(WireError) -> Int64 {
     Int64(bitPattern: try next(&reader))
   }
 
-  /// The same, of a number that must be below 2^32.
+  /// Reads the next number, which must be below 2^32.
   @inlinable @inline(__always)
   public mutating func short(_ reader: inout RawReader) throws(WireError) -> UInt32 {
     guard let value = UInt32(exactly: try next(&reader)) else { throw .invalid("short number") }
     return value
   }
 
-  /// Refuses lengths of numbers that were not read.
+  /// Throws if any non-zero lengths remain unread.
   @inlinable public func finish() throws(WireError) {
     guard lengths == 0 else { throw .invalid("lengths of no numbers") }
   }
 }
 
 extension RawReader {
-  /// A number of `count` bytes, as `NumberPacker` packs them.
+  /// Reads a `count`-byte number written by `NumberPacker`.
   @inlinable @inline(__always)
   public mutating func number(_ count: Int) throws(WireError) -> UInt64 {
     if count == 0 { return 0 }

@@ -1,13 +1,13 @@
-// PackedBytes: one growing run of bytes that is packed in place, emptied and used again without an
-// allocation.
+// PackedBytes: a growable byte buffer that is written in place and can be reused without
+// allocating.
 //
-// Copies share their memory until one of them packs more.
-// Invariant: the first `count` bytes were packed; those after them mean nothing.
-// Not here: what lies where (the owner keeps ranges).
+// The buffer is copy-on-write.
+// Invariant: only the first `count` bytes are valid.
+// Not here: the location of values in the buffer (the caller tracks their ranges).
 
-/// A reusable run of bytes.
+/// A reusable byte buffer.
 public struct PackedBytes: @unchecked Sendable {  // Shared memory is never written.
-  /// Frees the memory with the last of its owners.
+  /// The reference-counted storage.
   @usableFromInline final class Memory {
     @usableFromInline let base: UnsafeMutableRawPointer
     @usableFromInline let capacity: Int
@@ -21,17 +21,17 @@ public struct PackedBytes: @unchecked Sendable {  // Shared memory is never writ
   }
 
   @usableFromInline var memory: Memory?
-  // Of `memory`.
+  // Cached from `memory`.
   @usableFromInline var base: UnsafeMutableRawPointer?
   @usableFromInline var capacity = 0
   @usableFromInline var used = 0
 
   public init() {}
 
-  /// Bytes packed so far.
+  /// The number of bytes written so far.
   @inlinable public var count: Int { used }
 
-  /// Packs at most `capacity` more bytes.
+  /// Calls `body` to append at most `capacity` bytes.
   @inlinable @inline(__always)
   public mutating func pack<R>(atMost capacity: Int, _ body: (inout Packer) -> R) -> R {
     var packer = Packer(memory: room(capacity) + used, capacity: capacity)
@@ -40,13 +40,13 @@ public struct PackedBytes: @unchecked Sendable {  // Shared memory is never writ
     return result
   }
 
-  /// Overwrites four bytes at `offset`, for what is known only afterwards.
+  /// Overwrites four bytes at `offset`, to fill in a value that was not known earlier.
   public mutating func patch32(at offset: Int, _ value: UInt32) {
     precondition(offset >= 0 && offset + 4 <= used, "patch32 outside of what was packed")
     room(0).storeBytes(of: value.bigEndian, toByteOffset: offset, as: UInt32.self)
   }
 
-  /// Looks at bytes packed before.
+  /// Calls `body` with the bytes in `range`, without copying them.
   @inlinable @inline(__always)
   public func withBytes<R>(
     _ range: Range<Int>, _ body: (UnsafeRawBufferPointer) throws -> R
@@ -58,13 +58,13 @@ public struct PackedBytes: @unchecked Sendable {  // Shared memory is never writ
       UnsafeRawBufferPointer(start: base + range.lowerBound, count: range.count))
   }
 
-  /// A copy of bytes packed before.
+  /// Returns a copy of the bytes in `range`.
   public subscript(range: Range<Int>) -> [UInt8] { withBytes(range) { Array($0) } }
 
-  /// Empties it, keeping its memory.
+  /// Removes all bytes and keeps the capacity.
   @inlinable public mutating func removeAll() { used = 0 }
 
-  // Memory of this run alone, with room for `count` more bytes.
+  // Returns uniquely referenced storage with space for `count` more bytes.
   @inlinable @inline(__always)
   mutating func room(_ count: Int) -> UnsafeMutableRawPointer {
     if let base, used + count <= capacity, isKnownUniquelyReferenced(&memory) { return base }

@@ -1,27 +1,27 @@
-// Packer: writes big-endian fields straight into memory of a known capacity.
+// Packer: writes big-endian fields directly into a fixed-size buffer.
 //
-// Rows and replies of the hot path are encoded through it: no allocation, no call a byte.
-// Invariant: never writes past the capacity (checked).
-// Not here: reading (ByteReader), layouts (the rooms that own them).
+// The hot path uses it to encode rows and replies without allocations or per-byte calls.
+// Invariant: every write is checked against the capacity.
+// Not here: decoding (ByteReader), and layouts (defined by the modules that own them).
 
-/// Appends fields to memory of a fixed capacity.
+/// Appends fields to a fixed-size buffer.
 public struct Packer {
   @usableFromInline let memory: UnsafeMutableRawPointer
   @usableFromInline let capacity: Int
-  /// Bytes written so far.
+  /// The number of bytes written so far.
   public internal(set) var count: Int {
     @inlinable get { written }
     @inlinable set { written = newValue }
   }
   @usableFromInline var written = 0
 
-  /// A packer over `capacity` bytes of memory, which must outlive it.
+  /// Creates a packer over `capacity` bytes of `memory`, which must outlive the packer.
   @inlinable public init(memory: UnsafeMutableRawPointer, capacity: Int) {
     self.memory = memory
     self.capacity = capacity
   }
 
-  /// The bytes that `body` packs, at most `capacity` of them.
+  /// Returns an array of the bytes that `body` writes, which must not exceed `capacity`.
   @inlinable
   public static func bytes(_ capacity: Int, _ body: (inout Packer) -> Void) -> [UInt8] {
     [UInt8](unsafeUninitializedCapacity: capacity) { buffer, count in
@@ -46,7 +46,7 @@ public struct Packer {
     u64(UInt64(truncatingIfNeeded: value))
   }
 
-  /// The bytes as they are.
+  /// Appends bytes without a length prefix.
   @inlinable public mutating func raw(_ bytes: UnsafeRawBufferPointer) {
     precondition(written + bytes.count <= capacity, "packed beyond the capacity")
     guard let start = bytes.baseAddress else { return }
@@ -54,8 +54,8 @@ public struct Packer {
     written += bytes.count
   }
 
-  /// Packs what `body` writes to the memory that it is given, at most `limit` bytes: it answers how
-  /// many. One check for all of them.
+  /// Lets `body` write up to `limit` bytes directly, with a single bounds check. `body` returns the
+  /// number of bytes it wrote.
   @inlinable @inline(__always)
   public mutating func block(atMost limit: Int, _ body: (UnsafeMutableRawPointer) -> Int) {
     precondition(written + limit <= capacity, "packed beyond the capacity")
@@ -64,7 +64,7 @@ public struct Packer {
     written += count
   }
 
-  /// Overwrites four bytes at `offset`, for what is known only afterwards.
+  /// Overwrites four bytes at `offset`, to fill in a value that was not known earlier.
   @inlinable public mutating func patch32(at offset: Int, _ value: UInt32) {
     precondition(offset >= 0 && offset + 4 <= written, "patch32 outside of what was packed")
     memory.storeBytes(of: value.bigEndian, toByteOffset: offset, as: UInt32.self)

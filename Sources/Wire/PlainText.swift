@@ -1,14 +1,16 @@
-// PlainText: what stands in a text file that somebody wrote, however the editor saved it.
+// PlainText: normalises the encoding and line endings of hand-edited text files.
 //
-// UTF-8 with or without a byte-order mark, UTF-16 in either byte order; lines that end with LF, CR LF or CR.
-// Invariant: the same text gives the same bytes; what cannot be told for certain is refused with its line, not guessed.
-// Not here: reading the file (the programs do), and what its lines mean.
+// Accepts UTF-8 with or without a byte-order mark, UTF-16 in either byte order, and LF, CRLF or CR
+// line endings.
+// Invariants: the same text always yields the same bytes. Ambiguous input is rejected with its line
+// number.
+// Not here: reading the file, and interpreting its lines.
 
-/// The text of a file.
+/// The decoded contents of a text file.
 public struct PlainText: Sendable {
-  /// Why a file is no text: one sentence without its end.
+  /// An error in a text file. `reason` is one sentence without a full stop.
   public struct Failure: Error, Equatable, Sendable, CustomStringConvertible {
-    /// Counted from 1.
+    /// The line number, starting at 1.
     public let line: Int
     public let reason: String
 
@@ -17,17 +19,17 @@ public struct PlainText: Sendable {
       self.reason = reason
     }
 
-    /// `line 3: ...`
+    /// The error in the form `line 3: reason`.
     public var description: String { "line \(line): \(reason)" }
   }
 
-  /// UTF-8 without a byte-order mark; each line end is one LF.
+  /// The text as UTF-8, with LF line endings and no byte-order mark.
   public let bytes: [UInt8]
 
-  /// Decodes the bytes of a file. What is not UTF-8 becomes U+FFFD, which does no harm in a comment; `check` refuses
-  /// it.
+  /// Decodes a file's contents. Invalid UTF-8 becomes U+FFFD, which is harmless in comments. Call
+  /// `check` to reject it elsewhere.
   ///
-  /// - Throws: `Failure` for a NUL byte, and for UTF-16 that is damaged.
+  /// - Throws: `Failure` if the file contains a NUL byte or invalid UTF-16.
   public init(_ file: [UInt8]) throws(Failure) {
     let text = Self.withPlainEnds(try Self.utf8(of: file))
     if let nul = text.firstIndex(of: 0) {
@@ -37,16 +39,16 @@ public struct PlainText: Sendable {
     bytes = Array(String(decoding: text, as: UTF8.self).utf8)
   }
 
-  /// The lines without their ends; an empty file has one, which is empty.
+  /// The lines, without line endings. An empty file has one empty line.
   public var lines: [String] {
     bytes.split(separator: 0x0A, omittingEmptySubsequences: false).map {
       String(decoding: $0, as: UTF8.self)
     }
   }
 
-  /// The first line that shows something, without the blanks around it; empty if there is none.
+  /// Returns the first non-blank line, trimmed, or an empty string if there is none.
   ///
-  /// - Throws: `Failure` as `check`.
+  /// - Throws: `Failure` if that line was not valid UTF-8.
   public func firstWords() throws(Failure) -> String {
     for (index, line) in lines.enumerated() {
       let words = Self.trimmed(line)
@@ -57,22 +59,22 @@ public struct PlainText: Sendable {
     return ""
   }
 
-  /// Refuses a part of the text, which stands in `line`, if it was not UTF-8.
+  /// Throws if `part` contained invalid UTF-8. The error reports `line` as its location.
   public static func check(_ part: String, line: Int) throws(Failure) {
     guard !part.unicodeScalars.contains("\u{FFFD}") else {
       throw Failure(line: line, "a character is not in UTF-8: save the file as UTF-8")
     }
   }
 
-  // MARK: Blanks
+  // MARK: Whitespace
 
-  /// Whether an editor shows nothing for it: spaces of every kind and width, and marks that only steer what is shown.
+  /// Returns whether a character is invisible: Unicode whitespace or a format character.
   public static func isBlank(_ character: Unicode.Scalar) -> Bool {
     if character.isASCII { return character == " " || (0x09...0x0D).contains(character.value) }
     return character.properties.isWhitespace || character.properties.generalCategory == .format
   }
 
-  /// The text without the blanks around it.
+  /// Returns `text` without leading and trailing invisible characters.
   public static func trimmed(_ text: some StringProtocol) -> String {
     let characters = Array(text.unicodeScalars)
     guard let first = characters.firstIndex(where: { !isBlank($0) }),
@@ -89,7 +91,8 @@ public struct PlainText: Sendable {
     if file.starts(with: [0xEF, 0xBB, 0xBF]) { return Array(file.dropFirst(3)) }
     if file.starts(with: [0xFF, 0xFE]) { return try utf8(ofUTF16: file.dropFirst(2), high: 1) }
     if file.starts(with: [0xFE, 0xFF]) { return try utf8(ofUTF16: file.dropFirst(2), high: 0) }
-    // Without a mark it is UTF-16 for certain only where every other byte is NUL: Latin text.
+    // Without a byte-order mark, UTF-16 can be detected reliably only for Latin text, in which
+    // every other byte is NUL.
     for high in 0...1 where isLatin(file, high: high) {
       return try utf8(ofUTF16: file[...], high: high)
     }
@@ -101,7 +104,7 @@ public struct PlainText: Sendable {
       && file.indices.allSatisfy { (file[$0] == 0) == ($0 % 2 == high) }
   }
 
-  /// `high`: which byte of a pair is the higher one.
+  /// Converts UTF-16 to UTF-8. `high` is the position (0 or 1) of each code unit's high byte.
   private static func utf8(
     ofUTF16 pairs: ArraySlice<UInt8>, high: Int
   ) throws(Failure) -> [UInt8] {
@@ -116,7 +119,7 @@ public struct PlainText: Sendable {
     return Array(text.utf8)
   }
 
-  /// LF in place of CR LF and of CR.
+  /// Converts CRLF and CR line endings to LF.
   private static func withPlainEnds(_ text: [UInt8]) -> [UInt8] {
     var result: [UInt8] = []
     result.reserveCapacity(text.count)

@@ -1,23 +1,26 @@
-// Planted: the deliberate fault that a test planted somewhere, to prove that it would be found.
+// Planted: bug injection, used to prove that the tests detect each bug.
 //
-// Invariants: nothing is planted outside tests and the simulator; all copies count their runs together, so that a fault
-// that was never reached does not pass for one that was found.
-// Not here: the faults (RaftBug, EngineBug, ReplicaBug, StorageBug), and who has to find them.
+// Invariants:
+//   * Only tests and the simulator inject bugs.
+//   * All copies share one hit counter, so a bug that never ran cannot be mistaken for a detected
+//     one.
+// Not here: the bugs (RaftBug, EngineBug, ReplicaBug, StorageBug), and the tests that detect them.
 
 import Synchronization
 
-/// One planted fault of a room, or none.
+/// The bug injected into a module, if any.
 public struct Planted<Bug: Equatable & Sendable>: Sendable {
   public let bug: Bug?
   @usableFromInline let counter: RunCounter?
 
-  /// - Parameter bug: `nil`: nothing is planted.
+  /// - Parameter bug: The bug to inject, or `nil` for none.
   public init(_ bug: Bug? = nil) {
     self.bug = bug
     counter = bug == nil ? nil : RunCounter()
   }
 
-  /// Whether this fault is planted, asked where its branch would change what happens. Counts if so.
+  /// Returns whether `bug` is injected, and counts a hit if so. Call it only where the bug would
+  /// change the behaviour.
   @inlinable @inline(__always)
   public func has(_ bug: Bug) -> Bool {
     guard let counter, self.bug == bug else { return false }
@@ -25,7 +28,7 @@ public struct Planted<Bug: Equatable & Sendable>: Sendable {
     return true
   }
 
-  /// How often the fault's branch ran.
+  /// The number of times the buggy branch ran.
   public var runs: Int { counter?.runs ?? 0 }
 }
 

@@ -1,23 +1,24 @@
-// RawReader: a bounded cursor over bytes that lie somewhere else, for what is read all the time: no reference counts,
-// and one check for all fields of a fixed layout.
+// RawReader: a bounds-checked cursor over borrowed bytes, for decoding on the hot path.
 //
+// It avoids reference counting, and can check all fields of a fixed layout at once.
 // Invariant: 0 <= offset <= bytes.count.
-// Not here: who keeps the bytes (the caller, for as long as the reader lives), knowledge of any message.
+// Not here: ownership of the bytes (the caller keeps them alive), and message layouts.
 
-/// A bounded cursor over borrowed bytes. Each read either returns a whole value and moves on, or throws.
+/// A bounds-checked cursor over borrowed bytes. Each read either returns a complete value and
+/// advances the cursor, or throws.
 public struct RawReader {
   @usableFromInline let bytes: UnsafeRawBufferPointer
-  /// The position of the next byte.
+  /// The offset of the next byte.
   @inlinable public var offset: Int { position }
   @usableFromInline var position = 0
 
-  /// Reads `bytes`, which must outlive the reader.
+  /// Creates a reader over `bytes`, which must outlive the reader.
   @inlinable public init(_ bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
 
-  /// How many bytes are left.
+  /// The number of unread bytes.
   @inlinable public var left: Int { bytes.count - position }
 
-  /// Moves after the next `count` bytes. Answers where they are.
+  /// Consumes the next `count` bytes and returns a pointer to them.
   @inlinable @inline(__always)
   public mutating func take(_ count: Int) throws(WireError) -> UnsafeRawPointer {
     guard count >= 0, count <= left, let base = bytes.baseAddress else {
@@ -39,7 +40,7 @@ public struct RawReader {
   @inlinable @inline(__always)
   public mutating func i64() throws(WireError) -> Int64 { try take(8).big(Int64.self, 0) }
 
-  /// One byte that must be 0 or 1.
+  /// Reads one byte, which must be 0 or 1.
   @inlinable @inline(__always)
   public mutating func bool() throws(WireError) -> Bool {
     switch try u8() {
@@ -49,14 +50,14 @@ public struct RawReader {
     }
   }
 
-  /// A copy of the next `count` bytes.
+  /// Reads and copies the next `count` bytes.
   public mutating func raw(_ count: Int) throws(WireError) -> [UInt8] {
     Array(UnsafeRawBufferPointer(start: try take(count), count: count))
   }
 }
 
 extension ByteReader {
-  /// Reads with a `RawReader` from here on, and moves past what it read.
+  /// Calls `body` with a `RawReader` over the unread bytes, then advances past those it consumed.
   @inlinable
   public mutating func borrowing<R>(
     _ body: (inout RawReader) throws(WireError) -> R
@@ -77,7 +78,7 @@ extension ByteReader {
 }
 
 extension UnsafeRawPointer {
-  /// The big-endian integer at `offset`.
+  /// Loads the big-endian integer at `offset`.
   @inlinable @inline(__always)
   public func big<T: FixedWidthInteger & BitwiseCopyable>(_: T.Type, _ offset: Int) -> T {
     T(bigEndian: loadUnaligned(fromByteOffset: offset, as: T.self))

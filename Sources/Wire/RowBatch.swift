@@ -1,13 +1,14 @@
-// RowBatch: changes of rows that are stored together, in one flat buffer.
+// RowBatch: a set of row changes that are stored atomically.
 //
-// Keys and values stand one after the other in one array of bytes; a mark a change says where. So a
-// batch that is emptied and used again allocates nothing.
-// Invariant: a mark lies within what was packed.
-// Not here: row keys and who owns them (Rows), storing (Storage).
+// Keys and values share one flat buffer, and a `Mark` locates each change in it. Reusing a batch
+// therefore needs no allocation.
+// Invariant: every mark points inside the buffer.
+// Not here: the layout and ownership of keys (Rows), and writing to disk (Storage).
 
-/// Changes that are stored together or not at all. A later change of a key wins over an earlier one.
+/// Row changes that are stored atomically. If a key changes twice, the later change wins.
 public struct RowBatch: Sendable {
-  /// Where a change stands: its key, and its value after it (-1: the row is deleted).
+  /// The location of a change's key, which is followed by its value. A `valueCount` of -1 means
+  /// deletion.
   @usableFromInline struct Mark: Sendable {
     @usableFromInline let start: Int
     @usableFromInline let keyCount: Int32
@@ -25,14 +26,13 @@ public struct RowBatch: Sendable {
 
   public init() {}
 
-  /// How many changes there are.
+  /// The number of changes.
   @inlinable public var count: Int { marks.count }
   @inlinable public var isEmpty: Bool { marks.isEmpty }
-  /// Bytes of all keys and values.
+  /// The total size of all keys and values.
   @inlinable public var byteCount: Int { packed.count }
 
-  /// The changes as values of their own, in order. Each access copies a key and a value: for tests
-  /// and where few changes are looked at; `withChange` copies nothing.
+  /// The changes, in order. Each access copies the key and value, so use `withChange` on hot paths.
   public var changes: Changes { Changes(batch: self) }
 
   public mutating func put(_ key: [UInt8], _ value: [UInt8]) {
@@ -45,7 +45,7 @@ public struct RowBatch: Sendable {
     delete(atMost: key.count) { p in key.withUnsafeBytes { p.raw($0) } }
   }
 
-  /// Adds a row that is packed in place, in at most `capacity` bytes. Answers its hash.
+  /// Adds a row that is encoded in place in at most `capacity` bytes, and returns its hash.
   @inlinable @inline(__always)
   @discardableResult
   public mutating func put(
@@ -65,7 +65,7 @@ public struct RowBatch: Sendable {
     return hash
   }
 
-  /// Adds the deletion of a row whose key is packed in place.
+  /// Adds a deletion whose key is encoded in place.
   @inlinable @inline(__always)
   public mutating func delete(atMost capacity: Int, key: (inout Packer) -> Void) {
     let start = packed.count
@@ -73,8 +73,8 @@ public struct RowBatch: Sendable {
     marks.append(Mark(start: start, keyCount: packed.count - start, valueCount: -1))
   }
 
-  /// Adds all changes of another batch. If this one is empty, the two only change places: what is
-  /// left in `other` is to be emptied by its owner.
+  /// Moves all changes from `other` into this batch, leaving `other` empty. Swaps the buffers
+  /// instead of copying if this batch is empty.
   public mutating func take(_ other: inout RowBatch) {
     if isEmpty {
       swap(&self, &other)
@@ -98,7 +98,7 @@ public struct RowBatch: Sendable {
     }
   }
 
-  /// Adds one change of another batch.
+  /// Appends the change at `position` in `other`.
   public mutating func append(_ position: Int, of other: RowBatch) {
     let mark = other.marks[position]
     let start = packed.count
@@ -110,13 +110,14 @@ public struct RowBatch: Sendable {
       Mark(start: start, keyCount: Int(mark.keyCount), valueCount: Int(mark.valueCount)))
   }
 
-  /// Empties it, keeping its memory.
+  /// Removes all changes and keeps the capacity.
   public mutating func removeAll() {
     packed.removeAll()
     marks.removeAll(keepingCapacity: true)
   }
 
-  /// Looks at the change at `position`: its key, and its value or `nil`.
+  /// Calls `body` with the key and value of the change at `position`. The value is `nil` for a
+  /// deletion.
   @inlinable @inline(__always)
   public func withChange<R>(
     at position: Int, _ body: (UnsafeRawBufferPointer, UnsafeRawBufferPointer?) throws -> R
@@ -131,7 +132,7 @@ public struct RowBatch: Sendable {
     }
   }
 
-  /// The changes of a batch, as values.
+  /// A collection view of a batch's changes.
   public struct Changes: RandomAccessCollection, Sendable {
     fileprivate let batch: RowBatch
 

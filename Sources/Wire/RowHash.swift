@@ -1,23 +1,24 @@
-// RowHash: a 128-bit hash of one row, for the state hash: the sum of the hashes of all rows, mod
-// 2^128.
+// RowHash: the 128-bit hash of a row. The state hash is the sum of all row hashes, mod 2^128.
 //
-// The sum makes the state hash independent of the order in which rows changed, and lets a change of
-// one row cost one subtraction and one addition. Keyed with fixed constants: it finds divergence
-// between replicas that run the same code, not forgery.
-// The bytes of key and value are taken in pairs of words; each pair is one 64 x 64 bit product under
-// two keys of its own, and the products are summed in 128 bits, so that no step waits for the last.
-// Not here: which rows count (each room says so for its own state).
+// Summing makes the state hash independent of the order of updates, and updating a row costs one
+// subtraction and one addition. The hash keys are fixed constants, so the hash detects divergence
+// between replicas but not forgery.
+//
+// The row is read in pairs of 64-bit words. Each word is XORed with a key for its position, each
+// pair is multiplied, and the 128-bit products are summed. The multiplications are independent, so
+// the CPU can overlap them.
+// Not here: which rows are hashed (each module decides for its own state).
 
 import CLinux
 
-/// Hashing of rows for the state hash.
+/// Hashes rows for the state hash.
 public enum RowHash {
   @usableFromInline static let evenKey: UInt64 = 0xA076_1D64_78BD_642F
   @usableFromInline static let oddKey: UInt64 = 0xE703_7ED1_A0B4_28DB
   @usableFromInline static let evenStep: UInt64 = 0x9E37_79B9_7F4A_7C15
   @usableFromInline static let oddStep: UInt64 = 0xD1B5_4A32_D192_ED03
 
-  /// The hash of a row. Never zero, so that a row that exists always counts.
+  /// Returns the hash of a row. It is never zero, so every row affects the state hash.
   ///
   /// - Complexity: O(n), one multiplication per 16 bytes.
   public static func of(key: [UInt8], value: [UInt8]) -> UInt128 {
@@ -34,16 +35,17 @@ public enum RowHash {
     }
   }
 
-  /// The keys of the first pairs of words, `even` and `odd` in turns: `evenKey` plus so many times `evenStep`, the
-  /// same for odd.
+  /// Precomputed keys for the first word pairs. Pair `i` uses `evenKey + i * evenStep` and
+  /// `oddKey + i * oddStep`.
   private enum KeyTable {
-    /// Rows that are longer go on with keys that are not in the table; its last pair is for a tail.
+    /// The row length that the table covers. Longer rows compute their remaining keys. The table
+    /// has one extra pair for a partial final block.
     static let bytes = 16 * 32
     @inline(__always)
     static var words: UnsafeRawPointer { cw_row_keys() }
   }
 
-  /// The hash of a row whose key and value stand one after the other in memory.
+  /// Returns the hash of a row whose key and value are contiguous in memory.
   public static func of(row: UnsafeRawPointer, keyCount: Int, valueCount: Int) -> UInt128 {
     let count = keyCount + valueCount
     let keys = KeyTable.words
@@ -64,7 +66,7 @@ public enum RowHash {
     return finish(sum, keyCount, valueCount)
   }
 
-  // What a row that is longer than the table of keys adds beyond it.
+  // Hashes the part of a row that extends beyond the key table.
   @inline(never)
   private static func rest(of row: UnsafeRawPointer, _ count: Int) -> UInt128 {
     var sum: UInt128 = 0
@@ -84,7 +86,8 @@ public enum RowHash {
     return sum
   }
 
-  // The last 16 bytes, some of them for the second time; or all, if there are fewer.
+  // Returns the last 16 bytes, which may overlap the previous block, or the whole row if it is
+  // shorter.
   @inline(__always)
   private static func tail(
     of row: UnsafeRawPointer, _ start: Int, _ count: Int
@@ -144,8 +147,8 @@ public enum RowHash {
     UInt64(littleEndian: row.loadUnaligned(fromByteOffset: at, as: UInt64.self))
   }
 
-  /// A slower hash of a pair of byte strings in which each word is mixed into all that came before:
-  /// for keys of tables whose contents customers choose.
+  /// Returns a slower hash that mixes each word into all earlier ones. Use it for hash tables whose
+  /// keys customers can choose.
   public static func chained(key: [UInt8], value: [UInt8]) -> UInt128 {
     var state = State()
     state.mix(key)
@@ -153,7 +156,7 @@ public enum RowHash {
     return state.finish()
   }
 
-  /// The running hash after `chained`, over words and bytes.
+  /// The incremental form of `chained`.
   public struct State {
     private var a: UInt64 = 0x9E37_79B9_7F4A_7C15
     private var b: UInt64 = 0xD1B5_4A32_D192_ED03
@@ -161,7 +164,7 @@ public enum RowHash {
 
     public init() {}
 
-    /// Mixes one word in.
+    /// Mixes in one word.
     @inline(__always)
     public mutating func mix(_ word: UInt64) {
       words &+= 1
@@ -171,7 +174,7 @@ public enum RowHash {
       b = q.high ^ (p.low &+ words)
     }
 
-    /// Mixes bytes in, with their count, so that the border between two arrays counts too.
+    /// Mixes in bytes and their count, so that the boundary between two arrays affects the hash.
     public mutating func mix(_ bytes: [UInt8]) {
       mix(UInt64(bytes.count))
       bytes.withUnsafeBytes { p in
@@ -189,7 +192,7 @@ public enum RowHash {
       }
     }
 
-    /// The hash of what was mixed in. Never zero.
+    /// Returns the hash of the input so far. It is never zero.
     public func finish() -> UInt128 {
       var copy = self
       copy.mix(words)

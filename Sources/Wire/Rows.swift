@@ -1,20 +1,21 @@
-// Rows: the key-value shape in which all state is kept, and the two doors to it: a batch to write, a reader to read.
+// Rows: the key-value model in which all state is stored, and the interface for reading it.
 //
-// Key layout (big-endian): prefix byte, shard u16 (now 0), then the fields of the row. Prefixes are handed out in
-// RowPrefix, the only place that knows them all.
-// Not here: where rows are stored (Storage), and what they hold (Engine, Replica, Market).
+// Key layout (big-endian): prefix byte, shard u16 (always 0), then the row's key fields. RowPrefix
+// assigns the prefixes to modules.
+// Not here: storing rows (Storage), and their contents (Engine, Replica, Market).
 
-/// Who owns which first byte of a row key. A prefix is never used again for something else.
+/// Assigns the first byte of row keys to modules. A prefix is never reused for another purpose.
 public enum RowPrefix {
-  /// Replica: 0x01 to 0x0F (0x01 applied state, 0x02 request outcomes, 0x03 hash agreement, 0x04 own hashes).
+  /// Rows owned by Replica: 0x01 applied marker, 0x02 request outcomes, 0x03 hash agreement, 0x04
+  /// local hash samples.
   public static let replica: ClosedRange<UInt8> = 0x01...0x0F
-  /// Engine: 0x10 to 0x3F.
+  /// Rows owned by Engine.
   public static let engine: ClosedRange<UInt8> = 0x10...0x3F
-  /// Market: 0x40 to 0x7F.
+  /// Rows owned by Market.
   public static let market: ClosedRange<UInt8> = 0x40...0x7F
 }
 
-/// One change of a row: a new value, or `nil` to delete it.
+/// A change to one row. A `nil` value deletes the row.
 public struct RowChange: Equatable, Sendable {
   public var key: [UInt8]
   public var value: [UInt8]?
@@ -25,29 +26,29 @@ public struct RowChange: Equatable, Sendable {
   }
 }
 
-/// Reads stored rows. Blocking; used by the thread that owns the store, and at start.
+/// Blocking read access to stored rows. Used at startup and by the thread that owns the store.
 public protocol RowReader: AnyObject {
-  /// The value of `key`, or `nil`.
+  /// Returns the value for `key`, or `nil` if there is no such row.
   func row(_ key: [UInt8]) throws -> [UInt8]?
 
-  /// Calls `body` for the rows with `from <= key < upTo` in key order (or in reverse order, from the highest key below
-  /// `upTo`), until it returns `false`.
+  /// Calls `body` for each row with `from <= key < upTo` until it returns `false`. Rows are visited
+  /// in key order, or in descending order if `reverse` is set.
   func scan(
     from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws
 
-  /// As `scan`, without the rows that would have to be fetched from an archive. The last row of each `RowSeries` is
-  /// always among them.
+  /// Like `scan`, but skips rows that would have to be fetched from an archive. The last row of
+  /// each `RowSeries` is always local.
   func scanLocal(
     from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws
 }
 
-/// Old rows that are read together, and go into an archive together: those whose keys begin alike.
+/// Historical rows with a common key prefix, which are read and archived together.
 public struct RowSeries: Equatable, Sendable {
-  /// With what their keys begin.
   public var prefix: ArraySlice<UInt8>
-  /// Keys go on with a name, not a growing number, so their order does not tell whether one is among them.
+  /// Whether the prefix is followed by a name instead of an increasing number. If so, a key range
+  /// cannot show whether the series contains a given key.
   public var isByName: Bool
 
   public init(prefix: ArraySlice<UInt8>, isByName: Bool = false) {
@@ -57,7 +58,7 @@ public struct RowSeries: Equatable, Sendable {
 }
 
 extension RowReader {
-  /// Where there is no archive, all rows are local.
+  /// The default for stores without an archive, in which all rows are local.
   public func scanLocal(
     from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws {
@@ -72,7 +73,7 @@ extension RowReader {
 
 /// Builds row keys.
 public enum RowKey {
-  /// The first bytes of every key: the prefix and the shard (now always 0).
+  /// Returns a writer that holds the start of a key: the prefix and the shard (always 0).
   public static func start(_ prefix: UInt8) -> ByteWriter {
     var writer = ByteWriter(capacity: 32)
     writer.u8(prefix)
@@ -80,7 +81,7 @@ public enum RowKey {
     return writer
   }
 
-  /// The smallest key above all keys that start with `prefix`.
+  /// Returns the smallest key that sorts after all keys starting with `prefix`.
   public static func after(_ prefix: [UInt8]) -> [UInt8] {
     var key = prefix
     while let last = key.popLast() {

@@ -1,22 +1,22 @@
-// SHA256: digests by libcrypto, and HMAC from states that were keyed once.
+// SHA256: SHA-256 digests from libcrypto, and HMAC with precomputed key states.
 //
-// Invariant: a keyed state is only copied, never finished, so it may be shared between threads.
-// Not here: which bytes are signed and secrets at rest (Gateway/Auth).
+// Invariant: a precomputed state is copied but never modified, so threads can share it.
+// Not here: which bytes are signed, and encrypting secrets at rest (Gateway/Auth).
 
 import COpenSSL
 
-/// A running SHA-256.
+/// An incremental SHA-256 hasher.
 public struct SHA256: Sendable {
   private var state = SHA256_CTX()
 
   public init() { SHA256_Init(&state) }
 
-  /// Continues with `bytes`: the same as for any sequence, without generics on the way of each request.
+  /// Adds `bytes` to the hash. This overload avoids the cost of generics on the request path.
   public mutating func update(_ bytes: ArraySlice<UInt8>) {
     bytes.withUnsafeBytes { _ = SHA256_Update(&state, $0.baseAddress, $0.count) }
   }
 
-  /// Continues with `bytes`.
+  /// Adds `bytes` to the hash.
   public mutating func update(_ bytes: some Sequence<UInt8>) {
     let done: Void? = bytes.withContiguousStorageIfAvailable {
       SHA256_Update(&state, $0.baseAddress, $0.count)
@@ -27,12 +27,12 @@ public struct SHA256: Sendable {
     }
   }
 
-  /// Continues with an integer, big-endian.
+  /// Adds a big-endian integer to the hash.
   package mutating func update(_ value: UInt64) {
     withUnsafeBytes(of: value.bigEndian) { _ = SHA256_Update(&state, $0.baseAddress, $0.count) }
   }
 
-  /// The digest of everything so far, 32 bytes.
+  /// Returns the 32-byte digest of the input so far.
   public func finish() -> [UInt8] {
     var copy = state
     return [UInt8](unsafeUninitializedCapacity: 32) { buffer, initialized in
@@ -41,7 +41,7 @@ public struct SHA256: Sendable {
     }
   }
 
-  /// The digest of `bytes`.
+  /// Returns the digest of `bytes`.
   public static func of(_ bytes: some Sequence<UInt8>) -> [UInt8] {
     var hash = SHA256()
     hash.update(bytes)
@@ -49,7 +49,7 @@ public struct SHA256: Sendable {
   }
 }
 
-/// A secret, ready to sign: the two SHA-256 states of HMAC (RFC 2104) after their first block.
+/// An HMAC-SHA256 key (RFC 2104), stored as the inner and outer hash states after the key block.
 public struct HMACKey: Sendable {
   private let inner: SHA256
   private let outer: SHA256
@@ -65,7 +65,7 @@ public struct HMACKey: Sendable {
     self.outer = outer
   }
 
-  /// The code over all `parts`, one after another, 32 bytes.
+  /// Returns the 32-byte HMAC of the concatenated `parts`.
   public func sign(_ parts: ArraySlice<UInt8>...) -> [UInt8] { sign(parts) }
 
   package func sign(_ parts: [ArraySlice<UInt8>]) -> [UInt8] {
@@ -76,17 +76,17 @@ public struct HMACKey: Sendable {
     return outer.finish()
   }
 
-  /// True if `hex` (either case) is the code over `parts`. Takes the same time for every wrong code
-  /// of the right length.
+  /// Returns whether `hex` (upper or lower case) is the HMAC of `parts`. The comparison runs in
+  /// constant time.
   package func verifies(hex: ArraySlice<UInt8>, _ parts: [ArraySlice<UInt8>]) -> Bool {
     guard hex.count == 64, let claimed = Hex.decode(hex) else { return false }
     return ConstantTime.equal(claimed, sign(parts))
   }
 }
 
-/// Comparison that does not tell by its duration where two secrets differ.
+/// Constant-time comparison, which protects secrets from timing attacks.
 public enum ConstantTime {
-  /// True if both are equal. Only their lengths may show in the time it takes.
+  /// Returns whether `a` and `b` are equal. The running time depends only on their lengths.
   public static func equal(_ a: [UInt8], _ b: [UInt8]) -> Bool {
     a.count == b.count && CRYPTO_memcmp(a, b, a.count) == 0
   }

@@ -1,9 +1,10 @@
-// SeededRandom: SplitMix64 (Steele, Lea, Flood 2014), whose whole sequence follows from its seed.
+// SeededRandom: the deterministic SplitMix64 generator (Steele, Lea and Flood, 2014).
 //
-// Invariant: equal seeds give equal sequences, on every machine and for ever: kept seeds stand for found bugs.
-// Not here: anything that must not be guessed (Gateway's Random), what is drawn.
+// Invariant: a seed yields the same sequence on every machine and in every release, because saved
+// seeds reproduce past bugs.
+// Not here: cryptographic randomness (Gateway's Random), and how the numbers are used.
 
-/// A small seeded generator. Not for secrets.
+/// A small deterministic random number generator. Not suitable for secrets.
 public struct SeededRandom: RandomNumberGenerator, Sendable {
   @usableFromInline var state: UInt64
 

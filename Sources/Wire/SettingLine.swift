@@ -1,14 +1,14 @@
-// SettingLine: a file of `key = value` lines, taken apart.
+// SettingLine: parses a file of `key = value` lines.
 //
-// A line that begins with `#` is a comment, and so is what follows a `#` after a value with a blank between them. A
-// value in double quotes holds what stands between them.
-// Not here: which keys there are, and what values mean (Node).
+// A `#` starts a comment at the beginning of a line, or after a value and whitespace. A value in
+// double quotes is taken literally.
+// Not here: the valid keys and the meaning of their values (Node).
 
-/// A key with its value, as the file has them.
+/// One `key = value` line of a settings file.
 public struct SettingLine: Equatable, Sendable {
-  /// Counted from 1.
+  /// The line number, starting at 1.
   public var number: Int
-  /// In small letters, with `-` for `_`.
+  /// The key in lower case, with `_` replaced by `-`.
   public var key: String
   public var value: String
 
@@ -18,10 +18,10 @@ public struct SettingLine: Equatable, Sendable {
     self.value = value
   }
 
-  /// All lines of `text` that are neither empty nor comments, in order.
+  /// Returns the settings in file order, skipping blank lines and comments.
   ///
-  /// - Throws: `PlainText.Failure` with the first line that has no `=`, or a quotation mark that is not closed, or a
-  ///   key or value that was not UTF-8.
+  /// - Throws: `PlainText.Failure` for the first line with a missing `=`, an unclosed quote or
+  ///   invalid UTF-8.
   public static func all(in text: PlainText) throws(PlainText.Failure) -> [SettingLine] {
     var wrong: [PlainText.Failure] = []
     let found = all(in: text, wrong: &wrong)
@@ -29,7 +29,7 @@ public struct SettingLine: Equatable, Sendable {
     return found
   }
 
-  /// The same without the lines that are wrong, which are added to `wrong`.
+  /// Returns the valid settings, and appends an error to `wrong` for each invalid line.
   public static func all(in text: PlainText, wrong: inout [PlainText.Failure]) -> [SettingLine] {
     var found: [SettingLine] = []
     for (index, raw) in text.lines.enumerated() {
@@ -68,7 +68,7 @@ public struct SettingLine: Equatable, Sendable {
       }, as: UTF8.self)
   }
 
-  /// The value without quotes and comment; `nil` if a quotation mark is not closed.
+  /// Strips the quotes and trailing comment from a value. Returns `nil` for an unclosed quote.
   private static func value(of text: String) -> String? {
     let characters = Array(text.unicodeScalars)
     guard characters.first == "\"" else {
@@ -77,7 +77,8 @@ public struct SettingLine: Equatable, Sendable {
       }
       return PlainText.trimmed(string(characters[..<(comment ?? characters.endIndex)]))
     }
-    // Only a comment may follow the closing one, so a value can have quotation marks of its own.
+    // A quote closes the value only if a comment or the end of the line follows, so values can
+    // contain quotes.
     let end = characters.indices.dropFirst().first { i in
       let after = characters[(i + 1)...].first { !PlainText.isBlank($0) }
       return characters[i] == "\"" && (after == nil || after == "#")

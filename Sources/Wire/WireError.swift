@@ -1,17 +1,18 @@
-// WireError: why bytes could not be read. The only error that decoding throws.
-// Not here: what the bytes mean (the room that owns the message says so).
+// WireError: the only error type that decoding throws.
+//
+// Not here: the meaning of the bytes (defined by the module that owns the message).
 
-/// Why bytes could not be decoded.
+/// A decoding error.
 public enum WireError: Error, Equatable, Sendable {
-  /// The value needs `needed` bytes and `left` are there.
+  /// The value needs `needed` bytes, but only `left` remain.
   case truncated(needed: Int, left: Int)
-  /// A length prefix of `length` is above the `limit` of that field.
+  /// A length prefix exceeds the field's limit.
   case tooLong(length: Int, limit: Int)
-  /// `count` bytes follow the end of the value.
+  /// `count` unexpected bytes follow the value.
   case trailingBytes(count: Int)
-  /// A field holds a value that its type does not have (`what` names the field).
+  /// A field has an invalid value. The string names the field.
   case invalid(_ what: StaticString)
-  /// A checksum over the bytes differs from the stored one.
+  /// The computed checksum does not match the stored one.
   case checksum
 
   public static func == (a: WireError, b: WireError) -> Bool { "\(a)" == "\(b)" }

@@ -1,10 +1,10 @@
-// Array+Clear: emptying arrays that are used again and again.
+// Array+Clear: a fast way to empty arrays that are reused in a loop.
 //
-// Not here: arrays that are used once.
+// Not here: single-use arrays.
 
 extension Array {
-  /// Removes all elements and keeps the memory. An array that is empty already, as most are each time, costs one
-  /// comparison.
+  /// Removes all elements and keeps the capacity. The common case, an array that is already empty,
+  /// costs one comparison.
   @inlinable public mutating func clear() {
     if !isEmpty { removeAll(keepingCapacity: true) }
   }

@@ -1,19 +1,19 @@
-// Blocks: small tables of records of one type, one table per owner, with as many slots as the owner
-// has records.
+// Blocks: many small hash tables in one allocation, one per owner, each sized to its contents.
 //
-// It is the sparse (account x asset) table: an account that owns the thousandth asset alone has one
-// record, and most records lie where their index says, so a lookup is one comparison.
-// Invariants: a block's width is 0 or a power of two, at least the count of its records; a record
-// stands at the first vacant slot from its home on, and records are never taken out; slots in use
-// have an index, vacant ones -1.
-// Not here: who owns which block (the owner keeps its `Block`).
+// This implements the sparse (account x asset) table: an account that holds only asset 1,000 needs
+// only one record. Most records are in their home slot, so a lookup usually takes one comparison.
+// Invariants:
+//   * A block's width is 0 or a power of two, and at least its record count.
+//   * Collisions are resolved by linear probing. Records are never removed.
+//   * An occupied slot stores its record's index; a vacant slot stores -1.
+// Not here: the mapping from owners to blocks (each owner stores its `Block`).
 
-/// Where an owner's table lies.
+/// The location and size of one owner's table.
 @frozen
 public struct Block {
   @usableFromInline var base: Int32 = 0
   @usableFromInline var width: UInt16 = 0
-  /// How many records it has.
+  /// The number of records.
   @usableFromInline var count: UInt16 = 0
 
   @inlinable public init() {}
@@ -24,16 +24,16 @@ public struct Block {
     self.count = count
   }
 
-  // A table of up to four records may be full; a larger one keeps a quarter of its slots free.
+  // Tables of up to four slots may fill completely. Larger ones keep a quarter of their slots free.
   @inlinable var isFull: Bool { width <= 4 ? count == width : count >= width / 4 * 3 }
 }
 
-/// Storage of many blocks.
+/// Shared storage for many blocks.
 @frozen
 public struct Blocks<Record>: ~Copyable {
   @usableFromInline struct Cell {
     @usableFromInline var record: Record
-    /// -1: vacant.
+    /// The record's index, or -1 if the cell is vacant.
     @usableFromInline var index: Int32
 
     @inlinable init(record: Record, index: Int32) {
@@ -42,16 +42,16 @@ public struct Blocks<Record>: ~Copyable {
     }
   }
 
-  /// No index is as high: a block of that many records still has slots to spare.
+  /// The exclusive upper bound on indexes. A block with this many records still has free slots.
   @inlinable public static var indexMax: Int32 { 24_000 }
 
   @usableFromInline var cells: UnsafeMutablePointer<Cell>
   @usableFromInline var capacity: Int
   @usableFromInline var count = 0
-  /// Freed blocks by the power of two of their width.
+  /// Free lists of blocks, indexed by log2 of their width.
   @usableFromInline var freed: [[Int32]] = Array(repeating: [], count: 17)
-  /// Behind a pointer, because the size of `Blocks` must not depend on `Record`: else Swift 6.3
-  /// forgets the `deinit` when another module drops an exchange (found by the fuzzer's leak check).
+  /// Stored behind a pointer so that the size of `Blocks` does not depend on `Record`. Otherwise
+  /// Swift 6.3 skips `deinit`, and leaks, when another module destroys an `Exchange`.
   @usableFromInline let blank: UnsafeMutablePointer<Record>
   @usableFromInline let inPlace = InPlace()
 
@@ -69,7 +69,7 @@ public struct Blocks<Record>: ~Copyable {
     blank.deallocate()
   }
 
-  /// Prefetches the slot in which the record at `index` of `block` probably is.
+  /// Prefetches the home slot of `index` in `block`.
   @inlinable @inline(__always)
   public func prefetch(_ block: Block, _ index: Int32) {
     if block.width == 0 { return }
@@ -77,7 +77,7 @@ public struct Blocks<Record>: ~Copyable {
     Memory.prefetch(cells + home, bytes: MemoryLayout<Cell>.stride)
   }
 
-  /// The slot of the record at `index` of `block`, or -1 if there is none.
+  /// Returns the slot of the record with `index` in `block`, or -1 if there is none.
   @inlinable @inline(__always)
   public func find(_ block: Block, _ index: Int32) -> Int {
     if block.width == 0 { return -1 }
@@ -96,7 +96,7 @@ public struct Blocks<Record>: ~Copyable {
     return -1
   }
 
-  /// Whether `block` has a record of which `isWanted` says so.
+  /// Returns whether any record in `block` satisfies `isWanted`.
   @inlinable
   public func contains(_ block: Block, _ isWanted: (Record) -> Bool) -> Bool {
     for slot in Int(block.base)..<Int(block.base) + Int(block.width) where cells[slot].index >= 0 {
@@ -105,7 +105,7 @@ public struct Blocks<Record>: ~Copyable {
     return false
   }
 
-  /// The slot of the record at `index` of `block`, which is made if it is not there.
+  /// Returns the slot of the record with `index` in `block`, inserting a blank record if needed.
   @inlinable @inline(__always)
   public mutating func findOrInsert(_ block: inout Block, _ index: Int32) -> Int {
     let slot = find(block, index)
@@ -122,7 +122,7 @@ public struct Blocks<Record>: ~Copyable {
     return slot
   }
 
-  // The slot for a record that is not there yet.
+  // Returns the first vacant slot for a new record.
   @inlinable func vacancy(_ block: Block, _ index: Int32) -> Int {
     let mask = Int(block.width) - 1
     var step = Int(index) & mask
@@ -141,7 +141,7 @@ public struct Blocks<Record>: ~Copyable {
     block = wider
   }
 
-  // Vacant slots.
+  // Allocates `width` vacant slots and returns the first one.
   @inlinable mutating func take(width: Int) -> Int32 {
     let vacant = Cell(record: blank.pointee, index: -1)
     if let base = freed[width.trailingZeroBitCount].popLast() {
@@ -161,7 +161,7 @@ public struct Blocks<Record>: ~Copyable {
     capacity = larger
   }
 
-  /// The record in a slot that was found.
+  /// Accesses the record in a slot returned by `find` or `findOrInsert`.
   @inlinable public subscript(slot: Int) -> Record {
     @inline(__always) unsafeAddress {
       precondition(slot >= 0 && slot < count, "outside of the blocks")
@@ -173,7 +173,7 @@ public struct Blocks<Record>: ~Copyable {
     }
   }
 
-  // The record is the first thing in its cell.
+  // Relies on `record` being the first field of `Cell`.
   @inlinable @inline(__always)
   func pointer(_ slot: Int) -> UnsafeMutablePointer<Record> {
     UnsafeMutableRawPointer(cells + slot).assumingMemoryBound(to: Record.self)

@@ -1,24 +1,25 @@
-// DefinitionRows: definitions of which there are very many and which are seldom read, as the bytes of their rows, one
-// after the other in pages.
+// DefinitionRows: compact storage for numerous, rarely read definitions, kept as encoded rows in
+// pages.
 //
-// A struct of strings and arrays for each of a million keys took twice the memory. What an order needs of an account
-// or a key does not lie here (AccountState, KeyState).
-// Invariants: a row begins at a multiple of four, with how much fits there and how much there is; it lies in one page.
-// A row that is replaced by one that does not fit leaves its place unused, for good: but no row can outgrow its place
-// more than a thousand times, and those of today a few times at most.
-// Not here: layouts (RowValues), which definition has which number (AccountTable).
+// For a million API keys, structs of strings and arrays take twice as much memory. The fields that
+// order processing needs are stored elsewhere (AccountState, KeyState).
+// Invariants:
+//   * A row is 4-byte aligned, starts with its capacity and length, and never spans pages.
+//   * When a row outgrows its space, that space is never reused. The waste is bounded: a row can
+//     move at most about a thousand times, and current layouts move only a few times.
+// Not here: row layouts (RowValues), and how definitions are numbered (AccountTable).
 
-/// The bytes of numbered rows.
+/// Encoded rows, addressed by number.
 public struct DefinitionRows: ~Copyable {
   private static let pageBytes = 1 << 20
-  /// What fits, and what there is.
+  /// The size of the row header: capacity u16 and length u16.
   private static let headBytes = 4
-  /// What a row may have, so that little of a page is left unused.
+  /// The maximum row size. It limits the space wasted at the end of a page.
   public static let bytesMax = 4096
 
   private var pages = List<UnsafeMutableRawPointer>()
   private var pageUsed = DefinitionRows.pageBytes
-  /// Where each row begins, in units of four bytes.
+  /// The offset of each row, in units of four bytes.
   private var starts = List<UInt32>()
 
   public init() {}
@@ -27,16 +28,16 @@ public struct DefinitionRows: ~Copyable {
     for page in 0..<pages.count { pages[page].deallocate() }
   }
 
-  /// The memory that it takes.
+  /// The number of 1 MiB pages allocated.
   public var pageCount: Int { pages.count }
 
-  /// How many rows there are.
+  /// The number of rows.
   public var count: Int { starts.count }
 
-  /// Adds the next row.
+  /// Appends a row, which gets the next number.
   public mutating func append(_ row: [UInt8]) { starts.append(store(row)) }
 
-  /// Puts another row in the place of one.
+  /// Replaces a row, in place if the new one fits.
   public mutating func replace(_ number: Int, _ row: [UInt8]) {
     let start = address(starts[number])
     if row.count <= Int(start.load(as: UInt16.self)) {
@@ -46,7 +47,7 @@ public struct DefinitionRows: ~Copyable {
     }
   }
 
-  /// A copy of a row.
+  /// Returns a copy of a row.
   public subscript(number: Int) -> [UInt8] {
     let start = address(starts[number])
     return Array(
@@ -81,7 +82,7 @@ public struct DefinitionRows: ~Copyable {
 }
 
 extension UnsafeMutableRawPointer {
-  // All of some bytes, which may be none.
+  // Copies a buffer, which may be empty.
   fileprivate func copyMemory(from bytes: UnsafeRawBufferPointer) {
     guard let start = bytes.baseAddress else { return }
     copyMemory(from: start, byteCount: bytes.count)

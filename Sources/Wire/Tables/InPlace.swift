@@ -1,13 +1,13 @@
-// InPlace: a field that keeps the type it stands in at its address.
+// InPlace: a marker field that makes Swift pass the enclosing type by address.
 //
-// A large type of plain fields is copied, all of it, each time a method that does not change it is
-// called and not inlined: measured 1,360 bytes, several times a command. A type with a field whose
-// layout is not plain is passed by address instead.
-// Not here: what is kept in place (the owners).
+// Swift copies a large struct of plain fields on every call to a non-mutating method that is not
+// inlined. That was measured at 1,360 bytes, several times per command. An address-only field
+// prevents the copy.
+// Not here: the types that use it.
 
-/// Stands in tables that must not be copied on the way into a method.
+/// Add a field of this type to a large struct to stop method calls from copying the struct.
 public struct InPlace: ~Copyable, Sendable {
-  // An existential is always passed by address, and whatever holds one, too.
+  // An existential is address-only, and so is any type that contains one.
   private let nothing: any Sendable = ()
 
   public init() {}

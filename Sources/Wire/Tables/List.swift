@@ -1,17 +1,17 @@
-// List: a growing run of plain records, without reference counts.
+// List: a growable, uniquely owned array without reference counting.
 //
-// An array would be retained by each walk over it, and checked for other owners at each change; a list has one owner.
-// Invariants: the first `count` records are initialised; an index is checked, in release too.
-// Not here: slots that keep their place (Slab).
+// Unlike Array, it needs no retain when iterated and no uniqueness check when modified.
+// Invariants: the first `count` records are initialised. Indexes are bounds-checked, even in
+// release builds.
+// Not here: stable slots (Slab).
 
-/// A growing list of plain records.
+/// A growable list of plain records.
 @frozen
 public struct List<Record>: ~Copyable {
   @usableFromInline var base: UnsafeMutablePointer<Record>
   @usableFromInline var capacity: Int
   @usableFromInline var used = 0
 
-  /// How many records there are.
   @inlinable public var count: Int { used }
 
   @inlinable public init(capacity: Int = 16) {
@@ -19,14 +19,14 @@ public struct List<Record>: ~Copyable {
     base = Memory.take(self.capacity)
   }
 
-  /// `count` equal records.
+  /// Creates a list of `count` copies of `record`.
   @inlinable public init(repeating record: Record, count: Int) {
     self.init(capacity: count)
     base.initialize(repeating: record, count: count)
     used = count
   }
 
-  /// A copy of another list.
+  /// Creates a copy of another list.
   @inlinable public init(copying other: borrowing List) {
     self.init(capacity: other.count)
     base.initialize(from: other.base, count: other.count)
@@ -40,7 +40,7 @@ public struct List<Record>: ~Copyable {
 
   @inlinable public var isEmpty: Bool { used == 0 }
 
-  /// Adds a record. Amortised O(1).
+  /// Appends a record in amortised O(1) time.
   @inlinable @inline(__always)
   public mutating func append(_ record: Record) {
     if used == capacity { grow() }
@@ -48,7 +48,7 @@ public struct List<Record>: ~Copyable {
     used += 1
   }
 
-  /// The same, from where the record is: a large one is copied once.
+  /// Appends a record passed by reference, so that a large record is copied only once.
   @inlinable @inline(__always)
   public mutating func append(copying record: inout Record) {
     if used == capacity { grow() }
@@ -56,10 +56,10 @@ public struct List<Record>: ~Copyable {
     used += 1
   }
 
-  /// The records as an array: for answers that are rare.
+  /// A copy of the records as an array. Avoid it on hot paths.
   @inlinable public var array: [Record] { (0..<count).map { self[$0] } }
 
-  /// Takes the last record off, or answers `nil`.
+  /// Removes and returns the last record, or returns `nil` if the list is empty.
   @inlinable @inline(__always)
   public mutating func popLast() -> Record? {
     guard used > 0 else { return nil }
@@ -67,7 +67,7 @@ public struct List<Record>: ~Copyable {
     return (base + used).move()
   }
 
-  /// Empties it, keeping its memory.
+  /// Removes all records and keeps the capacity.
   @inlinable @inline(__always)
   public mutating func removeAll() {
     base.deinitialize(count: used)
@@ -85,7 +85,7 @@ public struct List<Record>: ~Copyable {
     }
   }
 
-  /// Prefetches a record, if there is one at the index.
+  /// Prefetches the record at `index`, if it exists.
   @inlinable @inline(__always)
   public func prefetch(_ index: Int) {
     if index >= 0, index < used {

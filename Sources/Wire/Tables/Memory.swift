@@ -1,27 +1,27 @@
-// Memory: where tables lie. Small ones come from the heap; large ones are blocks of their own, which grow without being
-// copied and are asked for in large pages.
+// Memory: the allocator for tables.
 //
-// Measured on a growing exchange: page faults and the copying of tables took a third of the time, and most of the rest
-// was waiting for addresses to be translated.
-// Invariant: who takes memory for so many records gives it back, and lets it grow, with that very number.
-// Not here: what lies in it (the owners).
+// Small tables use the heap. Large tables get their own mappings, which use huge pages and grow
+// without copying. Without this, page faults and copying took a third of the time on a growing
+// exchange, and TLB misses most of the rest.
+// Invariant: callers pass the exact allocated capacity when they grow or free a table.
+// Not here: the contents of the tables.
 
 import CLinux
 
-/// Memory for tables of records.
+/// Allocates, grows and frees memory for tables of records.
 public enum Memory {
-  /// Tables of fewer bytes come from the heap.
+  /// Tables smaller than this many bytes use the heap.
   private static let largeMin = 1 << 20
   private static let unit = 2 << 20
 
-  /// Room for `capacity` records; nothing is initialised.
+  /// Allocates uninitialised memory for `capacity` records.
   public static func take<Record>(_ capacity: Int) -> UnsafeMutablePointer<Record> {
     let bytes = capacity * MemoryLayout<Record>.stride
     if bytes < largeMin { return .allocate(capacity: capacity) }
     return block(cm_take(rounded(bytes)))
   }
 
-  /// More room for records, the first `count` of which are initialised. Large tables are not copied.
+  /// Grows a table whose first `count` records are initialised. Large tables are not copied.
   public static func grow<Record>(
     _ base: UnsafeMutablePointer<Record>, count: Int, from capacity: Int, to larger: Int
   ) -> UnsafeMutablePointer<Record> {
@@ -37,13 +37,13 @@ public enum Memory {
     return moved
   }
 
-  /// Gives memory back; nothing in it is initialised any more.
+  /// Frees a table. Its records must already be deinitialised.
   public static func give<Record>(_ base: UnsafeMutablePointer<Record>, _ capacity: Int) {
     let bytes = capacity * MemoryLayout<Record>.stride
     if bytes < largeMin { base.deallocate() } else { cm_give(base, rounded(bytes)) }
   }
 
-  /// Prefetches the cache line at `address`. Changes nothing and cannot fail.
+  /// Prefetches the cache line at `address`. This is only a hint and never faults.
   @inlinable @inline(__always)
   public static func prefetch(_ address: UnsafeRawPointer) { cm_fetch(address) }
 

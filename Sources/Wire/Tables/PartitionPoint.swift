@@ -1,9 +1,10 @@
-// PartitionPoint: binary search in what is sorted.
+// PartitionPoint: binary search in sorted collections.
 //
-// Not here: searches among stored rows, where each look can fail (Market).
+// Not here: searching stored rows, where each read can fail (Market).
 
 extension RandomAccessCollection where Index == Int {
-  /// The index of the first element that is not `isBefore`, or `endIndex`. All those that are have to come first.
+  /// Returns the index of the first element that does not satisfy `isBefore`, or `endIndex`. All
+  /// elements that satisfy it must come first.
   ///
   /// - Complexity: O(log n).
   @inlinable public func partitionPoint(_ isBefore: (Element) -> Bool) -> Int {

@@ -1,12 +1,13 @@
-// Slab: records of one type in one growing allocation, named by Int32 slots, reused last-in
-// first-out.
+// Slab: a pool of records in one growable allocation, addressed by Int32 slots. Freed slots are
+// reused in LIFO order.
 //
-// Invariants: a slot below `count` is initialised memory; every access checks its slot, in release
-// too (measured: the check is free). Records hold no references, so nothing is retained or released
-// on the way.
-// Not here: what the records mean, and which slots are in use (the owner knows).
+// Invariants:
+//   * Every slot below `count` is initialised.
+//   * Every access is bounds-checked, even in release builds; the check has no measurable cost.
+//   * Records contain no references, so access needs no reference counting.
+// Not here: the meaning of the records, and which slots are in use (the caller tracks that).
 
-/// A growing array of plain records with stable slots.
+/// A growable pool of plain records with stable slots.
 @frozen
 public struct Slab<Record>: ~Copyable {
   @usableFromInline var base: UnsafeMutablePointer<Record>
@@ -15,7 +16,7 @@ public struct Slab<Record>: ~Copyable {
   @usableFromInline var free = List<Int32>()
   @usableFromInline let inPlace = InPlace()
 
-  /// Slots ever used; all of them are initialised.
+  /// The number of slots ever allocated, including freed ones.
   @inlinable public var count: Int32 { bound }
 
   @inlinable public init(capacity: Int32 = 64) {
@@ -28,10 +29,10 @@ public struct Slab<Record>: ~Copyable {
     Memory.give(base, Int(capacity))
   }
 
-  /// Slots in use.
+  /// The number of slots in use.
   @inlinable public var used: Int { Int(bound) - free.count }
 
-  /// Stores a record in a free slot. Amortised O(1).
+  /// Stores a record in a free slot and returns the slot. Takes amortised O(1) time.
   @inlinable @inline(__always)
   public mutating func allocate(_ record: Record) -> Int32 {
     if let slot = free.popLast() {
@@ -45,8 +46,8 @@ public struct Slab<Record>: ~Copyable {
     return slot
   }
 
-  /// Stores a record; if the slot was used before, `keeping` may carry something over from its last
-  /// record.
+  /// Stores a record and returns its slot. If the slot is reused, `keeping` can copy fields from
+  /// its previous record.
   @inlinable @inline(__always)
   public mutating func allocate(_ record: Record, keeping: (inout Record, Record) -> Void) -> Int32
   {
@@ -57,8 +58,8 @@ public struct Slab<Record>: ~Copyable {
     return slot
   }
 
-  /// Makes `slot`, which another slab allocated, a slot of this one too, for records that hold no references:
-  /// what it holds is the caller's to write. Such slots are never released here.
+  /// Mirrors a slot that another slab allocated. The caller must initialise the record, which must
+  /// contain no references. Mirrored slots are never released in this slab.
   @inlinable @inline(__always)
   public mutating func follow(_ slot: Int32) {
     if slot < bound { return }
@@ -67,16 +68,16 @@ public struct Slab<Record>: ~Copyable {
     bound += 1
   }
 
-  /// Gives a slot back. Its record stays readable until the slot is used again.
+  /// Frees a slot. Its record remains readable until the slot is reused.
   @inlinable public mutating func release(_ slot: Int32) {
     precondition(UInt32(bitPattern: slot) < UInt32(bitPattern: bound), "release of no slot")
     free.append(slot)
   }
 
-  /// Leaves unused what was given back. For a planted bug.
+  /// Discards the free list. Used only by an injected bug.
   @inlinable public mutating func forgetFree() { free.removeAll() }
 
-  /// Prefetches a record, if there is one.
+  /// Prefetches the record in `slot`, if it exists.
   @inlinable @inline(__always)
   public func prefetch(_ slot: Int32) {
     if UInt32(bitPattern: slot) < UInt32(bitPattern: bound) {

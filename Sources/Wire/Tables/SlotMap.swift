@@ -1,14 +1,15 @@
-// SlotMap: from a 64-bit hash to slots, by open addressing with linear probing.
+// SlotMap: a hash index from 64-bit hashes to slots, using open addressing with linear probing.
 //
-// The map keeps 32 bits of the hash and the slot; whoever looks something up compares the record in
-// the slot, because equal hashes do not mean equal keys. Several slots may stand under one hash.
-// Invariants: at most half of the entries are taken; no tombstones (removal shifts back).
+// Each entry stores 32 bits of the hash and a slot. Several slots can share a hash, so the caller
+// must compare the key in each candidate record.
+// Invariants: the table is at most half full. Removal shifts entries back, so there are no
+// tombstones.
 // Not here: the keys.
 
 /// An open-addressing index into a slab.
 @frozen
 public struct SlotMap: ~Copyable {
-  /// A running lookup.
+  /// The state of a lookup in progress.
   @frozen
   public struct Probe {
     @usableFromInline var index: UInt32
@@ -22,15 +23,14 @@ public struct SlotMap: ~Copyable {
 
   @inlinable static var vacant: UInt64 { 0xFFFF_FFFF }
 
-  /// Upper half: tag. Lower half: slot, or all ones.
+  /// Each entry holds a tag in its upper half and a slot in its lower half (all ones if vacant).
   @usableFromInline var entries: UnsafeMutablePointer<UInt64>
   @usableFromInline var bits: UInt32
   @usableFromInline var mask: UInt32
-  /// How many entries there may be.
+  /// The entry count at which the table grows.
   @usableFromInline var limit: Int
   @usableFromInline var used = 0
 
-  /// How many entries there are.
   @inlinable public var count: Int { used }
 
   public init(bits: UInt32 = 6) {
@@ -50,11 +50,11 @@ public struct SlotMap: ~Copyable {
   @inlinable @inline(__always)
   func home(_ tag: UInt32) -> UInt32 { tag &>> (32 &- bits) }
 
-  /// Prefetches the entry of `hash`.
+  /// Prefetches the home entry of `hash`.
   @inlinable @inline(__always)
   public func prefetch(_ hash: UInt64) { Memory.prefetch(entries + Int(home(Self.tag(hash)))) }
 
-  /// The slot that a lookup of `hash` most likely finds, or -1.
+  /// Returns the first candidate slot for `hash`, or -1 if there is none.
   @inlinable @inline(__always)
   public func guess(_ hash: UInt64) -> Int32 {
     var probe = probe(hash)
@@ -68,7 +68,7 @@ public struct SlotMap: ~Copyable {
     return Probe(index: home(tag), tag: tag)
   }
 
-  /// The next slot that may be the one looked for, or `nil`.
+  /// Returns the next candidate slot, or `nil` if there are no more.
   @inlinable @inline(__always)
   public func next(_ probe: inout Probe) -> Int32? {
     while true {
@@ -89,7 +89,7 @@ public struct SlotMap: ~Copyable {
     used += 1
   }
 
-  /// Removes a slot that stands under `hash`.
+  /// Removes `slot`, which must have been inserted under `hash`.
   @inlinable public mutating func remove(_ hash: UInt64, _ slot: Int32) {
     let entry = UInt64(Self.tag(hash)) << 32 | UInt64(UInt32(bitPattern: slot))
     var hole = home(Self.tag(hash))
@@ -100,11 +100,11 @@ public struct SlotMap: ~Copyable {
     vacate(hole)
   }
 
-  /// Removes the slot that the lookup answered last.
+  /// Removes the slot that `next` returned last for this probe.
   @inlinable @inline(__always)
   public mutating func remove(at probe: Probe) { vacate((probe.index &- 1) & mask) }
 
-  // Empties an entry, and closes the gap.
+  // Empties an entry and shifts later entries back to close the gap.
   @inlinable @inline(__always)
   mutating func vacate(_ index: UInt32) {
     var hole = index
@@ -114,7 +114,7 @@ public struct SlotMap: ~Copyable {
       let moved = entries[Int(scan)]
       if moved & Self.vacant == Self.vacant { break }
       let wanted = home(UInt32(moved >> 32))
-      // The entry may fill the hole unless its home lies cyclically between the hole and itself.
+      // Move the entry into the hole unless its home is cyclically between the hole and the entry.
       if (scan &- wanted) & mask >= (scan &- hole) & mask {
         entries[Int(hole)] = moved
         hole = scan

@@ -1,22 +1,23 @@
-// WordMap: from 64-bit fingerprints to words, by open addressing with linear probing.
+// WordMap: maps 64-bit fingerprints to 64-bit values, using open addressing with linear probing.
 //
-// Less work than a dictionary and no more memory: a dictionary hashes its keys against those who choose them, and these
-// are hashes already.
-// Invariants: at most three quarters of the entries are taken; a key of 0 stands as 1; nothing is taken out.
-// Not here: what the words mean.
+// It is faster than Dictionary and no larger. Dictionary hashes its keys to resist collision
+// attacks, but these keys are already hashes.
+// Invariants: the table is at most three quarters full. Key 0 is stored as 1. Entries are never
+// removed.
+// Not here: the meaning of the values.
 
-/// Words by fingerprint.
+/// A map from 64-bit fingerprints to 64-bit values.
 public struct WordMap: ~Copyable {
-  // Not private: the compiler refers to it from other modules, where it makes room for a `List` of these.
+  // Not private, because the compiler refers to this type when other modules lay out the `List`.
   struct Entry: BitwiseCopyable {
-    /// 0: vacant.
+    /// The key, or 0 if the entry is vacant.
     var key: UInt64 = 0
     var word: UInt64 = 0
   }
 
   private var entries: List<Entry>
   private var bits: UInt32
-  /// How many words there are.
+  /// The number of entries.
   public private(set) var count = 0
 
   public init(bits: UInt32 = 6) {
@@ -24,13 +25,13 @@ public struct WordMap: ~Copyable {
     entries = List(repeating: Entry(), count: 1 << Int(bits))
   }
 
-  /// The word of `key`, or `nil`.
+  /// Returns the value for `key`, or `nil` if there is none.
   public subscript(key: UInt64) -> UInt64? {
     let at = find(key)
     return entries[at].key == 0 ? nil : entries[at].word
   }
 
-  /// Sets the word of `key`.
+  /// Sets the value for `key`.
   public mutating func set(_ key: UInt64, _ word: UInt64) {
     if count >= entries.count / 4 * 3 { grow() }
     let at = find(key)
@@ -41,7 +42,7 @@ public struct WordMap: ~Copyable {
     entries[at].word = word
   }
 
-  // Where `key` stands, or would stand.
+  // Returns the position of `key`, or the position at which it would be inserted.
   private func find(_ key: UInt64) -> Int {
     let key = max(1, key)
     let mask = entries.count - 1
