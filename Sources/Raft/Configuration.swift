@@ -1,21 +1,25 @@
-// Configuration: who votes and who only follows, with both halves of a joint change (paper, section 6).
+// Configuration: the cluster's voters and learners, including both halves of a joint configuration
+// (Raft paper, section 6).
 //
-// Invariants (checked at construction):
-//   * 1 to 7 voters, ids unique, a node in both halves is the same member, no learner is a voter
-//   * a promotion names a learner, and what it replaces is a voter; never within a joint change
-//   * `highestID` is at or above every id but those of readers, so that an id of a removed node is never given again
-//   * readers are learners
-// Not here: how it changes (Consensus+Membership).
+// Invariants (checked by the initialiser):
+//   * There are 1 to 7 voters, ids are unique, and no learner is also a voter. A node in both
+//     halves is the same member in each.
+//   * A promotion names a learner, and can replace only a voter. A joint configuration has no
+//     promotion.
+//   * `highestID` is at least every member's id, excluding read replicas, so the id of a removed
+//     node is never reused.
+//   * Read replicas are always learners.
+// Not here: membership changes (Consensus+Membership).
 
 import Wire
 
 /// A member of the cluster.
 public struct Member: Hashable, Sendable {
   public var id: NodeID
-  /// Drawn at random by an empty data directory. A node that lost its disk comes back with another
-  /// one and is refused.
+  /// A random number generated when the data directory is created. A node that lost its disk
+  /// returns with a different incarnation and is rejected.
   public var incarnation: UInt64
-  /// Where its peers reach it, `host:port`. Empty: the nodes know it from their own settings.
+  /// The node's peer address as `host:port`. If empty, peers use the address in their own settings.
   public var address: String
 
   public init(id: NodeID, incarnation: UInt64, address: String = "") {
@@ -25,13 +29,13 @@ public struct Member: Hashable, Sendable {
   }
 }
 
-/// The members, sorted by id.
+/// The cluster's members. Each set is sorted by id.
 public struct Configuration: Hashable, Sendable {
-  /// A learner that becomes a voter once it has caught up. It stands in the configuration, so that
-  /// every later leader goes on with it.
+  /// A learner that becomes a voter once it has caught up. It is recorded in the configuration so
+  /// that a later leader can complete the promotion.
   public struct Promotion: Hashable, Sendable {
     public var learner: NodeID
-    /// The voter that it takes the place of, in the same step.
+    /// The voter to remove in the same step, if any.
     public var replacing: NodeID?
 
     public init(learner: NodeID, replacing: NodeID? = nil) {
@@ -42,7 +46,7 @@ public struct Configuration: Hashable, Sendable {
 
   public static let votersMax = 7
   public static let learnersMax = 64
-  /// The longest address of a member, in bytes.
+  /// The maximum length of a member's address, in bytes.
   public static let addressBytesMax = 256
 
   public private(set) var voters: [Member]
@@ -50,13 +54,14 @@ public struct Configuration: Hashable, Sendable {
   public private(set) var outgoing: [Member]
   public private(set) var learners: [Member]
   public private(set) var promotion: Promotion?
-  /// The highest id that was ever a member's, readers aside. New members get higher ones.
+  /// The highest id that any member has had, excluding read replicas. New members need a higher id.
   public private(set) var highestID: NodeID
-  /// Which cluster this is, of those that go back to one genesis: 0 for the first, else what was drawn when it was
-  /// begun anew from a single node. Members of two of them refuse each other.
+  /// Distinguishes clusters that share a genesis. It is 0 for the original cluster, and is
+  /// generated when a new cluster is recovered from a single node. Nodes of different lineages
+  /// reject each other.
   public private(set) var lineage: UInt64
 
-  /// `nil` if the sets break the invariants.
+  /// Returns `nil` if the arguments violate the invariants.
   public init?(
     voters: [Member], outgoing: [Member] = [], learners: [Member] = [],
     promotion: Promotion? = nil, highestID: NodeID = NodeID(0), lineage: UInt64 = 0
@@ -85,42 +90,45 @@ public struct Configuration: Hashable, Sendable {
     self.lineage = lineage
   }
 
-  /// Whether decisions need a majority of two sets of voters.
+  /// Whether decisions require a majority of both the old and the new voters.
   public var isJoint: Bool { !outgoing.isEmpty }
 
-  /// Every member once: voters, then leaving voters, then learners.
+  /// All members without duplicates: voters, then outgoing voters, then learners.
   public var members: [Member] {
     voters + outgoing.filter { old in !voters.contains { $0.id == old.id } } + learners
   }
 
-  /// Whether a node votes, in either half.
+  /// Returns whether the node is a voter in either half of the configuration.
   public func isVoter(_ id: NodeID) -> Bool {
     for voter in voters where voter.id == id { return true }
     for voter in outgoing where voter.id == id { return true }
     return false
   }
 
-  /// The member with this id, in whichever set it is.
+  /// Returns the voter or learner with this id.
   public func member(_ id: NodeID) -> Member? {
     (voters + outgoing + learners).first { $0.id == id }
   }
 
-  /// The incarnation that the configuration knows for a node, in whichever set it is.
+  /// Returns the incarnation of the voter or learner with this id.
   public func incarnation(of id: NodeID) -> UInt64? { member(id)?.incarnation }
 
-  /// Whether `next` may follow this one: the voters stay, or a joint change begins from them, or a
-  /// joint change ends with its new voters. Then any two quorums of the two overlap.
+  /// Returns whether `next` can safely follow this configuration, so that their quorums overlap.
+  /// That holds if the voters are unchanged, `next` enters a joint configuration from the current
+  /// voters, or `next` leaves a joint configuration with its new voters.
   public func maySucceed(with next: Configuration) -> Bool {
     if next.voters == voters, next.outgoing == outgoing { return true }
     if isJoint { return !next.isJoint && next.voters == voters }
     return next.isJoint && next.outgoing == voters
   }
 
-  // MARK: Bytes
+  // MARK: Encoding
 
-  /// The payload of a configuration entry: version u16 (3; 2 without a lineage), then the three sets,
-  /// each a count u16 and for each member id u64, incarnation u64, address text; then the promotion
-  /// (learner u64, replaced u64, 0 for none), the highest id u64, and the lineage u64 in version 3.
+  /// The payload of a configuration entry.
+  ///
+  /// Layout: version u16 (3, or 2 if the lineage is 0); voters, outgoing voters and learners, each
+  /// as a count u16 followed by members (id u64, incarnation u64, address text); promotion (learner
+  /// u64, replaced voter u64; 0 for none); highest id u64; lineage u64 (version 3 only).
   public var encoded: [UInt8] {
     var writer = ByteWriter(capacity: 256)
     writer.u16(lineage == 0 ? 2 : 3)
@@ -139,7 +147,7 @@ public struct Configuration: Hashable, Sendable {
     return writer.bytes
   }
 
-  /// Reads what `encoded` writes, and version 1 (without addresses, promotion and highest id).
+  /// Decodes versions 1 to 3. Version 1 has no addresses, promotion or highest id.
   public init(decoding bytes: [UInt8]) throws(WireError) {
     var reader = ByteReader(bytes)
     let version = try reader.u16()

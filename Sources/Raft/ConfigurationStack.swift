@@ -1,12 +1,14 @@
-// ConfigurationStack: which configuration is in force: the latest in the log, committed or not.
+// ConfigurationStack: tracks the effective configuration, which is the latest one in the log
+// whether or not it is committed.
 //
-// Invariants: indexes grow; truncating the log pops what it takes away; the bottom is never popped.
-// Not here: how a change is proposed.
+// Invariants: indexes increase. Truncating the log pops the truncated configurations, but never the
+// bottom one.
+// Not here: proposing changes (Consensus+Membership).
 
-/// The configurations that truncation may still bring back, newest last.
+/// The effective configuration and the earlier ones that log truncation could restore, newest last.
 @usableFromInline struct ConfigurationStack: Sendable {
   @usableFromInline var items: [(index: LogIndex, configuration: Configuration)] = []
-  /// Whether the one in force is in the log, and not only given by `activate`.
+  /// Whether the effective configuration came from the log instead of from `activate`.
   private(set) var isLogged: Bool
 
   init(_ configuration: Configuration?, at index: LogIndex) {
@@ -16,7 +18,7 @@
 
   @inlinable var isEmpty: Bool { items.isEmpty }
   @inlinable var effective: Configuration? { items.last?.configuration }
-  /// The one before the one in force, if truncation may bring it back.
+  /// The previous configuration, if truncation could still restore it.
   var previous: Configuration? { items.count > 1 ? items[items.count - 2].configuration : nil }
   var effectiveIndex: LogIndex { items.last?.index ?? .zero }
 
@@ -25,7 +27,8 @@
     items.append((.zero, configuration))
   }
 
-  /// Takes an entry that joined the log. Returns whether it may follow the one before.
+  /// Records a newly appended entry. Returns `false` if it is a configuration that cannot safely
+  /// follow the previous one.
   @discardableResult
   mutating func appended(_ entry: Entry) -> Bool {
     guard entry.kind == .configuration else { return true }
@@ -38,14 +41,15 @@
     return isSound
   }
 
-  /// Forgets what came after `index`. The first configuration ever stays in force, as if activated.
+  /// Drops the configurations after `index`. The oldest one stays effective, as if it had been set
+  /// by `activate`.
   mutating func truncated(after index: LogIndex) {
     while items.count > 1, let last = items.last, last.index > index { items.removeLast() }
     if items.count == 1, items[0].index > index { items[0].index = .zero }
     if effectiveIndex == .zero { isLogged = false }
   }
 
-  /// Entries up to `commit` stay: older configurations are not needed any more.
+  /// Drops the configurations that a committed one has superseded.
   mutating func settle(upTo commit: LogIndex) {
     while items.count > 1, items[1].index <= commit { items.removeFirst() }
   }

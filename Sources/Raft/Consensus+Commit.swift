@@ -1,17 +1,19 @@
-// Consensus+Commit: what is durable, what is committed, and whether the leader still leads.
+// Consensus+Commit: tracks durability, advances the commit index, and runs heartbeats and
+// check-quorum.
 //
 // Invariants:
-//   * an entry counts for a node only when it is durable there, the leader's own too
-//   * only entries of the leader's own term are committed by counting; earlier ones follow
-//     (paper, section 5.4.2 and figure 8)
-//   * a leader that has not heard a quorum for an election timeout, or whose disk hangs that long,
-//     stops leading and sends nothing more
-// Not here: applying (Replica).
+//   * A node counts towards a quorum only for entries that are durable on it. This includes the
+//     leader.
+//   * Only entries of the leader's current term are committed by counting replicas. Earlier entries
+//     commit with them (Raft paper, section 5.4.2 and figure 8).
+//   * A leader steps down and stops sending if, for an election timeout, it has not heard from a
+//     quorum or its disk has hung.
+// Not here: applying entries (Replica).
 
 extension Consensus {
-  /// Reports that `LogWrite`s up to and including `sequence` are durable.
+  /// Reports that all `LogWrite`s up to and including `sequence` are durable.
   ///
-  /// - Precondition: a write of that sequence was handed out.
+  /// - Precondition: The write with this sequence number was emitted in `Output.writes`.
   public mutating func logPersisted(_ sequence: UInt64, _ out: inout Output) {
     precondition(sequence <= handedOut.lastSequence, "a write is durable that was never handed out")
     guard sequence > handedOut.persistedSequence else { return }
@@ -33,7 +35,8 @@ extension Consensus {
     finish(&out)
   }
 
-  /// How far a member's log equals this leader's, durably. Leader only; else `nil`.
+  /// Returns the highest index known to be durably replicated on `node`, or `nil` if this node is
+  /// not the leader.
   public func matchIndex(of node: NodeID) -> LogIndex? {
     guard role == .leader else { return nil }
     if node == id { return durableIndex }
@@ -45,7 +48,7 @@ extension Consensus {
     return position(of: node).map { progress[$0].match } ?? .zero
   }
 
-  /// The last entry that a quorum holds durably.
+  /// Returns the highest index that is durable on a quorum.
   private func reachedByQuorum(_ configuration: Configuration) -> LogIndex {
     let last = log.last.index.value
     if durableIndex.value < last, has(.countSelfBeforeDurable) {
@@ -67,7 +70,8 @@ extension Consensus {
     return LogIndex(Quorum.reached(configuration) { match($0).value })
   }
 
-  /// Commits what a quorum has; tells the followers. Returns whether the commit index grew.
+  /// Commits the entries that a quorum has stored and notifies the followers. Returns whether the
+  /// commit index advanced.
   @discardableResult
   mutating func advanceCommit(_ out: inout Output) -> Bool {
     guard let configuration = configurations.effective else { return false }
@@ -89,8 +93,9 @@ extension Consensus {
     return true
   }
 
-  /// Logs are kept for every member that was heard lately, learners too, and for one that is sent a
-  /// snapshot: from where the snapshot may end, for a bounded time.
+  /// Advances the index up to which logs may be compacted. Entries are retained for every recently
+  /// active member, including learners. For a member that is fetching a snapshot, the entries after
+  /// the snapshot's base are retained for a limited time.
   mutating func advanceCompactable() {
     guard role == .leader else { return }
     var floor = min(commit, durableIndex)
@@ -106,8 +111,8 @@ extension Consensus {
     compactable = max(compactable, floor)
   }
 
-  /// Whether the log after a snapshot that a member is sent is kept: for `floorTicks` from its last sign of progress,
-  /// and for `snapshotFloors` times that at most.
+  /// Returns whether to retain the log for a member that is fetching a snapshot. Retention ends
+  /// `floorTicks` after its last progress report, or after `snapshotFloors * floorTicks` in total.
   private func isKeptFor(_ member: Progress) -> Bool {
     let patience = UInt64(settings.floorTicks)
     return now - member.snapshotHeard <= patience
@@ -116,22 +121,22 @@ extension Consensus {
 
   private static let snapshotFloors: UInt64 = 36
 
-  /// Whether the log is kept for a member that is sent a snapshot. Leader only.
+  /// Whether the leader is retaining its log for a member that is fetching a snapshot.
   public var keepsLogForSnapshot: Bool {
     progress.contains { $0.state == .snapshot && isKeptFor($0) }
   }
 
-  /// A member still fetches its snapshot: the log after that is kept for longer.
+  /// Reports that a member is still fetching its snapshot, which extends log retention for it.
   public mutating func snapshotGoesOn(to node: NodeID) {
     guard role == .leader, let i = position(of: node) else { return }
-    // After a silence in which its log was given up this is another attempt.
+    // If retention had already lapsed, treat this as a new attempt.
     if now - progress[i].snapshotHeard > UInt64(settings.floorTicks) {
       progress[i].snapshotSince = now
     }
     progress[i].snapshotHeard = now
   }
 
-  // MARK: A leader's time
+  // MARK: Leader ticks
 
   mutating func tickLeader(_ out: inout Output) {
     if isDiskHanging, !has(.ignoreHangingDisk) {
@@ -152,7 +157,7 @@ extension Consensus {
     tendPriority(&out)
   }
 
-  /// For how many ticks no quorum (this node included) has been heard.
+  /// The number of ticks since a quorum, including this node, was last heard from.
   @inline(__always) var silence: UInt64 {
     guard let configuration = configurations.effective else { return UInt64.max }
     let heard = Quorum.reached(configuration) { node in
@@ -161,8 +166,8 @@ extension Consensus {
     return now - heard
   }
 
-  /// Starts a new round: one heartbeat to each member. Answers to it prove that this node led when
-  /// the round began.
+  /// Starts a new round by sending a heartbeat to every member. Responses from a quorum prove that
+  /// this node was the leader when the round started.
   mutating func sendHeartbeats(_ out: inout Output) {
     leading.heartbeatElapsed = 0
     leading.round += 1
@@ -196,7 +201,7 @@ extension Consensus {
       progress[i].probeSent = false
       replicate(to: i, &out)
     case .replicate:
-      // Something is unanswered: ask at the end of it, so that a lost message is noticed.
+      // If appends are unacknowledged, send an empty one after them to detect a lost message.
       let isUnanswered = progress[i].match.next < progress[i].next
       if !replicate(to: i, &out), isUnanswered { sendTail(to: i, &out) }
     }
@@ -204,10 +209,11 @@ extension Consensus {
     continueTransfer(&out)
   }
 
-  /// A log shorter than what its node acknowledged before the heartbeat left: the node lost
-  /// entries. It counts for less now, and gets them again.
-  /// One that says that its log is damaged is believed at once, and nothing that it acknowledged is:
-  /// what is left may end in entries that were replaced since.
+  /// Detects a follower that lost entries, and lowers its match index so that they are resent.
+  ///
+  /// A follower has lost entries if its log is shorter than the index it acknowledged before the
+  /// heartbeat was sent. If it reports a suspect log, its match index is reset to zero at once,
+  /// because the surviving log may end in entries that were later overwritten.
   private mutating func noticeLoss(_ i: Int, _ response: Message.HeartbeatResponse) {
     let isNew = response.isSuspect && !progress[i].isSuspect
     progress[i].isSuspect = response.isSuspect
@@ -227,7 +233,7 @@ extension Consensus {
     }
   }
 
-  /// Everything that ends with leadership.
+  /// Fails pending reads and discards the leader's state.
   mutating func abandonLeadership(_ out: inout Output) {
     precondition(role == .leader)
     failReads(&out)

@@ -1,28 +1,33 @@
-// Consensus+Election: who leads: timeouts, pre-votes, votes, and what a new leader does first.
+// Consensus+Election: leader election: timeouts, pre-votes, votes and a new leader's first entries.
 //
 // Invariants:
-//   * one vote a term, durable before it is told; a candidate's own vote counts once durable
-//   * a node that hears a leader, and a leader itself, answer no campaign but a transfer's
-//     (stickiness); a pre-vote changes nothing at its receiver (thesis, section 9.6)
-//   * only voters campaign, and those that an uncommitted configuration takes out; none whose disk hangs
-// Not here: giving up leadership (Consensus+Commit), transfers (Consensus+Transfer).
+//   * A node votes once per term, and the vote is durable before it is sent. A candidate's own vote
+//     counts only once it is durable.
+//   * A leader, or a node that recently heard from one, grants no votes except for a leadership
+//     transfer (leader stickiness).
+//   * A pre-vote changes neither the term nor the vote of its receiver (Raft thesis, section 9.6).
+//   * Only voters campaign, including those whose removal is not yet committed. A node whose disk
+//     hangs does not campaign.
+// Not here: stepping down (Consensus+Commit), and leadership transfer (Consensus+Transfer).
 
 extension Consensus {
-  /// Whether a leader was heard within an election timeout.
+  /// Whether this node is the leader or has heard from one within the election timeout.
   var isSticky: Bool {
     role == .leader || (leader != nil && election.elapsed < settings.electionTicks)
   }
 
-  /// Starts a new wait of 1 to 2 election timeouts, drawn anew.
+  /// Restarts the election timer with a random duration of one to two election timeouts.
   mutating func resetElectionTimer() {
     election.elapsed = 0
     election.timeout = settings.electionTicks + Int(jitter.next() % UInt64(settings.electionTicks))
     if !priorities.isEmpty || settings.priority != 100 { election.timeout += priorityWait() }
   }
 
-  /// The connection to `peer` was closed by the other side. If it carried this term's heartbeats,
-  /// this node forgets its leader and campaigns soon, ordered by priority and id; once a term. A heartbeat of
-  /// that leader restores trust in it. Safe because reads use confirmation rounds, not leases.
+  /// Reports that `peer` closed its connection.
+  ///
+  /// If `peer` is the leader, this node campaigns early, at most once per term. Followers stagger
+  /// their campaigns by priority and id, and a heartbeat from the leader cancels the early
+  /// election. This is safe because reads rely on heartbeat rounds, not on leases.
   public mutating func peerLost(_ peer: NodeID, _ out: inout Output) {
     guard let configuration = configurations.effective, role == .follower, leader == peer,
       election.lostTerm != term
@@ -50,9 +55,9 @@ extension Consensus {
     }
   }
 
-  /// Whether this node may ask for votes: it is a voter, its disk works and its log is whole. One that
-  /// a configuration takes out still may until it knows that to be committed: it may be the only one
-  /// whose log is long enough (thesis, section 4.2.2).
+  /// Whether this node may campaign: it must be a voter with a working disk and an intact log. A
+  /// voter that is being removed may campaign until it knows that the removal is committed, because
+  /// it may be the only node with an up-to-date log (Raft thesis, section 4.2.2).
   @inline(__always) var mayCampaign: Bool {
     guard !holdsBack, let configuration = configurations.effective else { return false }
     let isLeaving =
@@ -62,7 +67,7 @@ extension Consensus {
     return isWhole && !isDiskHanging
   }
 
-  /// Whether the oldest write is not durable after a whole election timeout.
+  /// Whether the oldest pending write has taken longer than an election timeout.
   var isDiskHanging: Bool {
     guard let oldest = handedOut.pendingWrites.first else { return false }
     return now - oldest.tick > UInt64(settings.electionTicks)
@@ -84,14 +89,16 @@ extension Consensus {
     }
   }
 
-  /// After a lost connection the first attempts follow each other at once: 2 to 6 ticks.
+  /// Shortens the election timeout to 2 to 6 ticks for the first attempts after the leader
+  /// disconnects.
   private mutating func hurry() {
     guard election.hurriedAttempts > 0 else { return }
     election.hurriedAttempts -= 1
     election.timeout = 2 + Int(jitter.next() % 5)
   }
 
-  /// Takes the next term and asks for votes, once its own is durable.
+  /// Increments the term and requests votes. The requests are sent once this node's own vote is
+  /// durable.
   mutating func startElection(transfer: Bool, _ out: inout Output) {
     let hurried = election.hurriedAttempts
     becomeFollower(term.next, leader: nil, &out)
@@ -112,7 +119,7 @@ extension Consensus {
     if settings.planted.bug == .voteBeforeDurable { election.votes.record(id, granted: true) }
   }
 
-  /// Counts the candidate's own vote, now that it is durable.
+  /// Counts the candidate's own vote once it is durable.
   mutating func countOwnVote(_ out: inout Output) {
     guard role == .candidate, election.sequence <= handedOut.persistedSequence else { return }
     election.votes.record(id, granted: true)
@@ -144,7 +151,7 @@ extension Consensus {
     return Quorum.result(configuration, election.votes)
   }
 
-  /// The other voters, of both halves of a joint configuration.
+  /// The other voters, from both halves of a joint configuration.
   private var otherVoters: [NodeID] {
     guard let configuration = configurations.effective else { return [] }
     var ids = configuration.voters.map(\.id).filter { $0 != id }
@@ -154,9 +161,10 @@ extension Consensus {
     return ids
   }
 
-  // MARK: Answers
+  // MARK: Granting votes
 
-  /// Whether a candidate's log is at least as up to date as this one (paper, section 5.4.1).
+  /// Returns whether a candidate's log is at least as up to date as this node's (Raft paper,
+  /// section 5.4.1).
   private mutating func isUpToDate(_ last: EntryID) -> Bool {
     guard mayVoteThoughSuspect(last) else { return false }
     if last >= log.last { return true }
@@ -178,7 +186,7 @@ extension Consensus {
     }
     if election.hurriedAttempts > 0, role == .follower {
       pass(.campaignHeldForAnother)
-      election.elapsed = 0  // Who supports another campaign holds its own.
+      election.elapsed = 0  // Delay this node's campaign in favour of the other one.
       election.timeout = max(election.timeout, 6)
     }
     out.messages.append(
@@ -203,17 +211,17 @@ extension Consensus {
     }
   }
 
-  /// A repeated request gets the same answer, unless the first one still waits for the disk.
+  /// Grants the same vote again for a repeated request, unless the vote is not yet durable.
   private mutating func repeatVote(_ candidate: NodeID, _ out: inout Output) {
     guard isHardStateDurable else { return }
     pass(.voteRepeated)
     send(.voteResponse(granted: true), to: candidate, &out)
   }
 
-  // MARK: A new leader
+  // MARK: Becoming leader
 
-  /// Takes office: nothing is known about the followers, and a first entry of this term lets it
-  /// commit (paper, section 8). The first leader of all also writes the configuration down.
+  /// Resets follower progress and appends a no-op entry, which lets the leader commit in its new
+  /// term (Raft paper, section 8). The cluster's first leader also logs the initial configuration.
   private mutating func becomeLeader(_ out: inout Output) {
     precondition(role == .candidate && vote == id, "only an elected candidate leads")
     guard let configuration = configurations.effective else {

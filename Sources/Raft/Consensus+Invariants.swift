@@ -1,16 +1,17 @@
-// Consensus+Invariants: what must hold after every call. Kept in release builds: O(1), no allocation.
+// Consensus+Invariants: the invariants that are checked after every call.
 //
-// A broken invariant stops the process: a node that contradicts itself must not go on voting.
-// Not here: invariants between nodes (the simulation in the tests holds those).
+// The checks take O(1) time, do not allocate, and stay enabled in release builds. A violation stops
+// the process, because a node with inconsistent state must not keep voting.
+// Not here: invariants across nodes, which the simulation tests check.
 
 extension Consensus {
-  /// A precondition that deliberately planted faults may break, so that the tests' checkers find
-  /// them and not the trap.
+  /// A precondition that is disabled while a bug is injected, so that the tests' checkers detect
+  /// the bug instead of the process trapping.
   func require(_ condition: @autoclosure () -> Bool, _ message: StaticString) {
     if settings.planted.bug == nil, !condition() { preconditionFailure("\(message)") }
   }
 
-  /// Checks the node against itself.
+  /// Traps if this node's state is inconsistent.
   @inline(__always) func checkInvariants() {
     let last = log.last
     require(durableIndex <= last.index, "durable beyond the last entry")

@@ -1,15 +1,17 @@
-// Consensus+Membership: changing who votes: joint consensus, learner first (paper, section 6; thesis 4.3).
+// Consensus+Membership: membership changes by joint consensus. New nodes join as learners first
+// (Raft paper, section 6; thesis, section 4.3).
 //
 // Invariants:
-//   * a configuration is in force from the moment it is in the log, committed or not
-//   * a leader appends one only when the one before is committed, and committed in its own term
-//   * voters change only through a joint configuration, and whoever leads leaves it
-//   * a refused change changes nothing
-// Not here: what a configuration is (Configuration), and truncating one (Consensus+Replication).
+//   * A configuration takes effect as soon as it is appended to the log.
+//   * A leader appends a configuration only after the previous one is committed and the leader has
+//     committed an entry in its own term.
+//   * Voters change only through a joint configuration, and any later leader completes the change.
+//   * A rejected change has no effect.
+// Not here: the configuration type (Configuration), and truncation (Consensus+Replication).
 
 extension Consensus {
-  /// Begins a change of the members. It is carried on by this leader, or by any later one, until the
-  /// configuration in force says that it is done. Returns the configuration entry that begins it.
+  /// Starts a membership change and returns the id of its first configuration entry. This leader or
+  /// a later one performs the remaining steps.
   public mutating func changeMembership(
     _ change: MembershipChange, _ out: inout Output
   ) throws(MembershipRefusal) -> EntryID {
@@ -25,7 +27,7 @@ extension Consensus {
     return entry
   }
 
-  /// Each member as this node sees it; lags and contacts are known to the leader only.
+  /// The status of each member. Only the leader knows replication progress and last contact.
   public var members: [MemberStatus] {
     guard let configuration = configurations.effective else { return [] }
     return configuration.members.map { member in
@@ -60,15 +62,16 @@ extension Consensus {
     }
   }
 
-  /// The members of the configuration in force and, until that is committed, of the one before: whoever leaves may lead
-  /// until then, and waits for acknowledgements. A node that both name is here once.
+  /// The members that this node must stay connected to, without duplicates. Until the effective
+  /// configuration is committed this includes the previous members, because a departing node may
+  /// still be the leader and need acknowledgements.
   public var contacts: [Member] {
     guard let present = configurations.effective?.members else { return [] }
     let former = configurations.previous?.members ?? []
     return present + former.filter { old in !present.contains { $0.id == old.id } }
   }
 
-  // MARK: Judging a request
+  // MARK: Validating a change
 
   private mutating func judge(
     _ change: MembershipChange
@@ -165,7 +168,7 @@ extension Consensus {
     return present.removing(voter: node)
   }
 
-  /// Refuses voters of which no majority answers: nothing could be committed with them.
+  /// Throws unless a majority of `voters` is responsive, since otherwise nothing could commit.
   private func judge(quorum voters: [NodeID], assuming: NodeID?) throws(MembershipRefusal) {
     let answering = voters.filter { $0 == assuming || answers($0) }
     guard answering.count * 2 > voters.count else {
@@ -174,23 +177,23 @@ extension Consensus {
     }
   }
 
-  /// Whether a node was heard within an election timeout. Leader only.
+  /// Returns whether `node` has responded within the election timeout. Valid only on the leader.
   func answers(_ node: NodeID) -> Bool {
     if node == id { return true }
     return position(of: node).map { now - progress[$0].contact <= UInt64(settings.electionTicks) }
       ?? false
   }
 
-  /// Whether a member keeps up: it has everything, or had it within each of the last intervals.
+  /// Returns whether a member has the whole log, or kept up during the last heartbeat interval.
   func hasCaughtUp(_ i: Int) -> Bool {
     progress[i].state == .replicate && !progress[i].isSuspect
       && (progress[i].match == log.last.index || progress[i].caughtUpIntervals > 0)
   }
 
-  // MARK: Carrying a change on
+  // MARK: Completing a change
 
-  /// Appends a configuration and follows the members that it names. Those that it drops get it too,
-  /// once, so that they stop campaigning.
+  /// Appends a configuration and starts tracking its members. Removed members are also sent the
+  /// entry once, so that they stop campaigning.
   mutating func append(_ next: Configuration, _ out: inout Output) -> EntryID {
     require(
       configurations.effectiveIndex <= commit, "a second configuration that is not committed")
@@ -202,7 +205,7 @@ extension Consensus {
     return entry
   }
 
-  /// Keeps what is known about members that stay, and starts anew with new ones.
+  /// Updates `progress` to track exactly the other members of `configuration`.
   mutating func follow(members configuration: Configuration) {
     progress.removeAll { configuration.member($0.id) == nil }
     for member in configuration.members
@@ -214,7 +217,7 @@ extension Consensus {
     }
   }
 
-  /// Goes on with a change that is under way, whoever began it.
+  /// Performs the next step of a membership change, even if an earlier leader started it.
   mutating func tendMembership(_ out: inout Output) {
     guard role == .leader, let present = configurations.effective, configurations.isLogged else {
       return
@@ -244,7 +247,8 @@ extension Consensus {
     _ = append(present.left, &out)
   }
 
-  /// This leader is not a voter any more, and everybody may know: another one takes over.
+  /// Steps down after this leader's removal is committed. If a voter is fully caught up, asks it to
+  /// campaign immediately.
   private mutating func bowOut(_ present: Configuration, _ out: inout Output) {
     pass(.leaderRemoved)
     if let target = bestTarget(among: present.voters), match(target) == log.last.index {
@@ -267,10 +271,10 @@ extension Consensus {
     _ = append(next, &out)
   }
 
-  /// For how many heartbeat intervals a learner must have kept up before it votes.
+  /// The number of consecutive heartbeat intervals that a learner must keep up before promotion.
   static let intervalsForPromotion = 3
 
-  /// Measures who kept up during the last heartbeat interval.
+  /// Records which members kept up during the last heartbeat interval.
   mutating func measureIntervals() {
     for i in progress.indices {
       let keptUp = progress[i].state == .replicate && progress[i].match >= progress[i].intervalLast
@@ -312,7 +316,7 @@ extension Configuration {
       outgoing: voters, learners: learners.filter { $0.id != learner })
   }
 
-  /// What follows a joint configuration.
+  /// The configuration that results from leaving this joint configuration.
   fileprivate var left: Configuration {
     changed(voters: voters, outgoing: [], learners: learners)
   }

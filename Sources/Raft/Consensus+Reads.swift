@@ -1,25 +1,25 @@
-// Consensus+Reads: linearizable reads without log entries (thesis, section 6.4, ReadIndex).
+// Consensus+Reads: linearizable reads without log entries (ReadIndex; Raft thesis, section 6.4).
 //
 // Invariants:
-//   * a read's index is the commit index of a leader that has committed in its term
-//   * it is confirmed only by answers to heartbeats that left after the read was asked; round
-//     numbers only grow and are never used twice
-//   * at most one confirmation round is under way; reads asked meanwhile share the next one
-//   * each read ends exactly once: ready or failed
-// Not here: waiting until the index is applied, and answering (Replica).
+//   * A read index is the commit index of a leader that has committed an entry in its term.
+//   * Only responses to heartbeats sent after the read request can confirm it. Round numbers
+//     increase and are never reused.
+//   * At most one confirmation round is in flight. Reads that arrive meanwhile share the next one.
+//   * Each read completes exactly once, as either ready or failed.
+// Not here: waiting for the index to be applied, and serving the read (Replica).
 
-/// Where a read came from.
+/// Identifies a read request.
 struct ReadTicket: Sendable {
-  /// The node that asked; this node itself for its own.
+  /// The node that requested the read, which may be this node.
   var origin: NodeID
   var ticket: UInt64
 }
 
-/// Reads at the leader.
+/// The reads that the leader has yet to confirm.
 struct ReadRounds: Sendable {
-  /// Not in a round yet.
+  /// Reads waiting for the next round.
   var waiting: [ReadTicket] = []
-  /// In the round under way.
+  /// Reads in the current round.
   var asked: [ReadTicket] = []
   var askedRound: UInt64 = 0
   var askedIndex = LogIndex.zero
@@ -27,19 +27,20 @@ struct ReadRounds: Sendable {
   var count: Int { waiting.count + asked.count }
 }
 
-/// Reads that this node asked its leader for.
+/// Read index requests that this node has forwarded to the leader.
 struct ForwardedReads: Sendable {
   var items: [(wire: UInt64, ticket: UInt64, since: UInt64)] = []
-  /// Tickets on the wire start at random and count up, so that no answer meant for an earlier boot
-  /// of this node fits.
+  /// The next ticket to send. Tickets count up from a random value, so a response to an earlier
+  /// boot of this node cannot match.
   var nextWire: UInt64 = 0
 }
 
 extension Consensus {
-  /// Asks for an index that makes a read linearizable: `Output.readsReady` brings it, or
-  /// `Output.readsFailed` says to ask again. A follower asks its leader.
+  /// Requests a read index for a linearizable read. A follower forwards the request to the leader.
+  /// The ticket appears in `Output.readsReady`, or in `Output.readsFailed` if the caller should
+  /// retry.
   ///
-  /// - Precondition (not checked): no other read with this ticket is under way.
+  /// - Precondition: No other read with this ticket is in progress (not checked).
   public mutating func requestRead(_ ticket: UInt64, _ out: inout Output) {
     if role == .leader {
       takeRead(ticket, from: id, &out)
@@ -57,7 +58,7 @@ extension Consensus {
 
   // MARK: Leader
 
-  /// Takes a read of this node or of a follower.
+  /// Queues a read from this node or a follower.
   mutating func takeRead(_ ticket: UInt64, from origin: NodeID, _ out: inout Output) {
     let read = ReadTicket(origin: origin, ticket: ticket)
     guard role == .leader, leading.reads.count < Settings.readsWaitingMax else {
@@ -73,7 +74,8 @@ extension Consensus {
     startReadRound(&out)
   }
 
-  /// Starts a round for all reads that wait, if none is under way and this term has committed.
+  /// Starts a round for all waiting reads, provided that no round is in flight and the leader has
+  /// committed an entry in its term.
   mutating func startReadRound(_ out: inout Output) {
     guard role == .leader, leading.reads.asked.isEmpty, !leading.reads.waiting.isEmpty else {
       return
@@ -86,7 +88,7 @@ extension Consensus {
     confirmReads(&out)
   }
 
-  /// Ends the round under way if a quorum has answered it.
+  /// Completes the current round if a quorum has acknowledged it.
   mutating func confirmReads(_ out: inout Output) {
     guard let configuration = configurations.effective, !leading.reads.asked.isEmpty else { return }
     let answered = Quorum.reached(configuration) { node in
@@ -114,7 +116,7 @@ extension Consensus {
     }
   }
 
-  /// Leadership ends: no read can be confirmed any more.
+  /// Fails all pending reads when this node loses leadership.
   mutating func failReads(_ out: inout Output) {
     if leading.reads.count > 0 { pass(.readFailedWithLeadership) }
     for read in leading.reads.asked { fail(read, &out) }
@@ -138,13 +140,14 @@ extension Consensus {
     }
   }
 
-  /// The leader changed: its answers do not count any more.
+  /// Fails all forwarded reads when the leader changes.
   mutating func failForwardedReads(_ out: inout Output) {
     for item in following.reads.items { out.readsFailed.append(item.ticket) }
     following.reads.items.removeAll(keepingCapacity: true)
   }
 
-  /// A question or its answer was lost. Over a long way an answer takes two round trips.
+  /// Fails forwarded reads whose request or response was probably lost. The timeout is generous
+  /// because a response takes two round trips, possibly over a slow link.
   mutating func expireForwardedReads(_ out: inout Output) {
     var expired = 0
     while expired < following.reads.items.count,

@@ -1,26 +1,30 @@
-// Consensus+Replication: entries on their way: a leader sends them, a follower takes them.
+// Consensus+Replication: log replication, on both the leader and the follower.
 //
 // Invariants:
-//   * a leader never changes or truncates its own log
-//   * a follower truncates only where an entry of another term stands at the same index, and never
-//     at or below its commit index; a delayed append removes nothing
-//   * an acknowledgement names only entries that were compared with the leader's and are durable
-// Not here: what is committed (Consensus+Commit).
+//   * A leader never overwrites or truncates its own log.
+//   * A follower truncates only at an entry whose term conflicts with the leader's, and never at or
+//     below its commit index. A delayed append removes nothing.
+//   * A follower acknowledges only entries that match the leader's log and are durable.
+// Not here: advancing the commit index (Consensus+Commit).
 
 extension Consensus {
   // MARK: Proposals
 
-  /// Whether `propose` would take a command now.
+  /// Whether `propose` would accept a command now.
   public var canPropose: Bool {
     role == .leader && leading.transfer == nil
       && (log.bytes < settings.windowBytesMax || trimmable > log.base.index)
   }
 
-  /// Appends an entry as leader and sends it; it is committed once `Output.commit` reaches it with
-  /// this id. `nil`: not the leader, handing over, or too much is neither applied nor durable yet.
-  /// A configuration must be the one in force: `changeMembership` changes it.
+  /// Appends an entry to the leader's log and replicates it.
   ///
-  /// - Complexity: O(followers), plus copying references to the entries of one message for each.
+  /// The entry is committed when `Output.commit` reaches its index and the entry there still has
+  /// the returned id. A configuration payload must equal the effective configuration; use
+  /// `changeMembership` to change it.
+  ///
+  /// - Returns: The entry's id, or `nil` if this node is not the leader, is transferring
+  ///   leadership, or has too many entries that are not yet applied and durable.
+  /// - Complexity: O(followers), plus copying one message's entry references per follower.
   /// - Precondition: `payload.count <= Entry.payloadBytesMax`.
   public mutating func propose(
     _ payload: [UInt8], _ kind: Entry.Kind = .command, _ out: inout Output
@@ -38,7 +42,7 @@ extension Consensus {
     return entry
   }
 
-  /// Adds an entry of this term to the own log and to the write of this call.
+  /// Appends an entry of the current term to the log and to the next write.
   @discardableResult
   mutating func append(_ payload: [UInt8], _ kind: Entry.Kind) -> EntryID {
     precondition(role == .leader, "only a leader makes entries")
@@ -59,7 +63,7 @@ extension Consensus {
     require(isSound, "configurations whose quorums need not overlap")
   }
 
-  /// Applied and durable entries may leave memory.
+  /// The highest index that may be dropped from memory, because it is both applied and durable.
   private var trimmable: LogIndex { min(applied, durableIndex) }
 
   private mutating func makeRoom(for count: Int) -> Bool {
@@ -68,9 +72,11 @@ extension Consensus {
     return log.bytes <= limit || log.count == 0
   }
 
-  /// Tells that entries up to `index` are applied: memory may drop them (it keeps up to
-  /// `Settings.windowBytesMax` for slow followers). A node that only keeps the log must call it too:
-  /// at twice that size a follower takes no more entries until some are applied.
+  /// Reports that entries up to `index` are applied and may be dropped from memory. Up to
+  /// `Settings.windowBytesMax` bytes are kept for slow followers.
+  ///
+  /// A node that does not apply entries must also call this. Otherwise it stops accepting entries
+  /// when its window reaches twice that size.
   ///
   /// - Precondition: `index <= commit`.
   public mutating func entriesApplied(upTo index: LogIndex) {
@@ -80,30 +86,31 @@ extension Consensus {
     checkInvariants()
   }
 
-  /// Entries in memory, for applying.
+  /// Returns in-memory entries for the caller to apply.
   ///
-  /// - Precondition: `after` is at or above what was applied; `upTo <= lastIndex`.
+  /// - Precondition: `after` is at least the applied index, and `upTo <= lastIndex`.
   public func entries(after: LogIndex, upTo: LogIndex) -> [Entry] {
     log.entries(after: after, upTo: upTo, countMax: Int.max / 2, bytesMax: Int.max / 2)
   }
 
-  /// The term of the entry at `index`, `nil` if it is not in memory.
+  /// Returns the term of the entry at `index`, or `nil` if the entry is not in memory.
   public func term(at index: LogIndex) -> Term? { log.term(at: index) }
 
-  /// The index of the last entry, durable or not.
+  /// The index of the last entry, which may not be durable yet.
   public var lastIndex: LogIndex { log.last.index }
 
-  /// The last entry, durable or not.
+  /// The id of the last entry, which may not be durable yet.
   public var lastID: EntryID { log.last }
 
-  /// The configuration in force: the latest in the log, committed or not.
+  /// The effective configuration: the latest one in the log, whether or not it is committed.
   @inlinable public var configuration: Configuration? { configurations.effective }
 
   // MARK: Leader
 
   @inline(__always) func position(of node: NodeID) -> Int? { progress.firstIndex { $0.id == node } }
 
-  /// Sends follower `i` all that its window allows; in `probe` one message. Returns whether one left.
+  /// Sends follower `i` as many appends as its in-flight window allows, or one while probing.
+  /// Returns whether anything was sent.
   @discardableResult
   mutating func replicate(to i: Int, _ out: inout Output) -> Bool {
     var sent = false
@@ -122,8 +129,8 @@ extension Consensus {
     }
   }
 
-  /// The entries of one message. The one entry of this call is not copied: its write, all messages
-  /// and the array here are the same buffer.
+  /// Returns the entries for one append message. In the common case of a single new entry, the disk
+  /// write and all messages share one array.
   @inline(__always) private func entriesToSend(_ after: LogIndex) -> [Entry] {
     if nextWrite.entries.count == 1, nextWrite.entries[0].index == after.next,
       after.next == log.last.index
@@ -150,14 +157,15 @@ extension Consensus {
     }
   }
 
-  /// An append without entries at the end of what was sent: carries the commit index, and finds out
-  /// whether what was sent has arrived.
+  /// Sends an empty append after the last entry sent. It carries the commit index and reveals
+  /// whether the earlier appends arrived.
   mutating func sendTail(to i: Int, _ out: inout Output) {
     let after = progress[i].next.previous
     if let previous = log.term(at: after) {
       return sendAppend(to: i, EntryID(term: previous, index: after), [], &out)
     }
-    // Below the window the term is unknown. What stands still between two answers is sent again.
+    // The entry is no longer in memory, so its term is unknown. Resend if the match index has not
+    // moved since the previous heartbeat response.
     if progress[i].stalledMatch == progress[i].match {
       progress[i].becomeProbe(next: progress[i].match.next)
       replicate(to: i, &out)
@@ -166,7 +174,7 @@ extension Consensus {
     }
   }
 
-  /// Asks for entries that memory no longer holds.
+  /// Asks the caller to read entries that are no longer in memory from disk.
   private mutating func fetch(for i: Int, after: LogIndex, _ out: inout Output) {
     if after < logBase.index { return needSnapshot(i, &out) }
     if let since = progress[i].fetchSince, now - since < UInt64(settings.electionTicks) { return }
@@ -176,8 +184,8 @@ extension Consensus {
       LogFetch(follower: progress[i].id, after: after, bytesMax: settings.bytesPerAppendMax))
   }
 
-  /// Takes what a `LogFetch` brought. An answer that is no longer wanted is dropped; an empty one
-  /// lets the fetch be asked again.
+  /// Delivers the result of a `LogFetch`. A stale result is dropped, and an empty one allows the
+  /// fetch to be retried.
   public mutating func logFetched(_ fetched: LogFetched, _ out: inout Output) {
     guard role == .leader, let i = position(of: fetched.follower), progress[i].fetchSince != nil
     else { return }
@@ -194,7 +202,7 @@ extension Consensus {
       && !(progress[i].state == .probe && progress[i].probeSent)
       && !progress[i].inflights.isFull
     guard isWanted else { return pass(.fetchDropped) }
-    // Up to the window everything is committed, so an answer to an earlier fetch is right as well.
+    // Entries before the window are committed, so the result of an earlier fetch is still valid.
     let below = log.base.index - fetched.after.index
     let count = min(fetched.entries.count, settings.entriesPerAppendMax, below)
     let entries =
@@ -222,19 +230,20 @@ extension Consensus {
     }
   }
 
-  /// Tells that the log's files now begin after `base`. Members that need what is gone get a snapshot.
+  /// Reports that the on-disk log now starts after `base`. Members that need earlier entries must
+  /// fetch a snapshot.
   public mutating func logCompacted(to base: EntryID) {
     if base.index > logBase.index { logBase = base }
   }
 
-  /// A member needs what the log no longer holds.
+  /// Requests a snapshot for a member that needs compacted entries.
   private mutating func needSnapshot(_ i: Int, _ out: inout Output) {
     pass(.snapshotAsked)
     progress[i].becomeSnapshot(logBase, now: now)
     out.snapshotsNeeded.append(SnapshotNeed(to: progress[i].id, base: logBase))
   }
 
-  /// Says again who needs a snapshot, in case that the first attempt came to nothing.
+  /// Periodically repeats snapshot requests, in case an earlier attempt failed.
   mutating func repeatSnapshotNeeds(_ out: inout Output) {
     for i in progress.indices
     where progress[i].state == .snapshot
@@ -247,11 +256,12 @@ extension Consensus {
     }
   }
 
-  /// A follower's log does not hold `previous`: continue below, at the last entry that both may
-  /// have. One round trip for each term that differs, at most.
+  /// Handles a rejected append by probing again at the last entry that the two logs may share. This
+  /// takes at most one round trip per conflicting term.
   private mutating func backOff(_ i: Int, _ previous: LogIndex, _ hint: EntryID) {
-    // What a damaged node acknowledged may be gone, or be other entries. Such a node may count itself whole before this
-    // leader heard of it; then it says so here.
+    // A follower with a suspect log may have lost or replaced entries that it acknowledged. It may
+    // also have recovered before this leader heard of the problem, in which case it shows here as a
+    // rejection at the match index.
     if progress[i].isSuspect || previous == progress[i].match { progress[i].match = .zero }
     let isStale =
       progress[i].state == .snapshot || previous <= progress[i].match
@@ -260,18 +270,18 @@ extension Consensus {
     if isStale { return }
     pass(.conflictRepaired)
     let common = log.lastEntry(atMost: min(hint.index, previous.previous), termAtMost: hint.term)
-    // Below the window terms are unknown here: take the follower's own hint.
+    // The terms of entries before the window are unknown, so use the follower's hint.
     let guess = common == log.base ? min(hint.index, log.base.index) : common.index
     progress[i].becomeProbe(next: min(guess, previous.previous).next)
   }
 
   // MARK: Follower
 
-  /// Takes a leader's entries (paper, figure 2, AppendEntries).
+  /// Handles an append from the leader (AppendEntries in figure 2 of the Raft paper).
   mutating func receive(_ append: Message.Append, _ from: NodeID, _ out: inout Output) {
     guard Message.Append.isSound(append.entries, after: append.previous, term: term) else { return }
     follow(from, &out)
-    // Back-pressure: the leader asks again with its next heartbeat.
+    // Apply back-pressure by dropping the append. The leader retries after its next heartbeat.
     if log.bytes > 2 * settings.windowBytesMax, applied < commit {
       return pass(.appendRefusedForRoom)
     }
@@ -293,11 +303,12 @@ extension Consensus {
     acknowledge(following.verified, to: from, &out)
   }
 
-  /// Takes entries that the log does not hold; where another one stands, it goes, with all after it.
+  /// Appends the entries that the log lacks. A conflicting entry is removed, along with all later
+  /// ones.
   private mutating func takeNew(_ entries: [Entry]) {
     if let first = entries.first, first.index == log.last.index.next, nextWrite.entries.isEmpty {
       for entry in entries { join(entry) }
-      nextWrite.entries = entries  // The message's own buffer, not a copy.
+      nextWrite.entries = entries  // Share the message's buffer instead of copying it.
       return
     }
     for entry in entries where entry.index > log.base.index {
@@ -309,7 +320,7 @@ extension Consensus {
     }
   }
 
-  /// Whether the log holds this entry. Committed ones are the same everywhere.
+  /// Returns whether the log contains `previous`. Committed entries always match.
   private func matches(_ previous: EntryID) -> Bool {
     let present = log.term(at: previous.index)
     guard previous.index <= commit else { return present == previous.term }
@@ -327,14 +338,15 @@ extension Consensus {
     }
     nextWrite.truncateAfter = min(nextWrite.truncateAfter ?? index, index)
     durableIndex = min(durableIndex, index)
-    // Writes still under way make durable only what is left of them.
+    // Pending writes must not mark the truncated indexes as durable when they complete.
     for i in handedOut.pendingWrites.indices
     where handedOut.pendingWrites[i].last > index && !has(.staleCompletion) {
       handedOut.pendingWrites[i].last = index
     }
   }
 
-  /// Acknowledges `match`: with the write of this call, at once if nothing is missing, or later.
+  /// Acknowledges `match` as soon as it is durable: after this call's write, immediately, or after
+  /// earlier writes complete.
   private mutating func acknowledge(_ match: LogIndex, to leader: NodeID, _ out: inout Output) {
     let accepted = Message.Body.appendResponse(.accepted(match: match))
     if has(.ackBeforeDurable) {
@@ -349,7 +361,7 @@ extension Consensus {
     }
   }
 
-  /// Sends an acknowledgement that waited for writes of earlier calls.
+  /// Sends a deferred acknowledgement once the writes that it waited for are durable.
   mutating func payOwedAck(_ out: inout Output) {
     guard let owed = following.owedAck, role == .follower, owed.match <= durableIndex,
       isHardStateDurable
@@ -358,7 +370,7 @@ extension Consensus {
     send(.appendResponse(.accepted(match: owed.match)), to: owed.leader, &out)
   }
 
-  /// The sender leads this term.
+  /// Accepts the sender as the leader of the current term and resets the election timer.
   private mutating func follow(_ from: NodeID, _ out: inout Output) {
     require(role != .leader, "two leaders in one term")
     if role != .follower || leader != from { becomeFollower(term, leader: from, &out) }
@@ -372,7 +384,8 @@ extension Consensus {
 
   mutating func receive(_ heartbeat: Message.Heartbeat, _ from: NodeID, _ out: inout Output) {
     follow(from, &out)
-    // A node that lost its tail may be told of a commit above its log, or beside it; the answer shows it.
+    // If this node lost its log tail, the leader's commit entry may be missing here or have a
+    // different term. Trust it only if it matches; the response reveals the loss to the leader.
     let said = heartbeat.commit
     var isHeld = log.term(at: said.index) == said.term
     if !isHeld, said.index > commit, has(.heartbeatByIndex) { isHeld = true }
@@ -394,7 +407,8 @@ extension Consensus {
 }
 
 extension Message.Append {
-  /// Whether entries follow `previous` one by one with terms that do not decrease, up to `term`.
+  /// Returns whether `entries` follow `previous` consecutively, with terms that never decrease and
+  /// do not exceed `term`.
   static func isSound(_ entries: [Entry], after previous: EntryID, term: Term) -> Bool {
     var last = previous
     for entry in entries {

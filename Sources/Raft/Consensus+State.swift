@@ -1,18 +1,18 @@
-// Consensus+State: the parts of a node's state that belong to one role, or to its dealings with the disk.
+// Consensus+State: the role-specific state of Consensus, and its bookkeeping for disk writes.
 //
-// Not here: what changes them (Consensus and its extensions).
+// Not here: the logic that updates this state (Consensus and its other extensions).
 
 extension Consensus {
-  /// A `LogWrite` that is not known to be durable yet.
+  /// A `LogWrite` that has not yet been reported durable.
   struct PendingWrite {
     var sequence: UInt64
-    /// The last entry of the present log that this write and all before it make durable.
+    /// The last index of the current log that is durable once this write completes.
     var last: LogIndex
-    /// When it was handed out.
+    /// The tick at which the write was emitted.
     var tick: UInt64
   }
 
-  /// What the present call will hand out as one write.
+  /// The changes that the current call will emit as one `LogWrite`.
   struct NextWrite {
     var truncateAfter: LogIndex?
     var entries: [Entry] = []
@@ -20,7 +20,7 @@ extension Consensus {
     var afterDurable: [Message] = []
   }
 
-  /// What the caller was given, and how much of it is durable.
+  /// The writes and state changes already emitted to the caller, and which writes are durable.
   struct HandedOut {
     var lastSequence: UInt64 = 0
     var persistedSequence: UInt64 = 0
@@ -31,51 +31,52 @@ extension Consensus {
     var compactable = LogIndex.zero
   }
 
-  /// How far a damaged node is on its way back.
+  /// The state of recovery from a corrupt log or an unreadable vote.
   struct Recovery {
-    /// The newest term that its lost entries may have had.
+    /// The highest term that the lost entries could have had.
     var term = Term.zero
-    /// The caller is to be told once nothing is damaged any more.
+    /// Whether `Output.suspectCleared` must be set once recovery completes.
     var owesClearing = false
     var inquiry: Inquiry?
   }
 
-  /// The wait for a leader, in ticks, and the campaign that follows it.
+  /// The election timer, in ticks, and the state of the current campaign.
   struct Election {
     var elapsed = 0
     var timeout = 0
-    /// How many waits for a leader ended without one.
+    /// The number of consecutive election timeouts without a leader.
     var vainWaits = 0
-    /// The term in which the leader's connection broke: campaigns are hurried, once.
+    /// The last term in which the leader disconnected. Limits early elections to one per term.
     var lostTerm = Term.zero
     var hurriedAttempts = 0
     var votes = Votes()
     var sequence: UInt64 = 0
   }
 
-  /// What a follower knows of its leader's log, and what they owe each other.
+  /// State that only a follower uses.
   struct Following {
-    /// The log equals the term's leader's up to here.
+    /// The highest index known to match the current leader's log.
     var verified: LogIndex
-    /// An acknowledgement that waits for writes of earlier calls.
+    /// An acknowledgement that is deferred until earlier writes are durable.
     var owedAck: (leader: NodeID, match: LogIndex)?
     var reads = ForwardedReads()
   }
 
-  /// What a leader keeps beside the progress of its followers.
+  /// State that only a leader uses, apart from follower progress.
   struct Leading {
     var heartbeatElapsed = 0
-    /// The first entry of this leader's term; reads wait until it is committed.
+    /// The index of the leader's first entry in this term. Reads wait until it is committed.
     var termStart = LogIndex.zero
-    /// The newest heartbeat round. Never reset, so that no answer counts twice.
+    /// The latest heartbeat round. It is never reset, so an old response cannot match a new round.
     var round: UInt64 = 0
     var reads = ReadRounds()
     var transfer: (target: NodeID, since: UInt64)?
-    /// Since when it serves without a failed transfer, and for how long it must before it hands over to
-    /// a node of higher priority.
+    /// The tick at which this node became leader or last failed a transfer. It waits `handOverWait`
+    /// ticks from then before transferring leadership to a higher-priority node.
     var servesSince: UInt64 = 0
     var handOverWait: UInt64 = 0
-    /// The configuration entry that takes this leader's vote and for which it tried to hand over.
+    /// The index of the configuration entry that removes this leader, once it has attempted a
+    /// leadership transfer for that entry.
     var handedOverAt = LogIndex.zero
   }
 }

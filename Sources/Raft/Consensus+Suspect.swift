@@ -1,21 +1,23 @@
-// Consensus+Suspect: a node whose disk was damaged, until it is whole again.
+// Consensus+Suspect: recovery of a node whose log is corrupt (suspect) or whose vote is unreadable.
 //
+// The node's claim is the last entry that it may have acknowledged before the corruption.
 // Invariants:
-//   * it never campaigns, and it votes as if it still held all that it may have acknowledged; if
-//     nobody knows how far that went, it does not vote (docs/decisions/0006)
-//   * entries come by normal replication; it is whole once it durably holds an entry at or above the
-//     claim, or, with an unknown claim, one of a term that it had not seen before
-//   * the claim is lowered only to what every other voter of the newest configuration may hold,
-//     by their own answers to a question of this boot; a damaged voter's claim counts as held
-//   * what is left may end in entries that were replaced since, so nothing but the stored state counts
-//     as committed at start, and the leader forgets what the node acknowledged
-//   * with an unreadable vote it hears nobody until all voters told their terms; then it starts in a
-//     term above all of them, in which it cannot have voted
-// Not here: finding damage and keeping the claim on disk (Storage).
+//   * The node never campaigns, and votes as if it still held every entry up to its claim. If the
+//     claim is unknown, it does not vote (docs/decisions/0006).
+//   * Normal replication repairs the log. Recovery completes when an entry at or above the claim is
+//     durable or, if the claim is unknown, an entry of a term that the node had not seen.
+//   * The claim is lowered only after all other voters of the newest configuration have replied to
+//     a query from this boot, and only to the latest entry that any of them may hold. A voter with
+//     a suspect log reports its own claim.
+//   * The surviving log may end in entries that were later overwritten. At startup only the stored
+//     state therefore counts as committed, and the leader discards the node's acknowledgements.
+//   * With an unreadable vote, the node ignores Raft messages until all voters have reported their
+//     terms. It then starts in a higher term, in which it cannot have voted.
+// Not here: detecting corruption and persisting the claim (Storage).
 
-/// A question to the other voters.
+/// A query for the terms and log positions of the other voters.
 struct Inquiry: Sendable {
-  /// Drawn anew for each, so that no answer to an earlier boot fits.
+  /// A random value for each query, so that a response to an earlier boot cannot match.
   var nonce: UInt64
   var since: UInt64
   var asked: UInt64
@@ -23,16 +25,16 @@ struct Inquiry: Sendable {
 }
 
 extension Consensus {
-  /// Whether the disk was damaged and is not whole yet.
+  /// Whether this node is still recovering from a corrupt log or an unreadable vote.
   public var isDamaged: Bool { suspect != nil || voteUnreadable }
 
-  /// The last entry that this node holds or may have held.
+  /// The last entry that this node holds or may have held before the corruption.
   private var claimedLast: EntryID {
     if case .upTo(let claim)? = suspect { return max(claim, log.last) }
     return log.last
   }
 
-  /// Notes the damage that was found at start.
+  /// Starts recovery if corruption was found at startup.
   mutating func startSuspicion() {
     if suspect != nil { pass(.suspectStarted) }
     if voteUnreadable { pass(.voteUnreadableStarted) }
@@ -40,7 +42,7 @@ extension Consensus {
     recovery.term = term
   }
 
-  /// Whether this node may vote for a candidate, as far as its damaged log is concerned.
+  /// Returns whether a candidate's log covers every entry that this node may have lost.
   mutating func mayVoteThoughSuspect(_ last: EntryID) -> Bool {
     guard let suspect, !has(.suspectVotesByRest) else { return true }
     if case .upTo(let claim) = suspect, last >= claim { return true }
@@ -48,7 +50,7 @@ extension Consensus {
     return false
   }
 
-  // MARK: Asking
+  // MARK: Querying the other voters
 
   mutating func tickDamaged(_ out: inout Output) {
     if voteUnreadable, has(.voteUnreadably) { voteUnreadable = false }
@@ -68,7 +70,8 @@ extension Consensus {
     conclude(&out)
   }
 
-  /// Whom to ask: the other voters of the newest configuration that anybody told of.
+  /// The nodes to query: the other voters of the newest configuration known locally or reported by
+  /// a peer.
   private var inquired: [NodeID] {
     guard let configuration = configurations.effective else { return [] }
     var newest = configurations.effectiveIndex
@@ -104,9 +107,9 @@ extension Consensus {
     conclude(&out)
   }
 
-  // MARK: Concluding
+  // MARK: Completing recovery
 
-  /// Draws conclusions once all that must be asked have answered.
+  /// Recovers the term and lowers the claim, once all queried voters have responded.
   private mutating func conclude(_ out: inout Output) {
     guard let inquiry = recovery.inquiry else { return }
     let needed = inquired
@@ -130,7 +133,7 @@ extension Consensus {
     endSuspicion()
   }
 
-  /// Ends the suspicion if the durable log reaches the claim.
+  /// Clears the suspect state if the durable log has reached the claim.
   mutating func endSuspicion() {
     guard let present = suspect, let lastTerm = log.term(at: durableIndex) else { return }
     let isWhole =
@@ -144,7 +147,7 @@ extension Consensus {
     recovery.inquiry = nil
   }
 
-  /// Tells once that the damage is over and that what says so is durable.
+  /// Sets `Output.suspectCleared` once, when recovery is complete and the hard state is durable.
   mutating func reportCleared(_ out: inout Output) {
     guard recovery.owesClearing, !isDamaged, isHardStateDurable else { return }
     recovery.owesClearing = false

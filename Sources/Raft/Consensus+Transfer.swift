@@ -1,33 +1,38 @@
-// Consensus+Transfer: handing leadership over on purpose (thesis, section 3.10), and who is preferred.
+// Consensus+Transfer: leadership transfer (Raft thesis, section 3.10) and leader priorities.
 //
 // Invariants:
-//   * from the request on no proposal is taken, so that the target can catch up
-//   * the target is told to campaign only when its log equals the leader's, durably
-//   * after an election timeout without success the leader goes on as before
-//   * nobody hands over to a node that would refuse; to one that does badly only where no other has caught up
-//   * a node of lower priority waits longer before it campaigns, and less with each vain wait
-// Not here: when to hand over (Node, on SIGTERM).
+//   * The leader accepts no proposals during a transfer, so that the target can catch up.
+//   * The target is told to campaign only after it has durably stored the leader's whole log.
+//   * If the transfer does not complete within an election timeout, the leader resumes normal work.
+//   * A node that is unable to lead is never the target. A node in poor health is chosen only if no
+//     healthy node has caught up.
+//   * A lower-priority node waits longer before campaigning. The extra wait halves after each
+//     election timeout without a leader.
+// Not here: deciding when to transfer, for example on SIGTERM (Node).
 
-/// How well a node could lead now, whatever its log holds.
+/// A node's suitability as leader, regardless of its log.
 public enum Fitness: Sendable {
   case able
-  /// It would lead, and soon hand over: its disk is nearly full, or its store takes nothing.
+  /// The node can lead but would soon transfer leadership, for example because its disk is nearly
+  /// full or its store has stalled.
   case poor
-  /// It takes no office: it is about to end, or its state must not be used.
+  /// The node must not lead, because it is shutting down or its state is unusable.
   case unable
 }
 
 extension Consensus {
-  /// Hands leadership to a voter heard lately: one that is able and has caught up, of the highest
-  /// priority. Not a leader, or nobody to hand it to: nothing happens. Repeating it during a transfer changes nothing.
+  /// Transfers leadership to the best responsive voter, preferring nodes that are healthy, caught
+  /// up and of high priority. Does nothing if this node is not the leader, there is no eligible
+  /// target, or a transfer is already in progress.
   public mutating func transferLeadership(_ out: inout Output) {
     guard role == .leader, let configuration = configurations.effective else { return }
     beginTransfer(to: bestTarget(among: configuration.voters), &out)
     finish(&out)
   }
 
-  /// Hands leadership to `target`. Returns whether that was begun: this node leads, hands over to
-  /// nobody else, and the target is a voter that answers, is not damaged and may become leader.
+  /// Transfers leadership to `target` and returns whether the transfer started. This node must be
+  /// the leader and not be transferring to another node. The target must be a responsive voter that
+  /// is able to lead and has an intact log.
   public mutating func transferLeadership(to target: NodeID, _ out: inout Output) -> Bool {
     guard role == .leader, target != id, let configuration = configurations.effective,
       configuration.voters.contains(where: { $0.id == target }), answers(target),
@@ -40,7 +45,7 @@ extension Consensus {
     return true
   }
 
-  /// Whether a transfer is under way.
+  /// Whether a leadership transfer is in progress.
   public var isTransferring: Bool { leading.transfer != nil }
 
   mutating func beginTransfer(to target: NodeID?, _ out: inout Output) {
@@ -50,8 +55,9 @@ extension Consensus {
     continueTransfer(&out)
   }
 
-  /// The voter to hand over to: able and caught up before poor and caught up before lagging; then, of
-  /// those that have caught up, by priority; then by match and id.
+  /// Returns the best transfer target. Healthy, caught-up voters rank first, then caught-up voters
+  /// in poor health, then lagging voters. Ties are broken by priority (among caught-up voters),
+  /// match index and id.
   func bestTarget(among voters: [Member]) -> NodeID? {
     var best: (i: Int, grade: Int, priority: UInt8)?
     for voter in voters {
@@ -75,7 +81,7 @@ extension Consensus {
     return best.map { progress[$0.i].id }
   }
 
-  /// Learns how well a node could lead; believed until it is told otherwise.
+  /// Records a node's fitness to lead, which applies until the next update.
   public mutating func learnFitness(of node: NodeID, _ fitness: Fitness) {
     self.fitness.removeAll { $0.id == node }
     guard fitness != .able else { return }
@@ -86,7 +92,8 @@ extension Consensus {
     if self.fitness.count < Self.knownMax { self.fitness.append((node, fitness)) }
   }
 
-  /// Of so many nodes fitness and priority are known; of former members only while there is room.
+  /// The maximum number of nodes whose fitness and priority are tracked. Former members are evicted
+  /// when the limit is reached.
   private static let knownMax = 2 * Configuration.votersMax + Configuration.learnersMax
 
   func fitness(of node: NodeID) -> Fitness {
@@ -94,8 +101,8 @@ extension Consensus {
     return .able
   }
 
-  /// Tells the target to campaign once it has everything; again with each of its answers, because
-  /// the message may be lost.
+  /// Tells the target to campaign once it has the whole log. The message can be lost, so it is
+  /// resent after every response.
   mutating func continueTransfer(_ out: inout Output) {
     guard role == .leader, let transfer = leading.transfer, let i = position(of: transfer.target)
     else { return }
@@ -103,7 +110,7 @@ extension Consensus {
     send(.timeoutNow, to: transfer.target, &out)
   }
 
-  /// Ends a transfer that takes too long.
+  /// Aborts a transfer that has timed out.
   mutating func expireTransfer() {
     guard let since = leading.transfer?.since, now - since > UInt64(settings.electionTicks) else {
       return
@@ -114,7 +121,7 @@ extension Consensus {
     leading.servesSince = now
   }
 
-  /// The leader of this term asks this node to follow it in office.
+  /// Campaigns immediately at the request of the current leader.
   mutating func receiveTimeoutNow(_ from: NodeID, _ out: inout Output) {
     guard role == .follower, leader == from, mayCampaign,
       let configuration = configurations.effective,
@@ -125,8 +132,8 @@ extension Consensus {
 
   // MARK: Priorities
 
-  /// Learns which priority a node was given; its peers say theirs when they connect. For this node
-  /// itself: replaces the one of the settings.
+  /// Records a node's leader priority, which peers report when they connect. For this node, it
+  /// overrides `Settings.priority`.
   public mutating func learnPriority(of node: NodeID, _ priority: UInt8) {
     if let i = priorities.firstIndex(where: { $0.id == node }) {
       priorities[i].priority = priority
@@ -139,13 +146,14 @@ extension Consensus {
     if priorities.count < Self.knownMax { priorities.append((node, priority)) }
   }
 
-  /// The priority of a node, 100 if it is not known.
+  /// Returns a node's priority, or 100 if it is unknown.
   func priority(of node: NodeID) -> UInt8 {
     for known in priorities where known.id == node { return known.priority }
     return node == id ? settings.priority : 100
   }
 
-  /// How many voters go before this one: by priority, then by id if `ties` count.
+  /// Returns the number of voters with a higher priority than this node. With `ties`, voters with
+  /// equal priority and a lower id also count.
   func rank(among voters: [Member], ties: Bool) -> Int {
     let own = priority(of: id)
     var rank = 0
@@ -156,7 +164,7 @@ extension Consensus {
     return rank
   }
 
-  /// How much longer than others this node waits before it campaigns.
+  /// Returns the extra ticks that this node waits before campaigning because of its priority.
   mutating func priorityWait() -> Int {
     guard let configuration = configurations.effective else { return 0 }
     let rank = rank(among: configuration.voters, ties: false)
@@ -166,7 +174,8 @@ extension Consensus {
     return wait
   }
 
-  /// A leader that has been stable hands over to a voter that is to be preferred and keeps up.
+  /// Transfers leadership to a caught-up voter of higher priority, once this leader has been stable
+  /// for long enough.
   mutating func tendPriority(_ out: inout Output) {
     guard role == .leader, leading.transfer == nil, commit >= leading.termStart,
       !priorities.isEmpty,

@@ -1,29 +1,31 @@
-// Consensus: one node's part in Raft, as a pure struct: inputs are method calls, outputs are values.
+// Consensus: the Raft state machine for one node. Inputs are method calls and outputs are values;
+// it performs no I/O.
 //
 // Invariants:
-//   * a message is judged by its term before its body (`admit`); within a term there is one leader
-//   * whatever a call makes durable is one `LogWrite`; votes, vote requests and acknowledgements of
-//     new entries ride on it (`afterDurable`), so they leave only after what they promise
-//   * commit <= last, durable <= last, window base <= applied <= commit (Consensus+Invariants)
-//   * no call costs more than its message; none walks the log
-// Not here: clocks, disks, sockets (Node); commands and their results (Replica).
+//   * A message's term is checked before its body is handled (`admit`). Each term has at most one
+//     leader.
+//   * Each call emits at most one `LogWrite`. Votes, vote requests and acknowledgements of new
+//     entries are attached to it (`afterDurable`), so they are sent only after it is durable.
+//   * commit <= last, durable <= last, and window base <= applied <= commit (Consensus+Invariants).
+//   * The cost of a call is bounded by the size of its message. No call scans the log.
+// Not here: clocks, disks and sockets (Node), and commands and their results (Replica).
 
 import Wire
 
-/// What a node finds on its disk at start.
+/// The Raft state that a node reads from disk at startup.
 public struct Restored: Sendable {
   public var hardState: HardState
-  /// The latest configuration up to `base`; later ones are found in `entries`. `nil`: none is known.
+  /// The latest configuration at or before `base`, if any. Later ones are in `entries`.
   public var configuration: Configuration?
-  /// The last entry that the stored state covers; `EntryID.zero` on an empty log.
+  /// The last entry included in the stored state, or `EntryID.zero` if there is none.
   public var base: EntryID
-  /// Everything after `base` in the log that is intact. All of it is durable.
+  /// All intact log entries after `base`. They are all durable.
   public var entries: [Entry]
-  /// The log's files begin after this entry, at or before `base`.
+  /// The entry after which the on-disk log starts. It is at or before `base`.
   public var logBase: EntryID
-  /// What the log once held after its intact part, if it is damaged.
+  /// The entries that may have been lost, if the log is corrupt.
   public var suspect: Suspect?
-  /// The hard state may not be the latest one: the vote of this or a later term is lost.
+  /// Whether `hardState` may be out of date, so that a vote in this or a later term may be lost.
   public var voteUnreadable: Bool
 
   public init(
@@ -40,38 +42,41 @@ public struct Restored: Sendable {
   }
 }
 
-/// One node's part in Raft. Each mutating call appends what it wants done to `Output`; the caller
-/// carries it out in order and reports durable writes with `logPersisted`.
+/// The Raft state machine for one node.
 ///
-/// What is asked at each call or for each peer is inlined: Swift 6.3 copies all 900 bytes for a call that only reads.
+/// Each mutating call appends the required actions to an `Output`. The caller performs them in
+/// order and reports durable writes with `logPersisted`.
+///
+/// Frequently used accessors are inlined, because Swift 6.3 otherwise copies the whole 900-byte
+/// struct for each non-mutating call.
 public struct Consensus: ~Copyable {
   public let id: NodeID
   public let settings: Settings
   private let inPlace = InPlace()
 
-  // What must survive a restart.
+  // Persistent state.
   public internal(set) var term: Term
   var vote: NodeID?
   var log: LogWindow
 
   public internal(set) var role = Role.follower
-  /// The leader of `term`, once it was heard.
+  /// The leader of the current term, if known.
   public internal(set) var leader: NodeID?
   public internal(set) var commit: LogIndex
-  /// The last entry that is durable here and still part of the log.
+  /// The index of the last entry in the current log that is durable on this node.
   public internal(set) var durableIndex: LogIndex
-  /// No member that is waited for needs entries up to here any more. Never decreases.
+  /// The index up to which no active member needs the log any more. It never decreases.
   public internal(set) var compactable = LogIndex.zero
   var applied: LogIndex
   @usableFromInline var configurations: ConfigurationStack
-  /// The log's files begin after this entry.
+  /// The entry after which the on-disk log starts.
   var logBase: EntryID
 
-  /// The caller's word that this node must not lead: it does not campaign. It votes and acknowledges
-  /// as ever; a leader has to be told to hand over besides.
+  /// Set by the caller to stop this node from campaigning. The node still votes and acknowledges
+  /// entries. If it is already the leader, the caller must also transfer leadership.
   public var holdsBack = false
 
-  // Damage (Consensus+Suspect).
+  // Recovery from corruption (Consensus+Suspect).
   public internal(set) var suspect: Suspect?
   public internal(set) var voteUnreadable: Bool
   var recovery = Recovery()
@@ -79,26 +84,26 @@ public struct Consensus: ~Copyable {
   var nextWrite = NextWrite()
   var handedOut: HandedOut
 
-  // Time, in ticks since start.
+  // Time, in ticks since startup.
   var now: UInt64 = 0
   var jitter: SeededRandom
 
-  /// How often each rare branch ran.
+  /// Coverage counters for rare branches.
   package var marks = MarkCounts()
 
-  // Priorities. Empty: all are equal.
+  // Known leader priorities. If empty, all nodes have equal priority.
   var priorities: [(id: NodeID, priority: UInt8)] = []
-  /// Who should not or cannot lead now; others are able.
+  /// The nodes whose fitness is not `.able`.
   var fitness: [(id: NodeID, fitness: Fitness)] = []
 
-  // Roles.
+  // Role-specific state.
   var following: Following
   var election = Election()
   var leading = Leading()
   var progress: [Progress] = []
 
-  /// - Precondition: the entries follow `base` one by one, and no entry is of a later term than the
-  ///   hard state.
+  /// - Precondition: The restored entries follow `base` consecutively, and none has a later term
+  ///   than the hard state.
   public init(id: NodeID, settings: Settings, restored: Restored, seed: UInt64) {
     precondition(id.value > 0, "node ids start at 1")
     self.id = id
@@ -109,12 +114,13 @@ public struct Consensus: ~Copyable {
     vote = restored.hardState.vote
     log = LogWindow(base: restored.base, entries: restored.entries)
     let last = log.last
-    // No member of the half-built self inside an autoclosure: optimised, Swift 6.3.1 then destroys
-    // members of a noncopyable self that are not there yet.
+    // Do not capture the partly initialised `self` in an autoclosure. In optimised builds, Swift
+    // 6.3.1 would destroy members of a noncopyable `self` that are not initialised yet.
     precondition(
       restored.voteUnreadable || last.term <= restored.hardState.term,
       "the log holds an entry of a term that was never stored")
-    // What is left of a damaged log may end in entries that were replaced before that commit index.
+    // Ignore the stored commit index if the log is corrupt: the surviving log may end in entries
+    // that were overwritten before that index was committed.
     let told = restored.suspect == nil ? restored.hardState.commit : .zero
     commit = max(restored.base.index, min(told, last.index))
     applied = restored.base.index
@@ -129,7 +135,8 @@ public struct Consensus: ~Copyable {
     jitter = SeededRandom(seed ^ (id.value &* 0xD6E8_FEB8_6659_FD93))
     following.reads.nextWire = jitter.next()
     for entry in restored.entries where !has(.revertConfigurationAtStart) {
-      // A cluster begun anew from one node: who joins gets a state after that, and never what came before.
+      // An unsafe configuration change marks a cluster recovered from a single node. New members
+      // must start from a later snapshot and never receive the earlier entries.
       if !configurations.appended(entry) { logBase = entry.id }
     }
     if has(.commitTailAtStart) { commit = last.index }
@@ -137,17 +144,17 @@ public struct Consensus: ~Copyable {
     resetElectionTimer()
   }
 
-  /// Whether a configuration is in force. Before that a node neither votes nor acknowledges nor campaigns.
+  /// Whether this node has a configuration. Without one it does not vote, acknowledge or campaign.
   @inlinable public var isActive: Bool { !configurations.isEmpty }
 
-  /// Gives a node without a configuration the one to start with. Does nothing on a node that has one.
+  /// Sets the initial configuration. Does nothing if the node already has one.
   public mutating func activate(_ configuration: Configuration) {
     guard !isActive else { return }
     configurations.start(with: configuration)
     resetElectionTimer()
   }
 
-  /// Time passes.
+  /// Advances the logical clock by one tick.
   public mutating func tick(_ out: inout Output) {
     guard isActive else { return }
     now += 1
@@ -161,7 +168,8 @@ public struct Consensus: ~Copyable {
     finish(&out)
   }
 
-  /// Takes a message. Messages for other nodes, from itself, or before activation are dropped.
+  /// Handles an incoming message. Drops it if it is addressed to another node, comes from this
+  /// node, or arrives before activation.
   public mutating func step(_ message: Message, _ out: inout Output) {
     guard isActive, message.to == id, message.from != id else { return }
     switch message.body {
@@ -175,7 +183,8 @@ public struct Consensus: ~Copyable {
     finish(&out)
   }
 
-  /// Gives up leadership, and stays silent for longer than the others wait. Not a leader: nothing.
+  /// Gives up leadership and delays this node's next campaign so that another node can win. Does
+  /// nothing if this node is not the leader.
   public mutating func stepDown(_ out: inout Output) {
     guard role == .leader else { return }
     becomeFollower(term, leader: nil, &out)
@@ -185,12 +194,13 @@ public struct Consensus: ~Copyable {
 
   // MARK: Term rules
 
-  /// Judges a message by its term (paper, section 5.1). Returns whether its body counts.
+  /// Applies the term rules (Raft paper, section 5.1). Returns whether to handle the message's
+  /// body.
   private mutating func admit(_ message: Message, _ out: inout Output) -> Bool {
     if message.term > term {
       switch message.body {
       case .preVoteRequest, .preVoteResponse(granted: true):
-        return true  // They speak of a term that nobody has yet.
+        return true  // Pre-votes carry a term that has not started yet.
       case .voteRequest(_, transfer: false) where isSticky:
         guard has(.forgetStickiness) else { return false }
         becomeFollower(message.term, leader: nil, &out)
@@ -208,7 +218,8 @@ public struct Consensus: ~Copyable {
     return true
   }
 
-  /// Tells a sender of an earlier term about ours, where silence would leave it stuck.
+  /// Responds to a message from an earlier term, if the sender needs the current term to make
+  /// progress.
   private mutating func answerStale(_ message: Message, _ out: inout Output) {
     switch message.body {
     case .append, .heartbeat:
@@ -244,7 +255,7 @@ public struct Consensus: ~Copyable {
     }
   }
 
-  /// Becomes a follower, of a newer term or of the present one.
+  /// Becomes a follower in the current term or a later one.
   mutating func becomeFollower(_ newTerm: Term, leader newLeader: NodeID?, _ out: inout Output) {
     precondition(newTerm >= term, "terms never decrease")
     if role == .leader {
@@ -265,23 +276,23 @@ public struct Consensus: ~Copyable {
     resetElectionTimer()
   }
 
-  // MARK: The end of each call
+  // MARK: Producing output
 
   func message(_ body: Message.Body, to: NodeID) -> Message {
     Message(from: id, to: to, term: term, body: body)
   }
 
-  /// Sends what needs no durability.
+  /// Sends a message that does not have to wait for a disk write.
   func send(_ body: Message.Body, to: NodeID, _ out: inout Output) {
     out.messages.append(message(body, to: to))
   }
 
-  /// Whether term and vote as they are now are durable.
+  /// Whether the current term and vote are durable.
   var isHardStateDurable: Bool {
     !nextWrite.hasHardState && handedOut.hardStateSequence <= handedOut.persistedSequence
   }
 
-  /// Hands out the write of this call and reports what changed.
+  /// Ends a call: emits its write, reports state changes and checks the invariants.
   mutating func finish(_ out: inout Output) {
     handOutWrite(&out)
     let present = RoleChange(role: role, term: term, leader: leader)

@@ -1,17 +1,18 @@
-// Entry: one log entry, and the hard state that must be durable beside it.
+// Entry: a log entry, and the hard state that is persisted alongside the log.
 //
-// Invariant: payloads are opaque here; only configuration entries are read (Configuration).
-// Not here: how entries are stored (Storage) and what commands they hold (Replica).
+// Invariant: payloads are opaque to Raft, except in configuration entries (Configuration).
+// Not here: storing entries (Storage), and the commands in them (Replica).
 
-/// One entry of the replicated log. The payload's buffer is shared by disk, network and apply, never copied.
+/// An entry of the replicated log. The disk, network and apply paths share its payload buffer
+/// without copying.
 public struct Entry: Hashable, Sendable {
-  /// What the payload is. Raw values are stored: never renumber.
+  /// The type of payload. Raw values are persisted, so never renumber them.
   public enum Kind: UInt8, Sendable {
-    /// Proposed by each new leader so that it can commit (paper, section 8). Empty payload.
+    /// An empty entry that each new leader appends so that it can commit (Raft paper, section 8).
     case noop = 1
     /// Commands for the state machine.
     case command = 2
-    /// A cluster configuration (`Configuration.encoded`), effective on append.
+    /// A cluster configuration (`Configuration.encoded`). It takes effect when appended.
     case configuration = 3
   }
 
@@ -28,16 +29,17 @@ public struct Entry: Hashable, Sendable {
   public var term: Term { id.term }
   public var index: LogIndex { id.index }
 
-  /// The largest payload that may be proposed.
+  /// The maximum payload size.
   public static let payloadBytesMax = 1 << 20
 }
 
-/// What a node must remember besides its log (paper, figure 2: currentTerm and votedFor).
+/// The state that a node persists in addition to its log (currentTerm and votedFor in figure 2 of
+/// the Raft paper).
 public struct HardState: Hashable, Sendable {
   public var term: Term
-  /// The candidate that got this node's vote in `term`.
+  /// The candidate that this node voted for in `term`.
   public var vote: NodeID?
-  /// A commit index known to be reached; a hint that saves waiting at start, never above the durable log.
+  /// A lower bound on the commit index, which speeds up startup. It never exceeds the durable log.
   public var commit: LogIndex
 
   public init(term: Term = .zero, vote: NodeID? = nil, commit: LogIndex = .zero) {

@@ -1,9 +1,9 @@
-// Inflights: which append messages to a follower are unanswered, by the last index of each.
+// Inflights: the window of unacknowledged append messages to one follower.
 //
-// Invariant: the indexes grow; never more than `capacity`.
-// Not here: bytes (bounded by capacity times the bytes of one message).
+// Invariant: the indexes increase, and there are at most `capacity` of them.
+// Not here: a byte limit, which follows from the capacity and the maximum message size.
 
-/// A ring of last indexes, in the order in which the messages left.
+/// A ring buffer of the last entry index of each in-flight message, in send order.
 struct Inflights: Sendable {
   private var ring: [LogIndex]
   private var first = 0
@@ -24,7 +24,7 @@ struct Inflights: Sendable {
     count += 1
   }
 
-  /// Frees all messages that an acknowledgement up to `match` answers.
+  /// Frees all messages whose last index is at most `match`.
   mutating func free(upTo match: LogIndex) {
     while count > 0, ring[first] <= match {
       first = (first + 1) % ring.count

@@ -1,23 +1,23 @@
-// LogWindow: the end of the log, in memory. Older entries are in the log's files only.
+// LogWindow: the in-memory tail of the log. Older entries exist only on disk.
 //
 // Invariants:
-//   * the window holds consecutive entries; the first follows `base`
-//   * terms never decrease with the index
-//   * what leaves the window as an array is a copy: nothing outside shares its storage, because one
-//     shared slice makes each later append copy the whole window
-// Not here: what may be dropped (Consensus decides), and disk.
+//   * The entries are consecutive, and the first one follows `base`.
+//   * Terms never decrease along the log.
+//   * Entries are returned as copies. A slice that shared the storage would make each later append
+//     copy the whole window.
+// Not here: deciding which entries to drop (Consensus), and disk access.
 
-/// Consecutive entries after `base`. Appending, dropping at the front and looking up are O(1).
+/// The consecutive entries after `base`. Appending, dropping from the front and lookup are O(1).
 struct LogWindow: Sendable {
-  /// The entry before the first one in the window; its term is known, its payload is not kept.
+  /// The id of the entry just before the window.
   private(set) var base: EntryID
-  /// What the entries weigh: payloads and a fixed amount for each entry.
+  /// The size of the window: the payloads plus `entryOverhead` per entry.
   private(set) var bytes = 0
   private var storage: [Entry] = []
-  /// How many elements at the front of `storage` are already dropped.
+  /// The number of already dropped elements at the front of `storage`.
   private var head = 0
 
-  /// What an entry weighs besides its payload.
+  /// The bytes counted per entry in addition to its payload.
   static let entryOverhead = 64
 
   init(base: EntryID, entries: [Entry]) {
@@ -29,7 +29,7 @@ struct LogWindow: Sendable {
   var last: EntryID { storage.count > head ? storage[storage.count - 1].id : base }
   var count: Int { storage.count - head }
 
-  /// The term at an index, `nil` outside the window (`base` counts as inside).
+  /// Returns the term at `index`, or `nil` if the index is neither in the window nor `base`.
   func term(at index: LogIndex) -> Term? {
     if index == base.index { return base.term }
     guard index > base.index, index <= last.index else { return nil }
@@ -48,13 +48,14 @@ struct LogWindow: Sendable {
     bytes += Self.weight(entry)
   }
 
-  /// Forgets everything after `index`.
+  /// Removes all entries after `index`.
   mutating func truncate(after index: LogIndex) {
     precondition(index >= base.index && index <= last.index, "truncation outside the window")
     for _ in 0..<(last.index - index) { bytes -= Self.weight(storage.removeLast()) }
   }
 
-  /// Drops entries at the front until the window weighs at most `bytesMax`, none after `limit`.
+  /// Drops entries from the front until the window fits in `bytesMax`. Never drops entries after
+  /// `limit`.
   mutating func trim(to bytesMax: Int, upTo limit: LogIndex) {
     while bytes > bytesMax, count > 0, base.index < limit {
       bytes -= Self.weight(storage[head])
@@ -71,7 +72,8 @@ struct LogWindow: Sendable {
     }
   }
 
-  /// A copy of the entries after `after`, at most `countMax` and about `bytesMax`, but one at least.
+  /// Returns a copy of the entries after `after`, limited by `upTo`, `countMax` and `bytesMax`. The
+  /// first entry is included even if it exceeds `bytesMax`.
   func entries(after: LogIndex, upTo: LogIndex, countMax: Int, bytesMax: Int) -> [Entry] {
     precondition(after >= base.index && upTo <= last.index, "entries outside the log window")
     guard after < upTo else { return [] }
@@ -87,9 +89,10 @@ struct LogWindow: Sendable {
     return Array(storage[start..<end])
   }
 
-  /// The last entry at or before `index` whose term is at most `term`; `base` if all are newer.
+  /// Returns the last entry at or before `index` whose term is at most `term`, or `base` if there
+  /// is none.
   ///
-  /// - Complexity: O(log n): terms never decrease.
+  /// - Complexity: O(log n), by binary search over the terms.
   func lastEntry(atMost index: LogIndex, termAtMost term: Term) -> EntryID {
     var low = 0
     var high = index <= base.index ? 0 : min(index, last.index) - base.index

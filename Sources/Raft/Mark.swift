@@ -1,9 +1,9 @@
-// Mark: rare branches that a thorough test run should have visited.
+// Mark: coverage counters for rare branches that a thorough test run should reach.
 //
-// A mark costs one increment in the node that passes it; nothing is shared between nodes or threads.
-// Not here: who adds them up (the simulator reports the marks that were never hit).
+// Each hit costs one increment. Counters are per node and are not shared between threads.
+// Not here: aggregating the counters (the simulator reports marks that were never hit).
 
-/// A rare branch.
+/// Identifies a rare branch.
 package enum Mark: Int, CaseIterable, Sendable {
   case conflictRepaired, truncated, ackOwed, appendRefusedForRoom
   case voteRefusedByLog, voteRepeated, preVoteRefusedSticky, preVoteTaughtTerm
@@ -18,7 +18,7 @@ package enum Mark: Int, CaseIterable, Sendable {
   case readForwarded, readExpired, readFailedWithLeadership
 }
 
-/// How often each mark was passed.
+/// The number of hits for each mark.
 package struct MarkCounts: Sendable {
   private var counts = InlineArray<48, UInt32>(repeating: 0)
 
@@ -30,6 +30,6 @@ package struct MarkCounts: Sendable {
 }
 
 extension Consensus {
-  /// Notes that a rare branch ran.
+  /// Records that a rare branch ran.
   mutating func pass(_ mark: Mark) { marks.pass(mark) }
 }

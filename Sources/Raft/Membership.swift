@@ -1,23 +1,23 @@
-// Membership: what an operator may ask of the set of members, what is refused, and how it stands.
+// Membership: membership change requests, their rejections, and the status of members.
 //
-// Not here: how a change is carried out (Consensus+Membership).
+// Not here: performing a change (Consensus+Membership).
 
-/// A change of the members. One at a time.
+/// A membership change. Only one can be in progress at a time.
 public enum MembershipChange: Hashable, Sendable {
-  /// A node that gets the log but does not vote; with `promote` it becomes a voter once it has
-  /// caught up.
+  /// Adds a learner, which receives the log but does not vote. With `promote`, it becomes a voter
+  /// once it has caught up.
   case addLearner(Member, promote: Bool)
-  /// A learner that has caught up becomes a voter.
+  /// Promotes a caught-up learner to voter.
   case promote(NodeID)
-  /// A voter or learner leaves. Removing a learner that is being brought up ends that change.
+  /// Removes a voter or learner. Removing a learner cancels its pending promotion.
   case remove(NodeID)
-  /// A new node is brought up as a learner and then takes the voter's place in one step.
+  /// Adds a learner that atomically replaces the given voter once it has caught up.
   case replace(NodeID, with: Member)
 }
 
-/// Why a change of the members was refused. Nothing was changed.
+/// A rejected membership change. The configuration is unchanged.
 public struct MembershipRefusal: Error, Hashable, Sendable, CustomStringConvertible {
-  /// The reasons, for tests and callers that tell them apart.
+  /// The reason for a rejection.
   public enum Reason: Hashable, Sendable {
     case notLeader(leader: NodeID?)
     case handingOver
@@ -46,7 +46,7 @@ public struct MembershipRefusal: Error, Hashable, Sendable, CustomStringConverti
 
   public init(_ reason: Reason) { self.reason = reason }
 
-  /// One sentence for the operator.
+  /// A one-sentence explanation for the operator.
   public var description: String {
     switch reason {
     case .notLeader(let leader?): "this node does not lead; ask node \(leader)"
@@ -87,7 +87,7 @@ public struct MembershipRefusal: Error, Hashable, Sendable, CustomStringConverti
     }
   }
 
-  /// Names the reason for programs. Codes are part of the admin interface: add, never rename.
+  /// A machine-readable code. Codes are part of the admin API, so never rename one.
   public var code: String {
     switch reason {
     case .notLeader: "notLeader"
@@ -119,35 +119,36 @@ public struct MembershipRefusal: Error, Hashable, Sendable, CustomStringConverti
   }
 }
 
-/// How a member stands, as this node sees it.
+/// The status of a member, as seen by this node.
 public struct MemberStatus: Hashable, Sendable {
-  /// In which set of the configuration a member is.
+  /// A member's role in the configuration.
   public enum Standing: String, Sendable {
     case voter
-    /// Votes only until the joint change is over.
+    /// Votes only until the joint configuration ends.
     case outgoing
     case learner
   }
 
-  /// How the leader sends to a member.
+  /// The leader's replication mode for a member.
   public enum Replication: String, Sendable {
     case probe, replicate, snapshot
   }
 
   public var member: Member
   public var standing: Standing
-  /// A learner that is being brought up to vote.
+  /// Whether the member is a learner that will be promoted once it has caught up.
   public var isPromoted: Bool
-  /// The voter whose place it will take.
+  /// The voter that this learner will replace.
   public var replacing: NodeID?
   public var priority: UInt8
-  /// How far its log equals the leader's, durably. Only the leader knows.
+  /// The highest index known to be durably replicated on the member. Set only on the leader.
   public var match: LogIndex?
-  /// `nil` for the leader itself, and on other nodes.
+  /// The replication mode. Set only on the leader, and only for other members.
   public var replication: Replication?
-  /// Ticks since its last answer. Only the leader knows; 0 for itself.
+  /// The ticks since the member last responded. Set only on the leader, which reports 0 for itself.
   public var ticksSinceContact: Int?
-  /// Its log is damaged and being repaired. Only the leader knows.
+  /// Whether the member's log is corrupt and being repaired. Only the leader knows this for other
+  /// members.
   public var isSuspect: Bool
 
   public init(

@@ -1,13 +1,14 @@
-// Message: what nodes say to each other about consensus.
+// Message: the Raft messages that nodes exchange.
 //
-// Invariant: a message is processed by its term first (Consensus.step), then by its body.
-// Not here: bytes (MessageCodec), and messages about commands and clocks (Replica).
+// Invariant: a message's term is checked before its body is handled (Consensus.step).
+// Not here: encoding (MessageCodec), and messages about commands and clocks (Replica).
 
-/// A consensus message.
+/// A Raft message.
 public struct Message: Hashable, Sendable {
   public var from: NodeID
   public var to: NodeID
-  /// The sender's term; in a pre-vote request and a granted pre-vote, the term that the candidate would have.
+  /// The sender's term. In a pre-vote request or a granted pre-vote, it is the candidate's next
+  /// term.
   public var term: Term
   public var body: Body
 
@@ -18,36 +19,41 @@ public struct Message: Hashable, Sendable {
     self.body = body
   }
 
-  /// What a message says.
+  /// The type and contents of a message.
   public enum Body: Hashable, Sendable {
-    /// Would you vote for me? Changes no state at the receiver (thesis, section 9.6).
+    /// Asks whether the receiver would grant a vote, without changing its term or vote (Raft
+    /// thesis, section 9.6).
     case preVoteRequest(last: EntryID)
     case preVoteResponse(granted: Bool)
-    /// `transfer`: the leader itself asked for this campaign, so voters do not wait for its silence.
+    /// Requests a vote. `transfer` means that the leader asked for this election, so voters ignore
+    /// leader stickiness.
     case voteRequest(last: EntryID, transfer: Bool)
     case voteResponse(granted: Bool)
     case append(Append)
     case appendResponse(AppendResponse)
     case heartbeat(Heartbeat)
     case heartbeatResponse(HeartbeatResponse)
-    /// A follower asks the leader for a read index. `ticket` is the follower's own.
+    /// Asks the leader for a read index. The follower chooses `ticket`.
     case readRequest(ticket: UInt64)
-    /// The read index for `ticket`; the follower may answer once it has applied it. `nil`: ask again later.
+    /// Returns the index that the follower must apply before serving the read, or `nil` if it
+    /// should retry.
     case readResponse(ticket: UInt64, index: LogIndex?)
-    /// Campaign at once (leadership transfer; thesis, section 3.10).
+    /// Tells the target of a leadership transfer to campaign immediately (Raft thesis, section
+    /// 3.10).
     case timeoutNow
-    /// A damaged node asks how far others are. The number names this question and is never used twice.
+    /// Asks for the receiver's term and log position during recovery from corruption. The nonce is
+    /// unique to the query.
     case standingRequest(nonce: UInt64)
     case standingResponse(Standing)
   }
 
-  /// Entries after `previous`. An empty list probes.
+  /// A request to append entries after `previous`. An empty request probes the follower's log.
   public struct Append: Hashable, Sendable {
     public var previous: EntryID
     public var entries: [Entry]
     /// The leader's commit index.
     public var commit: LogIndex
-    /// No member that is waited for needs entries up to here: logs may be compacted up to it.
+    /// The index up to which logs may be compacted, because no active member needs those entries.
     public var compactable: LogIndex
 
     public init(previous: EntryID, entries: [Entry], commit: LogIndex, compactable: LogIndex) {
@@ -58,22 +64,23 @@ public struct Message: Hashable, Sendable {
     }
   }
 
-  /// A follower's answer to an append.
+  /// A follower's response to an append.
   public enum AppendResponse: Hashable, Sendable {
-    /// The follower's log equals the leader's up to `match`, durably.
+    /// The follower's log matches the leader's up to `match`, and those entries are durable.
     case accepted(match: LogIndex)
-    /// The log does not hold `previous`. `hint`: the follower's best guess of a common entry (conflict back-off).
+    /// The follower's log does not contain `previous`. `hint` is its best guess at a common entry.
     case conflict(previous: LogIndex, hint: EntryID)
   }
 
-  /// A leader's sign of life, which also confirms reads.
+  /// A leader's heartbeat, which also confirms read indexes.
   public struct Heartbeat: Hashable, Sendable {
-    /// The leader's entry at min(its commit, receiver's match). A receiver that holds this very
-    /// entry may apply up to it; the index alone proves nothing, for a log can have lost what the
-    /// leader once matched. Term zero: it is not in the leader's memory any more.
+    /// The leader's entry at the lower of its commit index and the receiver's match index. The
+    /// receiver may commit up to it only if it holds this exact entry. The index alone is not
+    /// enough, because the receiver may have lost entries. The term is zero if the entry is no
+    /// longer in the leader's memory.
     public var commit: EntryID
     public var compactable: LogIndex
-    /// The newest read confirmation round; numbers are never used twice in a term.
+    /// The heartbeat round, used to confirm reads. Round numbers are unique within a term.
     public var round: UInt64
 
     public init(commit: EntryID, compactable: LogIndex, round: UInt64) {
@@ -83,15 +90,15 @@ public struct Message: Hashable, Sendable {
     }
   }
 
-  /// A member's answer to a heartbeat.
+  /// A member's response to a heartbeat.
   public struct HeartbeatResponse: Hashable, Sendable {
     public var round: UInt64
-    /// The follower's last index, so that an idle leader notices one that lost its tail. Not an
-    /// acknowledgement: the entries may be neither durable nor the leader's.
+    /// The follower's last index, which lets an idle leader detect a lost log tail. It is not an
+    /// acknowledgement: the entries may not be durable or match the leader's.
     public var last: LogIndex
-    /// The follower's commit index: its log equals the leader's up to here.
+    /// The follower's commit index. Its log matches the leader's up to this index.
     public var commit: LogIndex
-    /// Its log is damaged: it may have less than it acknowledged.
+    /// Whether the follower's log is corrupt and may lack entries that it acknowledged.
     public var isSuspect: Bool
 
     public init(
@@ -104,16 +111,18 @@ public struct Message: Hashable, Sendable {
     }
   }
 
-  /// How far a node is, for one whose disk was damaged. The message's term is the node's own.
+  /// A node's log position, reported to a peer that is recovering from corruption. The enclosing
+  /// message carries the node's term.
   public struct Standing: Hashable, Sendable {
     public var nonce: UInt64
-    /// The last entry that it holds or may once have held.
+    /// The last entry that the sender holds or may have held.
     public var last: EntryID
-    /// `last` is not all that it may have held.
+    /// Whether the sender may have held an unknown number of entries after `last`.
     public var isLogUnknown: Bool
-    /// Its own term is in doubt.
+    /// Whether the sender's own term may be out of date.
     public var isTermUnknown: Bool
-    /// The newest configuration in its log, and the voters of both halves.
+    /// The index of the sender's newest configuration. `voters` lists the voters of both its
+    /// halves.
     public var configurationIndex: LogIndex
     public var voters: [NodeID]
 

@@ -1,21 +1,23 @@
-// MessageCodec: the bytes of consensus messages between nodes.
+// MessageCodec: the wire format of Raft messages.
 //
-// Layout (big-endian): from u64, to u64, term u64, kind u8, body. Entries: count u32, then term u64,
-// index u64, kind u8, payload blob32 each.
-// Invariants: decoding never traps and never reserves more than the bytes at hand justify; what it
-// returns has indexes and terms below 2^62 and entries in sequence, with readable configurations.
-// Not here: frames, checksums and versions (Replica's peer protocol).
+// Layout (big-endian): from u64, to u64, term u64, kind u8, body. A list of entries is a count u32
+// followed by each entry's term u64, index u64, kind u8 and payload blob32.
+// Invariants:
+//   * Decoding never traps, and its allocations are bounded by the size of the input.
+//   * A decoded message has indexes and terms below 2^62, consecutive entries and valid
+//     configurations.
+// Not here: framing, checksums and versioning (Replica's peer protocol).
 
 import Wire
 
 /// Encodes and decodes `Message`.
 public enum MessageCodec {
-  /// The most entries in one message.
+  /// The maximum number of entries in a message.
   public static let entriesMax = 1 << 16
 
-  /// The fewest bytes that an entry takes.
+  /// The minimum size of an encoded entry.
   private static let entryBytesMin = 8 + 8 + 1 + 4
-  /// Numbers above this are refused: arithmetic on what was decoded cannot overflow.
+  /// The exclusive limit on decoded numbers, which keeps arithmetic on them from overflowing.
   private static let numberMax: UInt64 = 1 << 62
 
   private enum Kind: UInt8 {
@@ -37,7 +39,7 @@ public enum MessageCodec {
 
   // MARK: Encoding
 
-  /// Appends the bytes of `message`.
+  /// Appends the encoded `message` to `writer`.
   public static func encode(_ message: Message, into writer: inout ByteWriter) {
     writer.u64(message.from.value)
     writer.u64(message.to.value)
@@ -141,7 +143,7 @@ public enum MessageCodec {
 
   // MARK: Decoding
 
-  /// Reads one message and leaves the reader after it.
+  /// Decodes one message and advances `reader` past it.
   public static func decode(_ reader: inout ByteReader) throws(WireError) -> Message {
     let from = NodeID(try reader.u64())
     let to = NodeID(try reader.u64())

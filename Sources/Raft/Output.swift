@@ -1,25 +1,27 @@
-// Output: everything that consensus wants done, as values. The caller owns one and reuses it.
+// Output: the actions that Consensus asks its caller to perform. The caller owns and reuses one
+// instance.
 //
 // Invariants:
-//   * `writes` are executed in order, by one disk thread; each is one ordered group of truncation,
-//   entries and hard state
-//   * a message in `LogWrite.afterDurable` leaves only after that write and all earlier ones are durable
-//   * messages in `messages` need no durability and leave at once
-// Not here: who executes it (Replica and Node).
+//   * One disk thread executes `writes` in order. Each write is a truncation, then entries, then
+//     hard state.
+//   * A message in `LogWrite.afterDurable` is sent only after that write and all earlier ones are
+//     durable.
+//   * `messages` do not depend on a write and are sent immediately.
+// Not here: performing the actions (Replica and Node).
 
 import Wire
 
-/// Something to make durable, in order, in one piece.
+/// A group of log changes to persist together, in order.
 public struct LogWrite: Sendable {
-  /// Grows by one with each write; `Consensus.logPersisted(sequence)` reports it durable.
+  /// The write's sequence number. Pass it to `Consensus.logPersisted` once the write is durable.
   public var sequence: UInt64
-  /// Forget all entries after this index first. `nil`: nothing to truncate.
+  /// If set, remove all entries after this index before appending.
   public var truncateAfter: LogIndex?
-  /// Consecutive entries that follow what is left.
+  /// The consecutive entries to append.
   public var entries: [Entry]
   /// The new hard state, if it changed.
   public var hardState: HardState?
-  /// To send once this write is durable: votes and append acknowledgements.
+  /// The votes, vote requests and acknowledgements to send once this write is durable.
   public var afterDurable: [Message]
 
   public init(
@@ -34,10 +36,11 @@ public struct LogWrite: Sendable {
   }
 }
 
-/// Entries that a lagging follower needs and memory no longer holds: read them from the log's files.
+/// A request to read entries from disk for a lagging follower, because they are no longer in
+/// memory.
 public struct LogFetch: Hashable, Sendable {
   public var follower: NodeID
-  /// The entry before the first wanted one; its term is wanted too.
+  /// The index before the first requested entry. The result must include its term.
   public var after: LogIndex
   public var bytesMax: Int
 
@@ -48,12 +51,12 @@ public struct LogFetch: Hashable, Sendable {
   }
 }
 
-/// The answer to a `LogFetch`.
+/// The result of a `LogFetch`.
 public struct LogFetched: Sendable {
   public var follower: NodeID
   public var after: EntryID
   public var entries: [Entry]
-  /// The log no longer reaches back that far: its files begin after this entry.
+  /// Set if the requested entries were compacted. The on-disk log starts after this entry.
   public var compactedTo: EntryID?
 
   public init(follower: NodeID, after: EntryID, entries: [Entry], compactedTo: EntryID? = nil) {
@@ -64,10 +67,10 @@ public struct LogFetched: Sendable {
   }
 }
 
-/// A member that the leader's log cannot serve any more.
+/// A member that needs a snapshot because the leader has compacted the entries it lacks.
 public struct SnapshotNeed: Hashable, Sendable {
   public var to: NodeID
-  /// The leader's log begins after this entry: the snapshot must cover it.
+  /// The entry after which the leader's log starts. The snapshot must include it.
   public var base: EntryID
 
   public init(to: NodeID, base: EntryID) {
@@ -76,12 +79,12 @@ public struct SnapshotNeed: Hashable, Sendable {
   }
 }
 
-/// What a node is at the moment.
+/// A node's Raft role.
 public enum Role: String, Sendable {
   case follower, preCandidate, candidate, leader
 }
 
-/// A change worth telling: role, term or known leader.
+/// The node's role, term and known leader after any of them changed.
 public struct RoleChange: Hashable, Sendable {
   public var role: Role
   public var term: Term
@@ -94,7 +97,7 @@ public struct RoleChange: Hashable, Sendable {
   }
 }
 
-/// A confirmed linearizable read: answer `ticket` once `index` is applied here.
+/// A confirmed linearizable read, which can be served once `index` is applied on this node.
 public struct ReadReady: Hashable, Sendable {
   public var ticket: UInt64
   public var index: LogIndex
@@ -105,29 +108,30 @@ public struct ReadReady: Hashable, Sendable {
   }
 }
 
-/// What one or more steps produced.
+/// The accumulated output of one or more calls to `Consensus`.
 public struct Output: Sendable {
   public var writes: [LogWrite] = []
   public var messages: [Message] = []
-  /// The commit index, if it grew. Entries up to it may be applied (`Consensus.entries`).
+  /// The new commit index, if it advanced. Fetch the entries to apply with `Consensus.entries`.
   public var commit: LogIndex?
-  /// How far logs may be compacted, if it grew: no member that is waited for needs entries up to it.
+  /// The index up to which logs may be compacted, if it advanced.
   public var compactable: LogIndex?
   public var readsReady: [ReadReady] = []
-  /// Reads that cannot be confirmed now (no leader, lost leadership); ask again.
+  /// Reads that could not be confirmed, for example because there is no leader. The caller may
+  /// retry.
   public var readsFailed: [UInt64] = []
   public var fetches: [LogFetch] = []
-  /// Members to send a snapshot to. Said again from time to time until one has arrived; a caller that
-  /// is sending one already ignores it.
+  /// Members that need a snapshot. The request repeats periodically until the member has one, so
+  /// ignore it if a transfer is already running.
   public var snapshotsNeeded: [SnapshotNeed] = []
-  /// The damaged log is whole again, or its claim is void: the claim kept on disk may go.
+  /// Whether recovery from a corrupt log has completed, so the claim stored on disk can be deleted.
   public var suspectCleared = false
-  /// The latest change, if any.
+  /// The most recent change of role, term or leader, if any.
   public var roleChange: RoleChange?
 
   public init() {}
 
-  /// Empties it, keeping capacities.
+  /// Resets the output and keeps the capacity of its arrays.
   public mutating func removeAll() {
     writes.clear()
     messages.clear()

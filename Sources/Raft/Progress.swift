@@ -1,54 +1,55 @@
-// Progress: what a leader knows about one follower.
+// Progress: the leader's replication state for one follower.
 //
-// Invariants: match < next; a match is only taken from an acknowledgement in the leader's own term,
-// for a prefix that the follower compared with the leader's.
-// Not here: when to send (Consensus+Replication).
+// Invariants: match < next. `match` advances only on an acknowledgement from the leader's current
+// term, for a prefix that the follower has checked against the leader's log.
+// Not here: deciding when to send (Consensus+Replication).
 
-/// What a leader knows about one follower.
 struct Progress: Sendable {
   enum State: Sendable {
-    /// One message at a time until the logs are known to meet.
+    /// Send one append at a time until the follower's match index is found.
     case probe
-    /// Messages follow each other without waiting.
+    /// Pipeline appends without waiting for responses.
     case replicate
-    /// The log no longer reaches back to what it needs: it gets a snapshot, and only heartbeats until
-    /// it has one.
+    /// The follower needs compacted entries. Send only heartbeats until it has installed a
+    /// snapshot.
     case snapshot
   }
 
   let id: NodeID
   var state = State.probe
-  /// The follower has the leader's log up to here, durably.
+  /// The highest index known to be durably replicated on the follower.
   var match = LogIndex.zero
   /// The next index to send.
   var next: LogIndex
-  /// In `probe`: a message is under way. A heartbeat's answer clears it, so a lost probe is resent.
+  /// Whether a probe is in flight. A heartbeat response clears this, so a lost probe is resent.
   var probeSent = false
-  /// In-flight appends in `replicate`.
+  /// The in-flight appends in the `replicate` state.
   var inflights: Inflights
-  /// The commit index in the last append to it.
+  /// The commit index sent in the most recent append.
   var sentCommit = LogIndex.zero
-  /// The tick of its last answer, for check-quorum.
+  /// The tick of the follower's last response, used for check-quorum.
   var contact: UInt64
-  /// The newest heartbeat round that it answered.
+  /// The latest heartbeat round that the follower acknowledged.
   var ackedRound: UInt64 = 0
-  /// A heartbeat round and what `match` was when it left: an answer to it or a later one with a
-  /// smaller durable last index proves that the follower lost acknowledged entries.
+  /// A heartbeat round and the value of `match` when it was sent. If a response to that round or a
+  /// later one reports a lower last index, the follower has lost acknowledged entries.
   var regressCheck: (round: UInt64, match: LogIndex)?
-  /// What `match` was when a full in-flight window could not be asked about, to see it stand still.
+  /// The value of `match` at the previous heartbeat response. It detects a stall when the in-flight
+  /// entries are too old to be probed with an empty append.
   var stalledMatch: LogIndex?
-  /// In `snapshot`: what it needs at least, since when, when it last made progress, and when that was last said.
+  /// In the `snapshot` state: the entry that the snapshot must include, followed by the ticks of
+  /// the first request, the last progress report and the last request.
   var snapshotBase = EntryID.zero
   var snapshotSince: UInt64 = 0
   var snapshotHeard: UInt64 = 0
   var snapshotAsked: UInt64 = 0
-  /// It said that its log is damaged and not whole again.
+  /// Whether the follower reported that its log is corrupt.
   var isSuspect = false
-  /// The leader's last index one heartbeat interval ago, and for how many intervals in a row the
-  /// member had everything in time.
+  /// The leader's last index one heartbeat interval ago. `caughtUpIntervals` counts the consecutive
+  /// intervals in which the follower reached it.
   var intervalLast = LogIndex.zero
   var caughtUpIntervals = 0
-  /// The tick at which a `LogFetch` for it was asked, until it is answered.
+  /// The tick at which the pending `LogFetch` for this follower was issued, if any.
   var fetchSince: UInt64?
 
   init(id: NodeID, next: LogIndex, inflightsMax: Int, now: UInt64) {
@@ -77,7 +78,7 @@ struct Progress: Sendable {
     inflights.removeAll()
   }
 
-  /// Takes an acknowledgement.
+  /// Records that the follower acknowledged `index`.
   mutating func accept(_ index: LogIndex) {
     match = max(match, index)
     if state == .snapshot, index < snapshotBase.index { return }

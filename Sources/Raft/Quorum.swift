@@ -1,15 +1,15 @@
-// Quorum: majorities of one voter set, or of both sets of a joint configuration (paper, section 6).
+// Quorum: majority calculations for simple and joint configurations (Raft paper, section 6).
 //
-// Invariant: two quorums of the same configuration share a voter; a joint quorum is a majority of
-// each half.
-// Not here: who the voters are (Configuration).
+// Invariant: any two quorums of a configuration share a voter. A joint quorum is a majority of each
+// half.
+// Not here: the set of voters (Configuration).
 
 /// The outcome of an election so far.
 enum VoteResult: Sendable {
   case pending, won, lost
 }
 
-/// Votes of one campaign: one for each node, the first counts.
+/// The votes received in one campaign. Only a node's first vote counts.
 struct Votes: Sendable {
   private var answers: [(id: NodeID, granted: Bool)] = []
 
@@ -25,9 +25,9 @@ struct Votes: Sendable {
 
 /// Majority arithmetic over a configuration.
 enum Quorum {
-  /// The largest value that a quorum has reached. Learners do not count.
+  /// Returns the largest value that a quorum of voters has reached. Learners do not count.
   ///
-  /// - Complexity: O(v^2) for at most 7 voters, without allocation.
+  /// - Complexity: O(v^2) for at most 7 voters, without allocating.
   static func reached(_ configuration: Configuration, _ value: (NodeID) -> UInt64) -> UInt64 {
     let incoming = reached(of: configuration.voters, value)
     guard !configuration.outgoing.isEmpty else { return incoming }
@@ -49,7 +49,8 @@ enum Quorum {
     return sorted[voters.count / 2]
   }
 
-  /// Whether a quorum satisfies `test`, counted one by one: the check on `reached`.
+  /// Returns whether a quorum satisfies `test`. It counts voters directly, so it also serves as an
+  /// independent check of `reached`.
   static func holds(_ configuration: Configuration, _ test: (NodeID) -> Bool) -> Bool {
     majority(of: configuration.voters, test)
       && (configuration.outgoing.isEmpty || majority(of: configuration.outgoing, test))
@@ -61,7 +62,7 @@ enum Quorum {
     return yes * 2 > voters.count
   }
 
-  /// Where a campaign stands.
+  /// Returns whether the election is won, lost or still pending.
   static func result(_ configuration: Configuration, _ votes: Votes) -> VoteResult {
     if holds(configuration, { votes.of($0) == true }) { return .won }
     return holds(configuration, { votes.of($0) != false }) ? .pending : .lost

@@ -1,68 +1,69 @@
-// RaftBug: deliberate faults, each named after the rule it breaks, that tests must find.
+// RaftBug: injectable bugs that the tests must detect. Each one breaks a rule of the protocol.
 //
-// Not here: how they are planted (Planted), who finds them (Tests/RaftTests, and the simulator's mutants run).
+// Not here: the injection mechanism (Planted), and the checkers (Tests/RaftTests and the
+// simulator's mutation run).
 
-/// Faults that tests plant to prove that they would be found. Never set outside tests.
+/// Bugs that tests inject to verify their own checkers. Never set outside tests.
 package enum RaftBug: String, CaseIterable, Sendable {
-  /// A follower acknowledges entries before its own disk has them.
+  /// A follower acknowledges entries before they are durable.
   case ackBeforeDurable
-  /// Votes and vote requests leave before the hard state is durable.
+  /// Votes and vote requests are sent before the hard state is durable.
   case voteBeforeDurable
-  /// A leader counts its own copy before its disk has it.
+  /// A leader counts its own copy of an entry before it is durable.
   case countSelfBeforeDurable
-  /// The end of a write that was superseded makes the entries that replaced it count as durable.
+  /// Completing a write of truncated entries marks their replacements as durable.
   case staleCompletion
-  /// A follower drops everything after `previous` on any append, also on a delayed one.
+  /// A follower truncates after `previous` on every append, even a delayed one.
   case truncateOnAnyAppend
-  /// A follower takes the leader's commit index for entries that it has not compared.
+  /// A follower commits entries that it has not checked against the leader's log.
   case commitUnverified
-  /// A follower believes a heartbeat's commit by its index, whatever entry of its own stands there.
+  /// A follower accepts a heartbeat's commit index without checking the entry's term.
   case heartbeatByIndex
-  /// After a restart the whole log counts as committed.
+  /// A restarted node treats its whole log as committed.
   case commitTailAtStart
   /// Candidates are compared by log length only.
   case ignoreLastTermInVote
-  /// A second candidate of a term gets a vote as well.
+  /// A node votes for a second candidate in the same term.
   case voteTwice
-  /// Entries of earlier terms are committed by counting copies (paper, figure 8).
+  /// Entries of earlier terms are committed by counting replicas (Raft paper, figure 8).
   case commitOldTermByCounting
-  /// What was sent to a follower counts as acknowledged.
+  /// Entries sent to a follower count as acknowledged.
   case countSentAsMatched
-  /// Only the new half of a joint configuration decides.
+  /// Only the new half of a joint configuration counts towards a commit.
   case ignoreOutgoingHalf
-  /// A leader that is not a voter any more counts itself.
+  /// A leader that is no longer a voter counts itself towards a quorum.
   case countRemovedLeader
-  /// A truncated configuration stays in force.
+  /// A truncated configuration stays in effect.
   case keepTruncatedConfiguration
-  /// A restarted node goes back to the configuration that it last knew to be committed.
+  /// A restarted node ignores the configuration entries after its stored state.
   case revertConfigurationAtStart
-  /// A leader changes the members before it has committed in its term.
+  /// A leader changes the membership before committing an entry in its term.
   case changeBeforeTermCommit
-  /// A leader leaves a joint configuration that is not committed in its term.
+  /// A leader leaves a joint configuration before it is committed in the leader's term.
   case leaveJointEarly
-  /// Nobody leaves a joint configuration that another leader began.
+  /// A leader never leaves a joint configuration that an earlier leader entered.
   case neverLeaveJoint
-  /// A read joins a confirmation round whose heartbeats left before it was asked.
+  /// A read joins a round whose heartbeats were sent before the read arrived.
   case reuseReadRound
-  /// A new leader confirms reads before it has committed in its term.
+  /// A new leader confirms reads before committing an entry in its term.
   case readBeforeTermCommit
-  /// A node that hears its leader answers any campaign.
+  /// A node grants votes even though it has recently heard from its leader.
   case forgetStickiness
-  /// A leader that lost its quorum goes on with its heartbeats.
+  /// A leader keeps sending heartbeats after losing its quorum.
   case ignoreLostQuorum
-  /// A leader whose disk hangs goes on leading.
+  /// A leader does not step down when its disk hangs.
   case ignoreHangingDisk
-  /// The target of a transfer is told to campaign before it has everything.
+  /// A transfer target is told to campaign before it has caught up.
   case transferTooEarly
-  /// A node with a damaged log votes by what is left of it.
+  /// A node with a corrupt log votes based only on its surviving entries.
   case suspectVotesByRest
-  /// A node with a damaged log campaigns.
+  /// A node with a corrupt log campaigns.
   case suspectCampaigns
   /// A node whose vote is unreadable votes as if it had not voted.
   case voteUnreadably
 }
 
 extension Consensus {
-  /// Whether a fault is planted here.
+  /// Returns whether `bug` is injected into this node.
   func has(_ bug: RaftBug) -> Bool { settings.planted.has(bug) }
 }

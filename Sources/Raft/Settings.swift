@@ -1,42 +1,45 @@
-// Settings: the numbers that consensus runs by. Time is counted in the caller's ticks.
+// Settings: Raft timing and size limits. Durations are in the caller's ticks.
 //
-// Invariant: an election takes longer than three heartbeats; every window is bounded and above zero.
-// Not here: how long a tick is (Node), and pre-vote, check-quorum and stickiness, which cannot be
-// turned off.
+// Invariants: the election timeout exceeds three heartbeat intervals. Every window has a positive,
+// finite size.
+// Not here: the length of a tick (Node). Pre-vote, check-quorum and leader stickiness are always
+// enabled.
 
 import Wire
 
-/// The numbers that consensus runs by.
+/// Raft timing and size limits.
 public struct Settings: Sendable {
-  /// Ticks between two heartbeats of a leader.
+  /// The heartbeat interval.
   public let heartbeatTicks: Int
-  /// Ticks without a leader before a node may campaign. Each attempt draws 1 to 2 times this.
+  /// The minimum election timeout. Each attempt uses a random timeout of one to two times this
+  /// value.
   public let electionTicks: Int
-  /// The most entries in one append message.
+  /// The maximum number of entries in an append message.
   public let entriesPerAppendMax: Int
-  /// The most payload bytes in one append message; a single larger entry still goes alone.
+  /// The maximum payload bytes in an append message. A larger entry is sent on its own.
   public let bytesPerAppendMax: Int
-  /// The most unanswered append messages to one follower.
+  /// The maximum number of unacknowledged append messages per follower.
   public let inflightAppendsMax: Int
-  /// How many bytes of entries stay in memory. A leader refuses proposals above it; applied and
-  /// durable entries are dropped first.
+  /// The size limit of the in-memory log. A leader rejects proposals that would still exceed it
+  /// after dropping the entries that are applied and durable.
   public let windowBytesMax: Int
 
-  /// Which of several fit nodes leads: the higher one. Nodes tell each other (`learnPriority`).
+  /// This node's leader priority. Among healthy nodes, the one with the highest priority leads.
+  /// Peers' priorities are set with `learnPriority`.
   public let priority: UInt8
-  /// How long a silent member, or one that is sent a snapshot, keeps the logs from being compacted.
+  /// How long the log is retained for a member that is unresponsive or fetching a snapshot.
   public let floorTicks: Int
-  /// How long a leader serves before it hands over to a voter of higher priority.
+  /// How long a leader serves before transferring leadership to a voter of higher priority.
   public let stableTicks: Int
 
-  /// A deliberate fault, for tests that prove that their checkers see it.
+  /// The injected bug, if any. For tests only.
   package var planted = Planted<RaftBug>()
 
-  /// The most reads that wait for a confirmation; above it they fail at once.
+  /// The maximum number of reads awaiting confirmation. Further reads fail immediately.
   static let readsWaitingMax = 1 << 16
 
-  /// - Parameter stableTicks: `nil`: ten election timeouts.
-  /// - Precondition: all values are positive, `electionTicks > 3 * heartbeatTicks`, and
+  /// - Parameter stableTicks: Defaults to ten election timeouts if `nil`.
+  /// - Precondition: All values are positive, `electionTicks > 3 * heartbeatTicks`, and
   ///   `entriesPerAppendMax <= MessageCodec.entriesMax`.
   public init(
     heartbeatTicks: Int = 5, electionTicks: Int = 40, entriesPerAppendMax: Int = 1024,

@@ -1,11 +1,12 @@
-// Suspect: what a node whose disk was damaged may have promised, although it cannot read it any more.
+// Suspect: describes the entries that a node may have acknowledged before its log became corrupt.
 //
-// Not here: how it behaves until it is repaired (Consensus+Suspect), how damage is found (Storage).
+// Not here: the node's behaviour during recovery (Consensus+Suspect), and detecting corruption
+// (Storage).
 
-/// What a damaged log once held after its intact part.
+/// The extent of the entries that a corrupt log may have lost.
 public enum Suspect: Hashable, Sendable {
-  /// Entries up to this one: the node votes as if it still held them.
+  /// The log held entries up to this one. The node votes as if it still had them.
   case upTo(EntryID)
-  /// Nobody knows how far: the node abstains.
+  /// The extent of the loss is unknown. The node does not vote.
   case unknown
 }
