@@ -1,25 +1,25 @@
-// Coordinator+Inspection: what the simulator and whoever measures may see, and the simulator may change.
+// Coordinator+Inspection: exposes internal state to the simulator and benchmarks.
 //
-// Invariant: nothing here changes what a node does.
-// Not here: what people may see (Coordinator+Status).
+// Invariant: nothing here affects the node's behaviour.
+// Not here: the status shown to operators (Coordinator+Status).
 
 import Raft
 import Schema
 
 extension Coordinator {
-  /// The last entry of the log, durable or not.
+  /// The id of the last log entry, which may not be durable yet.
   package var lastID: EntryID { consensus.lastID }
 
-  /// How far consensus believes that the own log is durable.
+  /// The last index that Raft considers durable on this node.
   package var durableIndex: UInt64 { consensus.durableIndex.value }
 
-  /// The term of the entry at `index`; `nil` if it is not in memory.
+  /// Returns the term of the entry at `index`, or `nil` if the entry is not in memory.
   package func term(at index: UInt64) -> UInt64? { consensus.term(at: LogIndex(index))?.value }
 
-  /// Whether it does not know how it voted, and asks the others for their terms.
+  /// Whether the node has lost its vote and is querying the other voters for their terms.
   package var isVoteUnreadable: Bool { consensus.voteUnreadable }
 
-  /// A queue or table above its bound, if one is.
+  /// Describes a queue or table that exceeds its limit, or `nil` if none does.
   package var brokenBound: String? {
     if pending.count > settings.pendingMax { return "\(pending.count) writes wait" }
     if queue.count > settings.queueMax { return "\(queue.count) commands are queued" }
@@ -33,28 +33,28 @@ extension Coordinator {
     return nil
   }
 
-  /// The log's files begin after this entry.
+  /// The entry after which the on-disk log starts.
   package var logStart: EntryID { ledger.base }
 
-  /// The newest index at which a majority had the same state; 0 if none is known here.
+  /// The newest index at which a majority agreed on the state, or 0 if none is known.
   package var agreedIndex: UInt64 { machine.agreement.lastAgreed?.index ?? 0 }
 
-  /// Why the own state is called wrong, if it is; `nil` where it is the store that is damaged.
+  /// The hash mismatch that fenced this node, if any. A corrupt store does not set it.
   package var fence: StateFence? { machine.record.fence }
 
-  /// How often consensus passed each of its marks in this process.
+  /// Raft's coverage counters for this process.
   package var raftMarks: MarkCounts { consensus.marks }
 
-  /// The log's time as of the last applied entry. Microseconds since 1970.
+  /// The timestamp of the last applied entry, in microseconds since 1970.
   package var logStamp: Int64 { machine.marker.stamp }
 
-  /// The behaviour version in force at the applied index.
+  /// The active behaviour version at the applied index.
   package var behaviourVersion: UInt32 { machine.behaviourVersion }
 
-  /// The hash of the exchange's rows alone, at the applied index.
+  /// The hash of the engine's rows only, at the applied index.
   package var exchangeHash: UInt128 { machine.exchange.stateHash }
 
-  /// Broken invariants of the exchange; empty if all is well.
+  /// Returns the exchange's violated invariants, if any.
   package func brokenInvariants() -> [String] {
     var broken = machine.checkInvariants()
     for (asset, sum) in machine.conservation() where sum != 0 {
@@ -63,6 +63,6 @@ extension Coordinator {
     return broken
   }
 
-  /// Everything that stops this node from serving.
+  /// Returns the faults listed in the node's status.
   package func complaints(_ now: Moment) -> [String] { status(now).faults }
 }

@@ -1,5 +1,6 @@
-// Coordinator+Status: what the outside may know.
-// Not here: text forms.
+// Coordinator+Status: reports the replica's status.
+//
+// Not here: formatting it for the admin API and metrics (Admin, Node).
 
 import Raft
 import Schema
@@ -11,24 +12,25 @@ extension Coordinator {
   public var leader: NodeID? { consensus.leader }
   public var commitIndex: UInt64 { consensus.commit.value }
   public var appliedIndex: UInt64 { machine.marker.applied.index.value }
-  /// As far as `stored(upTo:)` has told.
+  /// The last index reported to `stored(upTo:)`.
   public var storedIndex: UInt64 { applied.stored }
   /// The state hash at the applied index.
   public var stateHash: UInt128 { machine.marker.stateHash }
-  /// The configuration in force, if any.
+  /// The effective configuration, if any.
   public var configuration: Configuration? { consensus.configuration }
 
-  /// True if this node serves: it knows the leader, has applied an entry of its term and the genesis, and has no fault.
+  /// Whether this node can serve clients: it knows the leader, has applied the genesis and an entry
+  /// of the current term, and has no fault that forbids serving.
   public var ready: Bool {
     consensus.leader != nil && machine.marker.applied.term == consensus.term
       && !machine.marker.genesisHash.isEmpty && isSound
   }
 
-  /// The cluster's time in microseconds since 1970; never before the stamp of what is applied here. For /time and the
-  /// edge's check of timestamps, on every node.
+  /// Returns the cluster time in microseconds since 1970. It is never before the last applied
+  /// timestamp. Every node uses it for /time and to validate request timestamps.
   public func clusterTime(_ now: Moment) -> Int64 { max(clock.time(now), machine.marker.stamp) }
 
-  /// Everything for the status page and the metrics.
+  /// Returns the data for the status page and the metrics.
   ///
   /// - Complexity: O(peers).
   public func status(_ now: Moment) -> ReplicaStatus {
@@ -126,7 +128,7 @@ extension Coordinator {
         "the cluster's time is behind all clocks, as if the machines had been suspended: another leader takes over"
       )
     } else if clock.isOff {
-      // In whole seconds: each new text is a line in the log.
+      // Round to whole seconds, because every change of the text is logged.
       let seconds = (clock.offset ?? 0) / 1_000_000
       faults.append("the wall clock is off by \(seconds) s from the majority: fix NTP")
     }

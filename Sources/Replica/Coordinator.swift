@@ -1,20 +1,24 @@
-// Coordinator: Raft joined to the state machine; what one node of the cluster does, without clock, disk or sockets.
+// Coordinator: connects Raft to the state machine. It holds a node's replication logic, without
+// clocks, disks or sockets.
 //
-// The caller turns a loop: any number of inputs, then `flush`, then it carries out the Effects. `flush` applies what is
-// committed, proposes or forwards what came in as one batch, and hands out what is due.
+// In each iteration of its loop, the caller (the driver) passes in any number of inputs, calls
+// `flush`, and executes the resulting Effects. `flush` applies committed entries, proposes or
+// forwards new writes as one batch, and emits the results.
 //
 // Invariants:
-//   * a write is answered once, and only from this node's own apply (recorded reply, or an applied stamp past its
-//     deadline), or as unknown, or as refused before anyone saw it
-//   * only the leader of a term whose first entry is applied proposes, so stamps never decrease along the log
-//   * rows leave only when the own log is durable to their index
-// Not here: threads, sockets, files (Node), consensus (Raft), trading rules (Engine).
+//   * Each write is answered exactly once. The outcome either comes from this node's own apply (a
+//     recorded reply, or an applied timestamp past the deadline), is unknown, or is a rejection
+//     before the write was logged.
+//   * A leader proposes only after applying an entry of its own term, so timestamps never decrease
+//     along the log.
+//   * Rows are emitted only when the local log is durable up to their index.
+// Not here: threads, sockets and files (Node), consensus (Raft), and trading rules (Engine).
 
 import Raft
 import Schema
 import Wire
 
-/// One node's replica.
+/// The replication logic of one node.
 public struct Coordinator: ~Copyable {
   let identity: Member
   let settings: ReplicaSettings
@@ -22,24 +26,24 @@ public struct Coordinator: ~Copyable {
   var consensus: Consensus
   var output = Output()
 
-  // The state.
+  // Replicated state.
   var machine: StateMachine
-  /// Why the stored rows could not be used.
+  /// The reason why the stored rows were unusable at startup, if they were.
   let storeDamage: String?
-  /// Why no more entries can be applied.
+  /// The error that halted `apply`, if any.
   var fault: ApplyFault?
   var applied: AppliedQueue
   var ledger: LogLedger
 
-  // Clients.
+  // Client requests.
   var reads: ReadTable
   var pending: PendingTable
   var queue: ProposalQueue
   var forwarding: Forwarding
   var gate: BehaviourGate
-  /// The stamp of the entry proposed last in this leadership.
+  /// The timestamp of the last entry that this node proposed in its current term as leader.
   var lastStamp: Int64 = 0
-  /// When the last window of a book that changed ends, as far as this node saw it open.
+  /// The end of the latest depth window that this node saw opened by an order book change.
   var lastWindowEnd: Int64 = 0
 
   // Membership.
@@ -51,29 +55,33 @@ public struct Coordinator: ~Copyable {
   var health = Health()
   var memberChanges: [MemberChange] = []
 
-  // Agreement on the state, and its way to others.
+  // State comparison and snapshot transfer.
   var reports: StateReports
   var server: SnapshotServer
   var client: SnapshotClient
-  /// The driver knows that this state has to be replaced.
+  /// Whether `Effects.rebuild` has already been emitted.
   var saidRebuild = false
 
-  /// What is counted here; the rest is filled in by `status`.
+  /// The counters maintained here. `status` fills in the other fields.
   var load = ReplicaStatus.Load()
   var planted = Planted<ReplicaBug>()
 
+  /// Creates a replica from its log and stored rows.
+  ///
   /// - Parameters:
-  ///   - identity: this node's id and the incarnation of its data directory.
-  ///   - voters: the ids of the first configuration, this node among them.
-  ///   - genesis: the commands of the genesis entry; their headers are replaced by fixed ones.
-  ///   - genesisHash: SHA-256 of the genesis, 32 bytes.
-  ///   - restored: the log's contents after the marker that `AppliedMarker.load(rows)` gives.
-  ///   - rows: the stored rows; read here once, and not kept.
-  ///   - seed: random; differs between nodes and processes.
-  ///   - accounts: empty; gets accounts and keys, also those of later commands, for others to look up.
-  /// - Throws: `StateDamage` if the rows cannot be used: start again with
-  ///   `RestoredReplica.storeDamage`. `ProgramTooOld` if their behaviour version is above the settings'.
-  ///   `ReplicaError` if the parts do not fit together.
+  ///   - identity: This node's id and the incarnation of its data directory.
+  ///   - voters: The ids of the initial voters, including this node.
+  ///   - genesis: The commands of the genesis entry. Their headers are replaced with deterministic
+  ///     ones.
+  ///   - genesisHash: The 32-byte SHA-256 of the genesis.
+  ///   - restored: The log's contents after the marker returned by `AppliedMarker.load(rows)`.
+  ///   - rows: The stored rows. They are read once and not retained.
+  ///   - seed: A random value that differs between nodes and processes.
+  ///   - accounts: An empty register, which the replica keeps filled with accounts and keys for
+  ///     other components to look up.
+  /// - Throws: `StateDamage` if the rows are unusable, in which case retry with
+  ///   `RestoredReplica.storeDamage` set. `ProgramTooOld` if their behaviour version is newer than
+  ///   the settings allow. `ReplicaError` if the arguments are inconsistent.
   public init(
     identity: Member, voters: [NodeID], genesis: [Request], genesisHash: [UInt8],
     settings: ReplicaSettings, restored: RestoredReplica, rows: any RowReader, seed: UInt64,
@@ -131,7 +139,7 @@ public struct Coordinator: ~Copyable {
 
   // MARK: Inputs
 
-  /// Time passes: call it every 10 ms. Flushes.
+  /// Advances timers and then flushes. Call it every 10 ms.
   public mutating func tick(_ now: Moment, _ effects: inout Effects) {
     clock.advance(now, leading: consensus.role == .leader)
     seekAtStart(now, &effects)
@@ -145,7 +153,7 @@ public struct Coordinator: ~Copyable {
     flush(now, &effects)
   }
 
-  /// A message from a peer whose hello was accepted.
+  /// Handles a message from a peer whose handshake was accepted.
   public mutating func receive(
     _ message: PeerMessage, from peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
@@ -155,7 +163,8 @@ public struct Coordinator: ~Copyable {
     receive(message.body, from: peer, now, &effects)
   }
 
-  /// The clocks of voters only: a majority is counted among them, and others may be many, and wrong together.
+  /// Samples a peer's clock if it is a voter. The majority is defined over voters, and learners
+  /// could be numerous and share the same clock error.
   private mutating func sampleClock(
     _ message: PeerMessage, of peer: NodeID, _ now: Moment
   ) {
@@ -182,7 +191,7 @@ public struct Coordinator: ~Copyable {
     case .refusal(let refusal):
       take(refusal, from: peer, &effects)
     case .age(let age): note(age: age, of: peer, &effects)
-    // The node itself does these, before they come here.
+    // Node handles these messages itself.
     case .ask, .tell, .news: break
     case .hello(let hello):
       guard hello.node == peer else { return }
@@ -190,9 +199,9 @@ public struct Coordinator: ~Copyable {
     }
   }
 
-  // MARK: Consensus' output
+  // MARK: Raft output
 
-  /// Moves what consensus wants done into the effects.
+  /// Moves Raft's pending output into `effects`.
   mutating func collect(_ now: Moment, _ effects: inout Effects) {
     for write in output.writes {
       health.disk.began(write: write.sequence, now.monotonic)

@@ -1,20 +1,20 @@
-// Effects: what goes into the Coordinator and what it wants done, as plain values.
+// Effects: the Coordinator's inputs and the actions that it asks its caller to perform.
 //
 // Invariants:
-//   * the caller executes `writes` in order, and reports each durable in order (`logPersisted`)
-//   * the caller hands `applied` to the publisher before it acts on `readsReady` of the same Effects, so that a
-//     confirmed read stands after the batch that holds its index
-// Not here: who executes them (Node, tests).
+//   * The caller executes `writes` in order and reports them durable in order (`logPersisted`).
+//   * The caller passes `applied` to the publisher before handling `readsReady` from the same
+//     Effects, so a confirmed read is queued behind the batch that contains its index.
+// Not here: executing the effects (Node, tests).
 
 import Raft
 import Schema
 import Wire
 
-/// Both clocks of a machine at one moment, in microseconds.
+/// A simultaneous reading of the monotonic and wall clocks, in microseconds.
 public struct Moment: Hashable, Sendable {
-  /// Never goes back while the process lives; its zero means nothing.
+  /// The monotonic clock. It never decreases within a process, and its origin is arbitrary.
   public var monotonic: Int64
-  /// Since 1970, as the operating system believes.
+  /// The system's wall clock, counted from 1970.
   public var wall: Int64
 
   public init(monotonic: Int64, wall: Int64) {
@@ -23,7 +23,7 @@ public struct Moment: Hashable, Sendable {
   }
 }
 
-/// A write of a client of this node. The answer comes back under its ticket, exactly once.
+/// A write from a local client. It gets exactly one `Answer` with the same ticket.
 public struct Submission: Sendable {
   public var ticket: UInt64
   public var request: Request
@@ -34,22 +34,24 @@ public struct Submission: Sendable {
   }
 }
 
-/// How a write ended, as far as this node knows.
+/// The result of a write, as far as this node knows.
 public enum Outcome: Hashable, Sendable {
-  /// It was applied (or refused in `apply`) at log index `index` under the entry's `stamp`.
+  /// The write was applied, or rejected by `apply`, at log index `index` with timestamp `stamp`.
   case reply(Reply, index: UInt64, stamp: Int64)
-  /// Definite: it never was and never will be executed. The log's time at `index` is past its deadline.
+  /// The write was not executed and never will be, because the log's time at `index` is past its
+  /// deadline.
   case expired(index: UInt64)
-  /// It may have been, or may yet be, executed. Also: the log's time is past its deadline by more
-  /// than outcomes are kept (60 s), and nobody knows any more whether an earlier copy was.
+  /// The write may have been executed, or may still be. This is also the result when the deadline
+  /// passed longer ago than the outcome retention (60 s), so that an earlier attempt cannot be
+  /// ruled out.
   case unknown
-  /// Definite: it was refused before anyone else saw it.
+  /// The write was not executed: this node rejected it before passing it on.
   case overloaded
-  /// The leader does not put it into the log, and says why in one sentence.
+  /// The write was rejected without being logged, for the given one-sentence reason.
   case refused(String)
 }
 
-/// An answer to a submission.
+/// The response to a `Submission`.
 public struct Answer: Sendable {
   public var ticket: UInt64
   public var outcome: Outcome
@@ -60,13 +62,15 @@ public struct Answer: Sendable {
   }
 }
 
-/// Applied entries, ready to be stored and published: the own log is durable to `lastIndex`.
+/// The results of applied entries, ready to be stored and published. The local log is durable up to
+/// `lastIndex`.
 public struct AppliedBatch: Sendable {
   public var events: EventBatch
-  /// Rows of the exchange, of the duplicate table and the applied marker. Stored in one batch or not at all.
+  /// The changed rows of the exchange, the duplicate table and the applied marker. Store them
+  /// atomically.
   public var rows: RowBatch
   public var lastIndex: UInt64
-  /// The stamp of the last entry that had one.
+  /// The timestamp of the last entry that had one.
   public var lastStamp: Int64
   /// The state hash at `lastIndex`.
   public var stateHash: UInt128
@@ -82,7 +86,7 @@ public struct AppliedBatch: Sendable {
   }
 }
 
-/// A message for a peer. Those of one Effects leave in order.
+/// A message to send to a peer. Messages from one `Effects` must be sent in order.
 public struct Outgoing: Sendable {
   public var to: NodeID
   public var message: PeerMessage
@@ -93,46 +97,51 @@ public struct Outgoing: Sendable {
   }
 }
 
-/// Everything that one or more calls of the Coordinator want done. The caller owns one and reuses it.
+/// The actions requested by one or more calls to the Coordinator. The caller owns and reuses one
+/// instance.
 public struct Effects: Sendable {
-  /// For the log, in order. Messages in `afterDurable` leave after their write, as `PeerMessage(wall:, .raft(m))`.
+  /// Log writes, in order. Once a write is durable, send its `afterDurable` messages as
+  /// `PeerMessage(wall:, .raft(m))`.
   public var writes: [LogWrite] = []
-  /// Leave at once.
+  /// Messages to send immediately.
   public var messages: [Outgoing] = []
   public var answers: [Answer] = []
-  /// Reads that may be answered after the batches handed out so far.
+  /// Reads that can be served once the batches emitted so far are published.
   public var readsReady: [ReadReady] = []
-  /// Reads that found no leader within the client's patience.
+  /// Reads that could not be confirmed, for example because no leader was found in time.
   public var readsFailed: [UInt64] = []
-  /// For the publisher, in order; see `Coordinator.stored(upTo:)`.
+  /// Batches for the publisher, in order. Report progress with `Coordinator.stored(upTo:)`.
   public var applied: [AppliedBatch] = []
   public var fetches: [LogFetch] = []
-  /// The latest change, if any.
+  /// The most recent change of role, term or leader, if any.
   public var roleChange: RoleChange?
-  /// The log may be compacted up to here: no member that is waited for needs it, and a finished flush covers it. Call
-  /// `Coordinator.logCompacted(to:)` with the log's new base when it is done.
+  /// The index up to which the log may be compacted: no active member needs those entries, and a
+  /// completed flush covers them. After compacting, call `Coordinator.logCompacted(to:)` with the
+  /// new base.
   public var compactUpTo: LogIndex?
-  /// Answers to `changeMembers`.
+  /// Responses to `changeMembers`.
   public var memberAnswers: [MemberAnswer] = []
-  /// This node's state must not be used, and why: it has to be replaced by a peer's. Said once by each process; the
-  /// node goes on voting and acknowledging, and fetches a snapshot by itself (see `snapshots`).
+  /// The reason why this node's state must be replaced with a peer's. Emitted at most once per
+  /// process. The node keeps voting and acknowledging, and fetches a snapshot automatically (see
+  /// `snapshots`).
   public var rebuild: String?
-  /// What to do about snapshots, in order.
+  /// Snapshot operations to perform, in order.
   public var snapshots: [SnapshotEffect] = []
-  /// The damaged log holds again what it once held: forget the claim (`LogStore.clearSuspect`).
+  /// Whether the corrupt log has been repaired. If so, call `LogStore.clearSuspect`.
   public var suspectCleared = false
-  /// What the peers said last of their data directories, where that is news: keep it durably, and give it back at the
-  /// next start. After `Coordinator.greet`: before anything counts that comes over the new connection.
+  /// The latest known boots of the peers' data directories, if they changed. Persist them and pass
+  /// them back at the next startup. After `Coordinator.greet`, persist them before handling any
+  /// message from the new connection.
   public var boots: [DirectoryBoot]?
 
   public init() {}
 
-  /// Adds a message for a peer.
+  /// Queues a message for a peer.
   mutating func send(_ body: PeerMessage.Body, to peer: NodeID, _ now: Moment) {
     messages.append(Outgoing(to: peer, message: PeerMessage(wall: now.wall, body)))
   }
 
-  /// True if nothing is to be done.
+  /// Whether there is nothing to do.
   @inlinable public var isEmpty: Bool {
     writes.isEmpty && messages.isEmpty && answers.isEmpty && readsReady.isEmpty
       && readsFailed.isEmpty && applied.isEmpty && fetches.isEmpty && roleChange == nil
@@ -141,7 +150,7 @@ public struct Effects: Sendable {
       && boots == nil
   }
 
-  /// Empties it, keeping capacities.
+  /// Resets the effects and keeps the capacity of the arrays.
   public mutating func removeAll() {
     writes.clear()
     messages.clear()

@@ -1,48 +1,49 @@
-// Impairment: what can be wrong with a node, and what it must not do while it is. The one place that says so.
+// Impairment: the faults that a node can have, and the duties that each one forbids.
 //
-// Invariant: whoever asks whether this node may do something asks `may`.
-// Not here: how well a node leads that may lead (Health), what a damaged log promises meanwhile (Consensus).
+// Invariant: all code checks whether the node may perform a duty by calling `may`.
+// Not here: ranking nodes that are allowed to lead (Health), and the voting rules for a corrupt log
+// (Consensus+Suspect).
 
 import Raft
 
-/// What a node does for the cluster.
+/// The tasks that a node performs for the cluster.
 struct Duties: OptionSet {
   let rawValue: UInt8
 
   static let vote = Duties(rawValue: 1)
-  /// To tell a leader what its own log holds.
+  /// Acknowledging entries to the leader.
   static let acknowledge = Duties(rawValue: 2)
   static let campaign = Duties(rawValue: 4)
-  /// To put clients' writes into the log, as a leader.
+  /// Proposing client writes as the leader.
   static let propose = Duties(rawValue: 8)
   static let apply = Duties(rawValue: 16)
-  /// To answer reads and take writes, and to send its state to others.
+  /// Serving reads, accepting writes and sending snapshots.
   static let serve = Duties(rawValue: 32)
-  /// To tell the voters the hash of its state.
+  /// Reporting the state hash.
   static let report = Duties(rawValue: 64)
 }
 
-/// Why a node must not do all of its work.
+/// A fault that restricts a node's duties.
 enum Impairment: CaseIterable {
-  /// The stored rows cannot be used, and a peer's have to take their place.
+  /// The stored rows are unusable and must be replaced with a peer's.
   case damagedStore
-  /// A majority of the voters has another state, and a peer's has to take this one's place.
+  /// The state differs from the majority's and must be replaced with a peer's.
   case wrongState
-  /// An entry cannot be applied by this program.
+  /// This binary cannot apply an entry.
   case haltedApply
-  /// The data directory was put back to an older copy, and has forgotten what it acknowledged.
+  /// The data directory was rolled back and may have lost acknowledged entries.
   case copiedDirectory
-  /// The exchange was begun anew, and the one that it was begun from may be served still.
+  /// This cluster was restored or recovered from another one, which may still be running.
   case olderExchange
-  /// No configuration in force names this node.
+  /// This node is not in the effective configuration.
   case outside
-  /// The log is damaged, and is being repaired from the peers. What the node may vote and acknowledge meanwhile
-  /// consensus knows alone.
+  /// The log is corrupt and is being repaired from peers. Raft itself restricts voting and
+  /// acknowledging in the meantime.
   case damagedLog
 
   var forbids: Duties {
     switch self {
-    // The log is sound, so the node votes and acknowledges.
+    // The log is intact, so the node still votes and acknowledges.
     case .damagedStore, .wrongState: [.campaign, .propose, .apply, .serve, .report]
     case .haltedApply: [.propose, .apply, .serve]
     case .copiedDirectory: [.vote, .acknowledge, .campaign, .serve]
@@ -66,18 +67,19 @@ extension Coordinator {
     }
   }
 
-  /// Whether nothing forbids this node any of these.
+  /// Returns whether this node may perform all of `duties`.
   func may(_ duties: Duties) -> Bool {
     Impairment.allCases.allSatisfy { $0.forbids.isDisjoint(with: duties) || !has($0) }
   }
 
-  /// True if this node's state is in order: it may serve, once it knows a leader.
+  /// Whether this node is allowed to serve clients once it knows the leader.
   public var isSound: Bool { may(.serve) }
 
-  /// Whether the own state must not be believed, and a peer's has to take its place.
+  /// Whether the local state is unusable and must be replaced with a peer's.
   var needsState: Bool { has(.damagedStore) || has(.wrongState) }
 
-  /// What is wrong, for status and log; `nil` if it is not.
+  /// Describes an impairment for the status and the log, or returns `nil` if the node does not have
+  /// it.
   func reason(_ impairment: Impairment) -> String? {
     guard has(impairment) else { return nil }
     switch impairment {
@@ -97,7 +99,7 @@ extension Coordinator {
     }
   }
 
-  /// Consensus campaigns only while this node may, and is not about to end.
+  /// Stops Raft from campaigning while this node is draining or not allowed to campaign.
   mutating func judgeCampaigning() {
     consensus.holdsBack = health.isDraining || !may(.campaign)
   }

@@ -1,42 +1,45 @@
-// NodeNews: what a node tells the others about itself every second, so that each can show how all of them are.
+// NodeNews: the status report that each node sends its peers every second, so that any node can
+// show the whole cluster's status.
 //
-// Invariants: nothing is decided by it; decoding is bounded and never traps, and passes over what later programs add.
-// Not here: who sends it and keeps it (Node's NodeWatch), its JSON (Admin's AdminNodes).
+// Invariants: reports are informational only. Decoding is bounded, never traps, and ignores fields
+// added by later versions.
+// Not here: sending and storing reports (Node's NodeWatch), and their JSON form (Admin's
+// AdminNodes).
 
 import Raft
 import Schema
 import Wire
 
-/// A node's word about itself. Indexes are log indexes; times are microseconds.
+/// A node's status report. Indexes are log indexes, and times are in microseconds.
 public struct NodeNews: Hashable, Sendable {
   public var isLeader = false
-  /// It serves clients.
+  /// Whether the node is serving clients.
   public var isReady = false
-  /// Why it does not, in a few words.
+  /// A short reason why the node is not ready.
   public var reason = ""
   public var version = ""
-  /// Where it serves clients: host and port.
+  /// The host and port on which the node serves clients.
   public var clientAddress = ""
-  /// What can fail as a whole with the node in it; empty: it was not told.
+  /// The node's failure domain, or empty if none is configured.
   public var zone = ""
   public var commitIndex: UInt64 = 0
   public var appliedIndex: UInt64 = 0
-  /// Own clock minus the quorum's.
+  /// The node's wall clock minus the quorum's median.
   public var clockOffset: Int64 = 0
   public var freeBytes: UInt64 = 0
   public var residentBytes: UInt64 = 0
   public var uptimeSeconds: Int64 = 0
-  /// Open connections of clients and streams.
+  /// The number of open client and stream connections.
   public var connections: UInt64 = 0
-  /// 99 of 100 log groups of the last seconds were durable within this time; 0 if there were none.
+  /// The recent p99 latency of log syncs, or 0 if there were none.
   public var syncTime: UInt64 = 0
-  /// 99 of 100 commands of the last seconds were committed within this time; the leader's word, else 0.
+  /// The recent p99 commit latency. Followers report 0.
   public var commitTime: UInt64 = 0
-  /// Entries that the slowest member's log lacks; the leader's word, else 0.
+  /// The replication lag of the slowest member, in entries. Followers report 0.
   public var slowestLag: UInt64 = 0
-  /// The cluster secrets that it knows, at most `secretsMax`.
+  /// The names of the cluster secrets that the node has, up to `secretsMax`.
   public var secrets: [SecretName] = []
-  /// The newest behaviour version that its program knows; 0: it is older than this word.
+  /// The newest behaviour version that the node supports, or 0 if its binary predates this field.
   public var newestBehaviour: UInt32 = 0
 
   public init() {}
@@ -85,7 +88,7 @@ extension NodeNews {
     syncTime = try reader.u64()
     commitTime = try reader.u64()
     slowestLag = try reader.u64()
-    // Earlier programs end here.
+    // Reports from older versions end here.
     if reader.left > 0 { zone = try text() }
     guard reader.left > 0 else { return }
     for _ in 0..<min(Int(try reader.u8()), Self.secretsMax) {

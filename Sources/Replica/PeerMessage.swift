@@ -1,8 +1,8 @@
-// PeerMessage: what nodes say to each other, and its bytes.
+// PeerMessage: the messages that nodes exchange, and their wire format.
 //
-// Invariants: every message carries the sender's wall clock; decoding is bounded and never traps.
+// Invariants: every message carries the sender's wall clock. Decoding is bounded and never traps.
 // Format (big-endian): version u16 (2), group u32 (0), kind u8, wall i64, body.
-// Not here: framing, length limits of a frame, checksums and authentication (Node).
+// Not here: framing, frame size limits, checksums and authentication (Node).
 
 import Raft
 import Schema
@@ -10,7 +10,8 @@ import Wire
 
 /// A message between nodes.
 public struct PeerMessage: Sendable {
-  /// The sender's wall clock when the message was made: a sample for everyone's cluster clock.
+  /// The sender's wall clock when it created the message. The receiver uses it as a sample for
+  /// cluster time.
   public var wall: Int64
   public var body: Body
 
@@ -19,7 +20,8 @@ public struct PeerMessage: Sendable {
     self.body = body
   }
 
-  /// Whether it is large and may wait for others of its kind: nothing else may wait for it.
+  /// Whether this is a large snapshot message. Bulk messages may queue behind each other, but must
+  /// not delay other messages.
   public var isBulk: Bool {
     switch body {
     case .snapshot(.manifest), .snapshot(.piece): true
@@ -27,35 +29,36 @@ public struct PeerMessage: Sendable {
     }
   }
 
-  /// What a message carries.
+  /// The type and contents of a message.
   public enum Body: Sendable {
     case raft(Message)
-    /// Writes for the leader, in order.
+    /// Writes forwarded to the leader, in order.
     case forward(Forward)
-    /// Sent again on an open connection when the sender learns its first configuration.
+    /// A handshake, resent on an open connection, for example when the sender gets its first
+    /// configuration.
     case hello(PeerHello)
-    /// A voter's state hash, for the leader to put into the log.
+    /// A voter's state hash, for the leader to log.
     case report(HashReport)
     case health(NodeHealth)
     case snapshot(SnapshotMessage)
-    /// A forwarded write that the leader does not put into the log.
+    /// The leader's rejection of a forwarded write.
     case refusal(Refusal)
-    /// The sender's data directory has become older (`DirectoryBoot`).
+    /// The new age of the sender's data directory (`DirectoryBoot`).
     case age(UInt64)
-    /// An operator's request that only the leader can do, from the node that was asked.
+    /// A forwarded admin request.
     case ask(Errand<ClusterRequest>)
-    /// What the leader says to that.
+    /// The response to a forwarded admin request.
     case tell(Errand<ClusterOutcome>)
-    /// How the sender is, for those who look after the exchange. Nodes of earlier versions pass over it.
+    /// The sender's status report for operators. Older versions ignore it.
     case news(NodeNews)
   }
 
-  /// Why the leader does not put a forwarded write into the log.
+  /// The leader's reason for not logging a forwarded write.
   public struct Refusal: Sendable {
-    /// In which it leads.
+    /// The leader's term.
     public var term: Term
     public var request: RequestID
-    /// One sentence.
+    /// A one-sentence explanation.
     public var reason: String
 
     public init(term: Term, request: RequestID, reason: String) {
@@ -65,15 +68,16 @@ public struct PeerMessage: Sendable {
     }
   }
 
-  /// Writes that a follower hands to the leader.
+  /// A batch of writes that a follower forwards to the leader.
   public struct Forward: Sendable {
-    /// Drawn at random by each boot of the sender.
+    /// A random id of the sender's process.
     public var boot: UInt64
-    /// Grows when the sender repeats everything that waits there.
+    /// Increases each time the sender resends all its pending writes.
     public var epoch: UInt32
-    /// Counts the messages of an epoch from 0, so that nothing overtakes what was lost.
+    /// The sequence number within the epoch, from 0. It stops later writes from overtaking lost
+    /// ones.
     public var number: UInt32
-    /// Requests as `CommandCodec` encodes them.
+    /// The requests, encoded by `CommandCodec`.
     public var requests: [[UInt8]]
 
     public init(boot: UInt64, epoch: UInt32, number: UInt32, requests: [[UInt8]]) {
@@ -85,14 +89,14 @@ public struct PeerMessage: Sendable {
   }
 }
 
-/// Bytes of a PeerMessage.
+/// Encodes and decodes `PeerMessage`.
 public enum PeerCodec {
   static let version: UInt16 = 2
-  /// The most requests in one forward message.
+  /// The maximum number of requests in a forward message.
   static let forwardCountMax = 8192
-  /// The longest encoded request.
+  /// The maximum size of an encoded request.
   static let requestBytesMax = 64 << 10
-  /// The longest sentence of a refusal.
+  /// The maximum length of a rejection reason, in bytes.
   static let reasonBytesMax = 1_024
 
   public static func encode(_ message: PeerMessage, into writer: inout ByteWriter) {
@@ -153,7 +157,7 @@ public enum PeerCodec {
     }
   }
 
-  /// Reads one whole message; bytes after it are refused.
+  /// Decodes one message. Throws if there are trailing bytes.
   public static func decode(_ reader: inout ByteReader) throws(WireError) -> PeerMessage {
     guard try reader.u16() == version else { throw .invalid("peer message version") }
     guard try reader.u32() == 0 else { throw .invalid("peer message group") }

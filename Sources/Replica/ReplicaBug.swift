@@ -1,70 +1,72 @@
-// ReplicaBug: deliberate faults of this room, for tests that prove that their checkers see them.
+// ReplicaBug: injectable bugs in this module that the tests must detect.
 //
-// Not here: how they are planted (Planted), who finds them (Tests/ReplicaTests, and the simulator's mutants run).
+// Not here: the injection mechanism (Planted), and the checkers (Tests/ReplicaTests and the
+// simulator's mutation run).
 
 import Wire
 
-/// Faults that tests plant. Never set outside tests and the simulator.
+/// Bugs that tests inject to verify their own checkers. Never set outside tests and the simulator.
 package enum ReplicaBug: String, CaseIterable, Sendable {
-  /// Applies a repeated request again.
+  /// Executes a duplicate request again.
   case ignoreDuplicates
-  /// Leaves the applied marker out of the batch of rows.
+  /// Omits the applied marker from the row batch.
   case rowsWithoutMarker
-  /// Answers a write when it is proposed.
+  /// Answers a write when it is proposed instead of when it is applied.
   case answerBeforeCommit
-  /// Executes past the deadline.
+  /// Executes a request after its deadline.
   case ignoreDeadline
-  /// Hands rows out before the own log is durable.
+  /// Emits rows before the local log is durable.
   case rowsBeforeDurable
-  /// Leaves the duplicate table out of the rows, and so out of every snapshot.
+  /// Omits the duplicate table from the stored rows, and therefore from snapshots.
   case rowsWithoutDuplicates
-  /// Looks at the deadline before it looks for a recorded outcome.
+  /// Checks the deadline before looking for a recorded outcome.
   case deadlineBeforeDuplicates
-  /// Reports a read ready before its index is applied and handed out.
+  /// Reports a read as ready before its index is applied and emitted.
   case readsBeforeApply
-  /// A node that led, or still believes that it leads, confirms reads by itself.
+  /// Lets a current or former leader confirm reads without a quorum.
   case readsWithoutQuorum
-  /// Learners' state hashes count as voters' do.
+  /// Counts learners' state hashes as if they were voters.
   case learnersCountInHash
-  /// Hands a write over under a new request id after a change of leadership.
+  /// Resubmits a write under a new request id after a leader change.
   case freshRequestIDs
-  /// Takes forwarded writes although some before them were lost.
+  /// Accepts forwarded writes even though earlier ones were lost.
   case forwardsOvertake
-  /// A replica whose state differs from the majority's goes on serving.
+  /// Keeps serving although the state differs from the majority's.
   case servesFenced
-  /// Lets the log be compacted at the applied index, whatever the store holds durably.
+  /// Compacts the log up to the applied index, even if the store has not flushed it.
   case compactsBeforeFlush
-  /// Sends snapshots of a state that nobody has compared.
+  /// Sends a snapshot whose state has not been compared.
   case servesUncompared
-  /// Forgets that states contradicted each other once the voters have come to enough later points.
+  /// Forgets a hash disagreement after enough later comparison points.
   case forgetsContradictions
-  /// Sends a snapshot that a voter contradicts as if nobody did, before it began or since.
+  /// Starts or continues sending a snapshot that a voter disputes.
   case sendsContradicted
-  /// Goes on fetching a snapshot that the own log has got past.
+  /// Keeps fetching a snapshot that the local log has overtaken.
   case installsOlder
-  /// A leader raises the version although a member cannot apply it, or has not said that it can.
+  /// Raises the behaviour version without confirmation that every member supports it.
   case raisesUnasked
-  /// Some boots of replicas raise the version with the entry after the one that says so.
+  /// Raises the behaviour version one entry late, on some boots only.
   case raisesLate
-  /// Lets in a node whose disk was put back to an older copy.
+  /// Accepts a node whose data directory was rolled back.
   case takesOldDisks
 }
 
 extension Coordinator {
-  /// Plants a fault in all parts. For tests and the simulator.
+  /// Injects a bug into all components. For tests and the simulator.
   package mutating func plant(_ planted: Planted<ReplicaBug>) {
     self.planted = planted
     forwarding.planted = planted
     ledger.planted = planted
     gate.planted = planted
-    // It harms where some boots of replicas have it, and others do not.
+    // This bug causes divergence only if some replicas have it and others do not.
     let isSpared = planted.bug == .raisesLate && forwarding.boot & 1 == 0
     machine.planted = isSpared ? Planted() : planted
   }
 
-  /// Changes this replica's state silently, as a fault of memory or of the program would. For tests and the simulator.
+  /// Silently corrupts this replica's state, as a memory error or bug would. For tests and the
+  /// simulator.
   ///
-  /// - Parameter lasting: the change does not pass by itself; otherwise it is gone a minute of log
-  ///   time later, and what it was is known to the hashes taken meanwhile alone.
+  /// - Parameter lasting: Whether the corruption is permanent. Otherwise it disappears after a
+  ///   minute of log time, and only the hashes sampled in between reveal it.
   package mutating func corruptState(lasting: Bool = true) { machine.corrupt(lasting: lasting) }
 }

@@ -1,64 +1,75 @@
-// ReplicaSettings: the bounds and times of a replica, and what it starts from.
-// Not here: consensus' own settings (Raft.Settings), which are passed through.
+// ReplicaSettings: a replica's limits and timeouts, its startup inputs, and its startup errors.
+//
+// Not here: Raft's own settings (Raft.Settings), which are passed through.
 
 import Raft
 import Schema
 
-/// Bounds and times. Times are microseconds.
+/// A replica's limits and timeouts. Times are in microseconds.
 public struct ReplicaSettings: Sendable {
   public var consensus: Settings
-  /// Writes that may wait for their answer at this node; more are refused as overloaded.
+  /// The maximum number of pending writes on this node. Further writes are rejected as overloaded.
   public var pendingMax = 8192
-  /// Commands and payload bytes of one entry.
+  /// The maximum number of commands and payload bytes in one entry.
   public var commandsPerEntryMax = 512
   public var bytesPerEntryMax = 512 << 10
-  /// Commands, and their bytes, that a leader holds while consensus takes no more entries.
+  /// The maximum number of commands and bytes that the leader queues while Raft is not accepting
+  /// entries.
   public var queueMax = 32_768
   public var queueBytesMax = 32 << 20
-  /// How long a client waits at most. Then its write is unknown and its read has failed.
+  /// The request timeout. After it, a write's outcome is unknown and a read fails.
   public var patience: Int64 = 10_000_000
-  /// What waits longer than this without an answer is handed to the leader again.
+  /// How long to wait for a forwarded request to complete before resending it to the leader.
   public var resendAfter: Int64 = 300_000
-  /// Entries in one applied batch, and batches that the publisher may owe before `apply` waits for it.
+  /// The maximum number of entries in an applied batch, and of unstored batches before `apply`
+  /// pauses.
   public var entriesPerBatchMax = 64
   public var batchesOutstandingMax = 1024
-  /// Row changes and events in those batches: what bounds their memory, to about 100 MB.
+  /// The maximum number of row changes and events in unstored batches. It limits their memory to
+  /// about 100 MB.
   public var changesOutstandingMax = 500_000
-  /// The duplicate table: outcomes, and bytes of their replies, at which the node refuses new writes.
+  /// The number of outcomes and reply bytes in the duplicate table at which new writes are
+  /// rejected.
   public var duplicatesMax = 400_000
   public var duplicateBytesMax = 128 << 20
-  /// One account may use one part in this many of what waits at a node and of the duplicate table, so that none can
-  /// shut out the others. The operator may use all.
+  /// One account may use at most 1/`accountShare` of the pending writes and of the duplicate table,
+  /// so that it cannot starve the others. The operator is exempt.
   public var accountShare = 4
-  /// A leader whose oldest log write is older than this steps down: an election timeout.
+  /// A leader steps down if a log write takes longer than this. The default is one election
+  /// timeout.
   public var diskHangLimit: Int64 = 400_000
-  /// A leader whose `apply` waits this long for a store that takes nothing hands over.
+  /// A leader transfers leadership if the store blocks `apply` for this long without progress.
   public var storeStallLimit: Int64 = 400_000
-  /// Every how many log indexes the voters compare their state hashes. The same on every node, or they never agree.
+  /// The number of entries between state hash comparisons. It must be the same on every node.
   public var hashInterval = StateMachine.standardHashInterval
-  /// A snapshot is made after this many bytes of applied entries; 0: only when somebody needs one.
+  /// The bytes of applied entries between automatic snapshots. If 0, snapshots are created only on
+  /// demand.
   public var snapshotEveryBytes: UInt64 = 1 << 30
-  /// Members that this node sends a snapshot to at a time, and how fast in all.
+  /// The maximum number of concurrent outgoing snapshot transfers, and their total rate.
   public var snapshotTransfersMax = 1
   public var snapshotBytesPerSecond: Int64 = 64 << 20
-  /// So much of the log is kept although no living member needs it: for one whose disk is damaged or restored.
+  /// The log bytes to retain even if no active member needs them, for a member whose disk is
+  /// corrupt or restored.
   public var trailingBytes: UInt64 = 32 << 20
-  /// A living follower that is further behind than this is sent a snapshot, rather than that the log grows for it.
+  /// The maximum log bytes to retain for an active follower. A follower that lags further gets a
+  /// snapshot.
   public var retainedBytesMax: UInt64 = 1 << 30
-  /// A reader that the leader has not heard for so many ticks is forgotten: an hour.
+  /// The ticks without a response after which the leader removes a read replica. The default is one
+  /// hour.
   public var readerSilenceTicks = 360_000
-  /// Whether this node may found a cluster together with others that are as new as it is. False: it only joins one.
+  /// Whether this node may bootstrap a cluster with other new nodes. If `false`, it can only join
+  /// one.
   public var mayFound = true
-  /// The newest behaviour version that this node applies; lower than the program's where it plays an older one.
+  /// The newest behaviour version that this node supports. Lower it to emulate an older binary.
   public var newestBehaviour = Behaviour.newest
-  /// Reads waiting at this node; more fail at once.
+  /// The maximum number of pending reads on this node. Further reads fail immediately.
   public var readsMax = 8192
 
   public init(consensus: Settings = ReplicaSettings.standardConsensus) {
     self.consensus = consensus
   }
 
-  /// Consensus' settings for 10 ms ticks.
+  /// The default Raft settings, for 10 ms ticks.
   public static var standardConsensus: Settings {
     Settings(
       entriesPerAppendMax: 64, bytesPerAppendMax: 1 << 20, inflightAppendsMax: 64,
@@ -66,27 +77,29 @@ public struct ReplicaSettings: Sendable {
   }
 }
 
-/// What the log holds at start.
+/// The state that a node reads from disk at startup, apart from the stored rows.
 public struct RestoredReplica: Sendable {
   public var hardState: HardState
-  /// The last entry of the log; `.zero` if it is empty.
+  /// The last log entry, or `.zero` if the log is empty.
   public var last: EntryID
   /// The entries after the applied marker (`AppliedMarker.load`), up to `last`.
   public var entries: [Entry]
-  /// The log's files begin after this entry.
+  /// The entry after which the on-disk log starts.
   public var logBase: EntryID
-  /// What the log once held after its intact part (`LogStore`'s claim), if it is damaged.
+  /// The entries that may have been lost if the log is corrupt (`LogStore`'s claim).
   public var suspect: Suspect?
-  /// A copy of term and vote could not be read.
+  /// Whether a stored copy of the term and vote was unreadable.
   public var voteUnreadable: Bool
-  /// Why the stored rows cannot be used: an error of `StateStore.open`, or of an earlier
-  /// `Coordinator.init`. Then `rows` is not read, `entries` are all of the log after `logBase`, and
-  /// the node waits for a peer's snapshot. A configuration that none of them names it learns from a
-  /// peer's hello.
+  /// The reason why the stored rows are unusable, from `StateStore.open` or an earlier
+  /// `Coordinator.init`.
+  ///
+  /// If it is set, the rows are not read, `entries` must hold the whole log after `logBase`, and
+  /// the node waits for a snapshot from a peer. If the log contains no configuration, the node gets
+  /// one from a peer's handshake.
   public var storeDamage: String?
-  /// How old the data directory is; of age 0 if nobody counts.
+  /// The data directory's history. Its age is 0 if age is not tracked.
   public var history: DirectoryHistory
-  /// The newest boots of the peers' data directories, as `Effects.boots` gave them last.
+  /// The latest boots of the peers' data directories, as last emitted in `Effects.boots`.
   public var boots: [DirectoryBoot]
 
   public init(
@@ -107,17 +120,18 @@ public struct RestoredReplica: Sendable {
   }
 }
 
-/// The stored rows cannot be read, or do not add up: a peer's must take their place. One clear line.
+/// The stored rows are unreadable or do not match their hash, and must be replaced with a peer's.
 public struct StateDamage: Error, Hashable, Sendable, CustomStringConvertible {
   public var description: String
   public init(_ description: String) { self.description = description }
 }
 
-/// The state needs a newer program. One clear line.
+/// The stored state requires a newer binary.
 public struct ProgramTooOld: Error, Hashable, Sendable, CustomStringConvertible {
   public var description: String
 
-  /// A state at this behaviour version, and a program that applies those up to `newest`.
+  /// Creates the error for a state at version `behaviour` and a binary that supports up to
+  /// `newest`.
   public init(behaviour: UInt32, newest: UInt32) {
     description =
       "the state of this node is at behaviour version \(behaviour), and this program applies those up to \(newest):"
@@ -125,7 +139,7 @@ public struct ProgramTooOld: Error, Hashable, Sendable, CustomStringConvertible 
   }
 }
 
-/// Why a replica cannot start. One clear line.
+/// An error that prevents a replica from starting.
 public struct ReplicaError: Error, Hashable, Sendable, CustomStringConvertible {
   public var description: String
   public init(_ description: String) { self.description = description }

@@ -1,9 +1,10 @@
-// ReplicaStatus: everything that the status page and the metrics say about a replica.
-// Not here: their text forms (Admin, Node).
+// ReplicaStatus: the replica's data for the status page and the metrics.
+//
+// Not here: formatting it (Admin, Node).
 
 import Raft
 
-/// A snapshot of a replica's state. Indexes are log indexes; times are microseconds.
+/// A point-in-time view of a replica. Indexes are log indexes, and times are in microseconds.
 public struct ReplicaStatus: Sendable {
   public var id: NodeID
   public var incarnation: UInt64
@@ -13,83 +14,85 @@ public struct ReplicaStatus: Sendable {
   public var lastIndex: UInt64 = 0
   public var commitIndex: UInt64 = 0
   public var appliedIndex: UInt64 = 0
-  /// The last index whose rows are stored, as far as the store has reported.
+  /// The last index whose rows the store has reported as written.
   public var storedIndex: UInt64 = 0
-  /// The last index that the own log holds durably.
+  /// The last index that is durable in the local log.
   public var durableIndex: UInt64 = 0
-  /// The last index that a finished flush of the store covers.
+  /// The last index covered by a completed flush of the store.
   public var flushedIndex: UInt64 = 0
-  /// The state hash at `stateHashIndex`; equal on every replica at equal index.
+  /// The state hash at `stateHashIndex`. All replicas have the same hash at the same index.
   public var stateHash: UInt128 = 0
   public var stateHashIndex: UInt64 = 0
-  /// True if the node knows a leader, has applied an entry of the current term and the genesis, and has no fault.
+  /// Whether the node can serve clients (see `Coordinator.ready`).
   public var ready = false
-  /// The genesis names it; one that was begun anew from a single node has a number after that.
+  /// The cluster's name from the genesis, followed by the lineage if the cluster was restored or
+  /// recovered.
   public var clusterID = ""
-  /// Tells the exchanges of one genesis apart: 16 hexadecimal digits. Empty while the node belongs to none.
+  /// 16 hex digits that distinguish clusters with the same genesis. Empty while the node has no
+  /// configuration.
   public var exchangeID = ""
   public var configuration: Configuration?
-  /// The behaviour version in force at the applied index.
+  /// The active behaviour version at the applied index.
   public var behaviour: UInt32 = 0
   public var clock = Clock()
   public var load = Load()
-  /// This node's state must not be used, and why.
+  /// The reason why this node's state is unusable, if it is.
   public var fence: String?
-  /// The newest index at which a majority of the voters agreed on a state hash, and the hash.
+  /// The newest index at which a majority of voters agreed on the state hash, and that hash.
   public var lastAgreed: HashSample?
-  /// The newest index at which no hash can have a majority: writes halt.
+  /// The index at which no hash can reach a majority. Writes are halted while this is set.
   public var dividedAt: UInt64?
-  /// This node's own hashes at the newest points of comparison, by index.
+  /// This node's hashes at the recent comparison points, in index order.
   public var hashes: [HashSample] = []
-  /// What the log says about those points.
+  /// The voters' reports for those points.
   public var agreement: [HashAgreement.Point] = []
-  /// The log is damaged and being repaired from the peers.
+  /// Whether the log is corrupt and being repaired from peers.
   public var isSuspect = false
-  /// Every member as this node sees it; lags are known to the leader only.
+  /// The status of each member. Only the leader knows replication progress.
   public var members: [MemberStatus] = []
   public var peers: [Peer] = []
-  /// Empty if all is well; else one line each, naming what to do.
+  /// One line for each current fault, with its remedy. Empty if the node is healthy.
   public var faults: [String] = []
 
-  /// The cluster's time, and how the clocks stand to it.
+  /// Cluster time and its offset from the wall clocks.
   public struct Clock: Sendable {
     public var time: Int64 = 0
-    /// Own wall clock minus the quorum's median; `nil` while too few clocks are known or they disagree.
+    /// The local wall clock minus the quorum's median, or `nil` while no majority of clocks agrees.
     public var offset: Int64?
-    /// How far the cluster's time is ahead of the nodes' clocks, because the log's newest stamp is; 0 if they agree. It
-    /// goes on slower than they do until they have caught up.
+    /// How far the newest entry timestamp holds cluster time ahead of the wall clocks, or 0 if it
+    /// does not. Cluster time runs slow until the clocks catch up.
     public var ahead: Int64 = 0
   }
 
-  /// What the replica does, and what waits in it.
+  /// Queue lengths and activity counters.
   public struct Load: Sendable {
     public var pendingWrites = 0
     public var pendingReads = 0
-    /// Commands that the leader holds because consensus takes no more entries now.
+    /// The commands that the leader has queued because Raft is not accepting entries.
     public var queuedCommands = 0
-    /// Outcomes in the duplicate table.
+    /// The number of outcomes in the duplicate table.
     public var duplicates = 0
-    /// Movements of money that were ever booked, and how many the policy allows.
+    /// The number of funds movements ever recorded, and the policy's limit.
     public var movements = 0
     public var movementsMax = 0
-    /// Since start, as all that follow.
+    /// This counter and the following ones count from startup.
     public var entriesApplied: UInt64 = 0
     public var commandsApplied: UInt64 = 0
     public var duplicatesAnswered: UInt64 = 0
-    /// Entries that only move the log's time.
+    /// Empty entries proposed only to advance the log's time.
     public var ticksProposed: UInt64 = 0
-    /// Rounds by which this node asked for a read index. Many reads share one.
+    /// Read index requests made by this node. Many reads can share one.
     public var readRounds: UInt64 = 0
   }
 
-  /// What is known of a peer.
+  /// The status of a peer.
   public struct Peer: Sendable {
     public var id: NodeID
-    /// The last index known to be durable there; only the leader knows.
+    /// The highest index known to be durably replicated on the peer. Set only on the leader.
     public var match: UInt64?
-    /// Its wall clock minus ours, from recent messages.
+    /// The peer's wall clock minus the local one, from recent messages.
     public var clockOffset: Int64?
-    /// What it last said about itself.
+    /// The health flags that the peer last reported.
     public var health: NodeHealth = []
   }
 

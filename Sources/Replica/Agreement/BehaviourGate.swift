@@ -1,20 +1,23 @@
-// BehaviourGate: the leader puts no behaviour version into the log that a member cannot apply.
+// BehaviourGate: stops the leader from logging a behaviour version that some member cannot apply.
 //
 // Invariants:
-//   * a version is taken only after every other member has said, on its last connection to this leader, that its
-//     program applies it
-//   * what a leadership has refused to another node it does not take later: that node may have told its client
-//   * a cluster is founded at no version that a member cannot apply
-//   * nobody joins whose program cannot apply the version in force, or one that is on its way into the log
-// Not here: when the gate is asked (Coordinator+Behaviour), what a version changes and that it never falls (Engine).
+//   * The leader accepts a version only if every other member's latest handshake says that it
+//     supports that version.
+//   * A leader never accepts a forwarded request that it rejected earlier in its term, because the
+//     follower may already have told its client.
+//   * A cluster is bootstrapped at a version that all members support.
+//   * A node can join only if it supports the active version and any version that is being
+//     proposed.
+// Not here: when the gate is consulted (Coordinator+Behaviour), and the effects of a version and
+// the rule that it never decreases (Engine).
 
 import Raft
 import Schema
 import Wire
 
-/// What one node has agreed to, and refused, about raising the behaviour version.
+/// Tracks the behaviour version upgrades that this node has accepted or rejected.
 struct BehaviourGate {
-  /// A write that raises the version.
+  /// A request to raise the behaviour version.
   struct Raise {
     var request: RequestID
     var version: UInt32
@@ -25,18 +28,18 @@ struct BehaviourGate {
     var reason: String
   }
 
-  /// So many are remembered. A node that repeats a refused write does so within seconds.
+  /// The number of decisions to remember. A follower retries a rejected write within seconds.
   private static let rememberedMax = 256
 
   let node: NodeID
-  /// What the own program applies.
+  /// The behaviour versions that this binary supports.
   let versions: ClosedRange<UInt16>
   var planted = Planted<ReplicaBug>()
-  /// Writes of this node's clients; some do not wait any more.
+  /// Upgrade requests from this node's clients. Some may have completed already.
   private var own: [Raise] = []
-  /// What this leadership has refused to other nodes.
+  /// Forwarded requests that this node rejected during its current term as leader.
   private var refused: [Refusal] = []
-  /// What this leadership puts into the log, or has.
+  /// Requests that this node accepted during its current term as leader.
   private var agreed: [Raise] = []
 
   init(node: NodeID, newest: UInt32) {
@@ -46,18 +49,21 @@ struct BehaviourGate {
 
   var hasRefused: Bool { !refused.isEmpty }
 
-  /// Another leadership has begun: what an earlier one agreed to or refused is void.
+  /// Discards the decisions made under the previous leader.
   mutating func leadershipChanged() {
     refused.removeAll()
     agreed.removeAll()
   }
 
-  // MARK: Raising
+  // MARK: Raising the version
 
-  /// Why a leader does not raise the version so far; `nil` if it does, or if the engine itself will refuse. What no
-  /// program knows must not be in the log: a later program would take what this one refused.
+  /// Returns the reason to reject an upgrade to `version`, or `nil` if it can be logged. Returns
+  /// `nil` for a version at or below the active one, which the engine handles itself.
   ///
-  /// - Parameter peers: what the peers said of themselves last.
+  /// An unknown version must never enter the log, because a later binary would accept the entry
+  /// that this one rejected.
+  ///
+  /// - Parameter peers: The latest handshake of each peer.
   func objection(
     to version: UInt32, inForce: UInt32, members: [Member], peers: Peers
   ) -> String? {
@@ -90,36 +96,37 @@ struct BehaviourGate {
       + " program first, or remove it"
   }
 
-  /// Remembers a raise of this node's client.
+  /// Records an upgrade request from a local client.
   mutating func add(own raise: Raise, waits: (RequestID) -> Bool) {
     own = waiting(waits) + [raise]
   }
 
-  /// The raises of this node's clients that still wait for their answer.
+  /// Returns the local upgrade requests that are still pending.
   func waiting(_ waits: (RequestID) -> Bool) -> [Raise] { own.filter { waits($0.request) } }
 
-  /// Remembers a raise that goes into the log.
+  /// Records an upgrade request that the leader accepted.
   mutating func agree(to raise: Raise, inForce: UInt32) {
     agreed.removeAll { $0.version <= inForce || $0.request == raise.request }
     agreed.append(raise)
     if agreed.count > Self.rememberedMax { agreed.removeFirst() }
   }
 
-  /// Remembers what was refused to another node.
+  /// Records a forwarded request that the leader rejected.
   mutating func refuse(_ request: RequestID, _ reason: String) {
     refused.append(Refusal(request: request, reason: reason))
     if refused.count > Self.rememberedMax { refused.removeFirst() }
   }
 
-  /// Why another node's raise was refused when it came first.
+  /// Returns the reason for which a forwarded request was rejected earlier, if it was.
   func refusal(of request: RequestID) -> String? {
     refused.first { $0.request == request }?.reason
   }
 
-  // MARK: Founding and joining
+  // MARK: Bootstrapping and joining
 
-  /// The newest version that all members of a new cluster apply. Who has said nothing to this node, which may have been
-  /// brought up by another, counts as one that applies the first version only; the operator raises it later.
+  /// Returns the newest version that all members of a new cluster support. A member that has sent
+  /// this node no handshake, perhaps because another node activated it, is assumed to support only
+  /// the first version. The operator can raise the version later.
   func newestForAll(_ members: [Member], peers: Peers) -> UInt32 {
     var newest = UInt32(versions.upperBound)
     for member in members where member.id != node {
@@ -129,7 +136,7 @@ struct BehaviourGate {
     return newest
   }
 
-  /// The version in force, or a higher one that this leader has agreed to and not applied yet.
+  /// Returns the active version, or a higher one that this leader has accepted but not yet applied.
   func versionToCome(inForce: UInt32, isInFlight: (RequestID) -> Bool) -> UInt32 {
     agreed.filter { isInFlight($0.request) }.map(\.version).reduce(inForce, max)
   }

@@ -1,35 +1,44 @@
-// ClusterClock: the cluster's time: own monotonic clock, slewed by the median of the wall clocks of a quorum.
+// ClusterClock: cluster time: the local monotonic clock, slewed towards the median wall clock of a
+// quorum.
 //
 // Invariants:
-//   * while this node leads, wall clocks only slew it, by at most a tenth of the elapsed time, and only while
-//     the clocks of a majority agree to within `agreementLimit`; else it advances by the monotonic clock alone
-//   * it is never before the log's newest stamp, and goes on from there if that lies ahead of the clocks (LogTime)
-//   * else a leader's is never more than `aheadLimit` past the median, so that clients are told what stamps will say
-// Not here: reading clocks (Node), and the stamps of the log (Coordinator takes max(last stamp, stamp(now))).
+//   * On the leader, wall clocks only slew cluster time, by at most 10 % of the elapsed time, and
+//     only while a majority agrees within `agreementLimit`. Otherwise it follows the monotonic
+//     clock.
+//   * Cluster time is never before the newest entry timestamp. If that timestamp is ahead of the
+//     clocks, time continues from it (LogTime).
+//   * Otherwise the leader's time is at most `aheadLimit` past the median, so the time reported to
+//     clients matches future entry timestamps.
+// Not here: reading the system clocks (Node), and timestamping entries (Coordinator uses the later
+// of the last timestamp and `stamp(now)`).
 
 import Raft
 import Wire
 
-/// One node's idea of the cluster's time. All times are microseconds.
+/// One node's estimate of cluster time. All times are in microseconds.
 public struct ClusterClock: Sendable {
-  /// Wall clocks further apart than this do not agree.
+  /// The maximum difference between two wall clocks that are considered to agree.
   public static let agreementLimit: Int64 = 500_000
-  /// How far a stamp may be past the quorum's median.
+  /// How far an entry timestamp may be ahead of the quorum's median.
   public static let aheadLimit: Int64 = 500_000
-  /// A leader whose wall clock is further than this from the median hands over; so does one whose time is that much
-  /// behind it: slewing would take ten times as long, and no signed request is taken meanwhile.
+  /// A leader transfers leadership if its wall clock differs from the median by more than this, or
+  /// its cluster time lags the median by more than this. Slewing would take ten times the lag, and
+  /// signed requests would be rejected meanwhile.
   public static let leaderLimit: Int64 = 1_000_000
-  /// A sample older than this says nothing.
+  /// The age at which a peer's clock sample expires.
   static let sampleLife: Int64 = 3_000_000
-  /// Half of a sample's window: the least delayed message of the last one to two of these counts.
+  /// The length of a sampling window. The least delayed message of the current and previous windows
+  /// determines a peer's offset.
   static let sampleWindow: Int64 = 1_000_000
 
-  /// The wall clock was set, not slewed, if it moved by more than this between two calls.
+  /// The wall clock is considered to have jumped if it moves by more than this relative to the
+  /// monotonic clock between two calls.
   static let jumpLimit: Int64 = 50_000
 
   private struct Samples {
     var peer: NodeID
-    /// The largest (peer's wall - own wall) of this window and of the one before. Delay only ever makes it smaller.
+    /// The largest offset (peer's wall clock minus the local one) in the current and previous
+    /// windows. Network delay only reduces the offset, so the largest is the most accurate.
     var current: Int64
     var previous: Int64?
     var windowStart: Int64
@@ -38,46 +47,47 @@ public struct ClusterClock: Sendable {
     var offset: Int64 { max(current, previous ?? current) }
   }
 
-  /// The own wall clock minus the monotonic one; a jump makes all samples worthless, as they compare with it.
+  /// The local wall clock minus the monotonic clock. A jump invalidates all samples, because they
+  /// are relative to the wall clock.
   private var drift: Int64?
   /// Sorted by peer.
   private var samples: [Samples] = []
-  /// Scratch space of `agreedMedian`: it is asked for on every tick.
+  /// Scratch space for `agreedMedian`, which runs on every tick.
   private var offsets: [Int64] = []
   private var majority: Int
   private var anchorTime: Int64?
   private var anchorMonotonic: Int64 = 0
-  /// The own wall clock minus the median; `nil` while no majority agrees.
+  /// The local wall clock minus the median, or `nil` while no majority agrees.
   public private(set) var offset: Int64?
-  /// The median of the quorum's wall clocks minus the own wall clock, at the last `advance`.
+  /// The quorum's median minus the local wall clock, as of the last `advance`.
   private var medianOffset: Int64?
-  /// How far the time was behind that median then: far where machines were suspended, as the monotonic clock stood
-  /// still.
+  /// How far cluster time was behind that median. The lag is large after a machine is suspended,
+  /// because the monotonic clock stops.
   private var lag: Int64 = 0
   private var log = LogTime()
-  /// How far the log's time is ahead of the clocks, at the last `advance`: 0 unless that was more than `leadMax`, and
-  /// again once it is less than `leadMin`.
+  /// How far the log's time was ahead of the clocks at the last `advance`. It becomes non-zero
+  /// above `leadMax` and returns to 0 below `leadMin`.
   public private(set) var lead: Int64 = 0
   private static let leadMax: Int64 = 1_000_000
   private static let leadMin: Int64 = 100_000
 
-  /// A clock for a cluster of `voters` nodes, this one included.
+  /// Creates a clock for a cluster of `voters` nodes, including this one.
   public init(voters: Int) {
     precondition(voters > 0, "a cluster has voters")
     majority = voters / 2 + 1
   }
 
-  /// Changes the number of clocks that make a majority.
+  /// Updates the majority size after a membership change.
   public mutating func resize(voters: Int) {
     precondition(voters > 0, "a cluster has voters")
     majority = voters / 2 + 1
   }
 
-  /// Takes the wall clock that a message from `peer` carried.
+  /// Records the wall clock time carried by a message from `peer`.
   public mutating func sample(_ peer: NodeID, wall: Int64, _ now: Moment) {
     noticeJump(now)
     let (difference, overflow) = wall.subtractingReportingOverflow(now.wall)
-    // A difference of more than a century is noise, and would overflow later sums.
+    // Ignore differences of over a century, which could overflow later arithmetic.
     guard !overflow, difference.magnitude < 1 << 52 else { return }
     let position = samples.firstIndex { $0.peer >= peer } ?? samples.count
     guard position < samples.count, samples[position].peer == peer else {
@@ -98,19 +108,20 @@ public struct ClusterClock: Sendable {
     samples[position].last = now.monotonic
   }
 
-  /// Forgets all samples if the own wall clock was set.
+  /// Discards all samples if the local wall clock has jumped.
   private mutating func noticeJump(_ now: Moment) {
     let present = now.wall &- now.monotonic
     if let drift, (present &- drift).magnitude > UInt64(Self.jumpLimit) { samples.removeAll() }
     drift = present
   }
 
-  /// The wall clock of `peer` minus the own one, from recent messages.
+  /// Returns the peer's wall clock minus the local one, or `nil` without a recent sample.
   public func offset(of peer: NodeID, _ now: Moment) -> Int64? {
     samples.first { $0.peer == peer && now.monotonic - $0.last <= Self.sampleLife }?.offset
   }
 
-  /// Moves the clock to `now`. Call it on every tick. `leading`: slew only; else a large difference is a step.
+  /// Advances the clock to `now`. Call it on every tick. A leader only slews its time, while a
+  /// follower corrects a large error in one step.
   public mutating func advance(_ now: Moment, leading: Bool) {
     noticeJump(now)
     log.advance(now, leading: leading)
@@ -118,13 +129,14 @@ public struct ClusterClock: Sendable {
     offset = medianOffset.map { -$0 }
     move(now, leading: leading)
     lag = medianOffset.map { now.wall + $0 - time(now) } ?? 0
-    // One clock alone, as after a start, says nothing about the log.
+    // A follower's own clock, for example just after startup, is not enough to judge the log's
+    // time.
     guard medianOffset != nil || leading else { return }
     let gap = log.at(now) - clockTime(now)
     lead = gap > (lead > 0 ? Self.leadMin : Self.leadMax) ? gap : 0
   }
 
-  /// Moves what the clocks say.
+  /// Advances the clock-based time and corrects it towards the median.
   private mutating func move(_ now: Moment, leading: Bool) {
     guard let anchor = anchorTime else {
       anchorTime = now.wall + (medianOffset ?? 0)
@@ -147,31 +159,33 @@ public struct ClusterClock: Sendable {
     anchorMonotonic = max(anchorMonotonic, now.monotonic)
   }
 
-  /// Takes the stamp of an applied entry.
+  /// Records the timestamp of an applied entry.
   public mutating func follow(stamp: Int64, _ now: Moment) { log.take(stamp, now) }
 
-  /// The cluster's time.
+  /// Returns the current cluster time.
   public func time(_ now: Moment) -> Int64 { max(clockTime(now), log.at(now)) }
 
-  /// What the clocks say, without the log.
+  /// Returns the time according to the clocks alone, ignoring the log.
   private func clockTime(_ now: Moment) -> Int64 {
     guard let anchorTime else { return now.wall }
     return anchorTime + max(0, now.monotonic - anchorMonotonic)
   }
 
-  /// The time for a new entry: not past the median by more than `aheadLimit`, unless the log is.
+  /// Returns the timestamp for a new entry. It is at most `aheadLimit` past the median, unless the
+  /// log is already further ahead.
   public func stamp(_ now: Moment) -> Int64 {
     guard let medianOffset else { return time(now) }
     return max(min(clockTime(now), now.wall + medianOffset + Self.aheadLimit), log.at(now))
   }
 
-  /// True if a majority agrees on a time that this clock is behind by more than `leaderLimit`.
+  /// Whether cluster time on this node lags the majority by more than `leaderLimit`.
   public var isBehind: Bool { lag > Self.leaderLimit }
 
-  /// True if that is so, or if the own wall clock misses that time by as much.
+  /// Whether `isBehind` holds or the local wall clock is off by more than `leaderLimit`.
   public var isOff: Bool { isBehind || (offset ?? 0).magnitude > UInt64(Self.leaderLimit) }
 
-  /// The lower median of the fresh clocks, if a majority of the cluster lies within `agreementLimit` of it.
+  /// Returns the lower median of the recent clock offsets, or `nil` unless a majority of the voters
+  /// is within `agreementLimit` of it.
   private mutating func agreedMedian(_ now: Moment) -> Int64? {
     offsets.clear()
     offsets.append(0)

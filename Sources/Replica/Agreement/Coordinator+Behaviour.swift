@@ -1,9 +1,9 @@
-// Coordinator+Behaviour: where the gate of behaviour versions is asked: for own writes, others' writes, and new
-// members.
+// Coordinator+Behaviour: checks local writes, forwarded writes and new members against the
+// behaviour gate.
 //
-// Invariant: a leader judges once it has applied all that was logged before its term, so that it refuses nothing that
-// is in the log.
-// Not here: the rules (BehaviourGate), who is let in (Coordinator+Founding).
+// Invariant: a leader decides only after applying all entries from earlier terms, so it never
+// rejects a request that is already in the log.
+// Not here: the rules (BehaviourGate), and accepting peer connections (Coordinator+Greeting).
 
 import Raft
 import Schema
@@ -16,7 +16,8 @@ extension Coordinator {
       to: version, inForce: machine.behaviourVersion, members: members, peers: peers)
   }
 
-  /// Answers own raises that wait to be put into the log and may not be.
+  /// Checks the local upgrade requests that have not been proposed yet, and rejects those that the
+  /// gate forbids.
   mutating func refuseRaises(_ effects: inout Effects) {
     for raise in gate.waiting({ pending.contains($0) })
     where !queue.isInFlight(raise.request) && machine.outcome(of: raise.request) == nil {
@@ -28,7 +29,7 @@ extension Coordinator {
     }
   }
 
-  /// Whether another node's raise goes into the log. If not, the node whose client asked is told why.
+  /// Returns whether a forwarded upgrade request may be logged. If not, sends the reason to `peer`.
   mutating func agrees(
     to raise: BehaviourGate.Raise, from peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) -> Bool {
@@ -44,7 +45,8 @@ extension Coordinator {
     return false
   }
 
-  /// The leader's word on an own write. An earlier leader's is void: its successor may have logged the write.
+  /// Handles the leader's rejection of a write that this node forwarded. A rejection from an
+  /// earlier leader is ignored, because the current one may have logged the write.
   mutating func take(
     _ refusal: PeerMessage.Refusal, from peer: NodeID, _ effects: inout Effects
   ) {
@@ -52,14 +54,15 @@ extension Coordinator {
     answer(refusal.request, .refused(refusal.reason), &effects)
   }
 
-  /// Why a node that is to join cannot: it could not apply what is in force, or will be.
+  /// Returns a rejection if a joining node does not support the active or pending behaviour
+  /// version.
   func versionObjection(to request: MemberRequest) -> ClusterOutcome? {
     let id: NodeID
     switch request {
     case .add(let newcomer, _, _, _), .replace(_, let newcomer, _, _): id = newcomer
     case .promote, .remove: return nil
     }
-    // Before that a raise may be in the log that is not known here.
+    // Until then, the log may contain an upgrade that this leader has not applied.
     guard mayPropose else { return .refused(MembershipRefusal(.notCommittedYet)) }
     let version = gate.versionToCome(inForce: machine.behaviourVersion) { queue.isInFlight($0) }
     guard let hello = peers.unknown.first(where: { $0.node == id }) else {

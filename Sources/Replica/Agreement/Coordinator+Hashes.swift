@@ -1,17 +1,19 @@
-// Coordinator+Hashes: the voters compare their states at fixed log indexes; whoever differs from a majority is fenced.
+// Coordinator+Hashes: compares the voters' state hashes at fixed log indexes, and fences a node
+// that differs from the majority.
 //
 // Invariants:
-//   * what a fenced node must not do stands in Impairment
-//   * while no majority agrees, no client's write enters the log
-// Not here: what is reported when (StateReports), counting (HashAgreement), comparing (StateFence), fetching another
-// state (Coordinator+SnapshotTransfer).
+//   * Impairment defines the restrictions on a fenced node.
+//   * While no hash can reach a majority, no client write enters the log.
+// Not here: scheduling reports (StateReports), counting them (HashAgreement), comparing with the
+// local hash (StateFence), and fetching a replacement state (Coordinator+SnapshotTransfer).
 
 import Raft
 import Schema
 import Wire
 
 extension Coordinator {
-  /// Every turn: reports own hashes, and proposes those of others.
+  /// Sends this node's hash reports to the leader or, on the leader, proposes all pending reports.
+  /// Runs on every iteration.
   mutating func flushReports(_ now: Moment, _ effects: inout Effects) {
     let votes = machine.marker.configuration?.isVoter(identity.id) ?? false
     reports.look(at: machine, votes: votes || planted.bug == .learnersCountInHash)
@@ -31,7 +33,7 @@ extension Coordinator {
     }
   }
 
-  /// Appends an entry that holds nothing but system entries.
+  /// Proposes a log entry that contains only system entries.
   private mutating func propose(
     systemEntries: [SystemEntry], _ now: Moment, _ effects: inout Effects
   ) -> EntryID? {
@@ -43,25 +45,27 @@ extension Coordinator {
     return entry
   }
 
-  /// A follower's report, for the log.
+  /// Queues a follower's hash report for the log.
   mutating func take(_ report: HashReport, from peer: NodeID) {
     guard consensus.role == .leader, report.node == peer, report.index <= consensus.commit.value
     else { return }
     reports.take(report, in: consensus.term, machine.agreement)
   }
 
-  /// Asks all replicas to compare their states after one new entry, for `exctl verify`. Returns its index, or `nil`
-  /// where this node does not lead or cannot propose now. The hashes appear in every node's `status.hashes`, and the
-  /// verdict in `status.agreement`.
+  /// Proposes an entry after which all replicas compare their states, as used by `exctl verify`.
+  /// The hashes appear in each node's `status.hashes`, and the result in `status.agreement`.
+  ///
+  /// - Returns: The entry's index, or `nil` if this node is not the leader or cannot propose now.
   public mutating func compareStates(_ now: Moment, _ effects: inout Effects) -> UInt64? {
     guard mayPropose, !machine.marker.genesisHash.isEmpty, consensus.canPropose else { return nil }
     return propose(systemEntries: [.point], now, &effects)?.index.value
   }
 
-  /// Every turn: what follows from a state that must not be used.
+  /// Fails pending requests and requests a rebuild if the local state is unusable. Runs on every
+  /// iteration.
   mutating func watchState(_ effects: inout Effects) {
-    // What is never applied here need not stay in memory: a full window would take no more entries, and the node would
-    // not acknowledge any.
+    // Release the entries that this node will never apply. Otherwise the log window would fill up
+    // and the node would stop acknowledging entries.
     if !may(.apply) { consensus.entriesApplied(upTo: consensus.commit) }
     guard let reason = reason(.damagedStore) ?? reason(.wrongState) else { return }
     judgeCampaigning()

@@ -1,56 +1,59 @@
-// HashAgreement: the voters' state hashes at fixed log indexes, as the log reports them. Replicated state.
+// HashAgreement: the replicated tally of the state hashes that voters report at fixed log indexes,
+// called points.
 //
 // Invariants:
-//   * a pure function of the reports and of the configuration applied before each
-//   * a voter's first report for an index counts, later ones do not; learners' never do
-//   * the newest `pointsMax` indexes are kept; of older ones those at which voters contradict each other and nobody has
-//     decided since, for each two voters the newest: at most `heldMax`. Each holds at most one report a member
-// Not here: taking and reporting hashes (Coordinator+Hashes), and what follows for this node (StateFence).
+//   * The tally is a pure function of the reports and the configuration applied before each one.
+//   * Only a voter's first report for an index counts. Learners' reports never count.
+//   * The newest `pointsMax` points are kept. An older point is kept only if it is the newest
+//     unresolved disagreement between some pair of voters, which bounds their number by `heldMax`.
+//   * A point holds at most one report per member.
+// Not here: computing and reporting hashes (Coordinator+Hashes), and fencing this node
+// (StateFence).
 
 import Raft
 import Wire
 
-/// What the voters' hashes say of one replica's state.
+/// How far the voters' hash reports confirm one replica's state.
 enum StateTrust: Equatable, Sendable {
-  /// A majority had the same.
+  /// A majority reported the same hash.
   case agreed
-  /// No majority has spoken yet; more voices for it than for another, or none but the own.
+  /// There is no majority yet, and no other hash has as many reports as this one.
   case open
-  /// As many voices for another.
+  /// Another hash has at least as many reports.
   case disputed
 }
 
-/// Which state hash a majority of the voters has, index by index.
+/// Tracks the majority state hash at each comparison point.
 public struct HashAgreement: Hashable, Sendable {
-  /// How many of the newest indexes are remembered.
+  /// The number of recent points to keep.
   public static let pointsMax = 8
-  /// How many older ones at most: one for each two nodes that may vote at a time, in both halves of a joint
-  /// configuration.
+  /// The maximum number of older points to keep: one per pair of voters, counting both halves of a
+  /// joint configuration.
   static let heldMax = Configuration.votersMax * (2 * Configuration.votersMax - 1)
 
-  /// A member's hash.
+  /// The hash that one member reported.
   public struct Vote: Hashable, Sendable {
     public var node: NodeID
     public var hash: UInt128
   }
 
-  /// What is known about one index.
+  /// The reports and result for one log index.
   public struct Point: Hashable, Sendable {
     public var index: UInt64
-    /// By node.
+    /// The reports, sorted by node.
     public var votes: [Vote] = []
-    /// The hash that a majority has.
+    /// The hash that a majority reported, if any.
     public var agreed: UInt128?
-    /// No hash can reach a majority any more.
+    /// Whether it has become impossible for any hash to reach a majority.
     public var isDivided = false
 
-    /// Those who reported another hash than the majority.
+    /// The nodes whose hash differs from the majority's.
     public var dissenters: [NodeID] {
       guard let agreed else { return [] }
       return votes.filter { $0.hash != agreed }.map(\.node)
     }
 
-    /// Whether the two told different hashes.
+    /// Returns whether the two nodes reported different hashes.
     func differ(_ one: NodeID, _ other: NodeID) -> Bool {
       guard let mine = votes.first(where: { $0.node == one }),
         let theirs = votes.first(where: { $0.node == other })
@@ -59,29 +62,31 @@ public struct HashAgreement: Hashable, Sendable {
     }
   }
 
-  /// By index: the newest `pointsMax`, and before them those that are held. A point is held while it is contradicted,
-  /// undecided and newer than what was agreed on last, and for some two of the present voters no newer point shows that
-  /// their states differ: whoever was contradicted stays so until a majority has spoken, however many points are
-  /// passed meanwhile, and however many of them are contradicted.
+  /// The comparison points in index order: any held older points, then the newest `pointsMax`.
+  ///
+  /// An old point is held if it is undecided, is newer than the last agreement, and is the newest
+  /// point at which some pair of current voters disagrees. A disagreement is therefore remembered
+  /// until a majority resolves it, however many points follow.
   public private(set) var points: [Point] = []
-  /// The newest index at which a majority agreed, and its hash; kept when the point itself is forgotten.
+  /// The newest index at which a majority agreed, and its hash. It outlives the point itself.
   public var lastAgreed: HashSample? {
     agreedIndex == 0 ? nil : HashSample(index: agreedIndex, hash: agreedHash)
   }
   private var agreedIndex: UInt64 = 0
   private var agreedHash: UInt128 = 0
-  /// The newest index without a possible majority; 0 if there is none.
+  /// The newest index at which no majority is possible, or 0 if there is none.
   private var dividedIndex: UInt64 = 0
 
   public init() {}
 
-  /// The index since which no majority agrees, if so: writes halt.
+  /// The index at which no majority is possible, unless a later point was agreed. Writes are halted
+  /// while this is set.
   public var divided: UInt64? { dividedIndex > agreedIndex ? dividedIndex : nil }
 
-  /// The newest point at which the states that were told differ, where the silent decide and nothing newer is agreed
-  /// on.
+  /// Returns the newest point after the last agreement at which the reports differ and the missing
+  /// reports could still decide the result.
   ///
-  /// - Parameter counts: whose voices count.
+  /// - Parameter counts: Selects the nodes whose reports count.
   func dispute(counts: (NodeID) -> Bool) -> Point? {
     for var point in points.reversed() where point.index > agreedIndex && !point.isDivided {
       point.votes.removeAll { !counts($0.node) }
@@ -90,8 +95,8 @@ public struct HashAgreement: Hashable, Sendable {
     return nil
   }
 
-  /// Whether `node` told a hash about which nothing is decided there or later, and which is not its state's any more:
-  /// before `index`, or another than its sample.
+  /// Returns whether `node` has an undecided report that no longer describes its state, because the
+  /// report predates `index` or differs from the node's sample in `samples`.
   func hasOldReport(of node: NodeID, before index: UInt64, _ samples: [HashSample]) -> Bool {
     points.contains { point in
       guard point.index > agreedIndex, let vote = point.votes.first(where: { $0.node == node })
@@ -101,7 +106,7 @@ public struct HashAgreement: Hashable, Sendable {
     }
   }
 
-  /// Whether `node` has reported for `index`, or the index is too old to matter.
+  /// Returns whether `node` has reported for `index`, or the index is too old to matter.
   func hasReport(of node: NodeID, at index: UInt64) -> Bool {
     if let point = points.first(where: { $0.index == index }) {
       return point.votes.contains { $0.node == node }
@@ -109,13 +114,13 @@ public struct HashAgreement: Hashable, Sendable {
     return points.count >= Self.pointsMax && index < points[points.count - Self.pointsMax].index
   }
 
-  /// Whether points are held that are old.
+  /// Whether any older points are held.
   var holdsOld: Bool { points.count > Self.pointsMax }
 
-  /// Lets go of the old points that are held. For a planted bug.
+  /// Discards the held older points. Used only by an injected bug.
   mutating func forgetOld() { points.removeFirst(points.count - Self.pointsMax) }
 
-  /// Counts a report. Returns whether anything changed.
+  /// Counts a report and returns whether the tally changed.
   mutating func count(_ report: HashReport, _ configuration: Configuration) -> Bool {
     guard configuration.incarnation(of: report.node) == report.incarnation,
       configuration.isVoter(report.node),
@@ -138,7 +143,7 @@ public struct HashAgreement: Hashable, Sendable {
     return true
   }
 
-  /// Whether the point stays although it is old (`points`).
+  /// Returns whether an old point must be held (see `points`).
   private func isHeld(_ slot: Int, _ configuration: Configuration) -> Bool {
     guard points[slot].agreed == nil, points[slot].index > agreedIndex else { return false }
     let votes = points[slot].votes.filter { configuration.isVoter($0.node) }
@@ -151,11 +156,14 @@ public struct HashAgreement: Hashable, Sendable {
     return false
   }
 
-  /// What is known of a state as of `index`, whose hashes were `samples` before and since. Wrong states stay wrong: who
-  /// was contradicted before is in doubt, until a majority had the same (so contradicted points are held, and the own
-  /// samples with them); what becomes of a state after that does not matter.
+  /// Returns how far the voters confirm a replica's state at `index`, given its hash `samples` from
+  /// before and after that index.
   ///
-  /// - Parameter counts: whose voices count where no majority has spoken.
+  /// Divergence is assumed to be permanent. An earlier disagreement keeps the state disputed until
+  /// a majority agrees with it, which is why disputed points and their samples are held. Once a
+  /// majority agrees at or after `index`, later samples are irrelevant.
+  ///
+  /// - Parameter counts: Selects the nodes whose reports count while there is no majority.
   func trust(
     in samples: [HashSample], since index: UInt64, counts: (NodeID) -> Bool
   ) -> StateTrust {
@@ -180,8 +188,8 @@ public struct HashAgreement: Hashable, Sendable {
     let votes = points[slot].votes
     var sets = [configuration.voters.map(\.id)]
     if configuration.isJoint { sets.append(configuration.outgoing.map(\.id)) }
-    /// Whether the hash (`nil`: one that nobody reported yet) has a majority of every set, the
-    /// silent counted in or not.
+    /// Returns whether `hash` has a majority in every voter set. `withSilent` counts missing
+    /// reports in its favour, and `nil` stands for a hash that no voter has reported.
     func reaches(_ hash: UInt128?, withSilent: Bool) -> Bool {
       sets.allSatisfy { set in
         let holders = set.count { node in
@@ -206,11 +214,13 @@ public struct HashAgreement: Hashable, Sendable {
     if !mayAgree { dividedIndex = max(dividedIndex, points[slot].index) }
   }
 
-  // MARK: The row
+  // MARK: Encoding
 
-  /// Version u16 (1; 2 if there are more than `pointsMax` points), agreed index u64 and hash u128, divided index u64,
-  /// count u16, then for each point its index u64, flags u8, agreed hash u128, count u16 and votes
-  /// (node u64, hash u128).
+  /// The stored row.
+  ///
+  /// Layout: version u16 (1, or 2 with more than `pointsMax` points), agreed index u64, agreed hash
+  /// u128, divided index u64, count u16, then the points. Each point is index u64, flags u8, agreed
+  /// hash u128, count u16, then the votes (node u64, hash u128).
   var encoded: [UInt8] {
     var writer = ByteWriter(capacity: 64 + points.count * 100)
     writer.u16(points.count > Self.pointsMax ? 2 : 1)

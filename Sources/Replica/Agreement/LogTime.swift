@@ -1,32 +1,35 @@
-// LogTime: the exchange's time as the log alone tells it: on from the newest stamp, a little slower than real time.
+// LogTime: a clock that continues from the newest entry timestamp, slightly slower than real time.
 //
-// Stamps lie ahead of every clock after all clocks were ahead and were put right, or after all nodes came back with
-// clocks that are behind. Time must then neither go back nor stand still until the clocks catch up.
+// Timestamps can be ahead of every clock, for example after fast clocks are corrected or all nodes
+// restart with slow clocks. Cluster time must then neither go backwards nor stop while the clocks
+// catch up.
 //
 // Invariants:
-//   * it never goes back, and is never before the newest stamp
-//   * it is less than a second past the newest stamp: whoever is told it is not refused as coming from the future
-//   * it goes slower than the clocks, so that they catch up; a follower's goes slower than its leader's, whose stamps
-//     move it on
-// Not here: the clocks (ClusterClock), and the stamps that keep it going while nothing else does (Coordinator+Writes).
+//   * It never goes backwards, and is never before the newest timestamp.
+//   * It is less than a second past the newest timestamp, so a request that uses this time is not
+//     rejected as being in the future.
+//   * It runs slower than the clocks so that they catch up. It runs slower on followers than on the
+//     leader, whose timestamps advance it.
+// Not here: the clocks (ClusterClock), and the empty entries that advance an idle log
+// (Coordinator+Writes).
 
-/// Time from the log's stamps. All times are microseconds.
+/// Time extrapolated from entry timestamps, in microseconds.
 struct LogTime: Sendable {
   static let reach: Int64 = 900_000
 
   private var stamp: Int64 = 0
   private var time: Int64 = 0
   private var monotonic: Int64 = 0
-  /// It loses one in so many microseconds.
+  /// The clock loses one microsecond in every `loss`.
   private var loss: Int64 = 5
 
-  /// The time at `now`; 0 before the first stamp.
+  /// Returns the log's time at `now`. It stays near 0 until the first timestamp.
   func at(_ now: Moment) -> Int64 {
     let elapsed = max(0, now.monotonic - monotonic)
     return min(time + elapsed - elapsed / loss, stamp + Self.reach)
   }
 
-  /// Takes the stamp of an applied entry.
+  /// Records the timestamp of an applied entry.
   mutating func take(_ stamp: Int64, _ now: Moment) {
     guard stamp > self.stamp else { return }
     time = max(at(now), stamp)
@@ -34,7 +37,7 @@ struct LogTime: Sendable {
     self.stamp = stamp
   }
 
-  /// Call it on every tick.
+  /// Advances the clock. Call it on every tick.
   mutating func advance(_ now: Moment, leading: Bool) {
     guard stamp > 0 else { return }
     time = at(now)

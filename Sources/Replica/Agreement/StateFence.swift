@@ -1,15 +1,18 @@
-// StateFence: what this replica's own state was worth at the points where the voters compare hashes.
+// StateFence: this replica's own state hashes at the comparison points, and the fence that is set
+// when they differ from the majority's.
 //
-// The row says something about the very state that it is stored with: it travels with a snapshot of it, and is gone
-// when the state is replaced. It is not part of the state hash.
-// Invariants: samples are taken where a batch ends; a fence, once set, stays with the state; a sample that came with
-// another node's state is never told as the own voice.
-// Not here: the majority's opinion (HashAgreement).
+// Both are stored in a row that describes the state next to it. The row is included in snapshots
+// and replaced with the state, but is not part of the state hash.
+// Invariants:
+//   * Samples are taken at the end of a batch.
+//   * A fence remains until the state is replaced.
+//   * A node never reports a sample that came with another node's snapshot as its own.
+// Not here: the majority's hash (HashAgreement).
 
 import Raft
 import Wire
 
-/// Why this replica's state must not be used.
+/// The hash mismatch that makes this replica's state unusable.
 public struct StateFence: Hashable, Sendable, CustomStringConvertible {
   public var index: UInt64
   public var own: UInt128
@@ -21,30 +24,30 @@ public struct StateFence: Hashable, Sendable, CustomStringConvertible {
   }
 }
 
-/// The state hash after one log index.
+/// The state hash at a log index.
 public struct HashSample: Hashable, Sendable {
   public var index: UInt64
   public var hash: UInt128
 }
 
-/// This replica's own hashes, and the fence that came of comparing them.
+/// This replica's hash samples, and its fence if one of them differed from the majority's.
 struct StateRecord {
-  /// How many samples are kept at most.
+  /// The maximum number of samples.
   static let samplesMax = 2 * HashAgreement.pointsMax + HashAgreement.heldMax
 
-  /// By index: the newest `HashAgreement.pointsMax`, and of older ones those at the points that the voters' agreement
-  /// still keeps: what was contradicted there is not forgotten before it is decided.
+  /// The samples in index order: the newest `HashAgreement.pointsMax`, plus older ones at points
+  /// that HashAgreement still holds because they are disputed.
   private(set) var samples: [HashSample] = []
   private(set) var fence: StateFence?
-  /// Whose samples they are, and the index of the first that this node took itself. Of a state that was fetched the
-  /// earlier ones are another's, who speaks for himself.
+  /// The node that owns this state. Samples before `ownFrom` came with a snapshot and belong to
+  /// another node, which reports them itself.
   private var keeper: Member?
   private(set) var ownFrom: UInt64 = 0
   private var isDirty = false
 
   init() {}
 
-  /// The state is `node`'s from now on.
+  /// Makes `node` the owner of the state.
   mutating func keep(by node: Member) {
     guard keeper?.id != node.id || keeper?.incarnation != node.incarnation else { return }
     keeper = Member(id: node.id, incarnation: node.incarnation)
@@ -60,7 +63,7 @@ struct StateRecord {
     isDirty = true
   }
 
-  /// Compares the own samples with what the voters agreed on.
+  /// Sets the fence if a local sample differs from the majority's hash.
   mutating func compare(with agreement: HashAgreement) {
     guard fence == nil else { return }
     for point in agreement.points {
@@ -79,11 +82,13 @@ struct StateRecord {
     batch.put(ReplicaRows.recordKey, encoded)
   }
 
-  // MARK: The row
+  // MARK: Encoding
 
-  /// Version u16 (2; 3 if there are more than `HashAgreement.pointsMax` samples), keeper (node u64, incarnation u64),
-  /// own from u64, count u16, samples (index u64, hash u128), flag, and the fence (index u64, own u128, agreed u128).
-  /// Version 1 has no keeper.
+  /// The stored row.
+  ///
+  /// Layout: version u16 (2, or 3 with more than `HashAgreement.pointsMax` samples), keeper (node
+  /// u64, incarnation u64), ownFrom u64, count u16, samples (index u64, hash u128), fence flag,
+  /// fence (index u64, own u128, agreed u128). Version 1 has no keeper or ownFrom.
   private var encoded: [UInt8] {
     var writer = ByteWriter(capacity: 256)
     writer.u16(samples.count > HashAgreement.pointsMax ? 3 : 2)

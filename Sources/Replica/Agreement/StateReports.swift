@@ -1,43 +1,45 @@
-// StateReports: hashes on their way into the log, by which the voters compare their states.
+// StateReports: schedules the hash reports that voters put into the log to compare their states.
 //
-// Invariant: a voter's hash is reported until the log counts it, by the leader or to it; a leader puts each into its
-// log once, however long it takes to commit, or a slow cluster would have more and more of them to do.
-// Not here: counting (HashAgreement), what follows for a wrong state (Coordinator+Hashes).
+// Invariants:
+//   * A voter repeats its report until the log has counted it.
+//   * A leader proposes each report only once, however long it takes to commit. Otherwise
+//     duplicates would pile up in a slow cluster.
+// Not here: counting reports (HashAgreement), and handling a diverged state (Coordinator+Hashes).
 
 import Raft
 
-/// The own hashes that the log has not counted, and those that a leader has for its log.
+/// This node's uncounted hash reports and, on the leader, the reports waiting to be proposed.
 struct StateReports {
-  /// To whom, and up to where, own hashes were reported last.
+  /// The leader that this node last reported to, and the highest index it reported.
   private struct Addressed: Equatable {
     var term: Term
     var leader: NodeID?
     var index: UInt64
   }
 
-  /// Reports wait at most here; what has no room comes again.
+  /// The maximum number of queued reports. Voters resend any that are dropped.
   private static let waitingMax = 32
-  /// Reports that are remembered as proposed; of an older one there may be a second entry.
+  /// The number of proposed reports to remember. An older one may be proposed twice.
   private static let proposedMax = 512
-  /// An uncounted report goes out again after this long. Microseconds.
+  /// The resend interval for uncounted reports, in microseconds.
   private static let pause: Int64 = 500_000
 
-  /// Two comparisons, or two questions for one, are at least this far apart. Microseconds.
+  /// The minimum interval between starting or requesting comparisons, in microseconds.
   private static let comparePause: Int64 = 1_000_000
-  /// The same where the own state is contradicted already.
+  /// The longer interval that applies while the local state is disputed.
   private static let disputePause: Int64 = 5_000_000
 
   let own: Member
   private var uncounted: [HashReport] = []
-  /// For this leader's log.
+  /// The reports that this leader has yet to propose.
   private var waiting: [HashReport] = []
-  /// In this leader's own log and not counted yet, and the term of which this is true.
+  /// The reports proposed in term `proposedIn` and not yet counted.
   private var proposed: [HashReport] = []
   private var proposedIn = Term.zero
   private var appliedAtLook: UInt64 = .max
   private var addressed: Addressed?
   private var addressedAt: Int64 = 0
-  /// When a comparison for a snapshot was begun, or asked for, last. Monotonic microseconds.
+  /// When a comparison for a snapshot was last started or requested, in monotonic microseconds.
   private var comparedAt = Int64.min / 2
 
   init(own: Member) { self.own = own }
@@ -46,9 +48,9 @@ struct StateReports {
 
   mutating func leadershipChanged() { waiting.removeAll() }
 
-  /// Looks up which own hashes the log has not counted, where something was applied.
+  /// Recomputes which local hashes are still uncounted, if any entries were applied.
   ///
-  /// - Parameter votes: whether this node's hashes count.
+  /// - Parameter votes: Whether this node's reports count.
   mutating func look(at machine: borrowing StateMachine, votes: Bool) {
     let applied = machine.marker.applied.index.value
     guard applied != appliedAtLook else { return }
@@ -67,7 +69,8 @@ struct StateReports {
     }
   }
 
-  /// The own reports to send now: those of a new point or under a new leader at once, others after a pause.
+  /// Returns the local reports to send now. They are due immediately after a new point or a leader
+  /// change, and otherwise once per resend interval.
   mutating func due(in term: Term, to leader: NodeID?, _ now: Int64) -> [HashReport] {
     guard let last = uncounted.last else { return [] }
     let present = Addressed(term: term, leader: leader, index: last.index)
@@ -77,19 +80,19 @@ struct StateReports {
     return uncounted
   }
 
-  // MARK: Comparing anew
+  // MARK: On-demand comparisons
 
-  /// Whether the voters may be asked to compare their states now. What is contradicted once stays so at later points,
-  /// unless what was wrong has passed by itself.
+  /// Returns whether another comparison may be requested now. A disputed state is rechecked less
+  /// often, because it will differ again unless the fault was transient.
   func mayCompare(isDisputed: Bool, _ now: Int64) -> Bool {
     now - comparedAt >= (isDisputed ? Self.disputePause : Self.comparePause)
   }
 
   mutating func compared(_ now: Int64) { comparedAt = now }
 
-  // MARK: The leader
+  // MARK: Leader
 
-  /// Takes a follower's report, unless there is no room, or it is under way.
+  /// Queues a follower's report, unless the queue is full or the report is a duplicate.
   mutating func take(_ report: HashReport, in term: Term, _ agreement: HashAgreement) {
     guard waiting.count < Self.waitingMax, !waiting.contains(report),
       !isUnderWay(report, in: term, agreement)
@@ -97,12 +100,12 @@ struct StateReports {
     waiting.append(report)
   }
 
-  /// What is to be proposed next, the own reports that are due among it.
+  /// Queues this node's `due` reports and returns the next batch of reports to propose.
   mutating func next(
     with due: [HashReport], in term: Term, _ agreement: HashAgreement
   ) -> [HashReport] {
     if proposedIn != term {
-      // What an earlier leader's log held may be gone.
+      // Entries proposed in an earlier term may have been lost.
       proposedIn = term
       proposed.removeAll()
     }
@@ -111,7 +114,7 @@ struct StateReports {
     return Array(waiting.prefix(SystemEntry.countMax))
   }
 
-  /// The first reports that wait are in the log.
+  /// Marks the first `count` queued reports as proposed.
   mutating func propose(_ count: Int) {
     proposed += waiting.prefix(count)
     if proposed.count > Self.proposedMax {
@@ -120,7 +123,7 @@ struct StateReports {
     waiting.removeFirst(count)
   }
 
-  /// Whether the log has counted the report, or will.
+  /// Returns whether the report has been counted, or was proposed in this term.
   private func isUnderWay(
     _ report: HashReport, in term: Term, _ agreement: HashAgreement
   ) -> Bool {

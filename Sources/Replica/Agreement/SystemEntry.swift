@@ -1,8 +1,10 @@
-// SystemEntry: what the nodes tell each other through the log, beside the clients' commands.
+// SystemEntry: the records that replicas themselves write to the log, alongside client commands.
 //
-// Format (big-endian), after the requests of a payload of version 2: count u16, then for each kind u8 and body.
-// Invariant: decoding is bounded and never traps; an unknown kind is an error, because it must halt `apply`.
-// Not here: what it changes (StateMachine, HashAgreement).
+// Format (big-endian): in a version 2 payload, the requests are followed by a count u16 and then
+// each record's kind u8 and body.
+// Invariant: decoding is bounded and never traps. An unknown kind is an error, because it must halt
+// `apply`.
+// Not here: their effect on the state (StateMachine, HashAgreement).
 
 import Raft
 import Wire
@@ -11,7 +13,7 @@ import Wire
 public struct HashReport: Hashable, Sendable {
   public var node: NodeID
   public var incarnation: UInt64
-  /// The log index after whose entry the hash was taken.
+  /// The index of the last entry applied before the hash was taken.
   public var index: UInt64
   public var hash: UInt128
 
@@ -37,13 +39,14 @@ public struct HashReport: Hashable, Sendable {
   }
 }
 
-/// Something that the replicas themselves put into the log.
+/// A record that the replicas themselves write to the log.
 public enum SystemEntry: Hashable, Sendable {
   case hash(HashReport)
-  /// Every replica takes its state hash after this entry, and voters report it.
+  /// A comparison point: every replica samples its state hash after this entry, and voters report
+  /// it.
   case point
 
-  /// The most of them in one entry.
+  /// The maximum number of system entries in one log entry.
   static let countMax = 64
   static let bytesMax = 1 + 40
 

@@ -1,20 +1,22 @@
-// Admission: how a node gets a place in a cluster: it founds one, is named by one, or stays outside and says why.
+// Admission: decides whether a node bootstraps a cluster, joins one, or stays outside and reports
+// why.
 //
 // Invariants:
-//   * a node without a configuration gets one from a peer whose configuration lists this incarnation, or by founding a
-//     cluster: only once every configured peer has named the same founders, with their incarnations. So a node that
-//     lost its disk founds nothing with one that was new when that node was: the third has never named its new
-//     incarnation
-//   * a node that was told that its cluster exists, by its settings or by any node of the same genesis that has a
-//     configuration, is not new: it founds nothing, and nobody founds with it
-// Not here: consensus with the configuration that is found (Coordinator+Founding).
+//   * A node without a configuration adopts one from a peer if it lists the node's incarnation.
+//     Otherwise it can only bootstrap a cluster.
+//   * Bootstrapping requires every configured peer to list the same initial members and
+//     incarnations. A node that lost its disk therefore cannot bootstrap with a peer that is still
+//     empty, because the third node has never listed its new incarnation.
+//   * A node that knows the cluster exists takes no part in bootstrapping. It can learn this from
+//     its settings, or from any node that has the same genesis and a configuration.
+// Not here: starting Raft with the configuration (Coordinator+Founding).
 
 import Raft
 import Wire
 
-/// One node's place in the cluster, or the search for it.
+/// Tracks whether this node is a member of the cluster, or how it can become one.
 struct Admission {
-  /// What follows from what the peers have said so far.
+  /// The decision based on the handshakes received so far.
   enum Verdict {
     case wait
     case stayOutside(String)
@@ -22,16 +24,16 @@ struct Admission {
   }
 
   let own: Member
-  /// As the operator configured them, this node among them.
+  /// The voters that the operator configured, including this node.
   let voters: [NodeID]
   let mayFound: Bool
-  /// Why this node stays out of the cluster; `nil` if it does not.
+  /// The reason why this node is outside the cluster, or `nil` if it is not.
   private(set) var outside: String?
-  /// True once an applied configuration named this incarnation.
+  /// Whether an applied configuration has ever listed this incarnation.
   private var wasMember = false
-  /// Which node without a place for this one has a configuration, and the highest id that was ever in it.
+  /// A peer whose configuration does not list this node, and that configuration's highest id.
   private var founded: (by: NodeID, highestID: NodeID)?
-  /// With whom this node said last that it would found a cluster, and when. Monotonic microseconds.
+  /// The initial members that this node last announced, and when, in monotonic microseconds.
   private var said: [Member] = []
   private var saidAt = Int64.min / 2
   private static let sayPause: Int64 = 200_000
@@ -46,27 +48,28 @@ struct Admission {
     "node \(own.id) with incarnation \(Hex.encode(own.incarnation))"
   }
 
-  // MARK: Founding
+  // MARK: Bootstrapping
 
-  /// Whether nothing that was heard or configured speaks against founding a cluster.
+  /// Whether the settings allow bootstrapping and no existing cluster is known.
   var isFree: Bool { mayFound && founded == nil }
 
-  /// This node and the configured peers that are as new, as they said last.
+  /// Returns this node and the configured peers whose latest handshake says that they are also new.
   func founders(_ hellos: [PeerHello]) -> [Member] {
     let others = hellos.filter { $0.isNew && voters.contains($0.node) }.map(\.member)
     return (others + [own]).sorted { $0.id < $1.id }
   }
 
-  /// Whether the peers have to be told with whom this node would found a cluster: when that changed, and again, as it
-  /// may be lost.
+  /// Returns whether to announce the initial members now. They are announced on every change, and
+  /// periodically in case a message is lost.
   mutating func isToSay(_ founders: [Member], _ now: Int64) -> Bool {
     guard founders != said || now - saidAt >= Self.sayPause else { return false }
     (said, saidAt) = (founders, now)
     return true
   }
 
-  /// Remembers that the cluster exists already, also from a node that this one does not talk to: a node that lost its
-  /// disk, and dials the first members only, may hear it from nobody else. Returns whether it is news.
+  /// Records that the cluster already exists, and returns whether that is new information. Rejected
+  /// peers count too: a node that lost its disk dials only the initial members, and may have no
+  /// other way to find out.
   mutating func learn(from hello: PeerHello) -> Bool {
     guard founded == nil, let configuration = hello.configuration, !names(configuration) else {
       return false
@@ -79,9 +82,10 @@ struct Admission {
     configuration.incarnation(of: own.id) == own.incarnation
   }
 
-  /// Looks for a configuration to start with, in what the peers said last.
+  /// Returns the configuration to start with, if the peers' latest handshakes determine one.
   ///
-  /// - Parameter founders: with whom this node would found a cluster; empty if it may not.
+  /// - Parameter founders: The initial members that this node proposes, or empty if it must not
+  ///   bootstrap.
   mutating func seek(_ hellos: [PeerHello], founders: [Member]) -> Configuration? {
     outside = nil
     switch judge(hellos, founders) {
@@ -94,7 +98,8 @@ struct Admission {
   }
 
   private func judge(_ hellos: [PeerHello], _ founders: [Member]) -> Verdict {
-    // A peer that lags, or said its hello before this node was added, does not name it yet: whoever does counts.
+    // One peer that lists this node is enough. The others may be lagging, or may have sent their
+    // handshake before this node was added.
     let naming = hellos.last { $0.configuration.map(names) ?? false }
     if let configuration = naming?.configuration { return .begin(configuration) }
     if let founded {
@@ -110,7 +115,7 @@ struct Admission {
     return judge(peers: hellos, founders)
   }
 
-  /// Whether all configured peers would found the same cluster.
+  /// Checks whether all configured peers propose the same initial members.
   private func judge(peers hellos: [PeerHello], _ founders: [Member]) -> Verdict {
     let peers = voters.filter { $0 != own.id }
     let heard = peers.compactMap { peer in hellos.first { $0.node == peer } }
@@ -135,11 +140,11 @@ struct Admission {
     return .begin(configuration)
   }
 
-  // MARK: Being a member
+  // MARK: Tracking membership
 
-  /// Notes whether the configuration in force lists this incarnation.
+  /// Updates `outside` according to whether the effective configuration lists this incarnation.
   ///
-  /// - Parameter isApplied: some configuration was applied here.
+  /// - Parameter isApplied: Whether this node has applied any configuration entry.
   mutating func follow(_ configuration: Configuration, isApplied: Bool) {
     guard !names(configuration) else {
       wasMember = wasMember || isApplied

@@ -1,10 +1,13 @@
-// Advice: what operators are told to do about a node that is not let in. One wording for refusals, status and log.
-// Not here: when it is said (Admission, Coordinator+Founding, Coordinator+Members).
+// Advice: the remedies suggested to operators when a node is rejected. Rejections, the status and
+// the log share this wording.
+//
+// Not here: when the advice is shown (Admission, Coordinator+Greeting, Impairment).
 
 import Raft
 
 enum Advice {
-  /// What brings a node into the cluster that it is no member of. An id is given once, and so is a data directory.
+  /// Explains how a non-member can join the cluster. Node ids and data directories cannot be
+  /// reused.
   static func wayIn(for node: NodeID, above highest: NodeID) -> String {
     if node.isReader {
       return "a reader is taken in within seconds, while there are fewer than"
@@ -16,7 +19,7 @@ enum Advice {
         + " `exctl member replace`, or add it with `exctl member add`"
   }
 
-  /// What follows for a data directory that was put back to an older copy.
+  /// Explains how to recover from a rolled-back data directory.
   static let wayBackForCopies =
     "start an empty one under a new id, and use `exctl member replace`; if too few others are left for a leader, stop"
     + " all nodes and use `exctl recover force-new-cluster`"

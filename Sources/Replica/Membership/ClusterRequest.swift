@@ -1,38 +1,42 @@
-// ClusterRequest: what an operator asks of the cluster itself and only its leader can do, and how it ended; with the
-// bytes in which another node hands it to the leader and gets the outcome back.
+// ClusterRequest: cluster administration requests, their outcomes, and the encoding used to forward
+// them to the leader.
 //
 // Invariant: decoding is bounded and never traps.
-// Not here: doing it (Node's core thread, Coordinator+Members), who takes such messages (PeerHello.takesRequests).
+// Not here: executing requests (Node's core thread, Coordinator+Members), and which peers accept
+// them (PeerHello.takesRequests).
 
 import Raft
 import Wire
 
-/// A request that only the leader can do, or the node that it names.
+/// An admin request that must run on the leader or, for `drain`, on the named node.
 public enum ClusterRequest: Hashable, Sendable {
-  /// Hand leadership to this voter, or to the one whose log is furthest.
+  /// Transfers leadership to the given voter, or to the best candidate if it is `nil`.
   case transferLeadership(to: NodeID?)
   case addMember(NodeID, asVoter: Bool)
   case promoteMember(NodeID)
   case removeMember(NodeID)
-  /// The new node takes the old one's place, in one step, once it has caught up.
+  /// Atomically replaces the first node with the second, once the second has caught up.
   case replaceMember(NodeID, with: NodeID)
-  /// All members take their state hash after the next entry; it shows in their status.
+  /// Makes all members sample their state hash after the next entry and show it in their status.
   case verify
-  /// This node gets no customers from balancers, and leads only where no other can; or it does its part again.
+  /// Drains a node (`true`) or returns it to service (`false`). A drained node gets no traffic from
+  /// load balancers, and leads only if no other node can.
   case drain(NodeID, Bool)
 }
 
-/// How it ended.
+/// The result of a `ClusterRequest`.
 public enum ClusterOutcome: Hashable, Sendable {
-  /// Taken; what it leads to shows in the status.
+  /// The request was accepted. Its progress appears in the status.
   case accepted
-  /// Done, at this log index.
+  /// The request completed at this log index.
   case done(index: UInt64)
-  /// Refused in one sentence; nothing was changed. `code` names the reason for programs, where it has a name.
+  /// The request was rejected and had no effect. Carries a one-sentence reason and an optional
+  /// machine-readable code.
   case refused(String, code: String? = nil)
-  /// Nothing was changed: only the leader can do this. Here it is, if it is known.
+  /// The request had no effect because this node is not the leader. Carries the leader's id, if
+  /// known.
   case notLeader(NodeID?)
-  /// It may or may not have been done.
+  /// The request may or may not have taken effect.
   case unknown
 
   public static func refused(_ refusal: MembershipRefusal) -> ClusterOutcome {
@@ -41,11 +45,12 @@ public enum ClusterOutcome: Hashable, Sendable {
 }
 
 extension PeerMessage {
-  /// A request or an outcome on its way between the node that was asked and the leader.
+  /// A forwarded admin request, or the response to one.
   public struct Errand<Content: Hashable & Sendable>: Hashable, Sendable {
-    /// Drawn at random by each process: one that starts again takes no outcome for its own that is not.
+    /// A random id of the requesting process, so that a restarted node ignores responses to earlier
+    /// requests.
     public var boot: UInt64
-    /// By which the process that was asked knows who waits.
+    /// Identifies the waiting client within the requesting process.
     public var ticket: UInt64
     public var content: Content
 
@@ -57,7 +62,7 @@ extension PeerMessage {
   }
 }
 
-// MARK: Bytes
+// MARK: Encoding
 
 extension PeerMessage.Errand {
   func encode(into writer: inout ByteWriter, _ write: (Content, inout ByteWriter) -> Void) {
@@ -76,7 +81,7 @@ extension PeerMessage.Errand {
 }
 
 extension ClusterRequest {
-  /// Kind u8, two node ids (0: none), flag.
+  /// Encodes the request: kind u8, two node ids u64 (0 for none), flag u8.
   func encode(into writer: inout ByteWriter) {
     let (kind, node, other, flag): (UInt8, NodeID?, NodeID?, Bool) =
       switch self {
@@ -115,7 +120,8 @@ extension ClusterRequest {
 extension ClusterOutcome {
   private static let codeBytesMax = 64
 
-  /// Kind u8, number u64 (an index or a node, 0: none), sentence, code (empty: none).
+  /// Encodes the outcome: kind u8, index or node id u64 (0 for none), reason, code (empty for
+  /// none).
   func encode(into writer: inout ByteWriter) {
     let (kind, number, reason, code): (UInt8, UInt64, String, String) =
       switch self {

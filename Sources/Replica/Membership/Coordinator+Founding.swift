@@ -1,33 +1,35 @@
-// Coordinator+Founding: how a node without a configuration gets one, and what the first leader of a cluster writes.
+// Coordinator+Founding: obtains a new node's first configuration, and proposes a new cluster's
+// first entries.
 //
 // Invariants:
-//   * without a configuration this node neither votes nor acknowledges
-//   * the configuration entry and the genesis entry are proposed only by a leader that has applied
-//     everything before its own term, and only if they are not among it: each stands in the log
-//     exactly once
-// Not here: who founds a cluster with whom (Admission), changing members later (Coordinator+Members).
+//   * A node without a configuration neither votes nor acknowledges.
+//   * The first configuration entry and the genesis entry each appear in the log exactly once. A
+//     leader proposes them only if they are still missing after it has applied all entries from
+//     earlier terms.
+// Not here: choosing the initial members (Admission), and later membership changes
+// (Coordinator+Members).
 
 import Raft
 import Schema
 import Wire
 
 extension Coordinator {
-  /// Whether this node may found a cluster, with others that may too.
+  /// Whether this node may take part in bootstrapping a cluster.
   private var isNew: Bool {
     !consensus.isActive && consensus.lastIndex == .zero && !has(.damagedLog)
       && admission.isFree
   }
 
-  /// With whom this node would found a cluster; empty if it may not.
+  /// The initial members that this node proposes, or empty if it must not bootstrap.
   var founders: [Member] { isNew ? admission.founders(peers.hellos) : [] }
 
-  /// Tells all peers with whom this node would found a cluster.
+  /// Announces the proposed initial members to all peers.
   mutating func sayFounders(_ now: Moment, _ effects: inout Effects) {
     guard isNew, admission.isToSay(founders, now.monotonic) else { return }
     sendHellos(now, &effects)
   }
 
-  /// Remembers that the cluster exists already.
+  /// Records that the cluster already exists, if the peer's handshake shows that.
   mutating func learnOfCluster(
     from hello: PeerHello, _ now: Moment, _ effects: inout Effects
   ) {
@@ -38,8 +40,8 @@ extension Coordinator {
     seekConfiguration(now, &effects)
   }
 
-  /// Starts consensus if what the peers said last names a configuration, and tells the peers, of whom some may not
-  /// reach each other yet.
+  /// Activates Raft if the peers' handshakes determine a configuration. Then notifies all peers,
+  /// since some of them may not be connected to each other yet.
   mutating func seekConfiguration(_ now: Moment, _ effects: inout Effects) {
     guard let configuration = admission.seek(peers.hellos, founders: founders) else { return }
     consensus.activate(configuration)
@@ -55,7 +57,8 @@ extension Coordinator {
     effects.send(.hello(hello), to: peer, now)
   }
 
-  /// A node that is alone needs nobody's hello; one that may only join says so from the beginning.
+  /// Runs the admission steps that need no handshake: a single-node cluster bootstraps at once, and
+  /// a join-only node reports that it is waiting.
   mutating func seekAtStart(_ now: Moment, _ effects: inout Effects) {
     sayFounders(now, &effects)
     guard !consensus.isActive, !has(.outside) else { return }
@@ -63,17 +66,17 @@ extension Coordinator {
     seekConfiguration(now, &effects)
   }
 
-  /// Follows the configuration in force: whether it lists this incarnation, and how many clocks make a majority.
+  /// Updates this node's membership status and the clock quorum from the effective configuration.
   mutating func judgeOwnConfiguration() {
     guard let configuration = consensus.configuration else { return }
     clock.resize(voters: configuration.voters.count)
     admission.follow(configuration, isApplied: machine.marker.configuration != nil)
   }
 
-  // MARK: The first entries
+  // MARK: Bootstrap entries
 
-  /// Proposes the configuration and the genesis where they are missing. Returns whether clients may
-  /// be served.
+  /// Proposes the configuration and genesis entries if they are missing. Returns `true` once both
+  /// are applied and client writes may be proposed.
   mutating func propose(foundations now: Moment, _ effects: inout Effects) -> Bool {
     if machine.marker.configuration == nil {
       guard foundation.configurationProposedIn != consensus.term,

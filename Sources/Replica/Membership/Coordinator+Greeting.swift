@@ -1,18 +1,19 @@
-// Coordinator+Greeting: who may talk to this node, and what is concluded from how a peer introduces itself.
+// Coordinator+Greeting: accepts or rejects peers based on their handshake.
 //
 // Invariants:
-//   * a node whose disk was put back to an older copy is refused by all who have heard of a later state of it
-//     (Directories); one that knows that it is such a copy answers nothing that consensus asks: what it would say is of
-//     before
-//   * the age of a directory is told when it is durable
-// Not here: authentication of peers (Node), what a node does that has no configuration (Coordinator+Founding).
+//   * A node with a rolled-back data directory is rejected by every peer that has seen a later
+//     state of that directory (Directories).
+//   * A node that knows it was rolled back ignores all Raft messages, because its responses would
+//     be based on stale data.
+//   * A directory's age is announced only after it is durable.
+// Not here: authenticating peers (Node), and nodes without a configuration (Coordinator+Founding).
 
 import Raft
 import Schema
 import Wire
 
 extension Coordinator {
-  /// What this node says first on every new connection.
+  /// The handshake that this node sends on every new connection.
   public var hello: PeerHello {
     PeerHello(
       genesisHash: foundation.hash, node: identity.id, incarnation: identity.incarnation,
@@ -21,12 +22,12 @@ extension Coordinator {
       priority: settings.consensus.priority)
   }
 
-  /// A peer introduced itself on a new connection. Refused: close it.
+  /// Handles a peer's handshake. If it is rejected, the caller must close the connection.
   public mutating func greet(
     _ hello: PeerHello, _ now: Moment, _ effects: inout Effects
   ) -> Greeting {
     learnOfCluster(from: hello, now, &effects)
-    // What a copy has heard may come from other copies.
+    // Ignore a rolled-back peer's information, which may have come from other rolled-back nodes.
     if hello.genesisHash == foundation.hash, !isCopy(hello) {
       judgeOwnDirectory(by: hello, now, &effects)
       noteExchange(of: hello, now, &effects)
@@ -56,15 +57,15 @@ extension Coordinator {
       sayFounders(now, &effects)
       seekConfiguration(now, &effects)
     } else if hello.configuration == nil {
-      // What this node said last may be older than its own activation, and the peer may hear from
-      // nobody else.
+      // This node's last handshake may predate its activation, and the peer may have no other
+      // source for the configuration.
       sendHello(to: hello.node, now, &effects)
     }
-    // What was on its way over the old connection may be lost.
+    // Writes forwarded over the old connection may have been lost.
     if hello.node == consensus.leader { repeatPending() }
   }
 
-  /// The connection over which the peer sends to this node was closed by the peer.
+  /// Reports that the peer closed the connection on which it sends to this node.
   public mutating func peerLost(_ peer: NodeID, _ now: Moment, _ effects: inout Effects) {
     peers.disconnect(peer)
     note([], of: peer)
@@ -72,7 +73,7 @@ extension Coordinator {
     collect(now, &effects)
   }
 
-  /// Why a peer is refused; `nil` if it is welcome.
+  /// Returns the reason to reject a peer, or `nil` to accept it.
   private func objection(to hello: PeerHello) -> String? {
     guard hello.genesisHash == foundation.hash else {
       return "node \(hello.node) has genesis \(Hex.encode(hello.genesisHash)), node"
@@ -121,23 +122,24 @@ extension Coordinator {
     return nil
   }
 
-  /// What the cluster of these members is called: as its genesis says, and with a number of its own if it was begun
-  /// anew from one node.
+  /// Returns the cluster's name from the genesis, followed by the lineage if the cluster was
+  /// restored or recovered.
   func clusterName(_ configuration: Configuration?) -> String {
     let name = machine.marker.clusterID
     guard let lineage = configuration?.lineage, lineage != 0 else { return name }
     return "\(name)-\(Hex.encode(lineage))"
   }
 
-  /// Tells the exchanges of one genesis apart: the number of one that was begun anew, else the beginning of the
-  /// genesis' hash. 16 digits; empty while this node belongs to none.
+  /// 16 hex digits that distinguish clusters with the same genesis: the lineage if there is one,
+  /// otherwise the start of the genesis hash. Empty while this node has no configuration.
   var exchangeID: String {
     guard let lineage = consensus.configuration?.lineage else { return "" }
     return lineage == 0 ? Hex.encode(Array(foundation.hash.prefix(8))) : Hex.encode(lineage)
   }
 
-  /// Whether the peer was added later than what this node knows: ids only grow, and its
-  /// configuration names both. Perhaps it leads, and nobody else can tell this node so. A reader never does.
+  /// Returns whether the peer joined after this node's latest configuration: it has a higher id,
+  /// and its own configuration lists both nodes. Such a peer must be accepted because it may be the
+  /// leader, and no other node may be able to update this one. Read replicas never lead.
   private func isAhead(_ hello: PeerHello, _ configuration: Configuration) -> Bool {
     guard hello.node > configuration.highestID, !hello.node.isReader,
       let newer = hello.configuration
@@ -148,7 +150,7 @@ extension Coordinator {
       && newer.incarnation(of: identity.id) == identity.incarnation
   }
 
-  // MARK: Copied directories
+  // MARK: Rollback detection
 
   private func isCopy(_ hello: PeerHello) -> Bool {
     directories.isCopy(hello) && !planted.has(.takesOldDisks)
@@ -164,7 +166,8 @@ extension Coordinator {
     collect(now, &effects)
   }
 
-  /// The own data directory has become older: a minute more of use was counted durably.
+  /// Records the data directory's new age and announces it to the peers. The age must already be
+  /// durable.
   public mutating func grow(to age: UInt64, _ now: Moment, _ effects: inout Effects) {
     directories.grow(to: age)
     for peer in peers.connected {
@@ -172,7 +175,7 @@ extension Coordinator {
     }
   }
 
-  /// A peer's directory has become older since its hello.
+  /// Records the age that a peer announced for its data directory.
   mutating func note(age: UInt64, of peer: NodeID, _ effects: inout Effects) {
     guard let boot = peers.grow(peer, to: age) else { return }
     if directories.take(boot) { effects.boots = directories.heard }

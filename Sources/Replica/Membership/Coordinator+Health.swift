@@ -1,51 +1,58 @@
-// Coordinator+Health: what makes a node unwell, when a leader hands over, and how a node leaves before it ends.
+// Coordinator+Health: assesses this node's health, moves leadership away from an unhealthy leader,
+// and drains a node before shutdown.
 //
 // Invariants:
-//   * a leader whose disk hangs for an election timeout steps down at once; one whose store or clock fails hands over
-//   * a draining node keeps taking writes, and forwards them to the next leader: its clients see no error
-// Not here: what the peers said (Health), measuring space (Node), the transfer itself (Consensus+Transfer).
+//   * A leader whose disk hangs for an election timeout steps down immediately. A leader whose
+//     store or clock fails transfers leadership.
+//   * A draining node keeps accepting writes and forwards them to the next leader, so its clients
+//     see no errors.
+// Not here: the peers' health reports (Health), measuring free space (Node), and the transfer
+// protocol (Consensus+Transfer).
 
 import Raft
 
 extension Coordinator {
-  /// Entries.
+  /// The number of committed but unapplied entries above which a node counts as behind.
   private static let behindMax: UInt64 = 1_000
 
   // MARK: Inputs
 
-  /// The free space of the node's disk became low, or is enough again. While it is low here or at the leader, new
-  /// writes are refused; reads go on.
+  /// Reports whether the disk is low on space. New writes are rejected while space is low on this
+  /// node or the leader. Reads continue.
   public mutating func setSpace(isLow: Bool) { health.isSpaceLow = isLow }
 
-  /// Begins to leave: leadership goes to another node, again and again until it does, and this node campaigns no more.
-  /// Writes are still taken. `isDrained` tells when the process may end.
+  /// Starts a graceful shutdown. The node stops campaigning and retries a leadership transfer until
+  /// it succeeds, but still accepts writes. The process may exit once `isDrained` is true.
   public mutating func drain() {
     health.isDraining = true
     judgeCampaigning()
   }
 
-  /// Leaves leadership to others as long as one of them can have it. Apart from that the node goes on as it was.
+  /// Sets whether this node avoids leadership while another node can lead. Its other work is
+  /// unaffected.
   public mutating func rest(_ isResting: Bool) { health.isResting = isResting }
 
-  /// Whether clients of this node wait for what happens by time alone, such as the end of a candle without trades.
-  /// While any node's do, each second brings an entry: an empty one if there is no other.
+  /// Sets whether local clients are waiting for time-driven events, such as the close of a candle
+  /// without trades. While any node has such clients, the leader logs at least one entry per
+  /// second, even if it is empty.
   public mutating func watchTime(_ isWatched: Bool) { health.watchesTime = isWatched }
 
-  /// Refuses new writes from now on; those that wait are still answered.
+  /// Rejects all new writes. Pending writes still complete.
   public mutating func refuseWrites() { health.refusesWrites = true }
 
-  /// True if this node drains, does not lead (or nobody else can), and owes no answer to a write.
+  /// Whether draining is complete: no writes or membership changes are pending, and this node
+  /// either is not the leader or has no eligible successor.
   public var isDrained: Bool {
     health.isDraining && pending.count == 0 && memberChanges.isEmpty
       && (consensus.role != .leader || !hasTransferTarget)
   }
 
-  /// Whether another voter was heard lately and may lead.
+  /// Whether another responsive voter is able to lead.
   private var hasTransferTarget: Bool {
     hasOtherVoter { member, health in !member.isSuspect && health.isDisjoint(with: .unable) }
   }
 
-  /// Whether another voter that was heard lately is as `fits` asks.
+  /// Returns whether another responsive voter satisfies `fits`.
   private func hasOtherVoter(_ fits: (MemberStatus, NodeHealth) -> Bool) -> Bool {
     consensus.members.contains { member in
       member.member.id != identity.id && member.standing == .voter
@@ -54,9 +61,9 @@ extension Coordinator {
     }
   }
 
-  // MARK: Who is well
+  // MARK: Health reports
 
-  /// What this node says of itself now.
+  /// This node's current health flags.
   var ownHealth: NodeHealth {
     var present: NodeHealth = []
     if health.isSpaceLow { present.insert(.lowSpace) }
@@ -70,25 +77,26 @@ extension Coordinator {
     return present
   }
 
-  /// Whether more committed entries wait to be applied than a second or so brings. A node that starts again
-  /// acknowledges at once, long before its state is the present one.
+  /// Whether the apply backlog exceeds roughly a second's worth of entries. A restarted node
+  /// acknowledges entries long before its state has caught up.
   private var isBehind: Bool {
     consensus.commit.value - machine.marker.applied.index.value > Self.behindMax
   }
 
-  /// Whether this leader cannot take writes yet, or is to rest, and another could lead at once.
+  /// Whether this leader is resting or still catching up, while another node could lead
+  /// immediately.
   private var isBetterRelieved: Bool {
     (health.isResting || isBehind && !mayPropose)
       && hasOtherVoter { member, health in !member.isSuspect && health.fitness == .able }
   }
 
-  /// A peer said how it is, or its connection ended.
+  /// Records a peer's health. The flags are empty after the peer disconnects.
   mutating func note(_ health: NodeHealth, of peer: NodeID) {
     self.health.note(health, of: peer)
     consensus.learnFitness(of: peer, health.fitness)
   }
 
-  /// Whether new writes are refused for want of space, here or at the leader.
+  /// Whether new writes are rejected because this node or the leader is low on disk space.
   public var lacksSpace: Bool {
     health.isSpaceLow || consensus.leader.map { health.of($0).contains(.lowSpace) } ?? false
   }
@@ -103,13 +111,14 @@ extension Coordinator {
 
   // MARK: Leadership
 
-  /// Hands leadership to the most up-to-date follower, if this node leads.
+  /// Transfers leadership to the best candidate, if this node is the leader.
   public mutating func transferLeadership(_ now: Moment, _ effects: inout Effects) {
     consensus.transferLeadership(&output)
     collect(now, &effects)
   }
 
-  /// Hands leadership to `target`. `false`: this node does not lead, or the target cannot take it now.
+  /// Transfers leadership to `target`. Returns `false` if this node is not the leader or the target
+  /// cannot lead now.
   public mutating func transferLeadership(
     to target: NodeID, _ now: Moment, _ effects: inout Effects
   ) -> Bool {
@@ -118,14 +127,15 @@ extension Coordinator {
     return isBegun
   }
 
-  /// Gives leadership up at once, if this node leads.
+  /// Steps down immediately, if this node is the leader.
   public mutating func stepDown(_ now: Moment, _ effects: inout Effects) {
     consensus.stepDown(&output)
     collect(now, &effects)
   }
 
-  /// A leader that cannot serve hands over: its clock is off, its disk hangs, its store stalls, its disk is nearly full
-  /// while others' are not, it has much to apply first, its state is wrong, its `apply` halted, or it is about to end.
+  /// Gives up leadership if this leader cannot serve well. The triggers are a wrong clock, a
+  /// hanging disk, a stalled store, low disk space while another voter has enough, an apply
+  /// backlog, a diverged state, a halted `apply`, and draining or resting.
   mutating func watchLeadership(_ now: Moment, _ effects: inout Effects) {
     health.disk.look(at: applied, now.monotonic)
     guard consensus.role == .leader else { return health.isFit() }
@@ -150,7 +160,7 @@ extension Coordinator {
     collect(now, &effects)
   }
 
-  /// Whether some other voter that answers has space.
+  /// Whether leadership can be transferred and another responsive voter has enough disk space.
   private var isBetterElsewhere: Bool {
     hasTransferTarget && hasOtherVoter { _, health in !health.contains(.lowSpace) }
   }

@@ -1,37 +1,39 @@
-// Coordinator+Members: operators change the members, and learn when a change is committed.
+// Coordinator+Members: runs operators' membership changes and reports their outcomes.
 //
-// Invariants: every change asked here is answered once: refused with one sentence and nothing changed, or committed, or
-// unknown because leadership ended first.
-// Not here: the rules (Consensus+Membership), who may connect (Coordinator+Founding).
+// Invariant: each request is answered exactly once. It is either rejected without effect,
+// committed, or unknown because this node lost leadership first.
+// Not here: the membership rules (Consensus+Membership), and accepting peer connections
+// (Coordinator+Greeting).
 
 import Raft
 
-/// What an operator asks of the members.
+/// A membership change requested by an operator.
 public enum MemberRequest: Hashable, Sendable {
-  /// A node that runs already, and waits outside; with `promote` it votes once it has caught up. `incarnation`: 0 takes
-  /// the one that the node itself has said when it tried to connect.
+  /// Adds a node that is already running and waiting to join. With `promote`, it becomes a voter
+  /// once it has caught up. An `incarnation` of 0 means the one from the node's handshake.
   case add(NodeID, address: String, promote: Bool, incarnation: UInt64 = 0)
   case promote(NodeID)
   case remove(NodeID)
-  /// `with` takes the place of the first in one step, once it has caught up.
+  /// Atomically replaces the first node with the second, once the second has caught up.
   case replace(NodeID, with: NodeID, address: String, incarnation: UInt64 = 0)
 }
 
-/// The answer to a change of the members.
+/// The response to a `MemberRequest`.
 public struct MemberAnswer: Hashable, Sendable {
   public var ticket: UInt64
-  /// Done when the entry that begins the change is committed; `Coordinator.members` shows how it goes on.
+  /// `.done` once the change's first entry is committed. `Coordinator.members` shows its later
+  /// progress.
   public var outcome: ClusterOutcome
 }
 
-/// A change that waits for its commit.
+/// A membership change that is waiting to be committed.
 struct MemberChange {
   var ticket: UInt64
   var entry: EntryID
 }
 
 extension Coordinator {
-  /// Asks for a change of the members; answered in `Effects.memberAnswers`.
+  /// Requests a membership change. The response appears in `Effects.memberAnswers`.
   public mutating func changeMembers(
     _ request: MemberRequest, _ ticket: UInt64, _ now: Moment, _ effects: inout Effects
   ) {
@@ -71,15 +73,15 @@ extension Coordinator {
     judgeOwnConfiguration()
   }
 
-  /// Whether the peer takes operators' requests that were made to this node. Known from the first word of a connection.
+  /// Returns whether the peer accepts forwarded admin requests, according to its handshake.
   public func takesRequests(_ peer: NodeID) -> Bool {
     peers.hello(of: peer)?.takesRequests ?? false
   }
 
-  /// The member that is meant, with the incarnation that it said itself unless one is given.
+  /// Returns the member to add. Its incarnation comes from its handshake unless one is given.
   private func newcomer(_ id: NodeID, _ address: String, _ incarnation: UInt64) -> Member? {
     if let known = consensus.configuration?.member(id) {
-      // Consensus refuses it with a better reason.
+      // Let Raft reject an existing member, since it gives a more precise reason.
       return Member(id: id, incarnation: known.incarnation, address: address)
     }
     if incarnation != 0 { return Member(id: id, incarnation: incarnation, address: address) }
@@ -88,7 +90,8 @@ extension Coordinator {
     }
   }
 
-  /// Every turn: answers the changes that are committed, or whose leadership ended.
+  /// Answers the changes that have committed or whose leader has stepped down. Runs on every
+  /// iteration.
   mutating func answerMemberChanges(_ effects: inout Effects) {
     guard !memberChanges.isEmpty else { return }
     memberChanges.removeAll { change in
@@ -105,11 +108,11 @@ extension Coordinator {
     }
   }
 
-  /// The members as this node sees them; lags are known to the leader only.
+  /// The status of each member. Only the leader knows replication progress.
   public var members: [MemberStatus] { consensus.members }
 
-  /// Whom this node has to reach; `nil` before there is a configuration. Those who may answer for an older exchange are
-  /// among them; the settings say where they are.
+  /// The nodes to connect to, or `nil` without a configuration. This includes configured peers that
+  /// may still belong to an older cluster; their addresses come from the settings.
   public var contacts: Contacts? {
     guard let configuration = consensus.configuration else { return nil }
     return Contacts(

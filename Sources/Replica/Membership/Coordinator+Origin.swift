@@ -1,41 +1,47 @@
-// Coordinator+Origin: an exchange that was begun anew, from a snapshot or from one node that was left, gives way to the
-// one that it was begun from.
+// Coordinator+Origin: stops a restored or recovered cluster from serving while the original cluster
+// is still running.
 //
-// The exchanges of one genesis are told apart by their lineage: the first has 0, and each has a greater one than that
-// it was begun from. Peers that are configured here, and answer for an older one, show that this one should not be.
+// Clusters that share a genesis differ in their lineage. The first has lineage 0, and a cluster
+// restored from a snapshot or recovered from one node has a higher lineage than its source. If
+// configured peers respond with a lower lineage, this cluster yields to theirs.
 //
 // Invariants:
-//   * no node of such an exchange serves or leads before its peers had time to answer
-//   * one that never served does not begin once any of them has answered, however silent they are later, through
-//     restarts too: they may be down for a while only
-//   * one that has served gives way while so many of them answer as could be a majority
-//   * the older exchange does nothing about it, so a program that knows nothing of this can run it
-// Not here: the refusal between the two (Coordinator+Founding), who draws a lineage (Storage).
+//   * No node of a recovered cluster serves or leads until its configured peers have had time to
+//     respond.
+//   * A cluster that has never served stays blocked once any such peer has responded, even across
+//     restarts and however long the peer is silent. The peer may be down only temporarily.
+//   * A cluster that has served yields while enough such peers respond to form a majority.
+//   * The older cluster takes no action, so it can run a version without this check.
+// Not here: rejecting connections between the two clusters (Coordinator+Greeting), and generating a
+// lineage (Storage).
 
 import Raft
 
-/// What a node knows of the exchange that its own was begun from.
+/// What this node knows about the cluster from which its own was recovered.
 struct Origin {
   enum Standing: Hashable {
-    /// Nothing speaks against this exchange.
+    /// This cluster may serve.
     case free
-    /// These may still answer for the older one.
+    /// Waiting to see whether these peers still belong to the older cluster.
     case listens([NodeID])
-    /// These did.
+    /// Yielding, because these peers still belong to the older cluster.
     case givesWay([NodeID])
   }
 
   var standing = Standing.free
-  /// Nothing was ever decided in this exchange.
+  /// Whether this cluster has never had a leader.
   var isUnused: Bool
-  /// Monotonic microseconds; `nil` before the first tick, and long ago once that is over.
+  /// When the wait for peers started, in monotonic microseconds. It is `nil` before the first tick,
+  /// and far in the past once the wait is over.
   var listensSince: Int64?
-  /// Who answered for the older exchange, and when last. Monotonic microseconds.
+  /// The peers that responded for an older cluster, and when each last did so, in monotonic
+  /// microseconds.
   var heard: [(node: NodeID, at: Int64)] = []
 
-  /// - Parameter last: the log's last entry, unless it is applied.
+  /// - Parameter last: The last log entry, or `nil` if it has been applied.
   init(_ configuration: Configuration?, last: Entry?, of node: Member) {
-    // The entry that begins it. Whoever leads writes another one, and a member that came and went leaves a higher id.
+    // The cluster is unused if the log still ends with the recovery entry. Any leader would have
+    // appended another entry, and any former member would have raised the highest id.
     isUnused =
       last?.kind == .configuration && configuration?.lineage == node.incarnation
       && configuration?.members.map(\.id) == [node.id] && configuration?.highestID == node.id
@@ -43,28 +49,30 @@ struct Origin {
 }
 
 extension Coordinator {
-  /// How long the peers have to answer after a start; they call and are called several times in a second.
+  /// How long to wait for peers after startup. Peers try to connect several times per second.
   private static let listening: Int64 = 5_000_000
-  /// How long one counts that answered.
+  /// How long a peer's response stays valid.
   private static let memory: Int64 = 60_000_000
 
   private var lineage: UInt64 { consensus.configuration?.lineage ?? 0 }
 
-  /// The configured peers that are no members of this exchange, if it was begun anew.
+  /// The configured peers that are not members of this cluster. Empty unless the cluster was
+  /// restored or recovered.
   var outsiders: [NodeID] {
     guard let configuration = consensus.configuration, configuration.lineage != 0 else { return [] }
     return admission.voters.filter { $0 != identity.id && configuration.member($0) == nil }
   }
 
-  // MARK: What the peers say
+  // MARK: Peer responses
 
-  /// A peer called, and said which exchange it belongs to.
+  /// Records the lineage in the handshake of a peer that connected to this node.
   mutating func noteExchange(of hello: PeerHello, _ now: Moment, _ effects: inout Effects) {
     guard let other = hello.configuration else { return }
     note(other.lineage, of: hello.node, now, &effects)
   }
 
-  /// A peer that this node called refuses it. Its reason says to which exchange it belongs (`objection`).
+  /// Handles a peer's rejection of this node's handshake. Parses the peer's lineage from the
+  /// reason, whose wording is defined in `objection(to:)`.
   public mutating func refused(
     by peer: NodeID, _ reason: String, _ now: Moment, _ effects: inout Effects
   ) {
@@ -83,7 +91,8 @@ extension Coordinator {
     guard other < lineage, outsiders.contains(peer) else { return }
     origin.heard.removeAll { $0.node == peer }
     origin.heard.append((peer, now.monotonic))
-    // Kept among what was heard of directories, under this exchange's own number, which no directory of that peer has.
+    // Persist the response as a directory boot. It uses this cluster's lineage as the incarnation,
+    // which cannot collide with a real directory of that peer.
     guard origin.isUnused,
       directories.take(DirectoryBoot(node: peer, incarnation: lineage, age: 1, nonce: 0))
     else { return }
@@ -94,9 +103,9 @@ extension Coordinator {
     directories.heard.contains { $0.node == peer && $0.incarnation == lineage }
   }
 
-  // MARK: What follows
+  // MARK: Deciding whether to serve
 
-  /// Every tick, before anybody could campaign.
+  /// Re-evaluates whether this cluster may serve. Runs on every tick, before Raft can campaign.
   mutating func watchOrigin(_ now: Moment, _ effects: inout Effects) {
     let standing = judgeOrigin(now)
     guard standing != origin.standing else { return }
@@ -121,13 +130,13 @@ extension Coordinator {
       if 2 * answering.count > others.count { return .givesWay(answering) }
     }
     let since = origin.listensSince ?? now.monotonic
-    // Whoever leads has listened.
+    // If there is a leader, it has already completed the wait.
     let hasListened = now.monotonic - since >= Self.listening || consensus.leader != nil
     origin.listensSince = hasListened ? .min / 2 : since
     return hasListened ? .free : .listens(others)
   }
 
-  /// Why this exchange does not serve; `nil` if nothing speaks against it. One sentence.
+  /// The one-sentence reason why this cluster is not serving, or `nil` if it may serve.
   var objectionToServing: String? {
     let name = clusterName(consensus.configuration)
     switch origin.standing {

@@ -1,19 +1,20 @@
-// Coordinator+Readers: learners that come and go with the load. The leader takes in whoever knocks, and forgets who
-// fell silent, so that nobody has to be told when machines are added and taken away.
+// Coordinator+Readers: adds and removes read replicas automatically.
 //
+// The leader adds any read replica that connects and removes those that stop responding, so scaling
+// needs no operator action.
 // Invariants:
-//   * readers never vote, so nothing that is committed depends on them
-//   * none joins before all members' programs know what a reader is
-// Not here: their ids (Raft.NodeID), who proves to know the cluster secret (Node).
+//   * Read replicas never vote, so commits never depend on them.
+//   * No read replica joins until the behaviour version shows that all members support them.
+// Not here: their ids (Raft.NodeID), and checking that a peer knows the cluster secret (Node).
 
 import Raft
 import Schema
 
 extension Coordinator {
-  /// Takes in one reader that knocked, or forgets one, if this node leads. To be called every second or so.
+  /// Adds or removes one read replica, if this node is the leader. Call it about once a second.
   ///
-  /// - Parameter address: where a node that knocked says that it listens.
-  /// - Returns: what was begun, for the log.
+  /// - Parameter address: Returns the address that a connecting node advertised.
+  /// - Returns: A log message describing the change that was started, if any.
   public mutating func tendReaders(
     _ now: Moment, _ effects: inout Effects, address: (NodeID) -> String
   ) -> String? {
@@ -24,7 +25,8 @@ extension Coordinator {
     do throws(MembershipRefusal) {
       _ = try consensus.changeMembership(change, &output)
     } catch {
-      // Another change is under way, or there is no room: whoever knocks goes on knocking.
+      // Another change is in progress or the learner limit is reached. The replica will keep
+      // retrying.
       return nil
     }
     collect(now, &effects)
@@ -50,7 +52,8 @@ extension Coordinator {
     else { return nil }
     let member = Member(
       id: hello.node, incarnation: hello.incarnation, address: address(hello.node))
-    // Whoever had this address before is gone: it would keep the new one out until it is forgotten.
+    // Remove an unresponsive replica at the same address, which would otherwise block the new one
+    // until it times out.
     let patience = settings.consensus.stableTicks
     let former = consensus.members.first {
       $0.member.id.isReader && !member.address.isEmpty && $0.member.address == member.address

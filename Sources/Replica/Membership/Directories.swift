@@ -1,25 +1,26 @@
-// Directories: which data directories were put back to an older copy, by their histories and by what was heard of them.
+// Directories: detects rolled-back data directories by comparing their histories with the boots
+// that peers remember.
 //
-// Such a copy has forgotten what it acknowledged, and stays outside.
+// A rolled-back node may have lost acknowledged entries, so it cannot rejoin.
 // Invariants:
-//   * what a peer says on a new connection is remembered, durably, before anything else that it says counts
-//     (Effects.boots)
-//   * only what a peer said that was let in is remembered: a copy that is refused changes nothing of what is
-//     remembered of the directory that it was made of
-//   * a node that found out of itself that it is a copy remembers it: those who hear it next may know nothing
-// Not here: the file (Storage), the refusal (Coordinator+Founding), what the history of a directory is
-// (Raft.DirectoryBoot).
+//   * The boot in a peer's handshake is persisted before any other message from that peer is
+//     handled (Effects.boots).
+//   * Only accepted peers' boots are recorded, so a rejected copy cannot overwrite the record of
+//     the original directory.
+//   * A node that detects its own rollback persists that fact, because the next peers that it meets
+//     may not know.
+// Not here: the file (Storage), rejecting peers (Coordinator+Greeting), and the history type
+// (Raft.DirectoryHistory).
 
 import Raft
 
-/// What this node knows of its own data directory, and has heard of others.
+/// The history of the local data directory, and the last known boot of each peer's.
 struct Directories: Sendable {
   let own: Member
-  /// What the own directory knows of its past.
   private(set) var history: DirectoryHistory
-  /// What the peers said last of theirs.
+  /// The last boot that each peer reported.
   private(set) var heard: [DirectoryBoot]
-  /// The own directory was put back to an older copy.
+  /// Whether the local data directory was rolled back.
   private(set) var isOwnCopy: Bool
 
   init(own: Member, history: DirectoryHistory, heard: [DirectoryBoot]) {
@@ -29,7 +30,7 @@ struct Directories: Sendable {
     isOwnCopy = Self.contradict(heard, history, of: own)
   }
 
-  /// Whether something was heard of that node that is not in the history of its directory.
+  /// Returns whether `heard` contains a boot of `member` that is missing from its `history`.
   private static func contradict(
     _ heard: [DirectoryBoot], _ history: DirectoryHistory, of member: Member
   ) -> Bool {
@@ -38,30 +39,31 @@ struct Directories: Sendable {
     }
   }
 
-  /// Whether the peer's directory is a copy from before, by what this node has heard of it, or the peer itself.
-  /// What such a copy says must not be remembered: it would condemn the directory that the copy was made of.
+  /// Returns whether the peer's directory was rolled back, according to this node's records or the
+  /// peer's own. Never record such a peer's boot: it would make the original directory look rolled
+  /// back.
   func isCopy(_ hello: PeerHello) -> Bool {
     Self.contradict(heard, hello.history, of: hello.member)
       || Self.contradict(hello.boots, hello.history, of: hello.member)
   }
 
-  /// Looks whether the own directory is a copy from before, by what the peer has heard of it. Returns whether that is
-  /// news.
+  /// Checks the local directory against the boots that the peer remembers. Returns `true` if this
+  /// reveals a rollback for the first time.
   mutating func judgeOwn(by hello: PeerHello) -> Bool {
     guard !isOwnCopy, Self.contradict(hello.boots, history, of: own) else { return false }
     isOwnCopy = true
-    // Its history will never hold this.
+    // Persist the finding as a boot that can never match the history.
     _ = take(DirectoryBoot(node: own.id, incarnation: own.incarnation, age: .max, nonce: 0))
     return true
   }
 
-  /// The own directory has become older: a minute more of use was counted durably.
+  /// Records the local directory's new age, which must already be durable.
   mutating func grow(to age: UInt64) {
     precondition(age > history.age, "a directory becomes older only")
     history.grow(to: age)
   }
 
-  /// Remembers what was said of a directory. Returns whether it is news.
+  /// Records a directory's boot and returns whether it is new.
   mutating func take(_ boot: DirectoryBoot) -> Bool {
     let isKnown = heard.contains {
       $0.node == boot.node && $0.incarnation == boot.incarnation && $0.nonce == boot.nonce
@@ -70,7 +72,7 @@ struct Directories: Sendable {
     guard boot.age > 0, !isKnown else { return false }
     heard.removeAll { $0.node == boot.node }
     heard.append(boot)
-    // Those heard of first are forgotten.
+    // Evict the oldest record.
     if heard.count > DirectoryBoot.rememberedMax { heard.removeFirst() }
     return true
   }

@@ -1,20 +1,21 @@
-// Foundation: the first two entries of a cluster: its configuration, and its genesis.
+// Foundation: the entries that bootstrap a cluster: its first configuration and its genesis.
 //
-// Invariant: each is proposed once in a leadership; whether it is missing the log says.
-// Not here: whether a node may found a cluster, and with whom (Admission), when it is proposed (Coordinator+Founding).
+// Invariant: a leader proposes each entry at most once per term, and only if the log lacks it.
+// Not here: choosing the initial members (Admission), and when to propose (Coordinator+Founding).
 
 import Raft
 import Schema
 
-/// What a cluster is founded with.
+/// The encoded genesis, and the terms in which the bootstrap entries were proposed.
 struct Foundation {
-  /// SHA-256 of the genesis, 32 bytes.
+  /// The 32-byte SHA-256 of the genesis.
   let hash: [UInt8]
   private let commands: [[UInt8]]
   var configurationProposedIn = Term.zero
   var genesisProposedIn = Term.zero
 
-  /// Encodes the genesis with headers that are the same on every node: no deadline, and ids made of the hash.
+  /// Encodes the genesis commands identically on every node, with no deadline and with request ids
+  /// derived from the hash.
   init(_ genesis: [Request], hash: [UInt8]) throws(ReplicaError) {
     guard hash.count == 32 else { throw ReplicaError("a genesis hash has 32 bytes") }
     guard case .genesis(let mark)? = genesis.first?.command, mark.hash == hash else {
@@ -42,10 +43,11 @@ struct Foundation {
     commands = encoded
   }
 
-  /// A node that joined knows the mark alone, and a cluster of nothing else would have no name.
+  /// Whether this node has the full genesis. A node that joined later has only the genesis mark,
+  /// which on its own would create a cluster without a name.
   var isWhole: Bool { commands.count > 1 }
 
-  /// The genesis, at no behaviour version above `newest`.
+  /// Returns the genesis commands with the behaviour version capped at `newest`.
   func commands(upTo newest: UInt32) -> [[UInt8]] {
     commands.map { bytes in
       guard var request = Request(encoded: bytes), case .setBehaviour(let set) = request.command,

@@ -1,48 +1,52 @@
-// Health: how well this node and its peers are, and when a leader that is not well hands over.
+// Health: tracks the health of this node and its peers, and paces an unhealthy leader's transfer
+// attempts.
 //
-// Invariant: what a node says of its health is believed until it says otherwise or its connection ends.
-// Not here: what makes a node unwell (Coordinator+Health), measuring space (Node).
+// Invariant: a peer's health report stays valid until the peer sends another one or disconnects.
+// Not here: assessing this node's health (Coordinator+Health), and measuring free space (Node).
 
 import Raft
 
-/// What a node says about itself, besides its log.
+/// The health flags that a node reports to its peers.
 public struct NodeHealth: OptionSet, Hashable, Sendable {
   public let rawValue: UInt8
   public init(rawValue: UInt8) { self.rawValue = rawValue }
 
-  /// Its disk is nearly full.
+  /// The disk is nearly full.
   public static let lowSpace = NodeHealth(rawValue: 1)
-  /// Its state must not be used.
+  /// The state is unusable.
   public static let fenced = NodeHealth(rawValue: 2)
-  /// Its store does not take rows.
+  /// The store has stopped accepting rows.
   public static let stalled = NodeHealth(rawValue: 4)
-  /// It is about to end.
+  /// The node is shutting down.
   public static let draining = NodeHealth(rawValue: 8)
-  /// It has another state since it told a hash that is undecided: that hash is not its own any more.
+  /// The node's state was replaced after it reported a hash that is still undecided, so that report
+  /// is obsolete.
   public static let renewed = NodeHealth(rawValue: 16)
 
-  /// It is to lead only where no other can: it has much to apply first, or an operator wants it to rest.
+  /// The node should lead only if no other can, because it has an apply backlog or an operator
+  /// drained it.
   public static let behind = NodeHealth(rawValue: 32)
-  /// Its clock is off: as a leader it would hand over at once.
+  /// The clock is wrong, so the node would give up leadership immediately.
   public static let clockOff = NodeHealth(rawValue: 64)
-  /// No trouble: its clients wait for what happens by time alone, so the log's time has to go on.
+  /// Not a fault: the node's clients are waiting for time-driven events, so the log's time must
+  /// keep advancing.
   public static let watchesTime = NodeHealth(rawValue: 128)
 
-  /// Who says one of these does not become leader.
+  /// The flags that prevent a node from becoming leader.
   static let unable: NodeHealth = [.fenced, .draining]
-  /// Who says one of these becomes leader only where no other can.
+  /// The flags that make a node a leader of last resort.
   static let poor: NodeHealth = [.lowSpace, .stalled, .behind, .clockOff]
 
-  /// How well the node could lead.
+  /// The node's suitability as leader.
   var fitness: Fitness {
     if !isDisjoint(with: Self.unable) { return .unable }
     return isDisjoint(with: Self.poor) ? .able : .poor
   }
 }
 
-/// What is known of this node's health and the peers'. Times are monotonic microseconds.
+/// The health of this node and its peers. Times are in monotonic microseconds.
 struct Health {
-  /// What a leader does that cannot serve.
+  /// The next action of an unhealthy leader.
   enum HandOver {
     case stay
     case transfer
@@ -51,16 +55,16 @@ struct Health {
 
   private static let sayPause: Int64 = 1_000_000
   private static let transferPause: Int64 = 1_000_000
-  /// How long a leader that must go looks for somebody to hand over to.
+  /// How long a leader that must resign tries to transfer leadership before it steps down.
   private static let transferMax: Int64 = 3_000_000
 
   var isSpaceLow = false
-  /// This node is about to end, but takes writes still.
+  /// Whether this node is shutting down. It still accepts writes.
   var isDraining = false
   var refusesWrites = false
-  /// An operator wants this node to leave the work to others.
+  /// Whether an operator has asked this node to avoid leadership.
   var isResting = false
-  /// Clients of this node wait for what happens by time alone.
+  /// Whether local clients are waiting for time-driven events.
   var watchesTime = false
   var disk = DiskWatch()
   private var peers: [(node: NodeID, health: NodeHealth)] = []
@@ -69,10 +73,10 @@ struct Health {
   private var unfitSince: Int64?
   private var transferredAt: Int64 = 0
 
-  /// What trouble the peer said last that it has.
+  /// Returns the flags that the peer last reported.
   func of(_ peer: NodeID) -> NodeHealth { peers.first { $0.node == peer }?.health ?? [] }
 
-  /// Whether clients of this node or of a connected peer wait for what happens by time alone.
+  /// Whether clients of this node or a connected peer are waiting for time-driven events.
   var isTimeWatched: Bool { watchesTime || peers.contains { $0.health.contains(.watchesTime) } }
 
   mutating func note(_ health: NodeHealth, of peer: NodeID) {
@@ -80,8 +84,9 @@ struct Health {
     if !health.isEmpty { peers.append((peer, health)) }
   }
 
-  /// Whether the peers have to be told: when something changed, and every second while something is wrong, or
-  /// `isMember`: followers hear each other's clocks by nothing else, and a majority of those has to agree on the time.
+  /// Returns whether to send a health report now. Reports are sent on every change, and once a
+  /// second while a flag is set or the node is a member. They are the only way in which followers
+  /// sample each other's clocks, which cluster time requires.
   mutating func isToSay(_ present: NodeHealth, isMember: Bool, _ now: Int64) -> Bool {
     let isDue = now - saidAt >= Self.sayPause
     guard present != said || (isDue && (isMember || !present.isEmpty)) else { return false }
@@ -89,18 +94,18 @@ struct Health {
     return true
   }
 
-  /// A peer has a new connection, and may not have heard it.
+  /// Forces another report, because a peer that has just reconnected may have missed the last one.
   mutating func repeatSoon() { said = [] }
 
-  /// This node does not lead, or leads well.
+  /// Records that this node is a healthy leader or not the leader.
   mutating func isFit() { unfitSince = nil }
 
-  /// What this leader does now, which should not lead.
+  /// Returns the next action for a leader that should give up leadership.
   ///
   /// - Parameters:
-  ///   - mustGo: it steps down, too, if nobody takes over.
-  ///   - isTransferring: an attempt is under way. Nothing is proposed meanwhile, and consensus ends it after an
-  ///     election timeout: only a node that is about to end tries without pause.
+  ///   - mustGo: Whether to step down if no other node takes over in time.
+  ///   - isTransferring: Whether a transfer is in progress. A transfer blocks proposals for up to
+  ///     an election timeout, so only a draining node retries without a pause.
   mutating func handOver(
     mustGo: Bool, isTransferring: Bool, _ now: Int64
   ) -> HandOver {
@@ -118,28 +123,28 @@ struct Health {
   }
 }
 
-/// Whether the own disk takes what it is given: the log's writes, and the store's rows. Times are monotonic
-/// microseconds.
+/// Detects hanging log writes and a stalled store. Times are in monotonic microseconds.
 struct DiskWatch {
   private var writes: [(sequence: UInt64, since: Int64)] = []
-  /// Since when `apply` waits for a store that takes nothing, and what it had stored then.
+  /// When `apply` started waiting for a store that is making no progress. `stored` is the store's
+  /// index at that time.
   private var waitsSince: Int64?
   private var stored: UInt64 = 0
   private var lookedAt: Int64 = 0
 
   mutating func began(write sequence: UInt64, _ now: Int64) { writes.append((sequence, now)) }
 
-  /// A log write is durable, and so are all before it.
+  /// Records that a log write and all earlier ones are durable.
   mutating func persisted(_ sequence: UInt64) {
     writes.removeFirst(writes.firstIndex { $0.sequence > sequence } ?? writes.count)
   }
 
-  /// Whether the oldest log write has been waiting for more than `limit`.
+  /// Returns whether the oldest log write has been pending for longer than `limit`.
   func hangs(_ now: Int64, limit: Int64) -> Bool {
     writes.first.map { now - $0.since > limit } ?? false
   }
 
-  /// Looks, every tick, whether the store takes what it owes.
+  /// Checks whether the store is making progress. Call it on every tick.
   mutating func look(at applied: borrowing AppliedQueue, _ now: Int64) {
     lookedAt = now
     if applied.hasRoom || applied.stored != stored || applied.outstandingCount == 0 {
@@ -150,6 +155,6 @@ struct DiskWatch {
     }
   }
 
-  /// Whether `apply` has waited for the store, which took nothing, for more than `limit`.
+  /// Returns whether the store has blocked `apply` without progress for longer than `limit`.
   func storeStalls(limit: Int64) -> Bool { waitsSince.map { lookedAt - $0 > limit } ?? false }
 }

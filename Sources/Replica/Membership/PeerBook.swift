@@ -1,29 +1,32 @@
-// PeerBook: which other nodes a node dials, and where it believes them to be.
+// PeerBook: the addresses of known peers, and which of them this node dials.
 //
 // Invariants:
-//   * before a configuration names this node, or once none does any more, it dials everyone whom it has heard of.
-//     Either its log is still behind the one that added it, and whoever leads waits for its acknowledgements; or it was
-//     removed, and somebody has to tell it so
-//   * else it dials the members, and whoever joined later than its log says: that may be the leader
-//   * a node knows best where it is itself; of others it is believed only where nothing else is known
-// Not here: connections (Node), who is let in (Coordinator+Founding).
+//   * A node that is not in its own configuration dials every known peer. Either its log has not
+//     reached the entry that added it and the leader needs its acknowledgements, or it was removed
+//     and needs to find that out.
+//   * A member dials the other members, and any node that joined after its latest configuration,
+//     since that node may be the leader.
+//   * A node's report of its own address is authoritative. Its reports about other nodes are used
+//     only if no address is known.
+// Not here: connections (Node), and accepting peers (Coordinator+Greeting).
 
 import Raft
 
-/// Whom a node has to reach, as far as its log says.
+/// The nodes that this node must reach, according to its log.
 public struct Contacts: Hashable, Sendable {
-  /// Those of the configuration in force and, until it is committed, of the one before: whoever leaves may lead until
-  /// then. This node may be among them.
+  /// The members of the effective configuration, which may include this node. Until that
+  /// configuration is committed the previous members are included too, because a departing node may
+  /// still be the leader.
   public var members: [Member]
-  /// Nodes with higher ids joined later.
+  /// The highest id in the configuration. Nodes with higher ids joined later.
   public var highestID: NodeID
-  /// Whether the configuration in force names this node, with its incarnation.
+  /// Whether the effective configuration lists this node and its incarnation.
   public var nameThisNode: Bool
 }
 
-/// The nodes that a node has heard of.
+/// The peers that this node knows about, and their addresses.
 public struct PeerBook<Address: Hashable & Sendable>: Hashable, Sendable {
-  /// Another node, and where it listens.
+  /// A peer and its address.
   public struct Entry: Hashable, Sendable {
     public var id: NodeID
     public var address: Address
@@ -34,35 +37,37 @@ public struct PeerBook<Address: Hashable & Sendable>: Hashable, Sendable {
     }
   }
 
-  /// Far more than a cluster has had members; beyond it the word of others is not taken.
+  /// The size above which addresses reported by third parties are ignored. It is far larger than
+  /// any real cluster.
   static var entriesMax: Int { 256 }
 
   private let own: NodeID
-  /// Sorted by id.
+  /// The known peers, sorted by id.
   public private(set) var entries: [Entry] = []
   private var contacts: Contacts?
 
-  /// - Parameter configured: the peers that the operator named.
+  /// - Parameter configured: The peers that the operator configured.
   public init(own: NodeID, configured: [Entry]) {
     self.own = own
     for entry in configured { note(entry) }
   }
 
-  /// The nodes to be connected to, by id.
+  /// The peers to connect to, sorted by id.
   public var dialled: [Entry] { entries.filter { isWanted($0.id) } }
 
-  /// Whether this node connects to `node`.
+  /// Returns whether this node connects to `node`.
   public func isDialled(_ node: NodeID) -> Bool { isWanted(node) && find(node) != nil }
 
   private func isWanted(_ node: NodeID) -> Bool {
-    // Readers have nothing to tell each other, and may be many.
+    // Read replicas never need to talk to each other, and there may be many of them.
     if own.isReader, node.isReader { return false }
     guard let contacts, contacts.nameThisNode else { return true }
     return node > contacts.highestID && !node.isReader
       || contacts.members.contains { $0.id == node }
   }
 
-  /// The log names other members, or none before. `address`: where a member listens, if its entry says so.
+  /// Updates the book after a configuration change. `address` returns a member's address, if the
+  /// configuration has one.
   public mutating func follow(_ contacts: Contacts, address: (Member) -> Address?) {
     self.contacts = contacts
     for member in contacts.members where find(member.id) == nil {
@@ -70,13 +75,13 @@ public struct PeerBook<Address: Hashable & Sendable>: Hashable, Sendable {
     }
   }
 
-  /// A node that proved itself said where it listens, and whom it dials.
+  /// Records an authenticated peer's own address and the peers that it dials.
   public mutating func hear(from speaker: Entry, of others: [Entry]) {
     note(speaker)
     hear(of: others)
   }
 
-  /// A node that proved itself said whom it dials.
+  /// Records the peers that an authenticated node dials.
   public mutating func hear(of others: [Entry]) {
     for entry in others where find(entry.id) == nil && entries.count < Self.entriesMax {
       note(entry)

@@ -1,28 +1,29 @@
-// PeerHello: the first thing that two nodes tell each other on a new connection.
-// Not here: what is concluded from it (Coordinator.greet), and authentication (Node).
+// PeerHello: the handshake that nodes exchange on a new connection.
+//
+// Not here: accepting or rejecting it (Coordinator.greet), and authentication (Node).
 
 import Raft
 import Schema
 import Wire
 
-/// Who a node is, and what it knows about the cluster.
+/// A handshake: the sender's identity and its view of the cluster.
 public struct PeerHello: Hashable, Sendable {
-  /// SHA-256 of the genesis file: 32 bytes.
+  /// The 32-byte SHA-256 of the genesis file.
   public var genesisHash: [UInt8]
   public var node: NodeID
   public var incarnation: UInt64
-  /// How old its data directory is, and which processes have used it.
+  /// The age and boots of the sender's data directory.
   public var history: DirectoryHistory
-  /// What it has heard of other data directories, the listener's among them.
+  /// The boots that the sender remembers for other data directories, including the receiver's.
   public var boots: [DirectoryBoot]
-  /// With whom the node would found a cluster: itself, and the peers that told it the like, by id. Empty if it may
-  /// not, because its log holds something or it knows of a cluster.
+  /// The initial members that the sender proposes, sorted by id: itself and the peers that are also
+  /// new. Empty if it must not bootstrap, because it has a log or knows of a cluster.
   public var founders: [Member]
-  /// The configuration that the node acts on, if it knows one.
+  /// The sender's effective configuration, if any.
   public var configuration: Configuration?
-  /// The behaviour versions that the node can apply (`Behaviour`).
+  /// The behaviour versions that the sender supports (`Behaviour`).
   public var versions: ClosedRange<UInt16>
-  /// Who leads if all is well: the node with the highest.
+  /// The sender's leader priority. Among healthy nodes, the one with the highest priority leads.
   public var priority: UInt8
 
   public init(
@@ -43,31 +44,34 @@ public struct PeerHello: Hashable, Sendable {
     self.priority = priority
   }
 
-  /// The behaviour versions that this program can apply.
+  /// The behaviour versions that this binary supports.
   public static let ownVersions = UInt16(Behaviour.first)...UInt16(Behaviour.newest)
 
-  /// The longest encoded hello.
+  /// The maximum size of an encoded handshake.
   public static let bytesMax = 48 << 10
 
-  /// What others remember of its data directory.
+  /// The boot that peers record for the sender's data directory.
   public var boot: DirectoryBoot {
     DirectoryBoot(node: node, incarnation: incarnation, age: history.age, nonce: history.nonce)
   }
 
   var member: Member { Member(id: node, incarnation: incarnation) }
 
-  /// Whether its program applies this behaviour version.
+  /// Returns whether the sender supports a behaviour version.
   func applies(_ version: UInt32) -> Bool { versions.contains(UInt16(clamping: version)) }
 
-  /// Whether its program takes a `ClusterRequest` from other nodes. Those of release 0.1 do not, and know no behaviour
-  /// version above 3.
+  /// Whether the sender accepts a forwarded `ClusterRequest`. Release 0.1 does not, and can be
+  /// recognised because it supports no behaviour version above 3.
   var takesRequests: Bool { applies(Behaviour.keptNotes) }
 
-  /// Whether the node may found a cluster with others like it.
+  /// Whether the sender may take part in bootstrapping a cluster.
   public var isNew: Bool { !founders.isEmpty }
 
-  /// Version u16 (3), genesis hash, node, incarnation, history, count u16 of boots, count u8 of founders (id u64,
-  /// incarnation u64), behaviour versions (two u16), priority u8, configuration.
+  /// The encoded handshake.
+  ///
+  /// Layout: version u16 (3), genesis hash, node u64, incarnation u64, history, count u16 and
+  /// boots, count u8 and founders (id u64, incarnation u64), lowest and highest behaviour version
+  /// (u16 each), priority u8, optional configuration.
   public var encoded: [UInt8] {
     var writer = ByteWriter(capacity: 128)
     writer.u16(3)
@@ -90,7 +94,7 @@ public struct PeerHello: Hashable, Sendable {
     return writer.bytes
   }
 
-  /// Reads what `encoded` wrote; bytes after it are refused.
+  /// Decodes a handshake. Throws if there are trailing bytes.
   public init(decoding bytes: [UInt8]) throws(WireError) {
     var reader = ByteReader(bytes)
     guard try reader.u16() == 3 else { throw .invalid("hello version") }
@@ -121,9 +125,9 @@ public struct PeerHello: Hashable, Sendable {
   }
 }
 
-/// What a node concludes from a peer's hello.
+/// The decision on a peer's handshake.
 public enum Greeting: Hashable, Sendable {
   case accept
-  /// Close the connection. The reason names both sides' values, for the log of both.
+  /// Close the connection. The reason includes both nodes' values, because both nodes log it.
   case refuse(String)
 }

@@ -1,24 +1,24 @@
-// Peers: who is connected, and what each said of itself last.
+// Peers: the connected peers and the latest handshake of each.
 //
-// Invariant: everything is bounded by the members, the configured peers and a few who are neither.
-// Not here: who is let in (Coordinator+Founding), how well they are (Health).
+// Invariant: its size is bounded by the members, the configured peers and a few unknown nodes.
+// Not here: accepting peers (Coordinator+Greeting), and their health (Health).
 
 import Raft
 
-/// The other nodes, as they introduced themselves.
+/// The handshakes and connection state of other nodes.
 struct Peers {
-  /// So many that are no members are remembered.
+  /// The maximum number of non-members to remember.
   private static let unknownMax = 8
 
-  /// Those that were let in, by the order of their last hello.
+  /// The latest handshake of each accepted peer, oldest first.
   var hellos: [PeerHello] = []
-  /// Nodes that tried to connect and are in no configuration.
+  /// The handshakes of nodes that tried to connect but are not members.
   private(set) var unknown: [PeerHello] = []
   private(set) var connected: [NodeID] = []
 
   func hello(of node: NodeID) -> PeerHello? { hellos.first { $0.node == node } }
 
-  /// What this very member said, not another node of its id.
+  /// Returns the member's latest handshake, provided that the incarnation matches.
   func hello(of member: Member) -> PeerHello? {
     hellos.first { $0.node == member.id && $0.incarnation == member.incarnation }
   }
@@ -31,7 +31,7 @@ struct Peers {
 
   mutating func disconnect(_ node: NodeID) { connected.removeAll { $0 == node } }
 
-  /// Keeps what a peer said that was let in. Who is neither to be kept nor connected is forgotten.
+  /// Records an accepted handshake. Also drops disconnected peers for which `isKept` is false.
   mutating func remember(_ hello: PeerHello, keeping isKept: (NodeID) -> Bool) {
     unknown.removeAll { $0.node == hello.node }
     hellos.removeAll { $0.node == hello.node || !isKept($0.node) && !connected.contains($0.node) }
@@ -39,20 +39,21 @@ struct Peers {
     connect(hello.node)
   }
 
-  /// Remembers who knocked and was not let in.
+  /// Records the handshake of a rejected non-member.
   mutating func remember(unknown hello: PeerHello) {
     unknown.removeAll { $0.node == hello.node }
     unknown.append(hello)
     if unknown.count > Self.unknownMax { unknown.removeFirst() }
   }
 
-  /// A reader that knocked since this was asked last. It knocks again until it is let in.
+  /// Removes and returns the handshake of a read replica that is waiting to join. The replica
+  /// retries until it is accepted.
   mutating func takeReader() -> PeerHello? {
     unknown.firstIndex { $0.node.isReader }.map { unknown.remove(at: $0) }
   }
 
-  /// The peer's data directory has become older since its hello. Returns what is to be remembered of it; `nil` if that
-  /// is no news.
+  /// Updates the age of a peer's data directory. Returns the boot to persist, or `nil` if nothing
+  /// changed.
   mutating func grow(_ node: NodeID, to age: UInt64) -> DirectoryBoot? {
     guard let i = hellos.firstIndex(where: { $0.node == node }), age > hellos[i].history.age else {
       return nil

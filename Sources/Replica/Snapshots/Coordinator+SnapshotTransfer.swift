@@ -1,28 +1,29 @@
-// Coordinator+SnapshotTransfer: the way of a snapshot from node to node, from end to end.
+// Coordinator+SnapshotTransfer: transfers a snapshot from a source node to a member that needs it.
 //
-//   1. The member that needs it   hears from the leader that the log it needs is gone (`needed`), or finds that its own
-//                                 state must not be used. It asks one peer after the other for a manifest.
-//   2. The source                 makes a snapshot if it has none that is new enough (`SnapshotEffect.make`), and has
-//                                 the voters compare their states (`compare`). Until then it answers `preparing`.
-//   3. The member                 begins to install the manifest (`begin`), and asks for the pieces that it lacks.
-//   4. The source                 reads each piece (`read`) and sends it, no faster than it may.
-//   5. The member                 writes each piece (`write`); after the last one the driver checks all of it, puts it
-//                                 in the store's place (`finish`), and starts the node again.
+//   1. The member learns from the leader that the entries it needs are compacted (`needed`), or
+//      finds that its own state is unusable. It asks one peer at a time for a manifest.
+//   2. The source creates a snapshot if it has no recent enough one (`SnapshotEffect.make`), and
+//      asks the voters to compare their states (`compare`). Meanwhile it responds with `preparing`.
+//   3. The member starts the install (`begin`) and requests the missing chunks.
+//   4. The source reads each chunk (`read`) and sends it, subject to a rate limit.
+//   5. The member writes each chunk (`write`). After the last one, the driver verifies the
+//      snapshot, swaps it in for the store (`finish`) and restarts the node.
 //
-// Each `SnapshotEffect` is carried out by the driver, which answers by the call that it names.
+// The driver executes each `SnapshotEffect` and reports the result through the method named in the
+// effect's documentation.
 // Invariants:
-//   * a snapshot that is fetched is never older than the own log's beginning: the log after it stays usable
-//   * nothing is fetched on that the own log has got past
-//   * a node whose own state must not be used serves none
-// Not here: files (Node, Storage), the bookkeeping of each side (SnapshotClient, SnapshotServer), which states may be
-// sent (Coordinator+SnapshotTrust).
+//   * A fetched snapshot is never older than the start of the local log, so the log remains usable.
+//   * A fetch stops once the local log has overtaken it.
+//   * A node whose state is unusable serves no snapshots.
+// Not here: files (Node, Storage), each side's bookkeeping (SnapshotClient, SnapshotServer), and
+// which states may be sent (Coordinator+SnapshotTrust).
 
 import Raft
 
 extension Coordinator {
-  // MARK: 1. Somebody needs a snapshot
+  // MARK: 1. A member needs a snapshot
 
-  /// The leader tells members that need a snapshot so.
+  /// Notifies the members that Raft says need a snapshot.
   mutating func tellNeeds(_ now: Moment, _ effects: inout Effects) {
     for need in output.snapshotsNeeded {
       effects.send(.snapshot(.needed(atLeast: need.base.index.value)), to: need.to, now)
@@ -52,8 +53,9 @@ extension Coordinator {
     }
   }
 
-  /// Whom to ask: peers that are connected and well, the leader last, because it has most to do. Not only members of
-  /// the own configuration: to a node that lags they may all be gone.
+  /// The peers to fetch from: connected and healthy, with the leader last because it is the
+  /// busiest. Non-members are included, because all members of a lagging node's configuration may
+  /// have left.
   private var sources: [NodeID] {
     let fit = peers.connected.sorted().filter {
       health.of($0).isDisjoint(with: [.fenced, .draining])
@@ -61,8 +63,8 @@ extension Coordinator {
     return fit.filter { $0 != consensus.leader } + fit.filter { $0 == consensus.leader }
   }
 
-  /// Gives up a fetch that is of no use any more: what is wanted was applied from the log, or the own log begins after
-  /// the snapshot. In the place of a newer state it would be a damage.
+  /// Abandons a fetch if the target index was applied from the log, or the log now starts after the
+  /// snapshot. Installing an outdated snapshot would corrupt the node.
   private mutating func endNeedlessFetch(_ now: Moment, _ effects: inout Effects) {
     guard client.isActive, client.installing == nil else { return }
     if !needsState, machine.marker.applied.index.value >= client.atLeast {
@@ -75,14 +77,14 @@ extension Coordinator {
     }
   }
 
-  // MARK: Messages of all steps
+  // MARK: Message handling
 
   mutating func take(
     _ message: SnapshotMessage, from peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
     switch message {
     case .needed(let atLeast):
-      // It may be late: what is applied here needs no snapshot.
+      // Ignore a late notice for an index that is already applied.
       guard peer == consensus.leader, atLeast > machine.marker.applied.index.value else { return }
       client.want(atLeast: atLeast, from: sources, now.monotonic)
     case .compare(let atLeast):
@@ -106,14 +108,15 @@ extension Coordinator {
     if let answer { effects.send(.snapshot(answer), to: peer, now) }
   }
 
-  // MARK: 2. The source makes one
+  // MARK: 2. The source creates a snapshot
 
-  /// Asks for a snapshot now, as an operator may: `SnapshotEffect.make`, unless one is being made.
+  /// Requests a snapshot now, for example for an operator. Emits `SnapshotEffect.make` unless one
+  /// is already being created.
   public mutating func makeSnapshot(_ now: Moment, _ effects: inout Effects) {
     server.make(now.monotonic, &effects.snapshots)
   }
 
-  /// A snapshot is finished: the applied entry in it, and its manifest.
+  /// Reports a completed snapshot, with its last applied entry and its manifest.
   public mutating func snapshotMade(_ id: EntryID, manifest: [UInt8]) {
     precondition(
       !manifest.isEmpty && manifest.count <= SnapshotMessage.manifestBytesMax,
@@ -123,12 +126,12 @@ extension Coordinator {
 
   public mutating func snapshotFailed() { server.failed() }
 
-  /// Snapshots of this node that others are fetching: keep their files.
+  /// The local snapshots that peers are fetching. Their files must not be deleted.
   public var snapshotsInUse: [EntryID] { server.inUse }
 
-  // MARK: 3. The member begins
+  // MARK: 3. The member starts the install
 
-  /// What the install begun by `SnapshotEffect.begin` lacks; perhaps nothing.
+  /// Reports the chunks, if any, that are missing after `SnapshotEffect.begin`.
   public mutating func installBegan(
     missing: [SnapshotPiece], _ now: Moment, _ effects: inout Effects
   ) {
@@ -136,9 +139,10 @@ extension Coordinator {
     client.began(missing, now, &effects)
   }
 
-  // MARK: 4. The source sends
+  // MARK: 4. The source sends chunks
 
-  /// The bytes of `SnapshotEffect.read`; `nil` if they cannot be read or are damaged.
+  /// Delivers the result of `SnapshotEffect.read`. Pass `nil` if the chunk is unreadable or
+  /// corrupt.
   public mutating func snapshotRead(
     peer: NodeID, transfer: UInt64, piece: SnapshotPiece, bytes: [UInt8]?, _ now: Moment,
     _ effects: inout Effects
@@ -148,9 +152,10 @@ extension Coordinator {
     effects.send(.snapshot(answer), to: peer, now)
   }
 
-  // MARK: 5. The member writes
+  // MARK: 5. The member writes chunks
 
-  /// A piece is written. `again`: pieces of a file whose checksum did not fit.
+  /// Reports that a chunk is written. `again` lists chunks to refetch because their file failed its
+  /// checksum.
   public mutating func installWrote(
     _ piece: SnapshotPiece, again: [SnapshotPiece] = [], _ now: Moment, _ effects: inout Effects
   ) {
@@ -158,6 +163,7 @@ extension Coordinator {
     client.wrote(piece, again: again, now, &effects)
   }
 
-  /// The install came to nothing (a full disk, a state hash that does not fit): another source is tried.
+  /// Reports a failed install, such as a full disk or a state hash mismatch. The node then tries
+  /// another source.
   public mutating func installFailed(_ now: Moment) { client.failed(now.monotonic) }
 }

@@ -1,13 +1,14 @@
-// Coordinator+SnapshotTrust: which states may be sent to others: a wrong one that spreads becomes the majority.
+// Coordinator+SnapshotTrust: decides which snapshots are safe to send. A diverged state that
+// spreads to other nodes could become the majority.
 //
-// Invariant: one that serves has its state compared with the other voters' first; once it is contradicted, no more of
-// it leaves.
-// Not here: counting (HashAgreement), how long the voters have (SnapshotServer).
+// Invariant: a source has its state compared with the other voters' before sending it, and stops
+// sending if the state is disputed.
+// Not here: counting reports (HashAgreement), and the comparison timeout (SnapshotServer).
 
 import Raft
 
 extension Coordinator {
-  /// Ends what is being sent unconfirmed, and was contradicted since.
+  /// Aborts the transfers of unconfirmed snapshots that have since been disputed.
   mutating func endContradicted() {
     for snapshot in server.unconfirmed where trust(since: snapshot.index.value) == .disputed {
       if planted.has(.sendsContradicted) { continue }
@@ -15,7 +16,7 @@ extension Coordinator {
     }
   }
 
-  /// What the voters say of a snapshot that is asked for.
+  /// Returns how far the voters confirm a requested snapshot.
   func trustToSend(_ snapshot: EntryID?) -> StateTrust {
     var trust = snapshot.map { self.trust(since: $0.index.value) } ?? .open
     if trust != .agreed, planted.has(.servesUncompared) { trust = .agreed }
@@ -23,8 +24,8 @@ extension Coordinator {
     return trust
   }
 
-  /// Whether the snapshot that the peer is being sent was confirmed by a majority; `nil`: it is sent none,
-  /// or no more of one.
+  /// Returns whether a majority has confirmed the snapshot being sent to `peer`, or `nil` if none
+  /// is being sent or its transfer is about to be aborted.
   package func sendsAgreed(to peer: NodeID) -> Bool? {
     guard let isAgreed = server.isAgreed(for: peer), let snapshot = server.sent(to: peer) else {
       return nil
@@ -33,24 +34,24 @@ extension Coordinator {
     return trust(since: snapshot.index.value) == .disputed ? nil : false
   }
 
-  /// What the voters say of the own state as of `index`.
+  /// Returns how far the voters confirm the local state at `index`.
   private func trust(since index: UInt64) -> StateTrust {
     machine.agreement.trust(in: machine.record.samples, since: index, counts: { isHeard($0) })
   }
 
-  /// States that differ, where too few voters have said theirs to tell which is wrong.
+  /// A point at which the hashes differ and too few voters have reported to decide which is wrong.
   package var dispute: HashAgreement.Point? { machine.agreement.dispute(counts: { isHeard($0) }) }
 
-  /// Whether the node's word counts where no majority has spoken: not if it has said itself that its
-  /// state must not be used, or is another one since, and not if it votes no more.
+  /// Returns whether a node's report counts while there is no majority. It does not if the node is
+  /// no longer a voter, or has reported that its state is unusable or was replaced.
   private func isHeard(_ node: NodeID) -> Bool {
     guard machine.marker.configuration?.isVoter(node) ?? false else { return false }
     return node == identity.id
       ? !isRenewed : health.of(node).isDisjoint(with: [.fenced, .renewed])
   }
 
-  /// Whether this node told a hash that is undecided, and its state is another one since: it was fetched,
-  /// or applied anew from an older one and came out otherwise.
+  /// Whether this node has an undecided hash report for a state that it has since replaced, either
+  /// with a snapshot or by replaying the log with a different result.
   var isRenewed: Bool {
     machine.agreement.hasOldReport(
       of: identity.id, before: machine.record.ownFrom, machine.record.samples)
@@ -58,7 +59,7 @@ extension Coordinator {
 
   // MARK: Comparing
 
-  /// Sees to it that the voters compare their states after a snapshot that somebody waits for.
+  /// Starts or requests a state comparison for a snapshot that a peer is waiting for.
   mutating func haveCompared(_ now: Moment, _ effects: inout Effects) {
     guard let index = server.wantsComparison, isSound else { return }
     let trust = trust(since: index)

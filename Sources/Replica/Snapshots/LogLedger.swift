@@ -1,21 +1,23 @@
-// LogLedger: what the log holds: where it begins, how many bytes it has after an index, and how far it may be
-// compacted.
+// LogLedger: the log retention policy. Tracks the log's start and size, and decides how far it may
+// be compacted.
 //
 // Invariants:
-//   * the log is compacted only below what a finished flush covers
-//   * a log that a living follower needs is kept within `retainedBytes`, or while a snapshot is on its way to it for as
-//     long as consensus allows; a dead one keeps nothing (Consensus.advanceCompactable)
-//   * samples are ordered by index and bounded; what was there before this process counts as nothing
-// Not here: compacting (`LogStore.compact`).
+//   * The log is compacted only up to an index covered by a completed flush.
+//   * Entries are retained for an active follower up to `retainedBytes`, or for as long as Raft
+//     allows while it fetches a snapshot. An inactive follower retains nothing
+//     (Consensus.advanceCompactable).
+//   * Samples are bounded and in index order. Entries applied before startup count as zero bytes.
+// Not here: compacting the files (`LogStore.compact`).
 
 import Raft
 import Wire
 
-/// One log's beginning, and cumulative bytes by index, in steps of about a hundredth of the window.
+/// The start of the log, and its cumulative size by index, sampled at about 1 % of the trailing
+/// window.
 struct LogLedger: Sendable {
   var planted = Planted<ReplicaBug>()
   private static let samplesMax = 4096
-  /// So much is kept although no living member needs it.
+  /// The bytes to retain even if no active member needs them.
   private let trailingBytes: UInt64
   private let retainedBytes: UInt64
   private let step: UInt64
@@ -23,11 +25,11 @@ struct LogLedger: Sendable {
   private var total: UInt64 = 0
   private var last: UInt64 = 0
 
-  /// The log's files begin after this entry.
+  /// The entry after which the on-disk log starts.
   private(set) var base: EntryID
-  /// The last index that a finished flush of the store covers.
+  /// The last index covered by a completed flush of the store.
   private(set) var flushed: UInt64
-  /// The log may be compacted up to here, and perhaps was.
+  /// The highest index for which compaction has been allowed. It may already have happened.
   private(set) var mayBegin = LogIndex.zero
 
   init(base: EntryID, flushed: UInt64, trailingBytes: UInt64, retainedBytes: UInt64) {
@@ -38,7 +40,7 @@ struct LogLedger: Sendable {
     step = max(1, max(trailingBytes, 1 << 20) / 128)
   }
 
-  /// Entries joined the log; those after the first one's index that were there before are gone.
+  /// Records appended entries, which replace any earlier ones at the same or higher indexes.
   mutating func appended(_ entries: [Entry]) {
     guard let first = entries.first else { return }
     while let sample = samples.last, sample.index >= first.index.value { samples.removeLast() }
@@ -51,7 +53,8 @@ struct LogLedger: Sendable {
     }
   }
 
-  /// The highest known index after which at least `bytes` are left; 0 if there is none.
+  /// Returns the highest sampled index that is followed by at least `bytes` of log, or 0 if there
+  /// is none.
   private func index(keeping bytes: UInt64) -> UInt64 {
     if bytes == 0 { return last }
     guard total >= bytes else { return 0 }
@@ -60,21 +63,21 @@ struct LogLedger: Sendable {
     return count == 0 ? 0 : samples[count - 1].index
   }
 
-  // MARK: Its beginning
+  // MARK: Compaction
 
   mutating func flushed(upTo index: UInt64) { flushed = max(flushed, index) }
 
-  /// The log's files begin after this entry now.
+  /// Records that the on-disk log now starts after `base`.
   mutating func compacted(to base: EntryID) {
     if base.index > self.base.index { self.base = base }
   }
 
-  /// How far the log may be compacted now; `nil` if no further than before.
+  /// Returns the index up to which the log may now be compacted, or `nil` if it has not advanced.
   ///
   /// - Parameters:
-  ///   - needless: no living member needs the log up to here.
-  ///   - installing: a snapshot that may be the store's at the next start.
-  ///   - isShort: the log must not keep more than `retainedBytes` for a member.
+  ///   - needless: The index up to which no active member needs the log.
+  ///   - installing: A snapshot that may replace the store at the next startup.
+  ///   - isShort: Whether to enforce `retainedBytes` even if a member needs more.
   mutating func compactionLimit(
     needless: LogIndex, applied: LogIndex, installing: EntryID?,
     isShort: @autoclosure () -> Bool

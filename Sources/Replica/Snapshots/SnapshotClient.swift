@@ -1,44 +1,48 @@
-// SnapshotClient: fetches a snapshot from one peer after the other, until one is complete.
+// SnapshotClient: fetches a snapshot, trying one peer after another until a transfer completes.
 //
 // Invariants:
-//   * one transfer at a time, with a number that this process never uses again
-//   * at most `windowMax` pieces are asked for and not yet written; a lost one is asked for again, a few times
-//   * a source that is silent, refuses, or sends what does not fit is left for the next, except that one from
-//     which pieces came is asked once more: what is here of its snapshot is of no use with another's. After all
-//     were tried, there is a pause that doubles, up to a limit
-//   * while it is at work it says so once a second
-//   * what was written stays written: after a change of the source only what is missing is asked for (`begin`)
-//   * it can be ended at any time until the driver has the word to swap (`finish`)
-// Not here: which files are missing and whether they are sound (Storage), and why a snapshot is wanted (Coordinator).
+//   * One transfer runs at a time, and a process never reuses a transfer number.
+//   * At most `windowMax` chunks are requested but not yet written. A lost chunk is retried a few
+//     times.
+//   * The client moves on to the next source after a timeout, a rejection or invalid data. A source
+//     that had delivered chunks is retried once first, because its chunks are useless for another
+//     source's snapshot.
+//   * After trying all sources, the client backs off exponentially, up to a limit.
+//   * During a transfer, the client sends a keepalive once a second.
+//   * Written chunks are kept. After a change of source, only missing chunks are requested
+//     (`begin`).
+//   * The fetch can be cancelled until the driver is told to swap stores (`finish`).
+// Not here: finding missing or corrupt files (Storage), and deciding that a snapshot is needed
+// (Coordinator).
 
 import Raft
 
-/// The fetching side. Times are monotonic microseconds.
+/// The receiving side of a snapshot transfer. Times are in monotonic microseconds.
 struct SnapshotClient: Sendable {
   static let windowMax = 4
   static let answerMax: Int64 = 1_000_000
   static let attemptsMax = 5
-  /// Between two signs that it is still at work.
+  /// The keepalive interval.
   static let signPause: Int64 = 1_000_000
-  /// Between two questions to a source that makes its snapshot.
+  /// The polling interval while the source prepares its snapshot.
   static let preparePause: Int64 = 200_000
   static let pauseMin: Int64 = 500_000
   static let pauseMax: Int64 = 30_000_000
-  /// How long a source may prepare, and how long the driver may take for a step.
+  /// The timeouts for a source to prepare its snapshot, and for each step of the driver.
   static let prepareMax: Int64 = 120_000_000
   static let stepMax: Int64 = 600_000_000
 
-  /// How far it is.
+  /// The stage of the fetch.
   enum Stage: Equatable, Sendable {
     case idle
-    /// Waits before the next round of sources.
+    /// Waiting before trying the next source.
     case pausing(until: Int64)
-    /// Asked a source for its manifest.
+    /// Waiting for a source's manifest.
     case asking(since: Int64, at: Int64)
-    /// The driver looks what is missing.
+    /// Waiting for the driver to list the missing chunks.
     case beginning(since: Int64)
     case fetching
-    /// The driver checks and swaps.
+    /// Waiting for the driver to verify the snapshot and swap it in.
     case finishing(since: Int64)
   }
 
@@ -62,16 +66,16 @@ struct SnapshotClient: Sendable {
   private var next = 0
   private var asked: [Asked] = []
   private var preparesSince: Int64?
-  /// Pieces came from the present source since it was asked first, or once more.
+  /// Whether the current source has delivered any chunks in this attempt.
   private var hasGained = false
   private var signedAt = Int64.min / 2
 
-  /// `seed` keeps the transfers of two processes apart.
+  /// `seed` keeps transfer numbers distinct across processes.
   init(seed: UInt64) { transfer = seed >> 1 }
 
   var isActive: Bool { stage != .idle }
 
-  /// A source's manifest is here, and more may be.
+  /// Whether a manifest has been received and the install has started.
   var hasBegun: Bool {
     switch stage {
     case .idle, .pausing, .asking: false
@@ -79,13 +83,13 @@ struct SnapshotClient: Sendable {
     }
   }
 
-  /// Asks nobody at the moment.
+  /// Whether the client is idle or between sources.
   var isWaiting: Bool {
     if case .pausing = stage { return true }
     return stage == .idle
   }
 
-  /// Begins, unless it is at it already. A later limit counts for the next source.
+  /// Starts a fetch unless one is running. A higher `atLeast` applies from the next source.
   mutating func want(atLeast: UInt64, from sources: [NodeID], _ now: Int64) {
     self.atLeast = max(self.atLeast, atLeast)
     if !sources.isEmpty { self.sources = sources }
@@ -95,20 +99,20 @@ struct SnapshotClient: Sendable {
     stage = .pausing(until: now)
   }
 
-  /// The snapshot that the driver may put in the store's place at any moment.
+  /// The snapshot that the driver may swap in at any moment, if any.
   var installing: EntryID? {
     if case .finishing = stage { return snapshot }
     return nil
   }
 
-  /// The transfer, if it is at work and has not said so for a while.
+  /// Returns the transfer number if a keepalive is due.
   mutating func goesOn(_ now: Int64) -> UInt64? {
     guard hasBegun, now - signedAt >= Self.signPause else { return nil }
     signedAt = now
     return transfer
   }
 
-  /// It is not needed any more. Nothing happens once the driver swaps: that cannot be called back.
+  /// Cancels the fetch. Does nothing once the driver has started the swap, which cannot be undone.
   mutating func cancel(_ now: Moment, _ effects: inout Effects) {
     if case .finishing = stage { return }
     if let source { effects.send(.snapshot(.done(transfer: transfer)), to: source, now) }
@@ -185,9 +189,9 @@ struct SnapshotClient: Sendable {
     effects.snapshots.append(.write(piece: piece, bytes: bytes))
   }
 
-  // MARK: The driver
+  // MARK: Driver callbacks
 
-  /// These pieces are missing; perhaps none.
+  /// Starts fetching the chunks that the driver reported missing, if any.
   mutating func began(_ pieces: [SnapshotPiece], _ now: Moment, _ effects: inout Effects) {
     guard case .beginning = stage else { return }
     stage = .fetching
@@ -196,7 +200,7 @@ struct SnapshotClient: Sendable {
     ask(now, &effects)
   }
 
-  /// A piece is written. `again`: pieces to fetch once more, because their file turned out to be damaged.
+  /// Records a written chunk. `again` lists chunks to refetch because their file is corrupt.
   mutating func wrote(
     _ piece: SnapshotPiece, again: [SnapshotPiece], _ now: Moment, _ effects: inout Effects
   ) {
@@ -207,7 +211,7 @@ struct SnapshotClient: Sendable {
     ask(now, &effects)
   }
 
-  /// The install came to nothing: the next source.
+  /// Abandons the current source after a failed install.
   mutating func failed(_ now: Int64) {
     guard stage != .idle else { return }
     leave(now)
@@ -227,7 +231,7 @@ struct SnapshotClient: Sendable {
     effects.snapshots.append(.finish)
   }
 
-  // MARK: Time
+  // MARK: Timers
 
   mutating func tick(_ now: Moment, _ effects: inout Effects) {
     switch stage {
@@ -250,7 +254,8 @@ struct SnapshotClient: Sendable {
   private mutating func repeatLost(_ now: Moment, _ effects: inout Effects) {
     guard let source else { return }
     for i in asked.indices where now.monotonic - asked[i].at > Self.answerMax {
-      // A driver that writes slowly has stepMax; a source that does not answer has a few attempts.
+      // A chunk that has arrived may take `stepMax` to write. One that has not is requested again a
+      // few times.
       if asked[i].isHere {
         if now.monotonic - asked[i].at > Self.stepMax { return leave(now.monotonic) }
         continue
@@ -276,7 +281,7 @@ struct SnapshotClient: Sendable {
     effects.send(.snapshot(request), to: chosen, now)
   }
 
-  /// Gives the source up.
+  /// Abandons the current source and schedules the next attempt.
   private mutating func leave(_ now: Int64) {
     let isInterrupted = hasGained && stage == .fetching
     hasGained = false

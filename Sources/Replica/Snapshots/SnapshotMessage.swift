@@ -1,47 +1,49 @@
-// SnapshotMessage: what nodes say to each other while one fetches the other's snapshot.
+// SnapshotMessage: the messages of the snapshot transfer protocol.
 //
-// A transfer is the client's: it asks for a manifest, then for pieces of the files that it lacks, a few at a time, and
-// says when it is done. The manifest's contents are Storage's; here it is opaque.
-// Invariant: decoding is bounded and never traps; a piece has at most `pieceBytesMax` bytes, and so
-// has a manifest's part.
-// Not here: what to do with it (SnapshotClient, SnapshotServer).
+// The client drives a transfer. It requests the manifest, then the missing chunks a few at a time,
+// and finally reports that it is done. Storage defines the manifest, which is opaque here.
+// Invariants: decoding is bounded and never traps. A chunk or manifest part is at most
+// `pieceBytesMax` bytes.
+// Not here: handling the messages (SnapshotClient, SnapshotServer).
 
 import Raft
 import Wire
 
-/// One message of a transfer.
+/// A message of a snapshot transfer.
 public enum SnapshotMessage: Hashable, Sendable {
-  /// The leader to a member: the log that you need is gone; fetch a snapshot of at least this index.
+  /// Leader to member: the entries that the member needs are compacted, so it must fetch a snapshot
+  /// of at least this index.
   case needed(atLeast: UInt64)
-  /// A client begins a transfer, or asks for a later part of the manifest.
+  /// Client to server: starts a transfer, or requests the next part of the manifest.
   case manifestRequest(transfer: UInt64, atLeast: UInt64, offset: UInt32)
   case manifest(transfer: UInt64, id: EntryID, total: UInt32, offset: UInt32, bytes: [UInt8])
   case pieceRequest(transfer: UInt64, piece: SnapshotPiece)
   case piece(transfer: UInt64, piece: SnapshotPiece, bytes: [UInt8])
   case refused(transfer: UInt64, Refusal)
-  /// The client needs nothing more.
+  /// Client to server: ends the transfer.
   case done(transfer: UInt64)
-  /// A server to the leader: let the voters compare their states at this index or later.
+  /// Server to leader: requests a state comparison at this index or later.
   case compare(atLeast: UInt64)
-  /// A client to its server, and to the leader: it is still at work, with what it has.
+  /// Client to server and leader: a keepalive for a transfer in progress.
   case goesOn(transfer: UInt64)
 
-  /// Why a server does not serve. Raw values go over the wire: never renumber.
+  /// A server's reason for rejecting a request. Raw values are sent to peers, so never renumber
+  /// them.
   public enum Refusal: UInt8, Sendable {
-    /// It serves as many others as it may.
+    /// The server has reached its limit of concurrent transfers.
     case busy = 1
-    /// It makes a snapshot, or has it compared: ask again soon.
+    /// The snapshot is being created or compared. Retry soon.
     case preparing = 2
-    /// Its own state does not reach so far, or must not be used.
+    /// The server's state is too old or unusable.
     case unable = 3
-    /// The transfer is not known, or its snapshot is gone: begin again.
+    /// The transfer is unknown or its snapshot was deleted. Start again.
     case gone = 4
   }
 
-  /// The most bytes of a piece, and of one part of a manifest. Pieces of a quarter take longer, and hold up the orders
-  /// beside them no less.
+  /// The maximum size of a chunk or manifest part. Chunks of a quarter of this size make the
+  /// transfer slower without reducing order latency.
   public static let pieceBytesMax = 1 << 20
-  /// The longest manifest.
+  /// The maximum size of a manifest.
   public static let manifestBytesMax = 16 << 20
 
   func encode(into writer: inout ByteWriter) {
@@ -121,12 +123,12 @@ public enum SnapshotMessage: Hashable, Sendable {
   }
 }
 
-/// A part of a file of a snapshot.
+/// A chunk of one of a snapshot's files.
 public struct SnapshotPiece: Hashable, Sendable {
-  /// The file's place in the manifest.
+  /// The index of the file in the manifest.
   public var file: UInt32
   public var offset: UInt64
-  /// Bytes, at most `SnapshotMessage.pieceBytesMax`.
+  /// The length in bytes, at most `SnapshotMessage.pieceBytesMax`.
   public var count: UInt32
 
   public init(file: UInt32, offset: UInt64, count: UInt32) {
@@ -151,19 +153,21 @@ public struct SnapshotPiece: Hashable, Sendable {
   }
 }
 
-/// What the driver of a Coordinator is asked to do about snapshots. Each is answered by the call that it names.
+/// A snapshot operation for the Coordinator's driver. Each case names the method that reports its
+/// result.
 public enum SnapshotEffect: Hashable, Sendable {
-  /// Make a snapshot of the store without stopping it: `snapshotMade` or `snapshotFailed`.
+  /// Create a snapshot without stopping the store. Call `snapshotMade` or `snapshotFailed`.
   case make
-  /// Read a piece of the own snapshot: `snapshotRead`.
+  /// Read a chunk of a local snapshot. Call `snapshotRead`.
   case read(peer: NodeID, transfer: UInt64, snapshot: EntryID, piece: SnapshotPiece)
-  /// Begin to install this manifest beside the present store, or go on with what an earlier attempt left:
-  /// `installBegan` with the pieces that are still missing, or `installFailed`.
+  /// Start or resume installing this manifest next to the current store. Call `installBegan` with
+  /// the missing chunks, or `installFailed`.
   case begin(source: NodeID, snapshot: EntryID, manifest: [UInt8])
-  /// Write a piece: `installWrote`, or `installFailed`.
+  /// Write a chunk. Call `installWrote` or `installFailed`.
   case write(piece: SnapshotPiece, bytes: [UInt8])
-  /// Every piece is written: check everything, swap, and start again from the new store; or `installFailed`.
+  /// Verify the complete snapshot, swap it in, and restart from it. Call `installFailed` on
+  /// failure.
   case finish
-  /// The install is of no use any more: remove what was fetched. Not answered.
+  /// Delete the partly fetched snapshot. No result is expected.
   case discard
 }

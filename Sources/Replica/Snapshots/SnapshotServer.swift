@@ -1,26 +1,31 @@
-// SnapshotServer: one node's snapshots for others: whom it serves, how fast, and when it makes one.
+// SnapshotServer: serves this node's snapshots to peers, limits the transfer rate, and decides when
+// to create a snapshot.
 //
 // Invariants:
-//   * at most `transfersMax` transfers at a time; one whose client is silent for `silenceMax` ends
-//   * bytes leave no faster than a token bucket fills; what waits for it is bounded, and waits in order
-//   * one snapshot is made at a time
-//   * none leaves before a majority had the same state hash at its index or later, unless the voters
-//     are silent for `compareMax` while it, or one before it, is asked for: no majority agrees on
-//     any newer state; none begins, or goes on unconfirmed, that as many voters contradict as confirm
-// Not here: files (Node, Storage), who needs a snapshot (Consensus), what the voters say (HashAgreement).
+//   * At most `transfersMax` transfers run at once. A transfer ends after `silenceMax` without a
+//     message from its client.
+//   * A token bucket limits the send rate. Chunks wait for it in a bounded FIFO queue.
+//   * Only one snapshot is created at a time.
+//   * A snapshot is sent only after a majority confirms the state at its index or later. The
+//     exception is when peers have been requesting a snapshot for `compareMax` and no majority has
+//     agreed on any newer state in that time.
+//   * An unconfirmed snapshot is never sent, even in part, once as many voters dispute it as
+//     confirm it.
+// Not here: files (Node, Storage), which members need a snapshot (Consensus), and counting hash
+// reports (HashAgreement).
 
 import Raft
 
-/// The serving side of snapshot transfers. Times are monotonic microseconds.
+/// The sending side of snapshot transfers. Times are in monotonic microseconds.
 struct SnapshotServer: Sendable {
   static let silenceMax: Int64 = 10_000_000
   static let makingMax: Int64 = 600_000_000
-  /// How long the voters have for comparing their states with a snapshot that is asked for.
+  /// How long to wait for the voters to confirm a requested snapshot.
   static let compareMax: Int64 = 5_000_000
-  /// Pieces of one transfer that may wait for the bucket.
+  /// The maximum number of chunks per transfer that can wait for the rate limiter.
   static let waitingMax = 16
 
-  /// A finished snapshot of this node.
+  /// A completed local snapshot.
   struct Offered: Sendable {
     var id: EntryID
     var manifest: [UInt8]
@@ -31,7 +36,7 @@ struct SnapshotServer: Sendable {
     var number: UInt64
     var snapshot: EntryID
     var heard: Int64
-    /// A majority had its state, before it began or since.
+    /// Whether a majority has confirmed the snapshot's state.
     var isAgreed: Bool
     var waiting: [SnapshotPiece] = []
   }
@@ -40,18 +45,19 @@ struct SnapshotServer: Sendable {
   let bytesPerSecond: Int64
   private(set) var latest: Offered?
   private(set) var makingSince: Int64?
-  /// The last one that was to be made came to nothing, and nobody was told so yet.
+  /// Whether the last snapshot attempt failed and no client has been told yet.
   private var hasFailed = false
-  /// Since when the voters have been silent while a snapshot was asked for that they had not compared
-  /// yet, and when it was asked for last. Not of one snapshot: where the log is compacted fast each would
-  /// be too old before its time is over.
+  /// When the wait for the voters' confirmation started, and when a snapshot was last requested.
+  /// The wait spans snapshots: if the log is compacted quickly, each one would be obsolete before
+  /// its own timeout expired.
   private var uncompared: (since: Int64, last: Int64)?
-  /// The newest index at which a majority agreed on a state.
+  /// The newest index at which a majority agreed on the state.
   private var agreed: UInt64 = 0
   private var transfers: [Transfer] = []
   private var tokens: Int64
   private var filledAt: Int64 = 0
-  /// A snapshot is due after this many bytes of applied entries; 0: only when somebody needs one.
+  /// The bytes of applied entries between automatic snapshots. If 0, snapshots are created only on
+  /// demand.
   private let makeEvery: UInt64
   private var appliedSince: UInt64 = 0
 
@@ -63,32 +69,32 @@ struct SnapshotServer: Sendable {
     tokens = Int64(SnapshotMessage.pieceBytesMax)
   }
 
-  /// The snapshots that must not be removed now.
+  /// The snapshots that are being transferred and must not be deleted.
   var inUse: [EntryID] { transfers.map(\.snapshot) }
   var isIdle: Bool { transfers.isEmpty && makingSince == nil && uncompared == nil }
   var transferCount: Int { transfers.count }
-  /// The index at which, or after which, the voters should compare their states, because somebody
-  /// waits for it.
+  /// The minimum index of the state comparison that a client is waiting for, if any.
   var wantsComparison: UInt64? { uncompared == nil ? nil : latest?.id.index.value }
 
-  /// Whether what the peer is being sent was confirmed by a majority; `nil`: it is sent nothing.
+  /// Returns whether a majority has confirmed the snapshot being sent to `peer`, or `nil` if there
+  /// is no transfer.
   func isAgreed(for peer: NodeID) -> Bool? { transfers.first { $0.peer == peer }?.isAgreed }
 
-  /// The snapshot that the peer is being sent.
+  /// Returns the snapshot being sent to `peer`, if any.
   func sent(to peer: NodeID) -> EntryID? { transfers.first { $0.peer == peer }?.snapshot }
 
-  /// The snapshots that are being sent although no majority has confirmed them.
+  /// The snapshots that are being sent without a majority's confirmation.
   var unconfirmed: [EntryID] { transfers.filter { !$0.isAgreed }.map(\.snapshot) }
 
-  /// A majority of the voters agrees on the state at this index. Where that is news they are not
-  /// silent, and have all their time to compare a snapshot that is newer.
+  /// Records that a majority agreed on the state at `index`. A new agreement shows that the voters
+  /// are responsive, so it restarts the comparison timeout.
   mutating func agreed(at index: UInt64, _ now: Int64) {
     guard index > agreed else { return }
     agreed = index
     uncompared?.since = now
   }
 
-  /// The voters contradict this snapshot: whom it was promised to gets no more of it.
+  /// Aborts the unconfirmed transfers of a snapshot that the voters dispute.
   mutating func contradicted(_ snapshot: EntryID) {
     transfers.removeAll { $0.snapshot == snapshot && !$0.isAgreed }
   }
@@ -105,18 +111,19 @@ struct SnapshotServer: Sendable {
     hasFailed = true
   }
 
-  /// Asks for a new snapshot, unless one is being made.
+  /// Requests a new snapshot, unless one is already being created.
   mutating func make(_ now: Int64, _ effects: inout [SnapshotEffect]) {
     guard makingSince == nil else { return }
     makingSince = now
     effects.append(.make)
   }
 
-  /// An entry of so many bytes was applied.
+  /// Counts the size of an applied entry towards the next automatic snapshot.
   mutating func applied(_ bytes: Int) { appliedSince += UInt64(bytes) }
 
-  /// Asks for a new snapshot after many entries. Not while somebody fetches one, or waits for its comparison: a newer
-  /// one would have to be compared anew, and while one is made none is sent.
+  /// Requests a snapshot once `makeEvery` bytes have been applied. It waits while a client is
+  /// fetching a snapshot or awaiting a comparison, because a newer snapshot would need another
+  /// comparison and delay the client.
   mutating func makeIfDue(_ now: Int64, _ effects: inout [SnapshotEffect]) {
     guard makeEvery > 0, appliedSince >= makeEvery, wantsComparison == nil, transfers.isEmpty
     else { return }
@@ -126,8 +133,12 @@ struct SnapshotServer: Sendable {
 
   // MARK: Messages
 
-  /// Answers a client. `stored`: how far the own store reaches; `nil`: it must not be used. `trust`:
-  /// what the voters say of `latest`, or, of a piece, of the snapshot that the peer is being sent.
+  /// Handles a client's message and returns the response, if any.
+  ///
+  /// - Parameters:
+  ///   - stored: The local store's index, or `nil` if the state is unusable.
+  ///   - trust: How far the voters confirm `latest` or, for a chunk request, the snapshot being
+  ///     sent.
   mutating func receive(
     _ message: SnapshotMessage, from peer: NodeID, stored: UInt64?, _ trust: StateTrust,
     _ now: Int64, _ effects: inout [SnapshotEffect]
@@ -136,7 +147,7 @@ struct SnapshotServer: Sendable {
     case .manifestRequest(let number, let atLeast, let offset):
       return begin(number, peer, atLeast, offset, stored, trust, now, &effects)
     case .pieceRequest(let number, let piece):
-      // A state that turns out wrong on its way goes no further.
+      // Abort all transfers if the local state has become unusable.
       if stored == nil { transfers.removeAll() }
       guard let i = position(peer, number), transfers[i].waiting.count < Self.waitingMax else {
         return .refused(transfer: number, .gone)
@@ -171,11 +182,12 @@ struct SnapshotServer: Sendable {
   ) -> SnapshotMessage? {
     guard let stored, stored >= atLeast else { return .refused(transfer: number, .unable) }
     if position(peer, number) == nil {
-      // A client has one transfer at a time: a new one ends the old.
+      // A client runs one transfer at a time, so a new one replaces the old one.
       transfers.removeAll { $0.peer == peer }
       guard transfers.count < transfersMax else { return .refused(transfer: number, .busy) }
       guard let latest, latest.id.index.value >= atLeast else {
-        // Whoever asks again hears of a failure, and goes to another source; the next try may do.
+        // After a failed attempt, reject the client once so that it moves to another source. Retry
+        // the snapshot anyway, since it may succeed.
         let failed = hasFailed
         hasFailed = false
         make(now, &effects)
@@ -197,7 +209,7 @@ struct SnapshotServer: Sendable {
       bytes: Array(latest.manifest[Int(offset)..<end]))
   }
 
-  /// Why `latest` is not sent yet, or must not be.
+  /// Returns the reason why `latest` cannot be sent now, or `nil` if it can.
   private mutating func refusal(_ trust: StateTrust, _ now: Int64) -> SnapshotMessage.Refusal? {
     if trust == .agreed {
       uncompared = nil
@@ -209,13 +221,13 @@ struct SnapshotServer: Sendable {
     return now - since < Self.compareMax ? .preparing : nil
   }
 
-  /// What became of a read: the message for the client.
+  /// Returns the message to send to the client after reading a chunk.
   mutating func read(
     _ peer: NodeID, _ number: UInt64, _ piece: SnapshotPiece, _ bytes: [UInt8]?, _ now: Int64
   ) -> SnapshotMessage? {
     guard let i = position(peer, number) else { return nil }
     guard let bytes, bytes.count == Int(piece.count) else {
-      // Its files are gone or damaged: nobody is served from it again.
+      // The snapshot's files are missing or corrupt, so stop offering it.
       if latest?.id == transfers[i].snapshot { latest = nil }
       transfers.remove(at: i)
       return .refused(transfer: number, .gone)
@@ -224,9 +236,9 @@ struct SnapshotServer: Sendable {
     return .piece(transfer: number, piece: piece, bytes: bytes)
   }
 
-  // MARK: Time
+  // MARK: Timers
 
-  /// Fills the bucket, lets pieces go, ends what is silent.
+  /// Expires idle transfers, refills the token bucket and releases waiting chunks.
   mutating func tick(_ now: Int64, _ effects: inout [SnapshotEffect]) {
     if let since = makingSince, now - since > Self.makingMax { makingSince = nil }
     if let last = uncompared?.last, now - last > Self.silenceMax { uncompared = nil }

@@ -1,22 +1,24 @@
-// AppliedQueue: applied batches on their way to the publisher.
+// AppliedQueue: buffers applied batches for the publisher.
 //
-// Invariants: batches leave in order, none before the own log is durable to its last index; held and outstanding ones
-// together are bounded by `limit`, and by `weightMax` once one is in, at which `apply` waits.
-// Not here: what is in a batch (StateMachine).
+// Invariants:
+//   * Batches are released in order, each only once the local log is durable up to its last index.
+//   * `apply` pauses when the held and outstanding batches reach `limit` or their weight reaches
+//     `weightMax`. A single batch may exceed `weightMax`.
+// Not here: the contents of a batch (StateMachine).
 
 struct AppliedQueue {
   let limit: Int
-  /// Row changes and events in all batches together: a few hundred bytes each.
+  /// The limit on row changes and events across all batches. Each takes a few hundred bytes.
   let weightMax: Int
   private var held: [AppliedBatch] = []
   private var outstanding: [(index: UInt64, weight: Int)] = []
   private var weight = 0
-  /// The last index that was handed to the publisher.
+  /// The last index released to the publisher.
   private(set) var handedOut: UInt64
-  /// The last index that the store has reported.
+  /// The last index that the store has reported as written.
   private(set) var stored: UInt64
 
-  /// `stored`: the index of the applied marker at start.
+  /// `stored` is the index of the applied marker at startup.
   init(limit: Int, weightMax: Int = .max, stored: UInt64) {
     self.limit = limit
     self.weightMax = weightMax
@@ -37,7 +39,7 @@ struct AppliedQueue {
     batch.rows.count + batch.events.count
   }
 
-  /// Hands out what the own log holds durably.
+  /// Releases the batches that end at or before the `durable` index.
   mutating func release(durable: UInt64, into applied: inout [AppliedBatch]) {
     var count = 0
     while count < held.count, held[count].lastIndex <= durable {
@@ -49,7 +51,7 @@ struct AppliedQueue {
     held.removeFirst(count)
   }
 
-  /// The store has everything up to `index`.
+  /// Records that the store has written all batches up to `index`.
   mutating func stored(upTo index: UInt64) {
     precondition(index <= handedOut, "the store is ahead of what it was given")
     guard index > stored else { return }

@@ -1,23 +1,24 @@
-// AssetTotals: what all accounts have together, read from stored rows: what the exchange owes its customers.
+// AssetTotals: sums all account balances from stored rows, giving the exchange's liabilities per
+// asset.
 //
-// Not here: what the wallets hold, and the same of a running exchange (Market).
+// Not here: wallet balances, and the totals of a running exchange (Market).
 
 import Schema
 import Wire
 
-/// What all accounts have of one asset, in its smallest unit. The venue's own account, which stands for the wallets, is
-/// left out.
+/// The total balance of one asset across all accounts, in its smallest unit. It excludes the
+/// custody account, which represents the exchange's wallets.
 public struct AssetTotal: Hashable, Sendable {
   public var name: String
-  /// Digits after the point.
+  /// The number of decimal places.
   public var scale: Int
   public var available: Int64
-  /// By open orders and withdrawals on their way.
+  /// The amount locked by open orders and pending withdrawals.
   public var held: Int64
 
-  /// By the order in which the assets were added.
+  /// Returns the total of each asset, in the order in which the assets were added.
   ///
-  /// - Throws: what the rows throw, or `WireError` for a row that cannot be read.
+  /// - Throws: Any error from `rows`, or `WireError` if a row cannot be decoded.
   /// - Complexity: O(balances)
   public static func read(_ rows: any RowReader) throws -> [AssetTotal] {
     var assets: [AssetInfo] = []

@@ -1,23 +1,24 @@
-// Coordinator+Apply: committed entries become state, answers and applied batches.
+// Coordinator+Apply: applies committed entries, answers clients and produces applied batches.
 //
 // Invariants:
-//   * entries are applied in order up to the commit index, without waiting for the own disk; what goes to the
-//     publisher waits for it
-//   * an entry that cannot be decoded halts `apply` for good, and everything before it stays valid
-//   * one turn applies a bounded number of commands, so that heartbeats are never late because of it
-// Not here: what an entry does (StateMachine).
+//   * Entries are applied in order up to the commit index, without waiting for the local disk.
+//     Batches for the publisher do wait for it.
+//   * An undecodable entry halts `apply` permanently. The state before it remains valid.
+//   * Each iteration applies a bounded number of commands, so applying never delays heartbeats.
+// Not here: the effect of an entry (StateMachine).
 
 import Raft
 import Schema
 import Wire
 
 extension Coordinator {
-  /// After this many commands the rest waits for the next turn.
+  /// The number of commands after which applying continues in the next iteration.
   private static let commandsPerTurnMax: UInt64 = 20_000
-  /// A batch ends after the entry that reaches this.
+  /// A batch ends after the entry that brings it to this many commands.
   private static let commandsPerBatchMax: UInt64 = 4096
 
-  /// True if committed entries wait for the next `flush`, which need not wait for the next tick.
+  /// Whether committed entries are ready to apply. If so, call `flush` without waiting for the next
+  /// tick.
   public var needsFlush: Bool {
     applied.hasRoom && machine.marker.applied.index < consensus.commit && may(.apply)
   }
@@ -34,7 +35,7 @@ extension Coordinator {
     applied.release(durable: durable.value, into: &effects.applied)
   }
 
-  /// Applies the next entries, answers, and holds their batch.
+  /// Applies the next entries, answers their clients and queues the resulting batch.
   private mutating func applyBatch(_ effects: inout Effects) {
     let applied = machine.marker.applied.index
     let limit = applied + settings.entriesPerBatchMax
@@ -57,7 +58,7 @@ extension Coordinator {
     }
     guard !events.isEmpty else { return }
     consensus.entriesApplied(upTo: machine.marker.applied.index)
-    // What a wrong state answers is worth nothing: those who wait will hear that nobody knows.
+    // Do not send replies from an unusable state. Waiting clients will get an unknown outcome.
     let isWorthless = needsState
     for position in 0..<outcomes.count where !isWorthless {
       let request = outcomes.request(position)
@@ -80,23 +81,24 @@ extension Coordinator {
         lastStamp: marker.stamp, stateHash: marker.stateHash))
   }
 
-  /// Answers everyone who waits for the request.
+  /// Sends `outcome` to every client that is waiting for the request.
   mutating func answer(_ id: RequestID, _ outcome: Outcome, _ effects: inout Effects) {
     for ticket in pending.remove(id) {
       effects.answers.append(Answer(ticket: ticket, outcome: outcome))
     }
   }
 
-  /// Ends the waiting of all: what this state could tell them is worth nothing, and what became of their writes
-  /// is known elsewhere.
+  /// Answers all pending writes as unknown and fails all pending reads. This node's state cannot be
+  /// trusted, so clients must ask another node.
   mutating func abandon(_ effects: inout Effects) {
     for id in pending.older(than: .max) { answer(id, .unknown, &effects) }
     effects.readsFailed.append(contentsOf: reads.takeOlder(than: .max))
   }
 
-  /// Ends the waiting of those whose deadline the log has passed, and of those who waited too long.
+  /// Completes the requests that are past their deadline in log time, or have timed out.
   mutating func endPatience(_ now: Moment, _ effects: inout Effects) {
-    // Definite even while entries wait to be applied: their stamps are not before this one, so they refuse.
+    // Expiry is final even if entries are still unapplied. Their timestamps are no earlier than
+    // this one, so `apply` will reject the request.
     let marker = machine.marker
     for id in pending.expired(at: marker.stamp) {
       answer(id, .expired(index: marker.applied.index.value), &effects)

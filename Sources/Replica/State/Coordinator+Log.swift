@@ -1,12 +1,13 @@
-// Coordinator+Log: what the driver reports of the log and the store, and how far the log may be compacted.
+// Coordinator+Log: handles the driver's reports about the log and the store, and triggers log
+// compaction.
 //
-// Invariant: the log is not compacted beyond a snapshot that is about to be swapped in.
-// Not here: compacting the files (`LogStore.compact`), the rules of compacting (LogLedger).
+// Invariant: the log is never compacted past a snapshot that is about to be swapped in.
+// Not here: compacting the files (`LogStore.compact`), and the retention policy (LogLedger).
 
 import Raft
 
 extension Coordinator {
-  /// A `LogWrite` is durable, and so are all before it.
+  /// Reports that a `LogWrite` and all earlier ones are durable.
   public mutating func logPersisted(
     _ sequence: UInt64, _ now: Moment, _ effects: inout Effects
   ) {
@@ -15,7 +16,7 @@ extension Coordinator {
     collect(now, &effects)
   }
 
-  /// The entries of a `LogFetch`.
+  /// Delivers the result of a `LogFetch`.
   public mutating func logFetched(
     _ fetched: LogFetched, _ now: Moment, _ effects: inout Effects
   ) {
@@ -23,16 +24,16 @@ extension Coordinator {
     collect(now, &effects)
   }
 
-  /// The store holds all rows up to the log index. The next `flush` may apply more.
+  /// Reports that the store has written all rows up to `index`, which may unblock `apply`.
   public mutating func stored(upTo index: UInt64) { applied.stored(upTo: index) }
 
-  /// A flush of the store is finished and covers the log index: noted before it began.
+  /// Reports a completed flush of the store. `index` must have been read before the flush started.
   public mutating func flushed(upTo index: UInt64, _ effects: inout Effects) {
     ledger.flushed(upTo: min(index, applied.stored))
     reportCompaction(&effects)
   }
 
-  /// The log's files begin after this entry now.
+  /// Reports that the on-disk log now starts after `base`.
   public mutating func logCompacted(to base: EntryID) {
     consensus.logCompacted(to: base)
     ledger.compacted(to: base)
@@ -40,7 +41,8 @@ extension Coordinator {
 
   mutating func reportCompaction(_ effects: inout Effects) {
     guard !needsState else { return }
-    // Where space runs out the log goes first: else nobody could write for a member that is slow to fetch.
+    // When disk space is low, stop retaining the log for a snapshot transfer. Otherwise one slow
+    // member could block all writes.
     let limit = ledger.compactionLimit(
       needless: consensus.compactable, applied: machine.marker.applied.index,
       installing: client.installing,

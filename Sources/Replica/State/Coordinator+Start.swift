@@ -1,12 +1,13 @@
-// Coordinator+Start: whether a log and stored rows can be started from.
-// Not here: reading them (Storage), what a node does whose store is damaged (Impairment).
+// Coordinator+Start: loads the stored state at startup and checks that it matches the log.
+//
+// Not here: reading from disk (Storage), and running with a corrupt store (Impairment).
 
 import Raft
 import Schema
 import Wire
 
 extension Coordinator {
-  /// The stored state, or an empty one in place of one that cannot be used.
+  /// Loads the stored state, or returns an empty one if the store is known to be unusable.
   static func machine(
     _ restored: RestoredReplica, _ rows: any RowReader, _ settings: ReplicaSettings,
     _ accounts: AccountRegister
@@ -27,7 +28,7 @@ extension Coordinator {
     }
   }
 
-  /// Refuses a store and a log that do not belong together.
+  /// Throws if the store, the log and the genesis do not belong together.
   static func check(
     _ marker: AppliedMarker, _ restored: RestoredReplica, _ genesisHash: [UInt8]
   ) throws(ReplicaError) {

@@ -1,34 +1,37 @@
-// ReplicaRows: keys and values of the rows that this room owns (RowPrefix.replica), and the applied marker.
+// ReplicaRows: the keys and values of this module's rows (RowPrefix.replica), including the applied
+// marker.
 //
-// Formats (big-endian) carry a version in their value; a change of one bumps it.
-// Not here: recorded outcomes (OutcomeRows), the rows of the exchange (Engine).
+// Values are big-endian and start with a format version, which must increase when the format
+// changes.
+// Not here: recorded outcomes (OutcomeRows), and the exchange's rows (Engine).
 
 import Raft
 import Schema
 import Wire
 
-/// The applied marker: how far the log is applied in the stored rows, and what of the state has no row elsewhere.
+/// Records the last entry applied to the stored rows, along with the state that has no row of its
+/// own.
 public struct AppliedMarker: Hashable, Sendable {
   /// The last applied entry. Replay starts after it.
   public var applied: EntryID
-  /// The stamp of the last entry that had one; 0 before the first. Microseconds since 1970.
+  /// The timestamp of the last entry that had one, in microseconds since 1970. It is 0 initially.
   public var stamp: Int64
-  /// The hash of all logical state, this marker's own fields included.
+  /// The hash of the whole replicated state, including this marker's other fields.
   public var stateHash: UInt128
-  /// SHA-256 of the genesis file; empty until the genesis entry is applied.
+  /// The SHA-256 of the genesis file. Empty until the genesis entry is applied.
   public var genesisHash: [UInt8]
   public var clusterID: String
-  /// The configuration entry applied last.
+  /// The last applied configuration.
   public var configuration: Configuration?
-  /// The end of the depth window that waits for an entry to close it; 0 if none waits.
+  /// The end of the open depth window, which a later entry must close, or 0 if none is open.
   public var windowEnd: Int64
 
-  /// Before the first entry.
+  /// The marker of an empty state.
   public static let initial = AppliedMarker(
     applied: .zero, stamp: 0, stateHash: 0, genesisHash: [], clusterID: "", configuration: nil,
     windowEnd: 0)
 
-  /// Reads the marker row; `nil` in an empty store.
+  /// Reads the marker, or returns `nil` if the store is empty.
   public static func load(_ rows: any RowReader) throws -> AppliedMarker? {
     guard let value = try rows.row(ReplicaRows.markerKey) else { return nil }
     do throws(WireError) {
@@ -38,9 +41,9 @@ public struct AppliedMarker: Hashable, Sendable {
     }
   }
 
-  /// Checks the hash of the rows beside this marker.
+  /// Verifies the hash computed from the stored rows.
   ///
-  /// - Throws: `ReplicaError` if they are not those of its state.
+  /// - Throws: `ReplicaError` if it differs from `stateHash`.
   func require(_ hash: UInt128) throws(ReplicaError) {
     guard applied.index == .zero || hash == stateHash else {
       throw ReplicaError(
@@ -49,7 +52,7 @@ public struct AppliedMarker: Hashable, Sendable {
     }
   }
 
-  /// What the marker adds to the state hash: all fields but the hash itself.
+  /// The marker's contribution to the state hash, covering all fields except the hash itself.
   var logicalHash: UInt128 {
     var copy = self
     _ = ReplicaRows.seal(&copy, over: 0)
@@ -59,15 +62,16 @@ public struct AppliedMarker: Hashable, Sendable {
 
 enum ReplicaRows {
   static let markerKey = RowKey.start(0x01).bytes
-  /// HashAgreement: part of the state.
+  /// The row of `HashAgreement`, which is part of the replicated state.
   static let agreementKey = RowKey.start(0x03).bytes
-  /// StateRecord: about the state, not part of it.
+  /// The row of `StateRecord`, which is local metadata and not hashed.
   static let recordKey = RowKey.start(0x04).bytes
 
-  /// Where `markerValue` has the state hash.
+  /// The offset of the state hash in `markerValue`.
   private static let hashOffset = 26
 
-  /// The row of a marker whose hash becomes `others` and what the marker itself adds to that.
+  /// Sets the marker's state hash to `others` plus its own contribution, and returns its encoded
+  /// row.
   static func seal(_ marker: inout AppliedMarker, over others: UInt128) -> [UInt8] {
     marker.stateHash = 0
     var value = markerValue(marker)

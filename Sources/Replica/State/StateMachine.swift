@@ -1,21 +1,25 @@
-// StateMachine: everything that the log decides: the exchange, the duplicate table and the applied marker.
+// StateMachine: the replicated state: the exchange, the duplicate table and the applied marker.
 //
 // Invariants:
-//   * a pure function of the entries: no clock, no randomness, no iteration over hashed collections
-//   * an entry is applied whole or not at all; what cannot be decoded is a fault before anything changes, and so is
-//     a behaviour version that this program does not know: the cluster's other programs apply it
-//   * a request id changes the state at most once
-//   * rows hold all of it: `init(loading:)` gives the same state, hash and future
-//   * where the voters compare state hashes (`hashInterval`, SystemEntry.point), `endsBatch` is set: the caller
-//     collects the rows before it applies more, so that the hash belongs to that very index
-// Not here: when to apply (Coordinator), and what a command does (Exchange).
+//   * The state is a pure function of the log. It uses no clock, no randomness and no iteration
+//     over hashed collections.
+//   * An entry is applied atomically. An undecodable entry faults before any change. So does an
+//     unsupported behaviour version, because newer binaries in the cluster would apply it.
+//   * Each request id changes the state at most once.
+//   * The rows contain the whole state: `init(loading:)` restores the same state, hash and future
+//     behaviour.
+//   * `endsBatch` is set at each hash comparison point (`hashInterval`, SystemEntry.point). The
+//     caller must collect the rows before applying more, so that the hash belongs to exactly that
+//     index.
+// Not here: when to apply (Coordinator), and the effect of a command (Exchange).
 
 import Engine
 import Raft
 import Schema
 import Wire
 
-/// Why an entry cannot be applied. `apply` halts; it would halt on every replica that runs this program.
+/// An error that halts `apply`. Every replica that runs the same binary would halt at the same
+/// entry.
 public struct ApplyFault: Error, Hashable, Sendable, CustomStringConvertible {
   public var index: UInt64
   public var description: String
@@ -23,41 +27,43 @@ public struct ApplyFault: Error, Hashable, Sendable, CustomStringConvertible {
 
 /// The replicated state of one node.
 public struct StateMachine: ~Copyable {
-  /// A client's time may be this far ahead of the stamp, exclusive. Microseconds.
+  /// A request is rejected if its timestamp is at least this far ahead of the entry's, in
+  /// microseconds.
   static let aheadLimit: Int64 = 1_000_000
-  /// The depth window of market data. Microseconds.
+  /// The length of a market data depth window, in microseconds.
   static let windowLength: Int64 = 100_000
 
   private(set) var exchange: Exchange
   private var duplicates: DuplicateTable
-  /// Of the running entry.
+  /// The decoded requests of the entry being applied.
   private var requests = RequestBatch()
-  /// What the voters' hashes amount to.
+  /// The tally of the voters' hash reports.
   public private(set) var agreement = HashAgreement()
   private var agreementHash: UInt128 = 0
   private var agreementIsDirty = false
-  /// The own hashes, and whether they were found wrong.
+  /// The local hash samples and fence.
   private(set) var record = StateRecord()
-  /// Every how many log indexes the voters compare their state hashes. The same on every node.
+  /// The number of entries between state hash comparisons. It must be the same on every node.
   let hashInterval: UInt64
-  /// True after an entry at which hashes are compared, until `collectRows`.
+  /// Whether the last entry was a comparison point. `collectRows` resets it.
   package private(set) var endsBatch = false
-  /// How far the log is applied. Its `stateHash` is that of the last `collectRows`.
+  /// The applied marker. Its `stateHash` is updated only by `collectRows`.
   public private(set) var marker: AppliedMarker
-  /// Since start.
+  /// Counters since startup.
   public private(set) var commandsApplied: UInt64 = 0
   public private(set) var duplicatesAnswered: UInt64 = 0
   var planted = Planted<ReplicaBug>()
-  /// A planted fault: a raise of the behaviour version that is one entry late.
+  /// The version upgrade delayed by the injected bug `raisesLate`.
   private var lateRaise: Request?
 
-  /// The behaviour version in force.
+  /// The active behaviour version.
   var behaviourVersion: UInt32 { exchange.settings.behaviour }
 
-  /// Enough that the reports, three entries for three voters, do not matter.
+  /// The default `hashInterval`. It makes the cost of the reports (three entries for three voters)
+  /// negligible.
   public static let standardHashInterval: UInt64 = 4096
 
-  /// An empty state, before the first entry. It keeps accounts and keys in the empty register `accounts`.
+  /// Creates an empty state. It stores accounts and keys in `accounts`, which must be empty.
   public init(
     hashInterval: UInt64 = StateMachine.standardHashInterval,
     newestBehaviour: UInt32 = Behaviour.newest, accounts: AccountRegister = AccountRegister()
@@ -70,10 +76,12 @@ public struct StateMachine: ~Copyable {
     marker = .initial
   }
 
-  /// Rebuilds the state from rows alone, accounts and keys in the empty register `accounts`.
+  /// Rebuilds the state from stored rows. It loads accounts and keys into `accounts`, which must be
+  /// empty.
   ///
-  /// - Throws: `ProgramTooOld` if their behaviour version is above `newestBehaviour`; `ReplicaError`, or what the rows
-  ///   throw, if they cannot be read or do not add up.
+  /// - Throws: `ProgramTooOld` if the rows' behaviour version is above `newestBehaviour`.
+  ///   `ReplicaError` or an error from `rows` if they are unreadable or do not match the state
+  ///   hash.
   public init(
     loading rows: any RowReader, hashInterval: UInt64 = StateMachine.standardHashInterval,
     newestBehaviour: UInt32 = Behaviour.newest, accounts: AccountRegister = AccountRegister()
@@ -118,7 +126,7 @@ public struct StateMachine: ~Copyable {
     }
   }
 
-  /// Applies the entry after `marker.applied`. Throws before anything changed.
+  /// Applies the entry that follows `marker.applied`. If it throws, the state is unchanged.
   package mutating func apply(
     _ entry: Entry, _ events: inout EventBatch, _ outcomes: inout AppliedOutcomes
   ) throws(ApplyFault) {
@@ -156,7 +164,7 @@ public struct StateMachine: ~Copyable {
     if entry.index.value % hashInterval == 0 { endsBatch = true }
   }
 
-  // Applies what was decoded into `requests`.
+  // Applies a payload whose requests were decoded into `requests`.
   private mutating func apply(
     _ payload: EntryPayload, at index: UInt64, _ events: inout EventBatch,
     _ outcomes: inout AppliedOutcomes
@@ -184,8 +192,8 @@ public struct StateMachine: ~Copyable {
     }
   }
 
-  // Memory is slow and answers many at a time: what the next requests will look up is asked for
-  // before the first of them runs. Nothing depends on it.
+  // Prefetches the data for the next few requests, so that their cache misses overlap. This affects
+  // only performance.
   private func prefetch(_ first: Int) {
     let next = first..<min(first + Exchange.prefetchDistance, requests.count)
     if next.count < 2 { return }
@@ -197,7 +205,7 @@ public struct StateMachine: ~Copyable {
     switch entry {
     case .point: endsBatch = true
     case .hash(let report):
-      // A report is about the past; nothing is counted before there are voters.
+      // Ignore a report for a future index, or one that precedes the first configuration.
       guard report.index <= marker.applied.index.value, let configuration = marker.configuration
       else { return }
       var electorate = configuration
@@ -212,7 +220,8 @@ public struct StateMachine: ~Copyable {
     }
   }
 
-  /// One request: a recorded outcome first, then its times, then the exchange.
+  /// Applies one request: checks for a duplicate, then checks its timestamp and deadline, then runs
+  /// it.
   private mutating func apply(
     _ position: Int, _ isPlain: Bool, at index: UInt64, _ stamp: Int64, _ events: inout EventBatch,
     _ outcomes: inout AppliedOutcomes
@@ -253,7 +262,8 @@ public struct StateMachine: ~Copyable {
     }
   }
 
-  /// A planted fault: whether the request is a raise that takes effect with the next entry.
+  /// Delays a version upgrade until the next entry if the bug `raisesLate` is injected. Returns
+  /// whether it did.
   private mutating func isLate(_ position: Int) -> Bool {
     guard planted.bug == .raisesLate, case .setBehaviour(let set) = requests.command(position),
       set.version > behaviourVersion,
@@ -263,10 +273,10 @@ public struct StateMachine: ~Copyable {
     return true
   }
 
-  /// Erases persons again whom the exchange that this state is from erased later. What comes of it is the state after
-  /// an entry that no log holds: a new log begins after it.
+  /// Repeats, on a restored state, the user erasures that the original cluster performed later.
+  /// This advances the applied index without a log entry, so a new log must start after it.
   ///
-  /// - Returns: who was still known.
+  /// - Returns: The users who had not been erased yet.
   package mutating func erase(
     again persons: [PersonID], _ events: inout EventBatch
   ) -> [PersonID] {
@@ -276,10 +286,10 @@ public struct StateMachine: ~Copyable {
     return persons.filter { exchange.erase(again: $0, stamp: marker.stamp, &events) }
   }
 
-  /// Why this state is not what a majority of the voters had; `nil` where they agreed with it, or said nothing.
+  /// The mismatch with the majority's hash, or `nil` if none has been found.
   package var fence: StateFence? { record.fence }
 
-  /// The state is `node`'s from now on, whoever it came from.
+  /// Makes `node` the owner of the state, which may have come from another node's snapshot.
   mutating func keep(by node: Member) { record.keep(by: node) }
 
   private mutating func found(_ mark: GenesisMark) {
@@ -287,7 +297,7 @@ public struct StateMachine: ~Copyable {
     marker.clusterID = mark.clusterID
   }
 
-  /// The recorded outcome of a request, if it is still kept.
+  /// Returns the recorded outcome of a request, if it is still retained.
   func outcome(of id: RequestID) -> AppliedOutcome? {
     guard planted.bug != .ignoreDuplicates, let record = duplicates.record(id) else {
       return nil
@@ -297,10 +307,11 @@ public struct StateMachine: ~Copyable {
       index: record.index, stamp: record.stamp)
   }
 
-  /// Whether an outcome of a request with this deadline would still be kept.
+  /// Returns whether the outcome of a request with this deadline would still be retained.
   func remembers(deadline: Int64) -> Bool { duplicates.remembers(deadline: deadline) }
 
-  /// Adds all rows that changed since the last call, the marker among them, and brings the state hash up to date.
+  /// Adds the marker and all rows changed since the last call to `batch`, and updates the state
+  /// hash.
   public mutating func collectRows(into batch: inout RowBatch) {
     duplicates.collectRows(into: &batch)
     if !batch.isEmpty, planted.has(.rowsWithoutDuplicates) { batch.removeAll() }
@@ -324,10 +335,10 @@ public struct StateMachine: ~Copyable {
     batch.put(ReplicaRows.markerKey, row)
   }
 
-  /// How long a lasting change of the state stays: longer than any test. Microseconds.
+  /// The lifetime of a permanent injected corruption, in microseconds. It outlasts any test.
   private static let corruptionLength: Int64 = 400 * 86_400_000_000
 
-  /// Changes the state as a fault of memory would: rows and hash go along.
+  /// Simulates a memory error by changing the state while keeping its rows and hash consistent.
   mutating func corrupt(lasting: Bool) {
     let id = RequestID(UInt64.max, UInt64.max, UInt64.max, marker.applied.index.value)
     guard !duplicates.holds(id) else { return }
@@ -339,29 +350,29 @@ public struct StateMachine: ~Copyable {
         reply: ReplyCodec.encode(.done, at: marker.stamp)))
   }
 
-  /// Who the key belongs to. Whoever presents a key that does not exist is nobody's customer, and counts as the
-  /// operator, who is bound by no share: the edge lets no such request through.
+  /// Returns the account that owns `key`. An unknown key maps to the operator, who has no quota.
+  /// That is safe because the gateway rejects unknown keys.
   func account(of key: KeyID) -> AccountID { exchange.account(of: key) ?? .operator }
 
-  /// What the account's recorded outcomes amount to.
+  /// Returns the account's usage of the duplicate table.
   func duplicates(of account: AccountID) -> DuplicateTable.Usage { duplicates.usage(of: account) }
 
-  /// Movements of money that were ever booked, and how many the policy allows.
+  /// The number of funds movements ever recorded, and the policy's limit.
   var movements: (count: Int, max: Int) {
     (exchange.movementsCount, Int(exchange.policy.movementsMax))
   }
 
-  /// Outcomes kept, and the bytes of their replies.
+  /// The number of retained outcomes, and the total size of their replies.
   public var duplicatesCount: Int { duplicates.count }
   public var duplicateBytes: Int { duplicates.replyBytes }
 
-  /// Open orders of all accounts.
+  /// The number of open orders across all accounts.
   package var exchangeOpenOrders: Int { exchange.openOrders }
 
-  /// Broken invariants of the exchange, for tests; empty if all is well.
+  /// Returns the exchange's violated invariants, if any. For tests.
   public borrowing func checkInvariants() -> [String] { exchange.checkInvariants() }
 
-  /// The sum over all accounts per asset, for tests; all 0.
+  /// Returns each asset's sum over all accounts, which must be 0. For tests.
   public borrowing func conservation() -> [(AssetID, Int128)] { exchange.conservation() }
 }
 

@@ -1,4 +1,4 @@
-// StateSummary: what stored rows say about themselves, for the manifest of a snapshot and for tools.
+// StateSummary: summarises stored rows for snapshot manifests and tools.
 //
 // Not here: manifests and files (Storage).
 
@@ -6,21 +6,23 @@ import Engine
 import Schema
 import Wire
 
-/// How far stored rows go, and what they amount to.
+/// The applied marker and behaviour version of a stored state.
 public struct StateSummary: Hashable, Sendable {
   public var marker: AppliedMarker
-  /// The replicated behaviour version that the rows were made under.
+  /// The state's active behaviour version.
   public var behaviourVersion: UInt32
 
-  /// Believes what the rows say.
+  /// Reads the summary without verifying the state hash.
   public init(of rows: any RowReader) throws {
     try self.init(AppliedMarker.load(rows) ?? .initial, rows)
   }
 
-  /// Reads all rows of the state, and counts its hash anew, without making a state of them.
+  /// Reads the summary and verifies the state hash by rehashing all rows, without loading the
+  /// state.
   ///
-  /// - Throws: `ReplicaError`, or what the rows throw, if they cannot be read or do not add up.
-  /// - Complexity: O(rows of the state); history is not part of it.
+  /// - Throws: `ReplicaError` or an error from `rows` if they are unreadable or do not match the
+  ///   hash.
+  /// - Complexity: O(state rows). History rows are not read.
   public init(recounting rows: any RowReader) throws {
     let marker = try AppliedMarker.load(rows) ?? .initial
     var hash = try Exchange.stateHash(of: rows) &+ marker.logicalHash
@@ -40,7 +42,7 @@ public struct StateSummary: Hashable, Sendable {
     behaviourVersion = try Self.behaviourVersion(of: rows)
   }
 
-  /// The behaviour version that the rows were made under.
+  /// Reads the active behaviour version from the stored settings.
   static func behaviourVersion(of rows: any RowReader) throws -> UInt32 {
     try rows.row(EngineRows.settingsKey).map { try EngineRows.decodeSettings(value: $0).behaviour }
       ?? Behaviour.first

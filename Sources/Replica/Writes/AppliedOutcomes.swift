@@ -1,23 +1,23 @@
-// AppliedOutcomes: what the requests of a batch were answered, with the replies as bytes.
+// AppliedOutcomes: the outcomes of the requests in one batch, with their replies kept encoded.
 //
-// Most answers are of interest on one node only, the one whose client waits; so a reply becomes a value only when
-// somebody asks for it, and a batch's answers need no memory of their own once the first are through.
-// Invariant: the replies lie one after the other in `bytes`, in the order of the requests.
-// Not here: who waits (Coordinator), what is kept against repetition (DuplicateTable).
+// Usually only the node with the waiting client needs a reply, so replies are decoded on demand.
+// They share one buffer, which avoids an allocation per reply.
+// Invariant: `bytes` holds the replies contiguously, in request order.
+// Not here: the waiting clients (Coordinator), and duplicate detection (DuplicateTable).
 
 import Schema
 import Wire
 
-/// What the application of one request answered, as a value.
+/// The decoded outcome of one request.
 struct AppliedOutcome {
   var request: RequestID
   var reply: Reply
-  /// Where the outcome was recorded first.
+  /// The index of the entry that first executed the request.
   var index: UInt64
   var stamp: Int64
 }
 
-/// The answers of an applied batch.
+/// The outcomes of an applied batch.
 package struct AppliedOutcomes {
   private struct Item {
     var request: RequestID
@@ -28,17 +28,17 @@ package struct AppliedOutcomes {
   }
 
   private var items: [Item] = []
-  /// Encoded replies. One more is packed here before its `end`.
+  /// The encoded replies. Append a reply here, then call `end`.
   var bytes = PackedBytes()
 
   package init() {}
 
   var count: Int { items.count }
 
-  /// The request that the outcome at `position` answers.
+  /// Returns the request id of the outcome at `position`.
   func request(_ position: Int) -> RequestID { items[position].request }
 
-  /// The outcome at `position`.
+  /// Decodes the outcome at `position`.
   func outcome(_ position: Int) -> AppliedOutcome {
     let item = items[position]
     return AppliedOutcome(
@@ -51,32 +51,32 @@ package struct AppliedOutcomes {
     bytes.removeAll()
   }
 
-  /// Notes that what was packed into `bytes` from `start` on is the answer to `request`.
+  /// Records the bytes from `start` onwards as the reply to `request`.
   @inline(__always)
   mutating func end(_ request: RequestID, index: UInt64, stamp: Int64, from start: Int) {
     items.append(
       Item(request: request, index: index, stamp: stamp, start: start, end: bytes.count))
   }
 
-  /// Adds a whole answer.
+  /// Appends an outcome whose reply is already encoded.
   mutating func append(_ request: RequestID, index: UInt64, stamp: Int64, reply: [UInt8]) {
     let start = bytes.count
     bytes.pack(atMost: reply.count) { packer in reply.withUnsafeBytes { packer.raw($0) } }
     end(request, index: index, stamp: stamp, from: start)
   }
 
-  /// The reply packed last, of the entry at `stamp`, as a value.
+  /// Decodes the most recent reply, which begins at `start`. `stamp` is its entry's timestamp.
   func reply(from start: Int, at stamp: Int64) -> Reply {
     Self.decode(bytes[start..<bytes.count], at: stamp)
   }
 
-  /// The reply packed last.
+  /// Calls `body` with the bytes of the most recent reply, which begins at `start`.
   @inline(__always)
   func withReply(from start: Int, _ body: (UnsafeRawBufferPointer) -> Void) {
     bytes.withBytes(start..<bytes.count, body)
   }
 
-  /// A recorded reply of the entry at `stamp` as a value.
+  /// Decodes a recorded reply. `stamp` is its entry's timestamp.
   static func decode(_ bytes: [UInt8], at stamp: Int64) -> Reply {
     do throws(WireError) {
       return try ReplyCodec.decode(bytes, at: stamp)

@@ -1,13 +1,13 @@
-// Coordinator+Reads: linearizable reads on every node, by read index (thesis, section 6.4).
+// Coordinator+Reads: linearizable reads on any node, using a read index (Raft thesis, section 6.4).
 //
-// Invariant: a ticket is reported ready once, after the applied batch that holds its read index; or failed once, after
-// the client's patience.
-// Not here: what is read (Node's publisher).
+// Invariant: each ticket completes exactly once. It is either ready, after the applied batch that
+// contains its read index, or it fails, at the latest after the request timeout.
+// Not here: executing the read (Node's publisher).
 
 import Raft
 
 extension Coordinator {
-  /// Asks for a linearizable read. It is confirmed with all other reads of the turn in one round.
+  /// Requests a linearizable read. All reads from one iteration share a confirmation round.
   public mutating func read(_ ticket: UInt64, _ now: Moment, _ effects: inout Effects) {
     guard isSound, reads.add(ticket, now.monotonic) else {
       effects.readsFailed.append(ticket)
@@ -15,7 +15,8 @@ extension Coordinator {
     }
   }
 
-  /// The own disk is full: reads fail that wait for what it does not take, or for a leader.
+  /// Fails the reads that are waiting for a disk write or for a leader. Call it when the local disk
+  /// is full.
   public mutating func failHeldReads(_ effects: inout Effects) {
     let reach = applied.hasRoom ? consensus.durableIndex.value : applied.handedOut
     effects.readsFailed += reads.takeHeld(above: reach, isLed: consensus.leader != nil)

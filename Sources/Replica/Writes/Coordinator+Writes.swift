@@ -1,24 +1,30 @@
-// Coordinator+Writes: from a client's submission to the log: pending, batched, proposed or forwarded.
+// Coordinator+Writes: the path of a write from submission to the log: admission, batching, and
+// proposing or forwarding.
 //
 // Invariants:
-//   * a write is handed over in the order in which it came, and again in that order after every change of leadership
-//   * a leader proposes a request once while it leads; `apply` is what makes repetitions harmless
-// Not here: answers (Coordinator+Apply).
+//   * Writes go to the leader in arrival order, and are resent in that order after each leader
+//     change.
+//   * A leader never has the same request in flight twice. `apply` makes any remaining duplicates
+//     harmless.
+// Not here: answering clients (Coordinator+Apply).
 
 import Raft
 import Schema
 import Wire
 
 extension Coordinator {
-  /// Outcomes expire by whole seconds, so time has to move no more often. Microseconds.
+  /// The interval between empty entries that expire outcomes, in microseconds. Outcomes expire at
+  /// whole seconds, so a shorter interval would not help.
   private static let expiryPause: Int64 = 1_000_000
-  /// How often clients hear of what happens by time alone. For a second after a change of a book it is each window:
-  /// the seconds of their books end at another one for each of them. Microseconds.
+  /// The interval between empty entries while clients wait for time-driven events, in microseconds.
+  /// For a second after an order book change there is one per depth window instead, because each
+  /// client's one-second interval can end in a different window.
   private static let watchedPause: Int64 = 1_000_000
-  /// How far the log's time moves between two entries while it is ahead of all clocks, and nobody writes. Microseconds.
+  /// The interval between empty entries while an idle log's time is ahead of all clocks, in
+  /// microseconds.
   private static let aheadPause: Int64 = 450_000
 
-  /// Writes of this node's clients. Each is answered once, now or in a later Effects.
+  /// Submits writes from local clients. Each is answered exactly once, in these or later effects.
   public mutating func submit(
     _ submissions: [Submission], _ now: Moment, _ effects: inout Effects
   ) {
@@ -29,21 +35,23 @@ extension Coordinator {
     }
   }
 
-  /// Puts a write into the pending table, or answers it at once. Its deadline goes into the log as it came: all copies
-  /// of a request must have one, or the refusal of one is forgotten while another may still run.
+  /// Adds a write to the pending table, or returns its outcome if that is already known.
+  ///
+  /// The deadline is logged unchanged. All copies of a request must share one deadline, or the
+  /// rejection of one copy could be forgotten while another can still execute.
   private mutating func admit(_ submission: Submission, _ now: Moment) -> Outcome? {
     let request = submission.request
     let id = request.header.requestID
     if let known = machine.outcome(of: id) {
-      // A state that is called wrong may remember a wrong answer.
+      // An unusable state may have recorded the wrong outcome.
       guard !needsState else { return .unknown }
       if machine.marker.stamp > request.header.deadline, planted.has(.deadlineBeforeDuplicates) {
         return .expired(index: machine.marker.applied.index.value)
       }
       return .reply(known.reply, index: known.index, stamp: known.stamp)
     }
-    // The log's time may have run ahead by more than outcomes are kept. Whether a copy was executed before is not known
-    // any more, and to call this one expired would read as if none had been.
+    // If the deadline is older than the outcome retention, an earlier copy may have been executed.
+    // Reporting the request as expired would wrongly imply that it was not.
     guard pending.contains(id) || machine.remembers(deadline: request.header.deadline) else {
       return .unknown
     }
@@ -52,11 +60,13 @@ extension Coordinator {
       return .refused(
         "this needs behaviour version \(needed): 'exctl settings behaviour \(needed)'")
     }
-    // A repetition of what is under way joins it, and is never refused as if nobody had seen it.
+    // A duplicate of an in-flight request joins it. It must never be rejected as overloaded, which
+    // would promise that it was not executed.
     let isRepetition = pending.contains(id) || queue.isInFlight(id)
     let refusal = isRepetition ? Outcome.unknown : .overloaded
-    // A command that cannot be read back would halt `apply` on every node for good. The edge bounds its fields; what it
-    // misses ends here, as a forwarded one ends at the leader (`take`).
+    // An undecodable command would permanently halt `apply` on every node. This check catches
+    // anything that the gateway's field limits miss. The leader checks forwarded writes too
+    // (`take`).
     let account = machine.account(of: request.header.key)
     guard pending.contains(id) || (mayTake(from: account) && CommandCodec.reads(request)) else {
       return refusal
@@ -71,9 +81,11 @@ extension Coordinator {
     return added == .full ? refusal : nil
   }
 
-  /// Whether new writes of the account are taken. Its share is checked here only, by each node for its own clients, and
-  /// not where the leader takes forwarded writes: what other nodes have under way may exceed the share by what may wait
-  /// there, while one account's refusal at the leader would hold up everybody after it.
+  /// Returns whether to accept new writes from `account`.
+  ///
+  /// Each node enforces the account quota only for its own clients, so an account can exceed it by
+  /// the writes pending on other nodes. The leader does not check forwarded writes, because
+  /// rejecting one would block all writes queued behind it.
   private func mayTake(from account: AccountID) -> Bool {
     guard !health.refusesWrites, isSound, !lacksSpace, machine.agreement.divided == nil,
       machine.duplicatesCount + pending.count < settings.duplicatesMax,
@@ -86,16 +98,16 @@ extension Coordinator {
       && usage.replyBytes < settings.duplicateBytesMax / share
   }
 
-  /// Whether the duplicate table holds enough that an account's writes may be refused.
+  /// Whether the duplicate table is full enough that an account could be over its quota.
   var mayRefuse: Bool {
     machine.duplicatesCount >= settings.duplicatesMax / settings.accountShare
       || machine.duplicateBytes >= settings.duplicateBytesMax / settings.accountShare
   }
 
-  // MARK: The end of a turn
+  // MARK: Flushing
 
-  /// Ends a turn: applies, proposes or forwards what came in, asks for reads, hands out applied batches and ready
-  /// reads.
+  /// Ends an iteration: applies committed entries, proposes or forwards new writes, requests read
+  /// indexes, and emits applied batches and ready reads.
   public mutating func flush(_ now: Moment, _ effects: inout Effects) {
     applyCommitted(&effects)
     clock.follow(stamp: machine.marker.stamp, now)
@@ -109,7 +121,7 @@ extension Coordinator {
       forwardPending(now, &effects)
     }
     applyCommitted(&effects)
-    // Before anything is answered, here or at the next tick.
+    // This must run before any further responses, here or in the next tick.
     watchState(&effects)
     flushReports(now, &effects)
     answerMemberChanges(&effects)
@@ -117,12 +129,14 @@ extension Coordinator {
     reportCompaction(&effects)
   }
 
-  /// True if this node leads and has applied an entry of its own term, and so knows everything before it.
+  /// Whether this node may propose: it is the leader and has applied an entry of its own term, and
+  /// therefore all earlier entries.
   var mayPropose: Bool {
     consensus.role == .leader && machine.marker.applied.term == consensus.term && may(.propose)
   }
 
-  /// Own pending writes join the queue, all of them after a change of leadership.
+  /// Adds local pending writes to the proposal queue. After a leader change, all of them are added
+  /// again.
   private mutating func enqueuePending(_ now: Moment, _ effects: inout Effects) {
     handOver(to: RoleChange(role: .leader, term: consensus.term, leader: identity.id))
     guard pending.hasUnsent else { return }
@@ -138,12 +152,12 @@ extension Coordinator {
     for id in early { answer(id, .reply(.done, index: 0, stamp: 0), &effects) }
   }
 
-  /// Notes to whom pending writes go; if that changed, all go again.
+  /// Records the current leader, and resends all pending writes if it changed.
   private mutating func handOver(to leadership: RoleChange) {
     if forwarding.handOver(to: leadership) { repeatPending() }
   }
 
-  /// A planted fault's request id.
+  /// Returns a different request id, for the injected bug `freshRequestIDs`.
   private static func renamed(_ id: RequestID) -> RequestID {
     RequestID(id.words.0, id.words.1, ~id.words.2, id.words.3)
   }
@@ -168,10 +182,12 @@ extension Coordinator {
     }
   }
 
-  /// Moves the log's time when something waits for it and nothing else moves it: a depth window, clients who watch
-  /// candles and tickers, a countdown that has run out, or recorded outcomes that have to expire before writes can be
-  /// taken again, which are what else moves it; or all nodes, and those that start again, because no clock tells them
-  /// the time that the log has reached.
+  /// Proposes an empty entry to advance the log's time on an idle cluster, if:
+  ///   * a depth window must be closed;
+  ///   * clients are waiting for candles or tickers;
+  ///   * a countdown has expired;
+  ///   * recorded outcomes must expire before new writes can be accepted; or
+  ///   * the log's time is ahead of all clocks, so other nodes can learn it only from entries.
   private mutating func proposeTick(_ now: Moment, _ effects: inout Effects) {
     let windowEnd = machine.marker.windowEnd
     let stamp = nextStamp(now)
@@ -183,7 +199,7 @@ extension Coordinator {
     let isSettled = last >= lastWindowEnd + Self.watchedPause - window
     let pause = isSettled ? Self.watchedPause : window
     let isWatched = health.isTimeWatched && stamp / pause > last / pause
-    // One that leaves something to do wants another entry, once this one is applied.
+    // If an entry leaves countdown work unfinished, propose another once it has been applied.
     let endsCountdown =
       lastStamp <= machine.marker.stamp && machine.exchange.nextCountdown ?? .max <= stamp
     let makesRoom = mayRefuse && moved >= Self.expiryPause
@@ -218,7 +234,7 @@ extension Coordinator {
     while pending.hasUnsent { forwardOnce(to: leader, now, &effects) }
   }
 
-  /// Everything that waits goes to the leader once more, in order: some of it may be lost.
+  /// Resends all pending writes to the leader in order, because some may have been lost.
   mutating func repeatPending() {
     pending.rewind()
     forwarding.restart()
@@ -241,8 +257,8 @@ extension Coordinator {
     effects.send(.forward(forward), to: leader, now)
   }
 
-  /// A follower's writes. What has no room is dropped with all that follows it, and so is what follows a lost message,
-  /// until the follower repeats everything: nothing overtakes what was sent before it.
+  /// Queues writes forwarded by a follower. To preserve their order, all writes after a lost
+  /// message or a full queue are dropped until the follower resends everything.
   mutating func take(
     _ forward: PeerMessage.Forward, from peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {

@@ -1,39 +1,42 @@
-// DuplicateTable: the recorded outcome of every recent request, so that a repetition is answered and not executed.
+// DuplicateTable: records the outcome of every recent request, so that a retry gets the original
+// reply instead of executing again.
 //
 // Invariants:
-//   * what is recorded and when it is forgotten depends on the log alone: an outcome is kept until
-//     stamp > deadline + `keep`, never evicted early (the leader refuses new writes before the table fills)
-//   * rows: the outcomes of an entry share one, or a few; it stays as it is until the last of them is forgotten, and
-//     those that expired before are known by their deadlines; `hash` is the sum of the hashes of the rows, whether or
-//     not they are stored already
-//   * an entry's outcomes are sealed before anything else happens
-//   * every record stands in exactly one bucket of `wheel`, the one of its expiry second
-//   * `usage` is what each account's records amount to; an account without records is not in it
-// Not here: where outcomes lie (OutcomeMemory), their bytes (OutcomeRows), when to look something up (StateMachine),
-// and the limits at which new writes are refused (Coordinator).
+//   * The contents depend only on the log. An outcome is retained until the log's time passes its
+//     deadline plus `keep`. It is never evicted early; the leader rejects new writes before the
+//     table fills.
+//   * The outcomes of one entry share one or a few rows. A row is immutable and is deleted when its
+//     last outcome expires. Expired outcomes in a live row are recognised by their deadlines.
+//   * `hash` is the sum of all row hashes, including rows that are not stored yet.
+//   * An entry's outcomes are sealed before any other operation.
+//   * Each record is in exactly one bucket of `wheel`, the one for its expiry second.
+//   * `usage` holds the totals of each account's records.
+// Not here: the memory layout (OutcomeMemory), the row format (OutcomeRows), when to look up a
+// request (StateMachine), and the limits on new writes (Coordinator).
 
 import Schema
 import Wire
 
-/// Request id -> outcome. Replicated state.
+/// Maps request ids to outcomes. Part of the replicated state.
 struct DuplicateTable: ~Copyable {
-  /// How long past its deadline an outcome is kept. Microseconds.
+  /// The retention of an outcome past its deadline, in microseconds.
   static let keep: Int64 = 60_000_000
-  /// How long an outcome without deadline (`.max`) is kept past its stamp. Microseconds. Any other is
-  /// kept until its own deadline, however far the log's time is behind it: a request that came too
-  /// early would run later otherwise.
+  /// The time after its entry's timestamp that serves as the deadline of a request without one
+  /// (`.max`), in microseconds. Explicit deadlines are never capped, however distant: otherwise a
+  /// request rejected as too early could execute later.
   static let horizon: Int64 = 600_000_000
-  /// One bucket a second. What expires later than a turn of the wheel is looked at once a turn.
+  /// The number of one-second buckets in the timing wheel. A record that expires later is revisited
+  /// once per revolution.
   private static let wheelSize = 1024
 
-  /// An outcome.
+  /// A recorded outcome.
   struct Record: Equatable {
     var index: UInt64
     var stamp: Int64
     var deadline: Int64
-    /// Whose request it was.
+    /// The account that made the request.
     var account: AccountID
-    /// As `ReplyCodec` encodes it.
+    /// The reply, encoded by `ReplyCodec`.
     var reply: [UInt8]
   }
 
@@ -42,25 +45,25 @@ struct DuplicateTable: ~Copyable {
     var last: Int32 = -1
   }
 
-  /// What one account's records amount to.
+  /// The number of an account's records, and the total size of their replies.
   struct Usage: Equatable, BitwiseCopyable {
     var count = 0
     var replyBytes = 0
   }
 
   private var memory = OutcomeMemory()
-  /// The first and the last outcome of each second, or -1; linked by `StoredOutcome.next`.
+  /// The timing wheel. Each bucket is a list linked by `StoredOutcome.next`, with -1 for empty.
   private var wheel: List<Bucket>
-  /// Everything that expires in this second or before is gone.
+  /// The last second whose expired records have been removed.
   private var swept: Int64 = Int64.min
   private var dirty = RowBatch()
-  /// The entry whose outcomes were recorded last, and how many rows it has.
+  /// The index and timestamp of the entry recorded last, and the number of rows that it has.
   private var lastIndex: UInt64 = 0
   private var lastStamp = Int64.min
   private var nextPart: UInt32 = 0
-  /// By `usageIndex(of:)`.
+  /// The usage of each account, indexed by `usageIndex(of:)`.
   private var usage = List<Usage>()
-  /// Bytes of all recorded replies.
+  /// The total size of all recorded replies.
   private(set) var replyBytes = 0
   /// The sum of the row hashes.
   private(set) var hash: UInt128 = 0
@@ -69,8 +72,9 @@ struct DuplicateTable: ~Copyable {
     wheel = List(repeating: Bucket(), count: Self.wheelSize)
   }
 
-  /// Rebuilds the table from its rows; `stamp` is that of the applied marker, and no account is at or above `accounts`.
-  /// The rows may be damaged: whether they add up is known only once all are read.
+  /// Rebuilds the table from its rows. `stamp` is the applied marker's timestamp, and all account
+  /// ids must be below `accounts`. Each row is validated, because the state hash can be checked
+  /// only after all rows are read.
   init(loading rows: any RowReader, stamp: Int64, accounts: AccountID) throws {
     self.init()
     swept = Self.second(stamp)
@@ -135,13 +139,13 @@ struct DuplicateTable: ~Copyable {
 
   var count: Int { memory.count }
 
-  /// The recorded outcome of `id`.
+  /// Returns the recorded outcome of `id`, if any.
   func record(_ id: RequestID) -> Record? {
     let slot = memory.find(id)
     return slot < 0 ? nil : record(at: slot)
   }
 
-  /// Where the outcome of `id` is, or -1.
+  /// Returns the slot of the outcome of `id`, or -1 if there is none.
   @inline(__always)
   func find(_ id: RequestID) -> Int32 { memory.find(id) }
 
@@ -149,7 +153,7 @@ struct DuplicateTable: ~Copyable {
   @inline(__always)
   func fetch(_ id: RequestID) { memory.fetch(id) }
 
-  /// The outcome in a slot that `find` answered.
+  /// Decodes the outcome in a slot returned by `find`.
   func record(at slot: Int32) -> Record {
     let group = memory.group(of: slot)
     do throws(WireError) {
@@ -166,23 +170,23 @@ struct DuplicateTable: ~Copyable {
     }
   }
 
-  /// True if an outcome of `id` is recorded.
+  /// Returns whether an outcome is recorded for `id`.
   @inline(__always)
   func holds(_ id: RequestID) -> Bool { memory.find(id) >= 0 }
 
-  /// True if an outcome of a request with this deadline, or a later one, would still be here: of a request that is not
-  /// recorded this says that it was not executed so far.
+  /// Returns whether an outcome with this deadline would still be retained. If so, a request
+  /// without a record has not been executed.
   func remembers(deadline: Int64) -> Bool {
     Self.expiry(deadline: deadline) > swept
   }
 
-  /// What the account's records amount to.
+  /// Returns the account's usage of the table.
   func usage(of account: AccountID) -> Usage {
     let index = Int(Self.usageIndex(of: account))
     return index < usage.count ? usage[index] : Usage()
   }
 
-  /// Records an outcome by itself, unless it would be forgotten at once.
+  /// Records an outcome in a row of its own, unless it has already expired.
   mutating func put(_ id: RequestID, _ record: Record) {
     precondition(memory.find(id) < 0, "an outcome is recorded once")
     seal()
@@ -194,7 +198,8 @@ struct DuplicateTable: ~Copyable {
     seal()
   }
 
-  /// Records an outcome of an entry, of an id that `find` did not find. `seal` follows the entry's last one.
+  /// Records the outcome of a request that is not in the table yet. Call `seal` after the entry's
+  /// last outcome.
   @inline(__always)
   mutating func put(
     new id: RequestID, index: UInt64, stamp: Int64, deadline: Int64, account: AccountID,
@@ -214,7 +219,7 @@ struct DuplicateTable: ~Copyable {
     count(slot, expiry)
   }
 
-  // Begins a row.
+  // Starts a new row.
   @inline(never)
   private mutating func begin(_ index: UInt64, _ stamp: Int64) {
     seal()
@@ -228,7 +233,7 @@ struct DuplicateTable: ~Copyable {
     nextPart += 1
   }
 
-  /// Ends the row that outcomes are added to, if there is one.
+  /// Completes the open row, if there is one.
   mutating func seal() {
     guard memory.open >= 0 else { return }
     let (group, bytes) = memory.openBytes()
@@ -243,7 +248,7 @@ struct DuplicateTable: ~Copyable {
     (UInt64(truncatingIfNeeded: hash >> 64), UInt64(truncatingIfNeeded: hash))
   }
 
-  // Links a new record and adds it to what its account uses.
+  // Adds a new record to the timing wheel and to its account's usage.
   @inline(__always)
   private mutating func count(_ slot: Int32, _ expiry: Int64) {
     link(slot, Self.bucket(expiry))
@@ -263,7 +268,7 @@ struct DuplicateTable: ~Copyable {
     wheel[bucket].last = slot
   }
 
-  /// Forgets what expired at `stamp`. Stamps never decrease.
+  /// Removes the outcomes that have expired at `stamp`. Timestamps never decrease.
   mutating func advance(to stamp: Int64) {
     let target = Self.second(stamp)
     guard target > swept else { return }
@@ -279,7 +284,7 @@ struct DuplicateTable: ~Copyable {
   private mutating func sweep(_ bucket: Int, upTo second: Int64) {
     var slot = wheel[bucket].first
     wheel[bucket] = Bucket()
-    // Prefetches what is forgotten after the next one.
+    // Prefetch the next two records while processing the current one.
     var ahead = slot >= 0 ? memory[slot].next : -1
     while slot >= 0 {
       let next = memory[slot].next
@@ -316,10 +321,10 @@ struct DuplicateTable: ~Copyable {
     }
   }
 
-  /// Adds the rows that changed since the last call.
+  /// Moves the rows changed since the last call into `batch`.
   mutating func collectRows(into batch: inout RowBatch) { batch.take(&dirty) }
 
-  /// The first second in which a record may be gone: strictly after deadline + keep.
+  /// Returns the first second in which a record may be removed, strictly after deadline + keep.
   private static func expiry(stamp: Int64, deadline: Int64) -> Int64 {
     expiry(deadline: deadline == .max ? stamp + horizon : deadline)
   }
@@ -334,7 +339,7 @@ struct DuplicateTable: ~Copyable {
     Int(truncatingIfNeeded: second & Int64(wheelSize - 1))
   }
 
-  // The venue's own accounts first, then the customers, who are numbered without gaps.
+  // The exchange's own accounts come first, then the customers, whose ids are consecutive.
   private static func usageIndex(of account: AccountID) -> UInt32 {
     if account < AccountID.firstCustomer { return UInt32(min(account.value, 3)) }
     return UInt32(account.value - AccountID.firstCustomer.value) + 4

@@ -1,43 +1,48 @@
-// EntryPayload: the bytes of a command entry.
+// EntryPayload: the encoding of a command entry.
 //
-// Format (big-endian): version u16 (1 or 2), behaviour u16, stamp i64, count u32, then `count` framed requests
-// (CommandCodec); version 2 adds system entries (SystemEntry).
-// Invariants: at most `commandsMax` requests; decoding is bounded and never traps; an unknown version or behaviour is
-// an error of its own, because it must halt `apply` (this program is too old) and never refuse.
-// Not here: what a request does, and who chooses the stamp (ClusterClock, Coordinator).
+// Format (big-endian): version u16 (1 or 2), behaviour u16, timestamp i64, count u32, then `count`
+// framed requests (CommandCodec). Version 2 appends system entries (SystemEntry).
+// Invariants:
+//   * An entry has at most `commandsMax` requests. Decoding is bounded and never traps.
+//   * An unknown version or behaviour is a distinct error. It means that this binary is too old, so
+//     it must halt `apply` instead of rejecting the requests.
+// Not here: the effect of a request, and choosing the timestamp (ClusterClock, Coordinator).
 
 import Schema
 import Wire
 
-/// The contents of a command entry. Without requests it is a tick: it only moves the log's time.
+/// The contents of a command entry. An entry without requests is a tick, which only advances the
+/// log's time.
 public struct EntryPayload: Sendable {
-  /// The behaviours of the state machine that this program can apply.
+  /// The values of the `behaviour` field that this binary supports.
   public static let behaviours: ClosedRange<UInt16> = 1...1
   static let versions: ClosedRange<UInt16> = 1...2
-  /// The most requests in one entry.
+  /// The maximum number of requests in an entry.
   public static let commandsMax = 4096
-  /// Stamps from 1970 to beyond the year 4000: far from any overflow in sums.
+  /// The valid timestamps: from 1970 to beyond the year 4000, and small enough that sums cannot
+  /// overflow.
   static let stamps: Range<Int64> = 0..<(1 << 56)
-  /// Bytes before the first request.
+  /// The size of the header before the first request.
   static let headerBytes = 16
 
   /// The behaviour under which the entry is applied.
   public var behaviour: UInt16
-  /// The log's time in microseconds since 1970; never decreases from entry to entry.
+  /// The entry timestamp, in microseconds since 1970. It never decreases along the log.
   public var stamp: Int64
   public var requests: [Request]
-  /// What the replicas themselves say; empty in version 1.
+  /// The records written by the replicas themselves. Empty in version 1.
   public var systemEntries: [SystemEntry]
 
-  /// Why a payload cannot be applied.
+  /// The reason why a payload cannot be applied.
   public enum Fault: Error, Equatable, Sendable {
-    /// Written by a newer program.
+    /// The payload was written by a newer binary.
     case unknownVersion(UInt16)
     case unknownBehaviour(UInt16)
     case malformed(WireError)
   }
 
-  /// Joins encoded requests and system entries to a payload; of version 1 if there are no system entries.
+  /// Builds a payload from encoded requests and system entries. Uses version 1 if there are no
+  /// system entries.
   public static func encode(
     stamp: Int64, behaviour: UInt16 = 1, requests: [[UInt8]], systemEntries: [SystemEntry] = []
   ) -> [UInt8] {
@@ -59,21 +64,22 @@ public struct EntryPayload: Sendable {
     return writer.bytes
   }
 
-  /// The stamp of the entry with this payload, without reading the rest; `nil` if there is none.
+  /// Reads only the timestamp of a payload. Returns `nil` if the payload is too short.
   public static func stamp(of payload: [UInt8]) -> Int64? {
     var reader = ByteReader(payload)
     guard (try? reader.u32()) != nil, let stamp = try? reader.i64() else { return nil }
     return stamp
   }
 
-  /// Reads a whole payload before anything of it is applied.
+  /// Decodes a complete payload.
   public init(decoding bytes: [UInt8]) throws(Fault) {
     var batch = RequestBatch()
     self = try Self.decode(bytes, into: &batch)
     requests = (0..<batch.count).map { batch[$0] }
   }
 
-  /// The same, with the requests in `batch`, which is emptied first, and not in the answer.
+  /// Decodes a payload, replacing the contents of `batch` with its requests. The result's
+  /// `requests` is empty.
   static func decode(
     _ bytes: [UInt8], into batch: inout RequestBatch
   ) throws(Fault) -> EntryPayload {
@@ -106,7 +112,7 @@ public struct EntryPayload: Sendable {
     self.systemEntries = systemEntries
   }
 
-  // All before the system entries.
+  // The header fields, and the offset at which the system entries start.
   private struct Head {
     var version: UInt16
     var behaviour: UInt16
@@ -140,7 +146,7 @@ public struct EntryPayload: Sendable {
     return systemEntries
   }
 
-  /// Names an unknown version or behaviour as such.
+  /// Distinguishes an unknown version or behaviour from a malformed payload.
   private static func fault(_ error: WireError, _ bytes: [UInt8]) -> Fault {
     var reader = ByteReader(bytes)
     guard let version = try? reader.u16() else { return .malformed(error) }
@@ -168,14 +174,14 @@ extension EntryPayload.Fault: CustomStringConvertible {
 }
 
 extension Request {
-  /// As it stands in the log.
+  /// The request as encoded in the log.
   var encoded: [UInt8] {
     var writer = ByteWriter(capacity: 256)
     CommandCodec.encode(self, into: &writer)
     return writer.bytes
   }
 
-  /// `nil` if the bytes are not one whole request.
+  /// Decodes a request, or returns `nil` unless the bytes are exactly one valid request.
   init?(encoded bytes: [UInt8]) {
     var reader = ByteReader(bytes)
     guard let request = try? CommandCodec.decode(&reader), reader.left == 0 else { return nil }

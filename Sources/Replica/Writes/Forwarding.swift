@@ -1,26 +1,27 @@
-// Forwarding: in which order writes go from a follower to the leader, so that nothing overtakes what was lost.
+// Forwarding: keeps forwarded writes in order, so that later writes cannot overtake lost ones.
 //
-// A follower numbers its messages. Whenever it repeats everything that waits, a new epoch begins at number 0. The
-// leader takes the messages of an epoch without a gap, and keeps a few that came early.
+// A follower numbers its messages. Each time it resends its pending writes, it starts a new epoch
+// at number 0. The leader accepts an epoch's messages in sequence, and buffers a few that arrive
+// early.
 //
 // Invariants:
-//   * the leader takes nothing of an epoch after a message that it did not take
-//   * an epoch that is over is never taken again
-// Not here: which writes wait (PendingTable), and when they are sent (Coordinator+Writes).
+//   * Once the leader drops a message, it accepts no later message of that epoch.
+//   * The leader never accepts a message from a superseded epoch.
+// Not here: the pending writes (PendingTable), and when they are sent (Coordinator+Writes).
 
 import Raft
 import Wire
 
-/// Both ends of forwarding: what this node sends, and how far it has taken what the peers send.
+/// The sequence state for both outgoing and incoming forwarded writes.
 struct Forwarding {
   var planted = Planted<ReplicaBug>()
-  /// The leadership to which pending writes were handed over last.
+  /// The leader and term to which pending writes were last sent.
   private(set) var handedTo: RoleChange?
-  /// Drawn at random by this process: it tells its messages from those of an earlier one.
+  /// A random id that distinguishes this process's messages from those of an earlier one.
   let boot: UInt64
   private var epoch: UInt32 = 0
   var number: UInt32 = 0
-  /// The next message begins an epoch.
+  /// Whether the next message starts a new epoch.
   private var restarts = true
   private var streams: [ForwardStream] = []
 
@@ -28,20 +29,21 @@ struct Forwarding {
 
   // MARK: Sending
 
-  /// Notes to whom pending writes go. Returns whether that changed: then all have to go again.
+  /// Records the current leader and returns whether it changed. If so, all pending writes must be
+  /// resent.
   mutating func handOver(to leadership: RoleChange) -> Bool {
     guard handedTo != leadership else { return false }
     handedTo = leadership
     return true
   }
 
-  /// Everything that waits is repeated from the next message on.
+  /// Starts a new epoch with the next message, for resending all pending writes.
   mutating func restart() { restarts = true }
 
-  /// Numbers end, and only another epoch begins anew.
+  /// Whether a new epoch is needed to keep the message number from overflowing.
   var needsEpoch: Bool { number > .max / 2 }
 
-  /// The next message to the leader.
+  /// Returns the next message to the leader, containing `requests`.
   mutating func message(_ requests: [[UInt8]]) -> PeerMessage.Forward {
     if restarts {
       restarts = false
@@ -52,14 +54,14 @@ struct Forwarding {
     return PeerMessage.Forward(boot: boot, epoch: epoch, number: number, requests: requests)
   }
 
-  // MARK: Taking
+  // MARK: Receiving
 
-  /// Whether the message is the next one of its stream, or begins it anew.
+  /// Returns whether to accept a message: it must be next in its epoch, or start a new one.
   mutating func follows(_ forward: PeerMessage.Forward, of peer: NodeID) -> Bool {
     let slot = streams.firstIndex { $0.peer == peer }
     if let slot, streams[slot].boot == forward.boot {
       let stream = streams[slot]
-      // An epoch that is over: what was sent later has repeated it.
+      // Drop a message from an old epoch. The newer epoch resends its writes.
       guard forward.epoch >= stream.epoch else { return false }
       if forward.epoch == stream.epoch {
         guard forward.number == stream.next || planted.has(.forwardsOvertake) else {
@@ -77,31 +79,31 @@ struct Forwarding {
     return true
   }
 
-  /// The peer's next message, if it came early.
+  /// Removes and returns the peer's next message, if it was buffered.
   mutating func takeEarly(of peer: NodeID) -> PeerMessage.Forward? {
     guard let slot = streams.firstIndex(where: { $0.peer == peer }) else { return nil }
     return streams[slot].takeEarly()
   }
 
-  /// Something of the peer had no room: nothing more of this epoch is taken.
+  /// Drops the rest of the peer's epoch, because one of its writes could not be queued.
   mutating func interrupt(_ peer: NodeID) {
     for slot in streams.indices where streams[slot].peer == peer { streams[slot].next = nil }
   }
 
-  /// The peer has a new connection, and begins anew.
+  /// Resets the peer's stream after it reconnects.
   mutating func forget(_ peer: NodeID) { streams.removeAll { $0.peer == peer } }
 
   mutating func forgetAll() { streams.removeAll() }
 }
 
-/// How far a peer's forwarded writes came without a gap.
+/// The position in one peer's stream of forwarded writes.
 private struct ForwardStream {
   var peer: NodeID
   var boot: UInt64
   var epoch: UInt32
-  /// The message that may be taken next; `nil`: none before a new epoch.
+  /// The next message number to accept, or `nil` to wait for a new epoch.
   var next: UInt32?
-  /// Messages that came before one that was sent earlier; a few.
+  /// A few buffered messages that arrived out of order.
   var early: [PeerMessage.Forward] = []
 
   init(peer: NodeID, boot: UInt64, epoch: UInt32, next: UInt32) {
@@ -118,7 +120,7 @@ private struct ForwardStream {
     early.append(forward)
   }
 
-  /// The next message, if it came early.
+  /// Removes and returns the next message, if it was buffered.
   mutating func takeEarly() -> PeerMessage.Forward? {
     guard let next, let i = early.firstIndex(where: { $0.number == next }) else { return nil }
     self.next = next + 1

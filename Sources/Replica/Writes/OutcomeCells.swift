@@ -1,27 +1,27 @@
-// OutcomeCells: memory for the bytes of recorded outcomes, in cells of few sizes.
+// OutcomeCells: a size-class allocator for the rows of recorded outcomes.
 //
-// Invariant: a cell belongs to one group, or stands in the list of free cells of its size.
-// Not here: what lies in them (OutcomeMemory).
+// Invariant: each cell either belongs to one group or is on the free list of its size class.
+// Not here: the contents of the cells (OutcomeMemory).
 
 import Wire
 
-/// Cells for the bytes of groups: sizes in steps of 16 bytes up to 1 KiB and of 256 up to 4 KiB, out of large pages;
-/// what is longer lies by itself.
+/// Allocates cells from large pages. Size classes grow in steps of 16 bytes up to 1 KiB, and of 256
+/// bytes up to 4 KiB. Larger cells are allocated individually.
 struct OutcomeCells: ~Copyable {
   private static let step = 16
   private static let smallMax = 1024
   private static let largeStep = 256
   static let cellMax = 4096
-  /// The first pages are small, so that a small exchange does not need a large one.
+  /// The first few pages are small, to save memory on a small exchange.
   private static let pageBytes = 1 << 18
   private static let smallPages = 8
   private static let largePageBytes = 1 << 21
 
   private var pages: [UnsafeMutablePointer<UInt8>] = []
-  /// What is left of the last of them.
+  /// The unused part of the last page.
   private var page: UnsafeMutableRawPointer
   private var pageLeft = 0
-  /// The first free cell of each size; a free cell begins with the address of the next.
+  /// The head of each size class's free list. A free cell stores the address of the next one.
   private var freeCells = List<UnsafeMutableRawPointer?>(
     repeating: nil, count: OutcomeCells.kind(OutcomeCells.cellMax) + 1)
 
@@ -48,7 +48,7 @@ struct OutcomeCells: ~Copyable {
     for (number, page) in pages.enumerated() { Memory.give(page, Self.bytes(ofPage: number)) }
   }
 
-  /// Copies bytes into a cell.
+  /// Copies `bytes` into a new cell and returns the cell.
   mutating func store(_ bytes: UnsafeRawBufferPointer) -> UnsafeMutableRawPointer {
     let cell = take(bytes.count)
     if let start = bytes.baseAddress { cell.copyMemory(from: start, byteCount: bytes.count) }
@@ -69,7 +69,7 @@ struct OutcomeCells: ~Copyable {
     if count > cellMax { cell.deallocate() }
   }
 
-  /// Counts the sizes.
+  /// Returns the size class for `count` bytes.
   private static func kind(_ count: Int) -> Int {
     if count <= smallMax { return max(1, (count + step - 1) / step) }
     return smallMax / step + (count - smallMax + largeStep - 1) / largeStep

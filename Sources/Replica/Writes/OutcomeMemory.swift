@@ -1,46 +1,49 @@
-// OutcomeMemory: where the duplicate table keeps its outcomes: the bytes of the outcomes of an entry together, as its
-// row has them, a plain record an outcome that says where in there it is, and an open-addressing index by request id.
+// OutcomeMemory: the in-memory storage of the duplicate table.
 //
-// Invariants: a live record stands in the index exactly once and belongs to one group; the bytes of a group stay until
-// the last of its records is given back; at most one group is open, and only to that one is added; nothing here is
-// moved or counted per use, and what is given back is used again.
-// Not here: what is kept and for how long (DuplicateTable), what the bytes say (OutcomeRows).
+// A group holds the encoded outcomes of one row. A fixed-size record locates each outcome within
+// its group, and an open-addressing index maps request ids to records.
+// Invariants:
+//   * A live record appears in the index exactly once and belongs to one group.
+//   * A group's bytes are kept until its last record is removed.
+//   * At most one group is open, and outcomes are added only to that group.
+//   * Access involves no copying or reference counting, and freed memory is reused.
+// Not here: retention (DuplicateTable), and the encoding (OutcomeRows).
 
 import Schema
 import Wire
 
-/// A recorded outcome, without its bytes.
+/// The metadata of a recorded outcome. Its bytes are stored in its group.
 struct StoredOutcome: BitwiseCopyable {
-  /// Some bits of the request's id.
+  /// A 32-bit hash of the request id.
   var tag: UInt32
   var group: Int32
-  /// Where it begins within its group's bytes.
+  /// The offset of the outcome in its group's bytes.
   var offset: UInt32
   var replyCount: UInt32
-  /// The first second in which it is gone; all ones: much later.
+  /// The second in which the outcome expires, clamped to `UInt32.max`.
   var expiry: UInt32
-  /// The index of its account.
+  /// The account's index in the usage table.
   var account: UInt32
-  /// The next one that expires in the same second, or -1.
+  /// The next record in the same timing wheel bucket, or -1.
   var next: Int32 = -1
 }
 
-/// Outcomes of one entry that are stored as one row.
+/// The outcomes of one entry that are stored in one row.
 struct OutcomeGroup: BitwiseCopyable {
   var index: UInt64
   var part: UInt32
-  /// How many of its outcomes are kept still.
+  /// The number of its outcomes that are still retained.
   var live: UInt32 = 0
-  /// The value of its row.
+  /// The row's value.
   var bytes: UnsafeMutableRawPointer?
   var count: UInt32 = 0
-  /// The next free one, or -1.
+  /// The next group on the free list, or -1.
   var next: Int32 = -1
-  /// Of its row.
+  /// The row's hash.
   var hash: (UInt64, UInt64) = (0, 0)
 }
 
-/// Groups, records and index.
+/// Stores the groups, their records and the index.
 struct OutcomeMemory: ~Copyable {
   private static let vacant: UInt64 = 0xFFFF_FFFF
 
@@ -48,15 +51,16 @@ struct OutcomeMemory: ~Copyable {
   private var free: Int32 = -1
   private var groups = List<OutcomeGroup>()
   private var freeGroup: Int32 = -1
-  /// The group to which outcomes are added, or -1. Its bytes are `building`.
+  /// The group that is being filled, or -1. Its bytes are in `building`.
   private(set) var open: Int32 = -1
   private var building: UnsafeMutableRawPointer
   private var buildingCapacity = 8192
-  /// How many bytes the open group has.
+  /// The number of bytes in the open group.
   private(set) var openCount = 0
-  /// How many outcomes it has.
+  /// The number of outcomes in the open group.
   private var openLive: UInt32 = 0
-  /// Upper half: some bits of the id. Lower half: the slot, or all ones.
+  /// The index. Each bucket holds a tag in its upper half and a slot in its lower half (all ones if
+  /// vacant).
   private var buckets: UnsafeMutablePointer<UInt64>
   private var bits: UInt32
   private var mask: Int
@@ -85,11 +89,11 @@ struct OutcomeMemory: ~Copyable {
     @inline(__always) _modify { yield &records[Int(slot)] }
   }
 
-  /// The group that a record belongs to.
+  /// Returns the group that contains a record.
   @inline(__always)
   func group(of slot: Int32) -> OutcomeGroup { groups[Int(records[Int(slot)].group)] }
 
-  /// Where the bytes of a record's outcome begin, and how many its group has from there on.
+  /// Returns the group's bytes from the start of the record's outcome onwards.
   @inline(__always)
   func bytes(_ slot: Int32) -> UnsafeRawBufferPointer {
     let offset = Int(records[Int(slot)].offset)
@@ -111,7 +115,7 @@ struct OutcomeMemory: ~Copyable {
   @inline(__always)
   func fetch(record slot: Int32) { records.prefetch(Int(slot)) }
 
-  /// The record of `id`, or -1.
+  /// Returns the slot of the record for `id`, or -1 if there is none.
   @inline(__always)
   func find(_ id: RequestID) -> Int32 {
     let tag = Self.tag(id)
@@ -128,9 +132,9 @@ struct OutcomeMemory: ~Copyable {
   }
 }
 
-// Groups.
+// Adding and removing groups and records.
 extension OutcomeMemory {
-  /// Opens a group: what `head` writes comes first, at most `limit` bytes; it answers how many.
+  /// Opens a group. `head` writes its header of at most `limit` bytes and returns the size.
   mutating func openGroup(
     index: UInt64, part: UInt32, atMost limit: Int, head: (UnsafeMutableRawPointer) -> Int
   ) {
@@ -142,7 +146,8 @@ extension OutcomeMemory {
     open = takeGroup(OutcomeGroup(index: index, part: part, bytes: building))
   }
 
-  /// Adds an outcome to the open group: what `body` writes, at most `limit` bytes; it answers how many.
+  /// Adds an outcome to the open group and returns its slot. `body` writes at most `limit` bytes
+  /// and returns the size.
   @inline(__always)
   mutating func add(
     _ id: RequestID, expiry: UInt32, account: UInt32, replyCount: Int, atMost limit: Int,
@@ -161,12 +166,12 @@ extension OutcomeMemory {
         replyCount: UInt32(truncatingIfNeeded: replyCount), expiry: expiry, account: account))
   }
 
-  /// The open group and its bytes.
+  /// Returns the open group and its bytes.
   func openBytes() -> (group: OutcomeGroup, bytes: UnsafeRawBufferPointer) {
     (groups[Int(open)], UnsafeRawBufferPointer(start: building, count: openCount))
   }
 
-  /// Ends the open group: its bytes go where they stay.
+  /// Closes the open group and copies its bytes to permanent storage.
   mutating func close(hash: (UInt64, UInt64)) {
     let group = Int(open)
     groups[group].bytes = cells.store(UnsafeRawBufferPointer(start: building, count: openCount))
@@ -176,7 +181,7 @@ extension OutcomeMemory {
     open = -1
   }
 
-  /// Adds a group that was closed before, with a copy of its bytes. Answers it.
+  /// Adds a closed group from a copy of its stored row, and returns the group's slot.
   mutating func load(
     index: UInt64, part: UInt32, bytes: UnsafeRawBufferPointer, hash: (UInt64, UInt64)
   ) -> Int32 {
@@ -186,7 +191,7 @@ extension OutcomeMemory {
         hash: hash))
   }
 
-  /// Adds a record of a group that was loaded.
+  /// Adds a record to a loaded group.
   mutating func load(_ outcome: StoredOutcome) -> Int32 {
     groups[Int(outcome.group)].live += 1
     return note(outcome)
@@ -201,7 +206,7 @@ extension OutcomeMemory {
       free = self[slot].next
       self[slot] = outcome
     } else {
-      // As many as the index has buckets for.
+      // The index's size limit keeps this within Int32.
       slot = Int32(truncatingIfNeeded: records.count)
       records.append(outcome)
     }
@@ -210,7 +215,8 @@ extension OutcomeMemory {
     return slot
   }
 
-  /// Gives a record back. Answers its group if that was its last one: it is to be given back too.
+  /// Removes a record. If it was the last in its group, returns the group for the caller to remove;
+  /// otherwise returns -1.
   @inline(__always)
   mutating func remove(_ slot: Int32) -> Int32 {
     unindex(slot)
@@ -222,7 +228,7 @@ extension OutcomeMemory {
     return groups[Int(group)].live == 0 ? group : -1
   }
 
-  /// Gives a group without records back. Answers what it was.
+  /// Removes and returns a group that has no records left.
   mutating func remove(group: Int32) -> OutcomeGroup {
     let gone = groups[Int(group)]
     precondition(gone.live == 0 && group != open, "removal of a group that is in use")
@@ -257,7 +263,7 @@ extension OutcomeMemory {
   }
 }
 
-// The index.
+// The hash index.
 extension OutcomeMemory {
   @inline(__always)
   static func tag(_ id: RequestID) -> UInt32 {
@@ -288,7 +294,7 @@ extension OutcomeMemory {
       let moved = buckets[scan]
       if moved & Self.vacant == Self.vacant { break }
       let wanted = home(UInt32(moved >> 32))
-      // The entry may fill the hole unless its home lies cyclically between the hole and itself.
+      // Move the entry into the hole unless its home is cyclically between the hole and the entry.
       if (scan &- wanted) & mask >= (scan &- hole) & mask {
         buckets[hole] = moved
         hole = scan

@@ -1,10 +1,12 @@
-// OutcomeRows: the rows of recorded outcomes: those of an entry together, in one row or in a few.
+// OutcomeRows: the row format of recorded outcomes. The outcomes of one entry share one or a few
+// rows.
 //
-// Key: prefix 0x02, the entry's index, the row's number among those of the entry. Value: version, the entry's stamp,
-// then one outcome after the other: the request's id, three lengths (u16), how far the deadline is from the stamp, the
-// account, the count of the reply's bytes (see NumberPacker), and the reply.
-// Invariants: decoding is bounded and never traps; an outcome is read where it was written, without a copy.
-// Not here: which outcomes share a row and when it goes (DuplicateTable).
+// Key: prefix 0x02, shard u16, entry index u64, part number u32.
+// Value: version u8, entry timestamp i64, then the outcomes. Each outcome is the request id, a u16
+// with the lengths of three packed numbers (NumberPacker), those numbers (deadline relative to the
+// timestamp, account, reply size), and the reply.
+// Invariants: decoding is bounded and never traps. Outcomes are read in place, without copying.
+// Not here: grouping outcomes into rows, and deleting rows (DuplicateTable).
 
 import Schema
 import Wire
@@ -12,15 +14,15 @@ import Wire
 enum OutcomeRows {
   static let prefix = RowKey.start(0x02).bytes
   static let keyBytes = 15
-  /// A row takes no further outcome that would make it longer than this.
+  /// The size limit of a row. An outcome that would exceed it starts a new row.
   static let rowBytesMax = OutcomeCells.cellMax
   static let headBytes = 9
-  /// What an outcome takes at most beside its reply.
+  /// The maximum size of an outcome, excluding its reply.
   static let outcomeBytes = 32 + 2 + 3 * 8
   private static let version: UInt8 = 3
   private static let replyBytesMax = ReplyCodec.bytesMax
 
-  /// An outcome within a row.
+  /// A decoded outcome. `reply` points into the row.
   struct Outcome {
     var id: RequestID
     var deadline: Int64
@@ -46,20 +48,20 @@ enum OutcomeRows {
     return name
   }
 
-  /// Writes what a value begins with.
+  /// Writes the row header and returns its size.
   static func store(_ stamp: Int64, _ memory: UnsafeMutableRawPointer) -> Int {
     memory.storeBytes(of: version, as: UInt8.self)
     memory.storeBytes(of: stamp.bigEndian, toByteOffset: 1, as: Int64.self)
     return headBytes
   }
 
-  /// Reads it.
+  /// Reads the row header and returns the entry timestamp.
   static func stamp(_ reader: inout RawReader) throws(WireError) -> Int64 {
     guard try reader.u8() == version else { throw .invalid("version of outcomes") }
     return try reader.i64()
   }
 
-  /// Writes an outcome of the entry at `stamp`.
+  /// Writes an outcome and returns its size. `stamp` is the entry timestamp.
   @inline(__always)
   static func store(
     _ id: RequestID, _ stamp: Int64, _ deadline: Int64, _ account: AccountID,
@@ -81,7 +83,7 @@ enum OutcomeRows {
     return numbers.end + reply.count
   }
 
-  /// The id of the outcome that begins there.
+  /// Reads the request id of the outcome at the start of `bytes`.
   @inline(__always)
   static func id(_ bytes: UnsafeRawBufferPointer) -> RequestID {
     guard let start = bytes.baseAddress, bytes.count >= 32 else {
@@ -97,7 +99,7 @@ enum OutcomeRows {
       start.big(UInt64.self, 24))
   }
 
-  /// Reads an outcome of the entry at `stamp`.
+  /// Reads an outcome. `stamp` is the entry timestamp.
   static func outcome(
     _ reader: inout RawReader, _ stamp: Int64
   ) throws(WireError) -> Outcome {

@@ -1,12 +1,13 @@
-// PendingTable: the writes of this node's clients that wait for their answer, in the order in which they came.
+// PendingTable: the local clients' writes that are waiting for an outcome, in arrival order.
 //
 // Invariants:
-//   * at most `limit` tickets, and `accountLimit` of each account but the operator's; one item a request id; every item
-//     is in `slots`
-//   * `ticketsOf` counts the tickets of each account that has any
-//   * items before `cursor` were handed over (to the leader or to the own proposal queue) since the last `rewind`;
-//     items are always handed over in order
-// Not here: who the leader is, and what the answers are (Coordinator).
+//   * There are at most `limit` tickets in total, and `accountLimit` per account except the
+//     operator's.
+//   * Each request id has one item, and every item is in `slots`.
+//   * `ticketsOf` counts the tickets of each account that has any.
+//   * Items are dispatched (to the leader or the local proposal queue) in order. Those before
+//     `cursor` have been dispatched since the last `rewind`.
+// Not here: tracking the leader, and deciding outcomes (Coordinator).
 
 import Schema
 
@@ -17,13 +18,13 @@ struct PendingTable {
     var bytes: [UInt8]
     var deadline: Int64
     var tickets: [UInt64]
-    /// When the first ticket came. Monotonic microseconds.
+    /// When the first ticket arrived, in monotonic microseconds.
     var since: Int64
-    /// When it was handed over last. Monotonic microseconds.
+    /// When the item was last dispatched, in monotonic microseconds.
     var handedOver: Int64?
   }
 
-  /// What became of a new submission.
+  /// The result of adding a submission.
   enum Added {
     case new, attached, full
   }
@@ -31,9 +32,9 @@ struct PendingTable {
   let limit: Int
   let accountLimit: Int
   private var items: [Item?] = []
-  /// The number of `items[0]`; numbers are never used again.
+  /// The slot number of `items[0]`. Slot numbers are never reused.
   private var first = 0
-  /// Slots before this one in `items` are empty, and the one here is not.
+  /// The index of the first non-empty element of `items`.
   private var head = 0
   private var cursor = 0
   private var slots: [RequestID: Int] = [:]
@@ -45,15 +46,15 @@ struct PendingTable {
     self.accountLimit = accountLimit
   }
 
-  /// Items, not tickets.
+  /// The number of distinct requests. Each can have several tickets.
   var count: Int { slots.count }
 
-  /// Tickets of one account.
+  /// Returns the number of tickets that an account has.
   func tickets(of account: AccountID) -> Int { ticketsOf[account] ?? 0 }
 
   func contains(_ id: RequestID) -> Bool { slots[id] != nil }
 
-  /// Adds a ticket to the pending item of the same request, or a new item at the end.
+  /// Attaches a ticket to the pending item for the same request, or appends a new item.
   mutating func add(
     _ ticket: UInt64, _ request: Request, of account: AccountID, since: Int64,
     encode: (Request) -> [UInt8]
@@ -77,7 +78,7 @@ struct PendingTable {
     return .new
   }
 
-  /// Removes the item of a request and returns its tickets.
+  /// Removes a request's item and returns its tickets.
   mutating func remove(_ id: RequestID) -> [UInt64] {
     guard let slot = slots.removeValue(forKey: id) else { return [] }
     guard let item = items[slot - first] else { preconditionFailure("a slot without item") }
@@ -89,7 +90,7 @@ struct PendingTable {
     return item.tickets
   }
 
-  /// Hands over items from the cursor on, in order, until `take` says no.
+  /// Passes the undispatched items to `take` in order, until it returns `false`.
   mutating func handOver(_ now: Int64, _ take: (Item) -> Bool) {
     while cursor < first + items.count {
       if let item = items[cursor - first] {
@@ -100,19 +101,19 @@ struct PendingTable {
     }
   }
 
-  /// Everything will be handed over again, in order.
+  /// Marks all items as undispatched, so that they are sent again.
   mutating func rewind() { cursor = first + head }
 
-  /// True if an item waits to be handed over.
+  /// Whether any item is waiting to be dispatched.
   var hasUnsent: Bool { cursor < first + items.count }
 
-  /// When the oldest item was handed over last; `nil` if there is none or it was not.
+  /// When the oldest item was last dispatched, or `nil` if there is none or it is undispatched.
   var oldestHandedOver: Int64? {
     guard head < items.count, cursor > first + head else { return nil }
     return items[head]?.handedOver
   }
 
-  /// The items that came before `moment`, oldest first.
+  /// Returns the requests that arrived before `moment`, oldest first.
   func older(than moment: Int64) -> [RequestID] {
     var found: [RequestID] = []
     for item in items[head...] {
@@ -123,7 +124,7 @@ struct PendingTable {
     return found
   }
 
-  /// The items whose deadline is before `stamp`.
+  /// Returns the requests whose deadline is before `stamp`.
   func expired(at stamp: Int64) -> [RequestID] {
     items[head...].compactMap { item in item.flatMap { stamp > $0.deadline ? $0.id : nil } }
   }
@@ -132,7 +133,8 @@ struct PendingTable {
   private mutating func trim() {
     while head < items.count, items[head] == nil { head += 1 }
     cursor = max(cursor, first + head)
-    // Moving the rest costs its length: wait until as much can be dropped as must be moved.
+    // Compact only when at least half of the array is empty, to amortise the cost of moving the
+    // rest.
     guard head * 2 >= items.count else { return }
     items.removeFirst(head)
     first += head

@@ -1,7 +1,9 @@
-// ProposalQueue: what the leader will propose, and what it has proposed and not yet applied.
+// ProposalQueue: the leader's requests that are waiting to be proposed, or are proposed but not yet
+// applied.
 //
-// Invariants: a request id is at most once in flight (queued or proposed); both bounds hold; empty on followers.
-// Not here: the log (Consensus), and repetitions of what is applied already (StateMachine).
+// Invariants: a request id is in flight (queued or proposed) at most once. The queue stays within
+// its count and byte limits, and is empty on followers.
+// Not here: the log (Consensus), and duplicates of applied requests (StateMachine).
 
 import Schema
 
@@ -18,15 +20,15 @@ struct ProposalQueue {
     self.bytesMax = bytesMax
   }
 
-  /// Commands that wait to be proposed.
+  /// The number of requests waiting to be proposed.
   var count: Int { queued.count - head }
 
-  /// Commands that wait or were proposed.
+  /// The number of requests that are queued or proposed.
   var inFlightCount: Int { inFlight.count }
 
   func isInFlight(_ id: RequestID) -> Bool { inFlight.contains(id) }
 
-  /// Adds a request at the end; `false` if there is no room. One that is in flight is not added again.
+  /// Appends a request unless it is already in flight. Returns `false` if the queue is full.
   mutating func add(_ id: RequestID, _ request: [UInt8]) -> Bool {
     if inFlight.contains(id) { return true }
     guard count < countMax, bytes + request.count <= bytesMax else { return false }
@@ -36,7 +38,8 @@ struct ProposalQueue {
     return true
   }
 
-  /// The first requests within both bounds; at least one if any waits. They stay until `drop`.
+  /// Returns the first requests that fit both limits, and at least one if the queue is not empty.
+  /// They stay queued until `drop` is called.
   func batch(countMax: Int, bytesMax: Int) -> ArraySlice<[UInt8]> {
     var end = head
     var size = 0
@@ -48,7 +51,7 @@ struct ProposalQueue {
     return queued[head..<end]
   }
 
-  /// Forgets the first `count` requests: they are in the log.
+  /// Removes the first `count` requests after they have been proposed.
   mutating func drop(_ count: Int) {
     precondition(head + count <= queued.count, "more dropped than queued")
     for request in queued[head..<head + count] { bytes -= request.count }
@@ -59,7 +62,7 @@ struct ProposalQueue {
     }
   }
 
-  /// The request was applied.
+  /// Records that a request was applied and is no longer in flight.
   mutating func applied(_ id: RequestID) { inFlight.remove(id) }
 
   mutating func removeAll() {

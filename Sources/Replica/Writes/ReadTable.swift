@@ -1,13 +1,15 @@
-// ReadTable: linearizable reads of this node's clients, joined to confirmation rounds.
+// ReadTable: groups local clients' linearizable reads into confirmation rounds.
 //
-// Invariants: a ticket is in exactly one place (waiting, in a round, confirmed); round numbers are never used twice, so
-// that a late answer to a round that was given up counts for nothing; at most `roundsMax` rounds wait at a time.
-// Not here: the confirmation itself (Consensus), and answering (Node).
+// Invariants:
+//   * Each ticket is in exactly one state: waiting, in a round, or confirmed.
+//   * Round numbers are never reused, so a late response to an abandoned round is ignored.
+//   * At most `roundsMax` rounds are in flight.
+// Not here: confirming a round (Consensus), and serving the reads (Node).
 
 struct ReadTable {
   private struct Read {
     var ticket: UInt64
-    /// Monotonic microseconds.
+    /// When the read arrived, in monotonic microseconds.
     var since: Int64
   }
 
@@ -20,21 +22,21 @@ struct ReadTable {
   private static let roundsMax = 8
   let limit: Int
   private var waiting: [Read] = []
-  /// Failed tickets wait until here before they ask again. Monotonic microseconds.
+  /// The earliest time to start a round after a failure, in monotonic microseconds.
   private var retryAt: Int64 = 0
-  /// By number.
+  /// The rounds in flight, sorted by number.
   private var rounds: [Round] = []
-  /// By index, ascending in the order of confirmation.
+  /// The confirmed reads and their read indexes, in order of confirmation.
   private var confirmed: [(index: UInt64, reads: [Read])] = []
   private var lastRound: UInt64
   private(set) var count = 0
-  /// How long a round may take: twice as long as the last one did, and longer after each that was given up, so that a
-  /// long way to the leader is only slow. Microseconds.
+  /// The round timeout, in microseconds. It is twice the duration of the last round and doubles
+  /// after each timeout, so reads still succeed over a slow link to the leader.
   private var roundTime: Int64
   private let roundTimeMin: Int64
   private static let roundTimeMax: Int64 = 5_000_000
 
-  /// `seed` keeps the numbers of two processes of a node apart.
+  /// `seed` keeps round numbers distinct across restarts.
   init(limit: Int, seed: UInt64, roundTimeMin: Int64 = 300_000) {
     self.limit = limit
     self.roundTimeMin = roundTimeMin
@@ -42,7 +44,7 @@ struct ReadTable {
     lastRound = seed >> 1
   }
 
-  /// `false`: too many reads wait.
+  /// Adds a read. Returns `false` if too many are pending.
   mutating func add(_ ticket: UInt64, _ now: Int64) -> Bool {
     guard count < limit else { return false }
     count += 1
@@ -50,7 +52,8 @@ struct ReadTable {
     return true
   }
 
-  /// Begins a round for everything that waits; `nil` if nothing does, or too many rounds are out.
+  /// Starts a round for all waiting reads and returns its number. Returns `nil` if no reads are
+  /// waiting or a round cannot start yet.
   mutating func begin(_ now: Int64) -> UInt64? {
     guard !waiting.isEmpty, now >= retryAt, rounds.count < Self.roundsMax else { return nil }
     lastRound += 1
@@ -59,7 +62,7 @@ struct ReadTable {
     return lastRound
   }
 
-  /// A round is confirmed at `index`.
+  /// Records that a round was confirmed with read index `index`.
   mutating func confirm(_ number: UInt64, index: UInt64, _ now: Int64) {
     guard let position = rounds.firstIndex(where: { $0.number == number }) else { return }
     let round = rounds.remove(at: position)
@@ -67,14 +70,14 @@ struct ReadTable {
     confirmed.append((index, round.reads))
   }
 
-  /// A round failed; its reads ask again after `pause` microseconds.
+  /// Records that a round failed. Its reads are retried after `pause` microseconds.
   mutating func fail(_ number: UInt64, _ now: Int64, pause: Int64) {
     guard let position = rounds.firstIndex(where: { $0.number == number }) else { return }
     waiting.insert(contentsOf: rounds.remove(at: position).reads, at: 0)
     retryAt = now + pause
   }
 
-  /// Gives up rounds that take too long; their reads ask again.
+  /// Abandons the rounds that have timed out, and requeues their reads.
   mutating func giveUp(_ now: Int64) {
     let limit = now - roundTime
     while let round = rounds.first, round.started < limit {
@@ -84,7 +87,7 @@ struct ReadTable {
     }
   }
 
-  /// Takes the tickets whose index is reached, with that index.
+  /// Removes the confirmed reads whose index is at most `index`, and calls `body` for each.
   mutating func take(upTo index: UInt64, _ body: (_ ticket: UInt64, _ index: UInt64) -> Void) {
     guard !confirmed.isEmpty else { return }
     confirmed.removeAll { group in
@@ -95,7 +98,8 @@ struct ReadTable {
     }
   }
 
-  /// Takes the tickets whose index is above `limit`, and unless there is a leader to ask, those that have none.
+  /// Removes and returns the confirmed reads whose index exceeds `limit`. If there is no leader, it
+  /// also removes the waiting reads.
   mutating func takeHeld(above limit: UInt64, isLed: Bool) -> [UInt64] {
     var held = isLed ? [] : waiting.map(\.ticket)
     if !isLed { waiting.removeAll(keepingCapacity: true) }
@@ -108,7 +112,7 @@ struct ReadTable {
     return held
   }
 
-  /// Takes the tickets that came before `moment`, wherever they are.
+  /// Removes and returns all reads that arrived before `moment`, in any state.
   mutating func takeOlder(than moment: Int64) -> [UInt64] {
     var old: [UInt64] = []
     func sift(_ reads: inout [Read]) {
