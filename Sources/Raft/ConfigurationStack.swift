@@ -23,7 +23,7 @@
   var effectiveIndex: LogIndex { items.last?.index ?? .zero }
 
   mutating func start(with configuration: Configuration) {
-    precondition(items.isEmpty, "a configuration is in force already")
+    precondition(items.isEmpty, "a configuration is already set")
     items.append((.zero, configuration))
   }
 
@@ -33,7 +33,7 @@
   mutating func appended(_ entry: Entry) -> Bool {
     guard entry.kind == .configuration else { return true }
     guard let configuration = try? Configuration(decoding: entry.payload) else {
-      preconditionFailure("the configuration entry \(entry.id) cannot be read")
+      preconditionFailure("cannot decode configuration entry \(entry.id)")
     }
     let isSound = !isLogged || effective?.maySucceed(with: configuration) ?? true
     items.append((entry.index, configuration))

@@ -15,7 +15,7 @@ extension Consensus {
   ///
   /// - Precondition: The write with this sequence number was emitted in `Output.writes`.
   public mutating func logPersisted(_ sequence: UInt64, _ out: inout Output) {
-    precondition(sequence <= handedOut.lastSequence, "a write is durable that was never handed out")
+    precondition(sequence <= handedOut.lastSequence, "an unknown write was reported durable")
     guard sequence > handedOut.persistedSequence else { return }
     handedOut.persistedSequence = sequence
     var done = 0
@@ -82,7 +82,7 @@ extension Consensus {
       return false
     }
     require(
-      Quorum.holds(configuration) { match($0) >= reached }, "a commit index without a quorum")
+      Quorum.holds(configuration) { match($0) >= reached }, "commit index has no quorum")
     commit = reached
     advanceCompactable()
     startReadRound(&out)
@@ -187,7 +187,7 @@ extension Consensus {
     _ response: Message.HeartbeatResponse, _ from: NodeID, _ out: inout Output
   ) {
     guard role == .leader, let i = position(of: from) else { return }
-    require(response.round <= leading.round, "an answer to a round that never was")
+    require(response.round <= leading.round, "heartbeat response for an unknown round")
     progress[i].contact = now
     progress[i].ackedRound = max(progress[i].ackedRound, response.round)
     noticeLoss(i, response)

@@ -223,7 +223,7 @@ extension Consensus {
   /// Resets follower progress and appends a no-op entry, which lets the leader commit in its new
   /// term (Raft paper, section 8). The cluster's first leader also logs the initial configuration.
   private mutating func becomeLeader(_ out: inout Output) {
-    precondition(role == .candidate && vote == id, "only an elected candidate leads")
+    precondition(role == .candidate && vote == id, "only an elected candidate can lead")
     guard let configuration = configurations.effective else {
       preconditionFailure("a leader needs a configuration")
     }

@@ -14,25 +14,26 @@ extension Consensus {
   /// Traps if this node's state is inconsistent.
   @inline(__always) func checkInvariants() {
     let last = log.last
-    require(durableIndex <= last.index, "durable beyond the last entry")
-    require(commit <= last.index, "committed beyond the last entry")
-    require(applied <= commit, "applied beyond the commit index")
-    require(log.base.index <= applied, "dropped an entry that is not applied")
-    require(compactable <= commit, "compactable beyond the commit index")
-    require(last.term <= term, "an entry of a later term")
+    require(durableIndex <= last.index, "durable index exceeds the last index")
+    require(commit <= last.index, "commit index exceeds the last index")
+    require(applied <= commit, "applied index exceeds the commit index")
+    require(log.base.index <= applied, "an unapplied entry was dropped from memory")
+    require(compactable <= commit, "compactable index exceeds the commit index")
+    require(last.term <= term, "the last entry's term exceeds the current term")
     require(
       handedOut.persistedSequence <= handedOut.lastSequence,
-      "durable writes that were never handed out")
-    require((role == .leader) == (leader == id), "a leader knows that it leads")
-    require(role == .leader || progress.isEmpty, "only a leader follows others' progress")
-    require(role == .leader || leading.transfer == nil, "only a leader hands over")
-    require(role == .follower || vote != nil || role == .preCandidate, "a candidate has voted")
-    require(role != .leader || suspect == nil, "a damaged node never leads")
+      "an unknown write was reported durable")
+    require((role == .leader) == (leader == id), "role and leader id disagree")
+    require(role == .leader || progress.isEmpty, "only a leader tracks progress")
+    require(role == .leader || leading.transfer == nil, "only a leader can transfer leadership")
     require(
-      configurations.effectiveIndex <= last.index, "a configuration in force that is not in the log"
+      role == .follower || vote != nil || role == .preCandidate, "a candidate must have voted")
+    require(role != .leader || suspect == nil, "a node with a corrupt log must not lead")
+    require(
+      configurations.effectiveIndex <= last.index, "the effective configuration is not in the log"
     )
     require(
       handedOut.pendingWrites.isEmpty == (handedOut.persistedSequence == handedOut.lastSequence),
-      "writes out of step")
+      "pending writes do not match the write sequence")
   }
 }

@@ -196,7 +196,7 @@ extension Consensus {
   /// entry once, so that they stop campaigning.
   mutating func append(_ next: Configuration, _ out: inout Output) -> EntryID {
     require(
-      configurations.effectiveIndex <= commit, "a second configuration that is not committed")
+      configurations.effectiveIndex <= commit, "the previous configuration is not committed")
     let entry = append(next.encoded, .configuration)
     for i in progress.indices { replicate(to: i, &out) }
     follow(members: next)
@@ -292,7 +292,7 @@ extension Configuration {
       let next = Configuration(
         voters: voters, outgoing: outgoing, learners: learners, promotion: promotion,
         highestID: highestID, lineage: lineage)
-    else { preconditionFailure("a change that was judged makes a sound configuration") }
+    else { preconditionFailure("a validated change produced an invalid configuration") }
     return next
   }
 

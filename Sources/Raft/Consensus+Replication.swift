@@ -29,7 +29,7 @@ extension Consensus {
   public mutating func propose(
     _ payload: [UInt8], _ kind: Entry.Kind = .command, _ out: inout Output
   ) -> EntryID? {
-    precondition(payload.count <= Entry.payloadBytesMax, "a payload above the limit")
+    precondition(payload.count <= Entry.payloadBytesMax, "payload exceeds the size limit")
     guard role == .leader, leading.transfer == nil, makeRoom(for: payload.count) else { return nil }
     if kind == .configuration {
       guard payload == configurations.effective?.encoded,
@@ -45,7 +45,7 @@ extension Consensus {
   /// Appends an entry of the current term to the log and to the next write.
   @discardableResult
   mutating func append(_ payload: [UInt8], _ kind: Entry.Kind) -> EntryID {
-    precondition(role == .leader, "only a leader makes entries")
+    precondition(role == .leader, "only a leader can create entries")
     let entry = Entry(
       id: EntryID(term: term, index: log.last.index.next), kind: kind, payload: payload)
     take(entry)
@@ -60,7 +60,7 @@ extension Consensus {
   private mutating func join(_ entry: Entry) {
     log.append(entry)
     let isSound = configurations.appended(entry)
-    require(isSound, "configurations whose quorums need not overlap")
+    require(isSound, "quorums of consecutive configurations must overlap")
   }
 
   /// The highest index that may be dropped from memory, because it is both applied and durable.
@@ -80,7 +80,7 @@ extension Consensus {
   ///
   /// - Precondition: `index <= commit`.
   public mutating func entriesApplied(upTo index: LogIndex) {
-    precondition(index <= commit, "applied beyond the commit index")
+    precondition(index <= commit, "applied index exceeds the commit index")
     applied = max(applied, index)
     log.trim(to: settings.windowBytesMax, upTo: trimmable)
     checkInvariants()
@@ -219,7 +219,7 @@ extension Consensus {
     progress[i].contact = now
     switch response {
     case .accepted(let match):
-      require(match <= log.last.index, "a follower acknowledged what its leader never had")
+      require(match <= log.last.index, "a follower acknowledged an index beyond the leader's log")
       guard match >= progress[i].match else { return }
       progress[i].accept(match)
       if !advanceCommit(&out) { replicate(to: i, &out) }
@@ -324,7 +324,7 @@ extension Consensus {
   private func matches(_ previous: EntryID) -> Bool {
     let present = log.term(at: previous.index)
     guard previous.index <= commit else { return present == previous.term }
-    require(present == nil || present == previous.term, "a leader contradicts a committed entry")
+    require(present == nil || present == previous.term, "append conflicts with a committed entry")
     return true
   }
 

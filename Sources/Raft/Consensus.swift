@@ -118,7 +118,7 @@ public struct Consensus: ~Copyable {
     // 6.3.1 would destroy members of a noncopyable `self` that are not initialised yet.
     precondition(
       restored.voteUnreadable || last.term <= restored.hardState.term,
-      "the log holds an entry of a term that was never stored")
+      "the log has an entry from a later term than the hard state")
     // Ignore the stored commit index if the log is corrupt: the surviving log may end in entries
     // that were overwritten before that index was committed.
     let told = restored.suspect == nil ? restored.hardState.commit : .zero
@@ -251,7 +251,7 @@ public struct Consensus: ~Copyable {
     case .readResponse(let ticket, let index): receiveRead(ticket, index, from, &out)
     case .timeoutNow: receiveTimeoutNow(from, &out)
     case .standingRequest, .standingResponse:
-      preconditionFailure("answered before terms are compared")
+      preconditionFailure("standing messages are handled before the term check")
     }
   }
 
@@ -317,7 +317,7 @@ public struct Consensus: ~Copyable {
     guard nextWrite.hasHardState || nextWrite.truncateAfter != nil || !nextWrite.entries.isEmpty
     else {
       precondition(
-        nextWrite.afterDurable.isEmpty, "a message waits for a write that nobody asked for")
+        nextWrite.afterDurable.isEmpty, "a message is waiting for a write that does not exist")
       return
     }
     handedOut.lastSequence += 1

@@ -93,7 +93,7 @@ public struct DirectoryHistory: Hashable, Sendable {
   public init(decoding reader: inout ByteReader) throws(WireError) {
     age = try reader.u64()
     let count = Int(try reader.u16())
-    guard count <= Self.startsMax else { throw .invalid("starts of a data directory") }
+    guard count <= Self.startsMax else { throw .invalid("directory boot count") }
     for _ in 0..<count {
       starts.append(Start(age: try reader.u64(), nonce: try reader.u64()))
     }

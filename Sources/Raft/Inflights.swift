@@ -10,7 +10,7 @@ struct Inflights: Sendable {
   private(set) var count = 0
 
   init(capacity: Int) {
-    precondition(capacity > 0, "an in-flight window must hold one message")
+    precondition(capacity > 0, "in-flight capacity must be positive")
     ring = Array(repeating: .zero, count: capacity)
   }
 
@@ -19,7 +19,8 @@ struct Inflights: Sendable {
   mutating func add(_ last: LogIndex) {
     precondition(!isFull, "more messages in flight than the window allows")
     precondition(
-      count == 0 || ring[(first + count - 1) % ring.count] < last, "in-flight indexes must grow")
+      count == 0 || ring[(first + count - 1) % ring.count] < last, "in-flight indexes must increase"
+    )
     ring[(first + count) % ring.count] = last
     count += 1
   }

@@ -22,7 +22,7 @@ package enum Mark: Int, CaseIterable, Sendable {
 package struct MarkCounts: Sendable {
   private var counts = InlineArray<48, UInt32>(repeating: 0)
 
-  package init() { precondition(Mark.allCases.count <= counts.count, "more marks than places") }
+  package init() { precondition(Mark.allCases.count <= counts.count, "more marks than counters") }
 
   package subscript(_ mark: Mark) -> UInt32 { counts[mark.rawValue] }
 

@@ -51,39 +51,40 @@ public struct MembershipRefusal: Error, Hashable, Sendable, CustomStringConverti
     switch reason {
     case .notLeader(let leader?): "this node does not lead; ask node \(leader)"
     case .notLeader(nil): "there is no leader at the moment; try again"
-    case .handingOver: "the leader is handing over; try again on the next one"
+    case .handingOver: "a leadership transfer is in progress; try again on the new leader"
     case .notCommittedYet: "the leader has not committed in its term yet; try again"
-    case .changeInFlight: "another change of the members is under way; wait until it is done"
+    case .changeInFlight: "another membership change is in progress; wait for it to finish"
     case .bringingUp(let id, let old?):
-      "node \(id) is being brought up to replace node \(old); wait, or remove node \(id) first"
+      "node \(id) is catching up to replace node \(old); wait, or remove node \(id) first"
     case .bringingUp(let id, nil):
-      "node \(id) is being brought up to vote; wait, or remove node \(id) first"
+      "node \(id) is catching up to become a voter; wait, or remove node \(id) first"
     case .badMember(let id):
-      "node \(id) cannot be a member: its id or its incarnation is 0, or its address is too long"
+      "cannot add node \(id): its id or incarnation is 0, or its address is too long"
     case .unknown(let id): "node \(id) is not a member"
-    case .alreadyMember(let id): "node \(id) is a member already"
+    case .alreadyMember(let id): "node \(id) is already a member"
     case .usedBefore(let id, let highest):
       "id \(id) may have been used before: a new node needs an id above \(highest)"
     case .sameIncarnation(let id):
-      "the new node has the data directory of node \(id): start it with an empty one"
-    case .sameAddress(let id, let address): "node \(id) has the address \(address) already"
-    case .alreadyVoter(let id): "node \(id) is a voter already"
+      "the new node uses the data directory of node \(id): start it with an empty directory"
+    case .sameAddress(let id, let address): "node \(id) already has the address \(address)"
+    case .alreadyVoter(let id): "node \(id) is already a voter"
     case .notVoter(let id): "node \(id) is a learner: remove it and add the new node instead"
     case .readerCannotVote(let id):
-      "node \(id) is a reader, which comes and goes: start a node with an id of your choice to vote"
-    case .silent(let id): "node \(id) does not answer"
+      "node \(id) is a read replica and cannot vote: start a node with an explicit id"
+        + " instead"
+    case .silent(let id): "node \(id) is not responding"
     case .notHeardFrom(let id):
-      "node \(id) has not been heard from: start it first, with this node among its peers; it waits"
-        + " outside until it is added"
+      "node \(id) has not been heard from: start it first, with this node among its peers,"
+        + " and then add it"
     case .lagging(let id, let behind):
       "node \(id) is \(behind) entries behind: wait until it has caught up"
-    case .lastVoter(let id): "node \(id) is the last voter"
-    case .tooManyVoters: "there are \(Configuration.votersMax) voters already, which is the most"
+    case .lastVoter(let id): "node \(id) is the last voter and cannot be removed"
+    case .tooManyVoters: "the cluster already has the maximum of \(Configuration.votersMax) voters"
     case .tooManyLearners:
-      "there are \(Configuration.learnersMax) learners already, which is the most"
+      "the cluster already has the maximum of \(Configuration.learnersMax) learners"
     case .noQuorum(let voters, let answering):
-      "the new voters would be \(Self.list(voters)), of which only \(Self.list(answering))"
-        + " would answer: no majority"
+      "the new voters (\(Self.list(voters))) would have no responding majority; responding:"
+        + " \(Self.list(answering))"
     }
   }
 

@@ -21,14 +21,14 @@ extension Coordinator {
 
   /// Describes a queue or table that exceeds its limit, or `nil` if none does.
   package var brokenBound: String? {
-    if pending.count > settings.pendingMax { return "\(pending.count) writes wait" }
+    if pending.count > settings.pendingMax { return "\(pending.count) writes are pending" }
     if queue.count > settings.queueMax { return "\(queue.count) commands are queued" }
-    if reads.count > settings.readsMax { return "\(reads.count) reads wait" }
+    if reads.count > settings.readsMax { return "\(reads.count) reads are pending" }
     if applied.outstandingCount + applied.heldCount > settings.batchesOutstandingMax {
-      return "\(applied.outstandingCount) runs are out and \(applied.heldCount) held"
+      return "\(applied.outstandingCount) batches are outstanding and \(applied.heldCount) are held"
     }
     if server.transferCount > settings.snapshotTransfersMax {
-      return "\(server.transferCount) snapshots are sent"
+      return "\(server.transferCount) snapshot transfers are running"
     }
     return nil
   }

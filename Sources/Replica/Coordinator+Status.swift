@@ -96,26 +96,27 @@ extension Coordinator {
     add(.damagedStore, .wrongState, .olderExchange, .copiedDirectory)
     if let index = machine.agreement.divided {
       faults.append(
-        "no majority of the voters agrees on the state at index \(index): writes are halted; see"
-          + " `exctl verify`, and replace the wrong nodes")
+        "no majority of voters agrees on the state at index \(index), so writes are halted:"
+          + " run `exctl verify` and replace the diverged nodes")
     }
     if let dispute {
       let voices = dispute.votes.map { "node \($0.node) has \(Hex.encode($0.hash))" }
       faults.append(
-        "the states at index \(dispute.index) differ, and too few voters have said theirs to tell"
-          + " which is wrong: \(voices.joined(separator: ", ")); no snapshot of them is sent")
+        "the states at index \(dispute.index) differ, and too few voters have reported to"
+          + " decide which is correct (\(voices.joined(separator: ", "))); snapshots of these"
+          + " states are not sent")
     }
     if health.isSpaceLow {
-      faults.append("low disk space: new writes are refused until there is more")
+      faults.append("low disk space: new writes are rejected until space is freed")
     } else if lacksSpace {
-      faults.append("low disk space at the leader: new writes are refused until there is more")
+      faults.append("low disk space on the leader: new writes are rejected until space is freed")
     }
     add(.damagedLog)
     if client.isActive {
-      let source = client.source.map { "node \($0)" } ?? "nobody yet"
+      let source = client.source.map { "node \($0)" } ?? "the next available peer"
       faults.append("fetching a snapshot of at least index \(client.atLeast) from \(source)")
     }
-    if storeStalls { faults.append("the store has taken nothing for too long: look at its disk") }
+    if storeStalls { faults.append("the state store has stalled: check its disk") }
     add(.haltedApply, .outside)
     if !consensus.isActive, !has(.outside) {
       let missing = admission.voters.filter { peer in
@@ -125,15 +126,20 @@ extension Coordinator {
     }
     if clock.isBehind {
       faults.append(
-        "the cluster's time is behind all clocks, as if the machines had been suspended: another leader takes over"
+        "cluster time on this node is behind the wall clocks, possibly after a suspend:"
+          + " another node will take over as leader"
       )
     } else if clock.isOff {
       // Round to whole seconds, because every change of the text is logged.
       let seconds = (clock.offset ?? 0) / 1_000_000
       faults.append("the wall clock is off by \(seconds) s from the majority: fix NTP")
     }
-    if diskHangs(now) { faults.append("a log write has been waiting for over an election timeout") }
-    if !applied.hasRoom { faults.append("apply waits for the store: it is behind") }
+    if diskHangs(now) {
+      faults.append("a log write has been pending for longer than an election timeout")
+    }
+    if !applied.hasRoom {
+      faults.append("applying entries is paused until the state store catches up")
+    }
     return faults
   }
 }

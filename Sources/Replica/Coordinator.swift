@@ -90,7 +90,9 @@ public struct Coordinator: ~Copyable {
     guard voters.contains(identity.id), voters.count <= Configuration.votersMax,
       Set(voters).count == voters.count
     else {
-      throw ReplicaError("node \(identity.id) is not among the voters \(voters), or one repeats")
+      throw ReplicaError(
+        "the voters \(voters) must include node \(identity.id), have no duplicates and number"
+          + " at most \(Configuration.votersMax)")
     }
     let foundation = try Foundation(genesis, hash: genesisHash)
     var machine = try Self.machine(restored, rows, settings, accounts)

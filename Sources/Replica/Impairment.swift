@@ -88,13 +88,13 @@ extension Coordinator {
     case .haltedApply: return fault.map { "apply halted at index \($0.index): \($0)" }
     case .copiedDirectory:
       return
-        "this node's data directory was put back to an older copy, and what it acknowledged since is missing:"
+        "this node's data directory was rolled back and may have lost acknowledged entries:"
         + " \(Advice.wayBackForCopies)"
     case .olderExchange: return objectionToServing
     case .outside: return admission.outside
     case .damagedLog:
       return consensus.suspect.map {
-        "the log is damaged (\($0)): it is being repaired from the peers"
+        "the log is corrupt (\($0)) and is being repaired from peers"
       }
     }
   }

@@ -134,8 +134,8 @@ public struct ProgramTooOld: Error, Hashable, Sendable, CustomStringConvertible 
   /// `newest`.
   public init(behaviour: UInt32, newest: UInt32) {
     description =
-      "the state of this node is at behaviour version \(behaviour), and this program applies those up to \(newest):"
-      + " it is too old; start the newer program"
+      "the state of this node is at behaviour version \(behaviour), but this binary supports"
+      + " only up to \(newest): upgrade exnode"
   }
 }
 

@@ -20,7 +20,7 @@ public struct ByteReader: Sendable {
 
   /// Creates a reader that is restricted to `range` of the array.
   @inlinable public init(_ bytes: [UInt8], in range: Range<Int>) {
-    precondition(range.lowerBound >= 0 && range.upperBound <= bytes.count, "range outside bytes")
+    precondition(range.lowerBound >= 0 && range.upperBound <= bytes.count, "range out of bounds")
     self.bytes = bytes
     position = range.lowerBound
     end = range.upperBound

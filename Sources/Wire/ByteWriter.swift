@@ -35,7 +35,7 @@ public struct ByteWriter: Sendable {
 
   /// Appends bytes with a 32-bit length prefix.
   public mutating func blob32(_ value: [UInt8]) {
-    precondition(value.count <= Int(UInt32.max), "blob32 above 4 GiB")
+    precondition(value.count <= Int(UInt32.max), "blob32 exceeds 4 GiB")
     u32(UInt32(value.count))
     bytes.append(contentsOf: value)
   }
@@ -49,12 +49,12 @@ public struct ByteWriter: Sendable {
   /// Overwrites four bytes at `offset`. Use it to fill in a length or checksum after writing the
   /// data.
   public mutating func patch32(at offset: Int, _ value: UInt32) {
-    precondition(offset >= 0 && offset + 4 <= bytes.count, "patch32 outside of what was written")
+    precondition(offset >= 0 && offset + 4 <= bytes.count, "patch32 offset out of bounds")
     for i in 0..<4 { bytes[offset + i] = UInt8(truncatingIfNeeded: value >> UInt32(24 - 8 * i)) }
   }
 
   @inline(__always) private mutating func short(_ value: some Collection<UInt8>) {
-    precondition(value.count <= Int(UInt16.max), "blob16 above 65,535 bytes")
+    precondition(value.count <= Int(UInt16.max), "blob16 exceeds 65,535 bytes")
     u16(UInt16(value.count))
     bytes.append(contentsOf: value)
   }

@@ -14,7 +14,7 @@ public enum Gzip {
     let made = [UInt8](unsafeUninitializedCapacity: room) { bytes, count in
       count = cg_compress(plain, plain.count, bytes.baseAddress, room, effort)
     }
-    precondition(!made.isEmpty, "there is room and memory for it")
+    precondition(!made.isEmpty, "gzip compression failed")
     return made
   }
 

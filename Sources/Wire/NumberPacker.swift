@@ -78,7 +78,7 @@ public struct NumberLengths {
 
   /// Throws if any non-zero lengths remain unread.
   @inlinable public func finish() throws(WireError) {
-    guard lengths == 0 else { throw .invalid("lengths of no numbers") }
+    guard lengths == 0 else { throw .invalid("unused number lengths") }
   }
 }
 
@@ -87,7 +87,7 @@ extension RawReader {
   @inlinable @inline(__always)
   public mutating func number(_ count: Int) throws(WireError) -> UInt64 {
     if count == 0 { return 0 }
-    guard count <= 8 else { throw .invalid("number of more than eight bytes") }
+    guard count <= 8 else { throw .invalid("number longer than eight bytes") }
     let hasWord = left >= 8
     let start = try take(count)
     var value: UInt64 = 0
@@ -97,7 +97,9 @@ extension RawReader {
     } else {
       for i in 0..<count { value |= UInt64(start.big(UInt8.self, i)) &<< UInt64(8 * i) }
     }
-    guard value &>> UInt64(8 * count - 8) != 0 else { throw .invalid("number with an empty byte") }
+    guard value &>> UInt64(8 * count - 8) != 0 else {
+      throw .invalid("number with a leading zero byte")
+    }
     return value
   }
 }

@@ -42,7 +42,7 @@ public struct PackedBytes: @unchecked Sendable {  // Shared memory is never writ
 
   /// Overwrites four bytes at `offset`, to fill in a value that was not known earlier.
   public mutating func patch32(at offset: Int, _ value: UInt32) {
-    precondition(offset >= 0 && offset + 4 <= used, "patch32 outside of what was packed")
+    precondition(offset >= 0 && offset + 4 <= used, "patch32 offset out of bounds")
     room(0).storeBytes(of: value.bigEndian, toByteOffset: offset, as: UInt32.self)
   }
 
@@ -51,7 +51,7 @@ public struct PackedBytes: @unchecked Sendable {  // Shared memory is never writ
   public func withBytes<R>(
     _ range: Range<Int>, _ body: (UnsafeRawBufferPointer) throws -> R
   ) rethrows -> R {
-    precondition(range.lowerBound >= 0 && range.upperBound <= used, "outside of what was packed")
+    precondition(range.lowerBound >= 0 && range.upperBound <= used, "range out of bounds")
     guard let base else { return try body(UnsafeRawBufferPointer(start: nil, count: 0)) }
     defer { withExtendedLifetime(self) {} }
     return try body(

@@ -48,7 +48,7 @@ public struct Packer {
 
   /// Appends bytes without a length prefix.
   @inlinable public mutating func raw(_ bytes: UnsafeRawBufferPointer) {
-    precondition(written + bytes.count <= capacity, "packed beyond the capacity")
+    precondition(written + bytes.count <= capacity, "packer capacity exceeded")
     guard let start = bytes.baseAddress else { return }
     (memory + written).copyMemory(from: start, byteCount: bytes.count)
     written += bytes.count
@@ -58,21 +58,21 @@ public struct Packer {
   /// number of bytes it wrote.
   @inlinable @inline(__always)
   public mutating func block(atMost limit: Int, _ body: (UnsafeMutableRawPointer) -> Int) {
-    precondition(written + limit <= capacity, "packed beyond the capacity")
+    precondition(written + limit <= capacity, "packer capacity exceeded")
     let count = body(memory + written)
-    precondition(count >= 0 && count <= limit, "packed beyond the limit")
+    precondition(count >= 0 && count <= limit, "block size exceeds its limit")
     written += count
   }
 
   /// Overwrites four bytes at `offset`, to fill in a value that was not known earlier.
   @inlinable public mutating func patch32(at offset: Int, _ value: UInt32) {
-    precondition(offset >= 0 && offset + 4 <= written, "patch32 outside of what was packed")
+    precondition(offset >= 0 && offset + 4 <= written, "patch32 offset out of bounds")
     memory.storeBytes(of: value.bigEndian, toByteOffset: offset, as: UInt32.self)
   }
 
   @inlinable @inline(__always)
   mutating func store<T: BitwiseCopyable>(_ value: T) {
-    precondition(written + MemoryLayout<T>.size <= capacity, "packed beyond the capacity")
+    precondition(written + MemoryLayout<T>.size <= capacity, "packer capacity exceeded")
     memory.storeBytes(of: value, toByteOffset: written, as: T.self)
     written += MemoryLayout<T>.size
   }

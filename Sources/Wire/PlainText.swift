@@ -34,7 +34,7 @@ public struct PlainText: Sendable {
     let text = Self.withPlainEnds(try Self.utf8(of: file))
     if let nul = text.firstIndex(of: 0) {
       let line = 1 + text[..<nul].count { $0 == 0x0A }
-      throw Failure(line: line, "there is a NUL byte: this is no text file")
+      throw Failure(line: line, "found a NUL byte: this is not a text file")
     }
     bytes = Array(String(decoding: text, as: UTF8.self).utf8)
   }
@@ -62,7 +62,7 @@ public struct PlainText: Sendable {
   /// Throws if `part` contained invalid UTF-8. The error reports `line` as its location.
   public static func check(_ part: String, line: Int) throws(Failure) {
     guard !part.unicodeScalars.contains("\u{FFFD}") else {
-      throw Failure(line: line, "a character is not in UTF-8: save the file as UTF-8")
+      throw Failure(line: line, "invalid UTF-8: save the file as UTF-8")
     }
   }
 
@@ -114,7 +114,7 @@ public struct PlainText: Sendable {
     }
     guard pairs.count.isMultiple(of: 2), let text = String(validating: units, as: UTF16.self) else {
       let lines = 1 + units.count { $0 == 0x0A }
-      throw Failure(line: lines, "the UTF-16 text is cut off or damaged: save the file as UTF-8")
+      throw Failure(line: lines, "truncated or invalid UTF-16: save the file as UTF-8")
     }
     return Array(text.utf8)
   }

@@ -50,7 +50,7 @@ public struct SettingLine: Equatable, Sendable {
     }
     let rest = line.unicodeScalars[equals...].dropFirst()
     guard let value = Self.value(of: PlainText.trimmed(String(rest))) else {
-      throw PlainText.Failure(line: number, "the quotation mark is not closed")
+      throw PlainText.Failure(line: number, "missing closing quotation mark")
     }
     let key = PlainText.trimmed(line[..<equals])
     try PlainText.check(key + value, line: number)

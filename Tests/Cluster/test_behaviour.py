@@ -66,12 +66,12 @@ def test_a_level_waits_for_the_last_old_program_and_outlives_the_leader(fleet):
         said = refused(cluster, "settings", "level", "4")
         assert f"node {last + 1} does not know behaviour version 4" in said
         said = refused(cluster, "settings", "level", "4", "--force")
-        assert f"behaviour version 4 is refused: node {last + 1}" in said and "applies versions 1 to 3" in said
+        assert f"behaviour version 4 is refused: node {last + 1}" in said and "supports versions 1 to 3" in said
         ok(cluster, "leader", "transfer", "--to", str((last + 1) % 3 + 1))
         while cluster.leader() == last:
             time.sleep(0.05)
         said = refused(cluster, "settings", "level", "4", "--force")
-        assert f"behaviour version 4 is refused: node {last + 1} applies versions 1 to 3" in said
+        assert f"behaviour version 4 is refused: node {last + 1} supports versions 1 to 3" in said
         assert fleet.levels() == [3, 3, 3]
 
         fleet.renew(last, signal.SIGKILL)
@@ -98,7 +98,7 @@ def test_an_older_program_refuses_a_state_of_a_newer_level(fleet):
         capture_output=True, text=True, timeout=20)
     lines = (done.stderr + done.stdout).strip().splitlines()
     assert done.returncode == 1 and len(lines) == 1, lines
-    assert "the state of this node is at behaviour version 4, and this program applies those up to 3" in lines[0]
+    assert "the state of this node is at behaviour version 4, but this binary supports only up to 3" in lines[0]
     # Nothing of it was thrown away.
     cluster.serve(node)
     assert "at behaviour version 4" not in cluster.log(node)
@@ -116,7 +116,7 @@ def test_an_older_program_halts_at_a_newer_level_in_its_log(fleet):
     cluster.start(node)
     until(30, "it does not halt", lambda: "apply halted" in (cluster.status(node) or {"reason": ""})["reason"])
     state = cluster.told(node)
-    assert "raises the behaviour version to 4, and this program applies those up to 3" in state["reason"]
+    assert "raises the behaviour version to 4, but this binary supports only up to 3" in state["reason"]
     assert not state["ready"]
     # The others go on, and nobody takes its state for wrong.
     cluster.admin("POST", "/admin/v1/accounts", {"name": "later", "permissions": []}, node=cluster.leader())

@@ -305,7 +305,7 @@ def test_settings_of_the_exchange_are_shown_and_changed(cluster):
     assert ok(cluster, "settings", "limits", "--max-orders", "50")["maxOrders"] == 50
     assert ok(cluster, "settings", "limits", "--none")["maxOrders"] == 0
     assert "does not know behaviour version" in refused(cluster, "settings", "level", "1000")
-    assert "which leads, applies versions 1 to" in refused(
+    assert "the leader, supports versions 1 to" in refused(
         cluster, "settings", "level", "1000", "--force")
     assert "only be raised" in refused(cluster, "settings", "level", "1")
     assert ok(cluster, "settings")["level"] == settings["level"]

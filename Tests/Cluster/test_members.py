@@ -175,7 +175,7 @@ def test_a_node_that_says_it_listens_where_another_one_does_is_refused(growing):
     cluster.start(new, **{"--peers": ",".join(peers)})
     for request in (["add", "4"], ["replace", str(leader + 1), "--with", "4"]):
         said = refused(cluster, "member", *request, "--wait", "10")
-        assert f"node {victim + 1} has the address" in said, said
+        assert f"node {victim + 1} already has the address" in said, said
     cluster.kill(new)
     assert members(cluster) == before
     cluster.start(new)
@@ -211,7 +211,7 @@ def test_one_change_at_a_time_and_no_vote_for_a_node_that_lags(growing):
     assert (6, "learner") in before
     for request in (["remove", "2"], ["replace", "2", "--with", "5"], ["add", "5"]):
         said = refused(cluster, "member", *request, "--wait", "1")
-        assert "node 6 is being brought up" in said, said
+        assert "node 6 is catching up" in said, said
     assert members(cluster) == before
     switch.unlink()
     until(30, "it is never promoted", lambda: (6, "voter") in members(cluster))
@@ -279,7 +279,7 @@ def test_a_directory_that_was_put_back_to_an_older_copy_is_kept_out(growing):
     for _ in range(4):
         cluster.start(old)
         until(30, lambda: cluster.log(old)[-2000:], lambda: any(
-            "older copy" in cluster.log(n) for n in range(3) if n != old))
+            "rolled back" in cluster.log(n) for n in range(3) if n != old))
         until(30, lambda: cluster.log(old)[-2000:], lambda: cluster.status(old))
         time.sleep(0.3)
         assert not cluster.told(old)["ready"]

@@ -27,7 +27,7 @@ def test_readers_join_by_themselves_and_are_forgotten_when_they_fall_silent():
         # They serve customers as any node does, and cannot vote.
         order = customer.order("BTCUSDT", "BUY", node=first, quantity="0.001", price="50000")
         assert customer.get("/api/v3/order", second, symbol="BTCUSDT", orderId=order["orderId"])["status"] == "NEW"
-        assert "start a node with an id of your choice" in refused(cluster, "member", "promote", str(known[0]))
+        assert "start a node with an explicit id" in refused(cluster, "member", "promote", str(known[0]))
 
         cluster.kill(first)
         until(30, "the silent one is remembered", lambda: learners() == known[1:])

@@ -138,12 +138,12 @@ def test_a_snapshot_with_a_wrong_row_is_found_and_not_restored(single):
     code, out, err = offline("snapshot", "verify", node)
     assert code == FAILED
     assert len([line for line in out.splitlines() if line.startswith("damage")]) == 1, out
-    assert "do not add up" in out and len(err.strip().splitlines()) == 1
+    assert "do not match the state hash" in out and len(err.strip().splitlines()) == 1
 
     new = single.folder / "new"
     code, _, err = offline(
         "snapshot", "restore", wrong["directory"], "--data-dir", new, "--id", "1")
-    assert code == FAILED and "do not add up" in err and len(err.strip().splitlines()) == 1
+    assert code == FAILED and "do not match the state hash" in err and len(err.strip().splitlines()) == 1
     code, _, err = offline(
         "snapshot", "restore", good["directory"], "--data-dir", new, "--id", "1")
     assert code == DONE, err
@@ -235,7 +235,7 @@ def takes_a_member(cluster):
     """A new node joins the cluster of one, votes, and serves what the cluster holds; an old member is a stranger."""
     name = cluster.told(0)["clusterId"]
     cluster.start(1)
-    until(30, "the old member is not refused", lambda: "was begun anew from the other" in cluster.log(1))
+    until(30, "the old member is not refused", lambda: "restored or recovered from the other" in cluster.log(1))
     cluster.wait_answers(1)
     assert name != cluster.told(1)["clusterId"] and name in cluster.log(1)
     cluster.kill(1)

@@ -151,7 +151,7 @@ def test_a_wiped_node_that_may_only_join_founds_no_cluster_of_its_own():
         shutil.rmtree(single.folder / "node1")
         # Alone among its --peers: without the setting it would begin anew, empty.
         single.start(0, **{"--cluster-state": "existing"})
-        single.wait_log(0, "a cluster that exists")
+        single.wait_log(0, "join an existing cluster")
         assert not single.told(0)["ready"]
 
 

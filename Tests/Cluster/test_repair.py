@@ -195,7 +195,7 @@ def test_a_state_store_with_a_wrong_row_is_replaced(cluster):
         wait_anew(cluster, node)
         said = [line for line in cluster.log(node)[before:].splitlines()
                 if "must be replaced by a peer's" in line]
-        assert len(said) == 1 and "do not add up" in said[0], said
+        assert len(said) == 1 and "do not match the state hash" in said[0], said
         cluster.wait_ready(60)
     finish(cluster, crowd)
 

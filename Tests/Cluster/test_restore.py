@@ -12,7 +12,7 @@ from test_events import Listener, listen_key
 from test_exctl import DONE, FAILED, exctl, ok
 from test_recover import FUNDS, alone, begin_anew, offline, place
 
-WAITS = "to the one that it was begun from, so this node serves nothing"
+WAITS = "to the original cluster, so this node will not serve"
 
 
 @pytest.fixture
@@ -180,7 +180,7 @@ def test_an_exchange_of_one_node_gives_way_while_the_old_cluster_is_back():
         alone(cluster)
         # One of them is no majority, and changes nothing.
         cluster.start(1)
-        until(30, "it is not refused", lambda: "was begun anew from the other" in cluster.log(1))
+        until(30, "it is not refused", lambda: "restored or recovered from the other" in cluster.log(1))
         place(customer, 1)
         cluster.start(2)
         until(30, "two exchanges serve", lambda: not cluster.told(0)["ready"])

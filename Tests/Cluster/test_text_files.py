@@ -81,8 +81,8 @@ def test_comments_capitals_and_underscores_in_a_configuration_file(single, tmp_p
 @pytest.mark.parametrize("old, new, expected", [
     (b"log-level = info", b"log-level: info", "node.conf line 8: expected 'key = value'"),
     (b"log-level", b"log-levels", "node.conf line 8: unknown setting 'log-levels'"),
-    (b"= info", b"= inf\xf3", "node.conf line 8: a character is not in UTF-8"),
-    (b"= info", b"= in\0fo", "node.conf, line 8: there is a NUL byte"),
+    (b"= info", b"= inf\xf3", "node.conf line 8: invalid UTF-8"),
+    (b"= info", b"= in\0fo", "node.conf, line 8: found a NUL byte"),
     (b"log-level = info", b"LOG_LEVEL = info\r\nlog-level = info", "node.conf line 9: 'log-level' is given twice"),
 ])
 def test_a_wrong_line_is_named(single, tmp_path, old, new, expected):

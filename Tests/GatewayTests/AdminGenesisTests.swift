@@ -187,7 +187,7 @@ import Wire
     ("{\"clusterId\": \"a\", \"assets\": [,]}", "genesis: line 1: not JSON: expected value"),
     ("{\"clusterId\": \"a//b\"}", "genesis: clusterId must be"),
     ("{\"clusterId\": \"a\\\"#b\"}", "genesis: clusterId must be"),
-    ("{\n\u{0}}", "genesis: line 2: there is a NUL byte: this is no text file"),
+    ("{\n\u{0}}", "genesis: line 2: found a NUL byte: this is not a text file"),
   ])
   func `what is no genesis is refused with the line`(text: String, expected: String) throws {
     let line = try #require(reason(text))

@@ -64,8 +64,8 @@ import Wire
     let old = UInt16(newest) - 1
     try Self.say(1...old, rest[1], to: leader, world)
     let sentence =
-      "behaviour version \(newest) is refused: node \(rest[1].id) applies versions 1 to \(old): give it the newer"
-      + " program first, or remove it"
+      "behaviour version \(newest) is refused: node \(rest[1].id) supports versions 1 to \(old);"
+      + " upgrade or remove it first"
     for node in world.nodes {
       #expect(
         Self.raise(to: newest, at: node, world) == .refused(sentence), "node \(node.id)")
@@ -85,8 +85,8 @@ import Wire
     let boot = try #require(leader.boot)
     boot.coordinator.peers.hellos.removeAll { $0.node == rest[0].id }
     let sentence =
-      "behaviour version 2 is refused: node \(rest[0].id) has not said to the leader, node \(leader.id), which"
-      + " versions its program applies: start it, or remove it"
+      "behaviour version 2 is refused: node \(rest[0].id) has not said which versions it supports;"
+      + " start it so that it connects to the leader (node \(leader.id)), or remove it"
     #expect(Self.raise(to: 2, at: leader, world) == .refused(sentence))
     #expect(Self.raise(to: 2, at: rest[1], world) == .refused(sentence))
     #expect(Self.behaviours(world) == [1, 1, 1])
@@ -100,8 +100,8 @@ import Wire
     let (world, leader, rest) = try Self.cluster(306)
     let newest = Behaviour.newest
     let sentence =
-      "behaviour version \(newest + 1) is refused: node \(leader.id), which leads, applies versions 1 to \(newest):"
-      + " give it the newer program first"
+      "behaviour version \(newest + 1) is refused: node \(leader.id), the leader,"
+      + " supports versions 1 to \(newest); upgrade it first"
     for node in [leader, rest[0]] {
       #expect(Self.raise(to: newest + 1, at: node, world) == .refused(sentence))
     }
@@ -155,8 +155,8 @@ import Wire
     }
     #expect(
       fault?.description
-        == "the entry raises the behaviour version to 3, and this program applies those up to 2: it is too old;"
-        + " start the newer program")
+        == "the entry raises the behaviour version to 3, but this binary supports only up to 2:"
+        + " upgrade exnode")
     var more = RowBatch()
     machine.collectRows(into: &more)
     #expect(machine.marker == before && machine.behaviourVersion == 2)
@@ -175,8 +175,8 @@ import Wire
       _ = try StateMachine(loading: store, newestBehaviour: 2)
     }
     let sentence =
-      "the state of this node is at behaviour version 3, and this program applies those up to 2: it is too old;"
-      + " start the newer program"
+      "the state of this node is at behaviour version 3, but this binary supports only up to 2:"
+      + " upgrade exnode"
     #expect(error?.description == sentence)
     // It is not called damaged: a peer's state would not help.
     let world = World.directed(309)
@@ -195,7 +195,7 @@ import Wire
     #expect(
       outcome
         == .refused(
-          "node 4 applies behaviour versions 1 to 1, and 2 is in force: give it the newer program first"
+          "node 4 supports behaviour versions 1 to 1, but the cluster is at version 2; upgrade the node first"
         ))
   }
 
@@ -225,7 +225,7 @@ import Wire
     #expect(
       boot.effects.memberAnswers.map(\.outcome) == [
         .refused(
-          "node 4 applies behaviour versions 1 to 1, and 2 is in force: give it the newer program first"
+          "node 4 supports behaviour versions 1 to 1, but the cluster is at version 2; upgrade the node first"
         )
       ])
   }

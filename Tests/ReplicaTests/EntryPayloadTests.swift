@@ -61,7 +61,7 @@ import Wire
     newer[1] = 1
     newer[3] = 9
     #expect(throws: EntryPayload.Fault.unknownBehaviour(9)) { try EntryPayload(decoding: newer) }
-    #expect(EntryPayload.Fault.unknownBehaviour(9).description.contains("newer program"))
+    #expect(EntryPayload.Fault.unknownBehaviour(9).description.contains("upgrade exnode"))
   }
 
   @Test func `notes make a payload of version 2, and come back`() throws {

@@ -95,7 +95,7 @@ import Wire
     var effects = Effects()
     let others = Self.members[..<2] + [Member(id: NodeID(4), incarnation: 40)]
     _ = node.greet(Self.hello(2, founders: Array(others)), Self.now, &effects)
-    #expect(Self.faults(node).contains("start all with the same --peers"))
+    #expect(Self.faults(node).contains("start all nodes with the same --peers"))
     _ = node.greet(Self.hello(2), Self.now, &effects)
     _ = node.greet(Self.hello(3), Self.now, &effects)
     #expect(node.configuration != nil && Self.faults(node) == "")
@@ -144,7 +144,7 @@ import Wire
         Issue.record("it is let in: \(history)")
         continue
       }
-      #expect(reason.contains("put back to an older copy"))
+      #expect(reason.contains("rolled back"))
     }
     #expect(effects.boots == nil, "what a copy says is not remembered")
     // The directory that it was made of is welcome.
@@ -168,7 +168,7 @@ import Wire
     var informed = Self.hello(3)
     informed.boots = [DirectoryBoot(node: NodeID(1), incarnation: 10, age: 6, nonce: 7)]
     #expect(node.greet(informed, Self.now, &effects) != .accept)
-    #expect(Self.faults(node).contains("put back to an older copy"))
+    #expect(Self.faults(node).contains("rolled back"))
     let kept = try #require(effects.boots)
     // Whoever was away since the copy was made would not notice.
     var later = try Self.coordinator(
@@ -188,7 +188,7 @@ import Wire
     #expect(node.greet(copy, Self.now, &effects) != .accept)
     #expect(effects.boots == nil)
     #expect(node.greet(Self.hello(3), Self.now, &effects) == .accept)
-    #expect(!Self.faults(node).contains("older copy"))
+    #expect(!Self.faults(node).contains("rolled back"))
   }
 
   /// This node was away since the copy was made, and would remember what the copy says against the right directory.
@@ -317,7 +317,7 @@ import Wire
       Issue.record("the old member is let in")
       return
     }
-    #expect(reason.contains("begun anew") && reason.contains("00ab"), "\(reason)")
+    #expect(reason.contains("restored or recovered") && reason.contains("00ab"), "\(reason)")
   }
 
   @Test func `a peer that knows no configuration is told the one in force`() throws {
@@ -409,7 +409,7 @@ import Wire
     var node = try Self.coordinator(voters: voters, mayFound: false)
     var effects = Effects()
     node.tick(Self.now, &effects)
-    #expect(Self.faults(node).contains("is to join a cluster that exists"))
+    #expect(Self.faults(node).contains("is set to join an existing cluster"))
     for id in voters.dropFirst() { _ = node.greet(Self.hello(id), Self.now, &effects) }
     #expect(node.configuration == nil)
     #expect(!node.hello.isNew)
@@ -523,7 +523,7 @@ import Wire
     rows.put(ReplicaRows.markerKey, ReplicaRows.markerValue(marker))
     store.write(rows)
     let damage = #expect(throws: StateDamage.self) { _ = try Self.coordinator(rows: store) }
-    #expect(try #require(damage).description.contains("do not add up"))
+    #expect(try #require(damage).description.contains("do not match the state hash"))
   }
 
   @Test func `a peer's hello tells its priority`() throws {

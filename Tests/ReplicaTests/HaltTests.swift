@@ -30,7 +30,7 @@ import Testing
     #expect(node.appliedIndex == 1)
     let faults = GreetingTests.faults(node)
     #expect(faults.contains("apply halted at index 2"))
-    #expect(faults.contains("newer program"))
+    #expect(faults.contains("upgrade exnode"))
     #expect(node.ready == false)
     node.submit(
       [Submission(ticket: 1, request: EntryPayloadTests.request)], GreetingTests.now, &effects)

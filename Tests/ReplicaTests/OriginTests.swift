@@ -51,7 +51,7 @@ import Wire
     var effects = Effects()
     Self.run(&node, seconds: 3, &now, &effects)
     #expect(!node.isSound && node.role == .follower)
-    #expect(GreetingTests.faults(node).contains("listens for 5 s whether nodes 1, 2"))
+    #expect(GreetingTests.faults(node).contains("waits 5 s to see whether nodes 1, 2"))
     #expect(node.contacts?.members.map(\.id) == [3, 1, 2].map { NodeID($0) })
     Self.run(&node, seconds: 5, &now, &effects)
     #expect(node.isSound && node.role == .leader)

@@ -53,15 +53,15 @@ import Wire
 
   @Test func `what is no text is refused with its line`() {
     #expect(
-      failure(Array("#\r\rb".utf8) + [0]) == "line 3: there is a NUL byte: this is no text file")
-    #expect(failure([0xFF, 0xFE, 0x41])?.hasPrefix("line 1: the UTF-16 text is cut off") == true)
-    #expect(failure([0x7F, 0x45, 0x4C, 0x46, 0, 0, 1])?.contains("no text file") == true)
+      failure(Array("#\r\rb".utf8) + [0]) == "line 3: found a NUL byte: this is not a text file")
+    #expect(failure([0xFF, 0xFE, 0x41])?.hasPrefix("line 1: truncated or invalid UTF-16") == true)
+    #expect(failure([0x7F, 0x45, 0x4C, 0x46, 0, 0, 1])?.contains("not a text file") == true)
     #expect(failure([]) == nil)
   }
 
   @Test func `characters of an old code page may stand in a comment only`() throws {
     let cafe = Array("caf".utf8) + [0xE9]
-    let reason = "line 2: a character is not in UTF-8: save the file as UTF-8"
+    let reason = "line 2: invalid UTF-8: save the file as UTF-8"
     #expect(failure(Array("# ".utf8) + cafe + Array("\r\na = 1 # ".utf8) + cafe) == nil)
     #expect(failure(Array("a = 1\r\nb = ".utf8) + cafe + [0x0A]) == reason)
     #expect(throws: PlainText.Failure.self) { try PlainText(cafe).firstWords() }

@@ -70,8 +70,8 @@ struct BehaviourGate {
     guard version > inForce else { return nil }
     guard version <= versions.upperBound else {
       return
-        "behaviour version \(version) is refused: node \(node), which leads, applies versions"
-        + " \(versions.lowerBound) to \(versions.upperBound): give it the newer program first"
+        "behaviour version \(version) is refused: node \(node), the leader, supports"
+        + " versions \(versions.lowerBound) to \(versions.upperBound); upgrade it first"
     }
     for member in members where member.id != node {
       if let objection = objection(to: version, of: member, peers) {
@@ -87,13 +87,13 @@ struct BehaviourGate {
     let name = "behaviour version \(version) is refused: node \(member.id)"
     guard let hello = peers.hello(of: member) else {
       return
-        "\(name) has not said to the leader, node \(node), which versions its program applies: start it,"
-        + " or remove it"
+        "\(name) has not said which versions it supports; start it so that it connects to"
+        + " the leader (node \(node)), or remove it"
     }
     guard !hello.applies(version) else { return nil }
     return
-      "\(name) applies versions \(hello.versions.lowerBound) to \(hello.versions.upperBound): give it the newer"
-      + " program first, or remove it"
+      "\(name) supports versions \(hello.versions.lowerBound) to"
+      + " \(hello.versions.upperBound); upgrade or remove it first"
   }
 
   /// Records an upgrade request from a local client.

@@ -73,13 +73,13 @@ public struct ClusterClock: Sendable {
 
   /// Creates a clock for a cluster of `voters` nodes, including this one.
   public init(voters: Int) {
-    precondition(voters > 0, "a cluster has voters")
+    precondition(voters > 0, "a cluster needs at least one voter")
     majority = voters / 2 + 1
   }
 
   /// Updates the majority size after a membership change.
   public mutating func resize(voters: Int) {
-    precondition(voters > 0, "a cluster has voters")
+    precondition(voters > 0, "a cluster needs at least one voter")
     majority = voters / 2 + 1
   }
 

@@ -72,7 +72,8 @@ extension Coordinator {
     }
     guard !hello.applies(version) else { return nil }
     return .refused(
-      "node \(id) applies behaviour versions \(hello.versions.lowerBound) to \(hello.versions.upperBound), and"
-        + " \(version) is in force: give it the newer program first")
+      "node \(id) supports behaviour versions \(hello.versions.lowerBound) to"
+        + " \(hello.versions.upperBound), but the cluster is at version \(version); upgrade the"
+        + " node first")
   }
 }

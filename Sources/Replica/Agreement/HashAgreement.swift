@@ -131,7 +131,7 @@ public struct HashAgreement: Hashable, Sendable {
       points.insert(Point(index: report.index), at: slot)
       let old = max(0, points.count - Self.pointsMax)
       let held = (0..<old).filter { isHeld($0, configuration) }.map { points[$0] }
-      precondition(held.count <= Self.heldMax, "two voters hold one point at most")
+      precondition(held.count <= Self.heldMax, "more held points than pairs of voters")
       points.replaceSubrange(..<old, with: held)
       slot -= old - held.count
     }

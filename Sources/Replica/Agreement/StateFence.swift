@@ -19,8 +19,8 @@ public struct StateFence: Hashable, Sendable, CustomStringConvertible {
   public var agreed: UInt128
 
   public var description: String {
-    "the state at index \(index) has hash \(Hex.encode(own)), a majority has"
-      + " \(Hex.encode(agreed)): this replica's state is wrong and has to be rebuilt from a peer"
+    "the state at index \(index) has hash \(Hex.encode(own)), but a majority has"
+      + " \(Hex.encode(agreed)): this replica has diverged and must be rebuilt from a peer"
   }
 }
 

@@ -104,13 +104,14 @@ struct Admission {
     if let configuration = naming?.configuration { return .begin(configuration) }
     if let founded {
       return .stayOutside(
-        "\(name) is in no configuration that node \(founded.by) knows:"
+        "\(name) is not a member according to node \(founded.by):"
           + " \(Advice.wayIn(for: own.id, above: founded.highestID))")
     }
     guard mayFound else {
       return .stayOutside(
-        "node \(own.id) is to join a cluster that exists, and has heard from none of its members"
-          + " yet: check --peers, and add it with `exctl member add` or `exctl member replace`")
+        "node \(own.id) is set to join an existing cluster but has not heard from any"
+          + " member: check --peers, and add the node with `exctl member add` or `exctl member"
+          + " replace`")
     }
     return judge(peers: hellos, founders)
   }
@@ -123,19 +124,20 @@ struct Admission {
       hello.founders.contains { !voters.contains($0.id) }
     }) {
       return .stayOutside(
-        "node \(other.node) would found a cluster with nodes \(other.founders.map(\.id)), and node \(own.id)"
-          + " with nodes \(voters): start all with the same --peers")
+        "node \(other.node) expects the initial members \(other.founders.map(\.id)), but"
+          + " node \(own.id) expects \(voters): start all nodes with the same --peers")
     }
     guard heard.count == peers.count else { return .wait }
     if let member = heard.first(where: { !$0.isNew }) {
       return .stayOutside(
-        "node \(own.id) has an empty log and no configuration, but node \(member.node) has a"
-          + " log or knows of a cluster: start an empty data directory under a new id, and use `exctl member replace`"
+        "node \(own.id) has an empty log and no configuration, but node \(member.node)"
+          + " already has a log or knows of a cluster: start this node with an empty data"
+          + " directory and a new id, then run `exctl member replace`"
       )
     }
     guard heard.allSatisfy({ $0.founders == founders }) else { return .wait }
     guard let configuration = Configuration(voters: founders) else {
-      preconditionFailure("the voters were checked at start")
+      preconditionFailure("the initial voters are invalid")
     }
     return .begin(configuration)
   }
@@ -153,9 +155,9 @@ struct Admission {
     }
     outside =
       wasMember
-      ? "\(name) was removed from the cluster: stop it; it can come back with an empty data"
-        + " directory and a new id, by `exctl member add`"
-      : "\(name) is not in the configuration of its own log: it catches up, or it has to be added"
+      ? "\(name) was removed from the cluster: stop it; to rejoin, start it with an empty data"
+        + " directory and a new id, then run `exctl member add`"
+      : "\(name) is not in its own log's configuration: wait for it to catch up, or add it"
         + " with `exctl member add` or `exctl member replace`"
   }
 }

@@ -10,17 +10,18 @@ enum Advice {
   /// reused.
   static func wayIn(for node: NodeID, above highest: NodeID) -> String {
     if node.isReader {
-      return "a reader is taken in within seconds, while there are fewer than"
+      return "a read replica joins automatically within seconds if there are fewer than"
         + " \(Configuration.learnersMax) learners"
     }
     return node > highest
-      ? "add it with `exctl member add`, or let it take a node's place with `exctl member replace`"
-      : "start an empty data directory under an id above \(highest), and let it take a node's place with"
-        + " `exctl member replace`, or add it with `exctl member add`"
+      ? "add it with `exctl member add`, or replace a member with `exctl member replace`"
+      : "start it with an empty data directory and an id above \(highest), then run `exctl"
+        + " member replace` or `exctl member add`"
   }
 
   /// Explains how to recover from a rolled-back data directory.
   static let wayBackForCopies =
-    "start an empty one under a new id, and use `exctl member replace`; if too few others are left for a leader, stop"
-    + " all nodes and use `exctl recover force-new-cluster`"
+    "start the node with an empty data directory and a new id, then run `exctl member"
+    + " replace`; if too few nodes remain to elect a leader, stop all nodes and use `exctl"
+    + " recover force-new-cluster`"
 }

@@ -80,22 +80,23 @@ extension Coordinator {
         + " \(identity.id) has genesis \(Hex.encode(foundation.hash)): they are different clusters"
     }
     guard hello.node != identity.id else {
-      return "the peer calls itself node \(hello.node), and so does this node: two nodes share"
-        + " an id, or a node dials itself"
+      return "the peer has the same id as this node (\(hello.node)): either two nodes share an id,"
+        + " or the node is connecting to itself"
     }
     if has(.copiedDirectory) {
       return
-        "the data directory of node \(identity.id) was put back to an older copy, and stays outside"
+        "the data directory of node \(identity.id) was rolled back, so the node cannot"
+        + " rejoin"
     }
     if isCopy(hello) {
       return
-        "the data directory of node \(hello.node) was put back to an older copy, and what it acknowledged since is"
-        + " missing there: \(Advice.wayBackForCopies)"
+        "the data directory of node \(hello.node) was rolled back and may have lost"
+        + " acknowledged entries: \(Advice.wayBackForCopies)"
     }
     guard hello.versions.overlaps(gate.versions) else {
       return
-        "node \(hello.node) applies behaviour versions \(hello.versions), node \(identity.id) applies"
-        + " \(gate.versions): one of them is too old"
+        "node \(hello.node) supports behaviour versions \(hello.versions), but node"
+        + " \(identity.id) supports \(gate.versions): upgrade the older node"
     }
     guard let configuration = consensus.configuration else {
       let isListed = hello.configuration?.incarnation(of: identity.id) == identity.incarnation
@@ -105,18 +106,19 @@ extension Coordinator {
     }
     if let other = hello.configuration, other.lineage != configuration.lineage {
       return "node \(hello.node) belongs to cluster \(clusterName(other)), node \(identity.id) to"
-        + " cluster \(clusterName(configuration)): one was begun anew from the other; a node changes over"
-        + " with an empty data directory, a new id and `exctl member replace` or `add`"
+        + " cluster \(clusterName(configuration)): one was restored or recovered from the other;"
+        + " to move a node, start it with an empty data directory and a new id, then run `exctl"
+        + " member replace` or `exctl member add`"
     }
     guard let known = configuration.incarnation(of: hello.node) else {
       if isAhead(hello, configuration) { return nil }
-      return "node \(hello.node) with incarnation \(Hex.encode(hello.incarnation)) is in no"
-        + " configuration: it was removed, or was never added;"
+      return "node \(hello.node) with incarnation \(Hex.encode(hello.incarnation)) is not a member"
+        + " (it was removed or never added):"
         + " \(Advice.wayIn(for: hello.node, above: configuration.highestID))"
     }
     guard known == hello.incarnation else {
       return "node \(hello.node) has incarnation \(Hex.encode(hello.incarnation)), but the cluster"
-        + " knows \(Hex.encode(known)): its data directory is another one than before;"
+        + " expects \(Hex.encode(known)), so its data directory was replaced:"
         + " \(Advice.wayIn(for: hello.node, above: configuration.highestID))"
     }
     return nil

@@ -142,14 +142,15 @@ extension Coordinator {
     switch origin.standing {
     case .free: return nil
     case .listens(let peers):
-      return "exchange \(name) was begun anew: before it serves, this node listens for"
-        + " \(Self.listening / 1_000_000) s whether \(Self.list(peers)) of --peers still"
-        + " \(peers.count == 1 ? "serves" : "serve") the one that it was begun from"
+      return "cluster \(name) was restored or recovered: before serving, this node waits"
+        + " \(Self.listening / 1_000_000) s to see whether \(Self.list(peers)) in --peers still"
+        + " \(peers.count == 1 ? "serves" : "serve") the original cluster"
     case .givesWay(let peers):
-      return "exchange \(name) was begun anew, but \(Self.list(peers)) still"
-        + " \(peers.count == 1 ? "belongs" : "belong") to the one that it was begun from, so this node serves nothing:"
-        + " to bring a lost member back, start an empty data directory under a new id and use `exctl member replace`;"
-        + " to go on with this exchange, stop the others for good and leave them out of --peers here"
+      return "cluster \(name) was restored or recovered, but \(Self.list(peers)) still"
+        + " \(peers.count == 1 ? "belongs" : "belong") to the original cluster, so this node"
+        + " will not serve: to replace a lost member, start it with an empty data directory and"
+        + " a new id, then run `exctl member replace`; to keep this cluster, stop the other"
+        + " nodes permanently and remove them from --peers"
     }
   }
 

@@ -32,8 +32,8 @@ extension Coordinator {
     collect(now, &effects)
     judgeOwnConfiguration()
     return switch change {
-    case .addLearner(let member, _): "reader \(member.id) at \(member.address) joins"
-    case .remove(let id): "reader \(id) is forgotten: it has been silent for too long"
+    case .addLearner(let member, _): "adding read replica \(member.id) at \(member.address)"
+    case .remove(let id): "removing read replica \(id): it has stopped responding"
     case .promote, .replace: nil
     }
   }

@@ -59,7 +59,7 @@ struct Directories: Sendable {
 
   /// Records the local directory's new age, which must already be durable.
   mutating func grow(to age: UInt64) {
-    precondition(age > history.age, "a directory becomes older only")
+    precondition(age > history.age, "a directory's age must increase")
     history.grow(to: age)
   }
 

@@ -17,9 +17,9 @@ struct Foundation {
   /// Encodes the genesis commands identically on every node, with no deadline and with request ids
   /// derived from the hash.
   init(_ genesis: [Request], hash: [UInt8]) throws(ReplicaError) {
-    guard hash.count == 32 else { throw ReplicaError("a genesis hash has 32 bytes") }
+    guard hash.count == 32 else { throw ReplicaError("the genesis hash must be 32 bytes long") }
     guard case .genesis(let mark)? = genesis.first?.command, mark.hash == hash else {
-      throw ReplicaError("the genesis does not begin with a genesis mark of its own hash")
+      throw ReplicaError("the genesis does not start with a genesis mark that matches its hash")
     }
     let words = RequestID(bytes: hash).words
     var encoded: [[UInt8]] = []
@@ -29,15 +29,17 @@ struct Foundation {
         requestID: id, key: request.header.key, timestamp: 0, deadline: Int64.max)
       let framed = Request(header: header, command: request.command)
       guard CommandCodec.reads(framed) else {
-        throw ReplicaError("command \(ordinal) of the genesis could not be read back from the log")
+        throw ReplicaError(
+          "genesis command \(ordinal) is invalid: it cannot be decoded after encoding")
       }
       encoded.append(framed.encoded)
     }
     let bytes = encoded.reduce(EntryPayload.headerBytes) { $0 + $1.count }
     guard encoded.count <= EntryPayload.commandsMax, bytes <= Entry.payloadBytesMax else {
       throw ReplicaError(
-        "the genesis has \(encoded.count) commands and \(bytes) bytes; at most"
-          + " \(EntryPayload.commandsMax) and \(Entry.payloadBytesMax) fit into one entry")
+        "the genesis has \(encoded.count) commands and \(bytes) bytes, but one log entry"
+          + " holds at most \(EntryPayload.commandsMax) commands and \(Entry.payloadBytesMax)"
+          + " bytes")
     }
     self.hash = hash
     commands = encoded

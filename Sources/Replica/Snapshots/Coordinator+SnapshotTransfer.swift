@@ -120,7 +120,7 @@ extension Coordinator {
   public mutating func snapshotMade(_ id: EntryID, manifest: [UInt8]) {
     precondition(
       !manifest.isEmpty && manifest.count <= SnapshotMessage.manifestBytesMax,
-      "a manifest has 1 to \(SnapshotMessage.manifestBytesMax) bytes")
+      "a manifest must have 1 to \(SnapshotMessage.manifestBytesMax) bytes")
     server.made(.init(id: id, manifest: manifest))
   }
 

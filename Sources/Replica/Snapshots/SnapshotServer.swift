@@ -62,7 +62,8 @@ struct SnapshotServer: Sendable {
   private var appliedSince: UInt64 = 0
 
   init(transfersMax: Int, bytesPerSecond: Int64, makeEvery: UInt64 = 0) {
-    precondition(transfersMax > 0 && bytesPerSecond > 0, "a server serves someone")
+    precondition(
+      transfersMax > 0 && bytesPerSecond > 0, "snapshot transfer limits must be positive")
     self.transfersMax = transfersMax
     self.bytesPerSecond = bytesPerSecond
     self.makeEvery = makeEvery

@@ -53,7 +53,7 @@ struct AppliedQueue {
 
   /// Records that the store has written all batches up to `index`.
   mutating func stored(upTo index: UInt64) {
-    precondition(index <= handedOut, "the store is ahead of what it was given")
+    precondition(index <= handedOut, "the store reported an index that was never emitted")
     guard index > stored else { return }
     stored = index
     let done = outstanding.firstIndex { $0.index > index } ?? outstanding.count

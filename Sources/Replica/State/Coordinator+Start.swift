@@ -35,8 +35,8 @@ extension Coordinator {
     let base = restored.storeDamage == nil ? marker.applied : restored.logBase
     guard restored.last.index >= base.index else {
       throw ReplicaError(
-        "the store covers index \(base.index), but the log ends at \(restored.last.index):"
-          + " the log is damaged or not this node's")
+        "the state store is at index \(base.index), but the log ends at"
+          + " \(restored.last.index): the log is corrupt or belongs to another node")
     }
     guard restored.entries.count == restored.last.index - base.index,
       restored.entries.first.map({ $0.index == base.index.next && $0.term >= base.term }) ?? true,
@@ -46,8 +46,8 @@ extension Coordinator {
     }
     guard marker.genesisHash.isEmpty || marker.genesisHash == genesisHash else {
       throw ReplicaError(
-        "the store was founded by genesis \(Hex.encode(marker.genesisHash)), but the given"
-          + " genesis is \(Hex.encode(genesisHash))")
+        "the state store was created with genesis \(Hex.encode(marker.genesisHash)), but the"
+          + " given genesis is \(Hex.encode(genesisHash))")
     }
   }
 }

@@ -47,7 +47,8 @@ public struct AppliedMarker: Hashable, Sendable {
   func require(_ hash: UInt128) throws(ReplicaError) {
     guard applied.index == .zero || hash == stateHash else {
       throw ReplicaError(
-        "the stored rows do not add up to the state hash of index \(applied.index): the store is damaged"
+        "the stored rows do not match the state hash at index \(applied.index): the state"
+          + " store is corrupt"
       )
     }
   }

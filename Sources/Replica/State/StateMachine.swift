@@ -68,7 +68,7 @@ public struct StateMachine: ~Copyable {
     hashInterval: UInt64 = StateMachine.standardHashInterval,
     newestBehaviour: UInt32 = Behaviour.newest, accounts: AccountRegister = AccountRegister()
   ) {
-    precondition(hashInterval > 0, "hashes are compared at some interval")
+    precondition(hashInterval > 0, "hashInterval must be positive")
     self.hashInterval = hashInterval
     exchange = Exchange(accounts: accounts)
     exchange.newestBehaviour = newestBehaviour
@@ -86,7 +86,7 @@ public struct StateMachine: ~Copyable {
     loading rows: any RowReader, hashInterval: UInt64 = StateMachine.standardHashInterval,
     newestBehaviour: UInt32 = Behaviour.newest, accounts: AccountRegister = AccountRegister()
   ) throws {
-    precondition(hashInterval > 0, "hashes are compared at some interval")
+    precondition(hashInterval > 0, "hashInterval must be positive")
     let marker = try AppliedMarker.load(rows) ?? .initial
     let version = try StateSummary.behaviourVersion(of: rows)
     guard version <= newestBehaviour else {
@@ -122,7 +122,7 @@ public struct StateMachine: ~Copyable {
           ?? StateRecord()
       )
     } catch {
-      throw ReplicaError("the rows about state hashes cannot be read: \(error)")
+      throw ReplicaError("the state hash records cannot be read: \(error)")
     }
   }
 
@@ -130,8 +130,8 @@ public struct StateMachine: ~Copyable {
   package mutating func apply(
     _ entry: Entry, _ events: inout EventBatch, _ outcomes: inout AppliedOutcomes
   ) throws(ApplyFault) {
-    precondition(entry.index == marker.applied.index.next, "entries are applied in order")
-    precondition(!endsBatch, "rows are collected where hashes are compared")
+    precondition(entry.index == marker.applied.index.next, "entries must be applied in order")
+    precondition(!endsBatch, "collectRows must be called after a comparison point")
     switch entry.kind {
     case .noop:
       events.begin(index: entry.index.value, stamp: marker.stamp)
@@ -150,13 +150,15 @@ public struct StateMachine: ~Copyable {
         throw ApplyFault(entry.index, error.description)
       }
       guard payload.stamp >= marker.stamp else {
-        throw ApplyFault(entry.index, "the stamp \(payload.stamp) is before \(marker.stamp)")
+        throw ApplyFault(
+          entry.index,
+          "the entry timestamp \(payload.stamp) is before the previous one, \(marker.stamp)")
       }
       if !requests.isPlain, let version = requests.behaviour, version > exchange.newestBehaviour {
         throw ApplyFault(
           entry.index,
-          "the entry raises the behaviour version to \(version), and this program applies those up to"
-            + " \(exchange.newestBehaviour): it is too old; start the newer program")
+          "the entry raises the behaviour version to \(version), but this binary supports"
+            + " only up to \(exchange.newestBehaviour): upgrade exnode")
       }
       apply(payload, at: entry.index.value, &events, &outcomes)
     }

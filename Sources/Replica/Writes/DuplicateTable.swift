@@ -95,7 +95,7 @@ struct DuplicateTable: ~Copyable {
     _ key: [UInt8], _ value: [UInt8], _ accounts: AccountID
   ) throws(WireError) {
     let (index, part) = try OutcomeRows.name(key: key)
-    guard part < UInt32.max else { throw .invalid("row of outcomes") }
+    guard part < UInt32.max else { throw .invalid("outcome row") }
     let rowHash = RowHash.of(key: key, value: value)
     let result: Result<Void, WireError> = value.withUnsafeBytes { bytes in
       do throws(WireError) {
@@ -115,11 +115,11 @@ struct DuplicateTable: ~Copyable {
     _ index: UInt64, _ part: UInt32, _ bytes: UnsafeRawBufferPointer, _ rowHash: UInt128,
     _ accounts: AccountID
   ) throws(WireError) {
-    guard bytes.count <= Int(UInt32.max) else { throw .invalid("row of outcomes") }
+    guard bytes.count <= Int(UInt32.max) else { throw .invalid("outcome row") }
     let group = memory.load(index: index, part: part, bytes: bytes, hash: Self.words(rowHash))
     var reader = RawReader(bytes)
     let stamp = try OutcomeRows.stamp(&reader)
-    guard EntryPayload.stamps.contains(stamp) else { throw .invalid("stamp of outcomes") }
+    guard EntryPayload.stamps.contains(stamp) else { throw .invalid("outcome row timestamp") }
     let before = memory.count
     while reader.left > 0 {
       let offset = reader.offset
@@ -134,7 +134,7 @@ struct DuplicateTable: ~Copyable {
           account: Self.usageIndex(of: outcome.account)))
       count(slot, expiry)
     }
-    guard memory.count > before else { throw .invalid("row of forgotten outcomes") }
+    guard memory.count > before else { throw .invalid("outcome row with only expired outcomes") }
   }
 
   var count: Int { memory.count }
@@ -188,7 +188,7 @@ struct DuplicateTable: ~Copyable {
 
   /// Records an outcome in a row of its own, unless it has already expired.
   mutating func put(_ id: RequestID, _ record: Record) {
-    precondition(memory.find(id) < 0, "an outcome is recorded once")
+    precondition(memory.find(id) < 0, "the outcome is already recorded")
     seal()
     record.reply.withUnsafeBytes { reply in
       put(
@@ -211,7 +211,7 @@ struct DuplicateTable: ~Copyable {
     if memory.open < 0 || memory.openCount + most > OutcomeRows.rowBytesMax {
       begin(index, stamp)
     }
-    precondition(index == lastIndex && stamp == lastStamp, "an entry's outcomes are sealed")
+    precondition(index == lastIndex && stamp == lastStamp, "the previous entry is not sealed")
     let slot = memory.add(
       id, expiry: UInt32(clamping: expiry), account: Self.usageIndex(of: account),
       replyCount: reply.count, atMost: most
@@ -223,7 +223,7 @@ struct DuplicateTable: ~Copyable {
   @inline(never)
   private mutating func begin(_ index: UInt64, _ stamp: Int64) {
     seal()
-    precondition(index >= lastIndex, "entries are applied in order")
+    precondition(index >= lastIndex, "entries must be applied in order")
     if index > lastIndex { nextPart = 0 }
     lastIndex = index
     lastStamp = stamp
@@ -272,7 +272,7 @@ struct DuplicateTable: ~Copyable {
   mutating func advance(to stamp: Int64) {
     let target = Self.second(stamp)
     guard target > swept else { return }
-    precondition(memory.open < 0, "an entry's outcomes are sealed")
+    precondition(memory.open < 0, "the previous entry is not sealed")
     var second = max(swept, target - Int64(Self.wheelSize))
     swept = target
     while second < target {

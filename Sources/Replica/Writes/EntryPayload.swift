@@ -162,13 +162,13 @@ extension EntryPayload.Fault: CustomStringConvertible {
   public var description: String {
     switch self {
     case .unknownVersion(let version):
-      "the entry has format version \(version), this program knows \(EntryPayload.versions):"
-        + " install a newer program"
+      "the entry has format version \(version), but this binary supports"
+        + " \(EntryPayload.versions): upgrade exnode"
     case .unknownBehaviour(let behaviour):
-      "the entry needs behaviour version \(behaviour), this program knows \(EntryPayload.behaviours):"
-        + " install a newer program"
+      "the entry needs behaviour version \(behaviour), but this binary supports"
+        + " \(EntryPayload.behaviours): upgrade exnode"
     case .malformed(let error):
-      "the entry cannot be decoded (\(error)): install the program that wrote it"
+      "the entry cannot be decoded (\(error)): install the version of exnode that wrote it"
     }
   }
 }

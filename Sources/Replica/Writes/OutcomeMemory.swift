@@ -138,11 +138,11 @@ extension OutcomeMemory {
   mutating func openGroup(
     index: UInt64, part: UInt32, atMost limit: Int, head: (UnsafeMutableRawPointer) -> Int
   ) {
-    precondition(open < 0, "one group is open at a time")
+    precondition(open < 0, "a group is already open")
     reserve(limit)
     openCount = head(building)
     openLive = 0
-    precondition(openCount <= limit, "a head beyond its limit")
+    precondition(openCount <= limit, "row header exceeds its size limit")
     open = takeGroup(OutcomeGroup(index: index, part: part, bytes: building))
   }
 
@@ -157,7 +157,7 @@ extension OutcomeMemory {
     let offset = openCount
     if offset + limit > buildingCapacity { reserve(offset + limit) }
     let written = body(building + offset)
-    precondition(written <= limit, "an outcome beyond its limit")
+    precondition(written <= limit, "outcome exceeds its size limit")
     openCount = offset &+ written
     openLive &+= 1
     return note(
@@ -285,7 +285,7 @@ extension OutcomeMemory {
     let entry = UInt64(tag) << 32 | UInt64(UInt32(bitPattern: slot))
     var hole = home(tag)
     while buckets[hole] != entry {
-      precondition(buckets[hole] & Self.vacant != Self.vacant, "removal of an absent outcome")
+      precondition(buckets[hole] & Self.vacant != Self.vacant, "outcome is not in the index")
       hole = (hole &+ 1) & mask
     }
     var scan = hole

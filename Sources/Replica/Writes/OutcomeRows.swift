@@ -42,7 +42,7 @@ enum OutcomeRows {
 
   static func name(key: [UInt8]) throws(WireError) -> (index: UInt64, part: UInt32) {
     var reader = ByteReader(key)
-    guard try reader.raw(prefix.count) == prefix else { throw .invalid("row of outcomes") }
+    guard try reader.raw(prefix.count) == prefix else { throw .invalid("outcome row") }
     let name = (index: try reader.u64(), part: try reader.u32())
     try reader.finish()
     return name
@@ -57,7 +57,7 @@ enum OutcomeRows {
 
   /// Reads the row header and returns the entry timestamp.
   static func stamp(_ reader: inout RawReader) throws(WireError) -> Int64 {
-    guard try reader.u8() == version else { throw .invalid("version of outcomes") }
+    guard try reader.u8() == version else { throw .invalid("outcome row version") }
     return try reader.i64()
   }
 
@@ -87,7 +87,7 @@ enum OutcomeRows {
   @inline(__always)
   static func id(_ bytes: UnsafeRawBufferPointer) -> RequestID {
     guard let start = bytes.baseAddress, bytes.count >= 32 else {
-      preconditionFailure("an outcome without an id")
+      preconditionFailure("outcome is too short to hold an id")
     }
     return id(UnsafeRawPointer(start))
   }

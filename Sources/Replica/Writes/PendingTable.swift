@@ -81,7 +81,7 @@ struct PendingTable {
   /// Removes a request's item and returns its tickets.
   mutating func remove(_ id: RequestID) -> [UInt64] {
     guard let slot = slots.removeValue(forKey: id) else { return [] }
-    guard let item = items[slot - first] else { preconditionFailure("a slot without item") }
+    guard let item = items[slot - first] else { preconditionFailure("pending slot has no item") }
     items[slot - first] = nil
     tickets -= item.tickets.count
     let rest = tickets(of: item.account) - item.tickets.count

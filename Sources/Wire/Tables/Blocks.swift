@@ -164,11 +164,11 @@ public struct Blocks<Record>: ~Copyable {
   /// Accesses the record in a slot returned by `find` or `findOrInsert`.
   @inlinable public subscript(slot: Int) -> Record {
     @inline(__always) unsafeAddress {
-      precondition(slot >= 0 && slot < count, "outside of the blocks")
+      precondition(slot >= 0 && slot < count, "block slot out of range")
       return UnsafePointer(pointer(slot))
     }
     @inline(__always) unsafeMutableAddress {
-      precondition(slot >= 0 && slot < count, "outside of the blocks")
+      precondition(slot >= 0 && slot < count, "block slot out of range")
       return pointer(slot)
     }
   }

@@ -66,7 +66,7 @@ public struct DefinitionRows: ~Copyable {
   }
 
   private mutating func store(_ row: [UInt8]) -> UInt32 {
-    precondition(row.count <= Self.bytesMax, "a definition beyond the limits of its fields")
+    precondition(row.count <= Self.bytesMax, "definition row is too large")
     let bytes = (Self.headBytes + row.count + 3) & ~3
     if pageUsed + bytes > Self.pageBytes {
       pages.append(.allocate(byteCount: Self.pageBytes, alignment: 16))

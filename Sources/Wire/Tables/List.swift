@@ -76,11 +76,11 @@ public struct List<Record>: ~Copyable {
 
   @inlinable public subscript(index: Int) -> Record {
     @inline(__always) unsafeAddress {
-      precondition(index >= 0 && index < used, "outside of the list")
+      precondition(index >= 0 && index < used, "list index out of range")
       return UnsafePointer(base + index)
     }
     @inline(__always) unsafeMutableAddress {
-      precondition(index >= 0 && index < used, "outside of the list")
+      precondition(index >= 0 && index < used, "list index out of range")
       return base + index
     }
   }

@@ -25,7 +25,7 @@ public enum Memory {
   public static func grow<Record>(
     _ base: UnsafeMutablePointer<Record>, count: Int, from capacity: Int, to larger: Int
   ) -> UnsafeMutablePointer<Record> {
-    precondition(count <= capacity && capacity <= larger, "memory grows")
+    precondition(count <= capacity && capacity <= larger, "a table cannot shrink")
     let stride = MemoryLayout<Record>.stride
     if capacity * stride >= largeMin {
       let (old, new) = (rounded(capacity * stride), rounded(larger * stride))
@@ -58,7 +58,7 @@ public enum Memory {
   private static func block<Record>(_ start: UnsafeMutableRawPointer?) -> UnsafeMutablePointer<
     Record
   > {
-    guard let start else { fatalError("no memory left") }
+    guard let start else { fatalError("out of memory") }
     return start.assumingMemoryBound(to: Record.self)
   }
 }

@@ -63,14 +63,14 @@ public struct Slab<Record>: ~Copyable {
   @inlinable @inline(__always)
   public mutating func follow(_ slot: Int32) {
     if slot < bound { return }
-    precondition(slot == bound, "a slot that skips others")
+    precondition(slot == bound, "slots must be mirrored in order")
     if bound == capacity { grow() }
     bound += 1
   }
 
   /// Frees a slot. Its record remains readable until the slot is reused.
   @inlinable public mutating func release(_ slot: Int32) {
-    precondition(UInt32(bitPattern: slot) < UInt32(bitPattern: bound), "release of no slot")
+    precondition(UInt32(bitPattern: slot) < UInt32(bitPattern: bound), "released slot out of range")
     free.append(slot)
   }
 
@@ -87,11 +87,11 @@ public struct Slab<Record>: ~Copyable {
 
   @inlinable public subscript(slot: Int32) -> Record {
     @inline(__always) unsafeAddress {
-      precondition(UInt32(bitPattern: slot) < UInt32(bitPattern: bound), "slot outside of the slab")
+      precondition(UInt32(bitPattern: slot) < UInt32(bitPattern: bound), "slab slot out of range")
       return UnsafePointer(base + Int(slot))
     }
     @inline(__always) unsafeMutableAddress {
-      precondition(UInt32(bitPattern: slot) < UInt32(bitPattern: bound), "slot outside of the slab")
+      precondition(UInt32(bitPattern: slot) < UInt32(bitPattern: bound), "slab slot out of range")
       return base + Int(slot)
     }
   }

@@ -83,7 +83,7 @@ public struct SlotMap: ~Copyable {
 
   /// Adds a slot under `hash`.
   @inlinable public mutating func insert(_ hash: UInt64, _ slot: Int32) {
-    precondition(slot >= 0, "no slot")
+    precondition(slot >= 0, "slot must not be negative")
     if used >= limit { grow() }
     put(UInt64(Self.tag(hash)) << 32 | UInt64(UInt32(bitPattern: slot)))
     used += 1
@@ -94,7 +94,7 @@ public struct SlotMap: ~Copyable {
     let entry = UInt64(Self.tag(hash)) << 32 | UInt64(UInt32(bitPattern: slot))
     var hole = home(Self.tag(hash))
     while entries[Int(hole)] != entry {
-      precondition(entries[Int(hole)] & Self.vacant != Self.vacant, "removal of an absent slot")
+      precondition(entries[Int(hole)] & Self.vacant != Self.vacant, "slot is not in the map")
       hole = (hole &+ 1) & mask
     }
     vacate(hole)
