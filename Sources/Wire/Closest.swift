@@ -12,15 +12,15 @@ public enum Closest {
   public static func to(_ word: String, among known: [String]) -> String? {
     let letters = Array(word.lowercased().utf8)
     guard (1...64).contains(letters.count) else { return nil }
-    let found = known.map { (word: $0, slips: slips(letters, Array($0.lowercased().utf8))) }
-      .filter { $0.slips <= max(1, min(letters.count, $0.word.utf8.count) / 3) }
-    guard let fewest = found.map(\.slips).min() else { return nil }
-    let best = found.filter { $0.slips == fewest }
+    let found = known.map { (word: $0, edits: editDistance(letters, Array($0.lowercased().utf8))) }
+      .filter { $0.edits <= max(1, min(letters.count, $0.word.utf8.count) / 3) }
+    guard let fewest = found.map(\.edits).min() else { return nil }
+    let best = found.filter { $0.edits == fewest }
     return best.count == 1 ? best[0].word : nil
   }
 
   /// Returns the edit distance between two words.
-  private static func slips(_ one: [UInt8], _ other: [UInt8]) -> Int {
+  private static func editDistance(_ one: [UInt8], _ other: [UInt8]) -> Int {
     var before: [Int] = []
     var above = Array(0...other.count)
     for i in one.indices {

@@ -10,12 +10,12 @@ public enum Gzip {
   /// ranges from 1 (fastest) to 9 (smallest).
   public static func compress(_ plain: [UInt8], effort: Int32) -> [UInt8] {
     // Incompressible data grows by five bytes per 16 KiB, plus the header and trailer.
-    let room = plain.count + plain.count >> 10 + 64
-    let made = [UInt8](unsafeUninitializedCapacity: room) { bytes, count in
-      count = cg_compress(plain, plain.count, bytes.baseAddress, room, effort)
+    let capacity = plain.count + plain.count >> 10 + 64
+    let compressed = [UInt8](unsafeUninitializedCapacity: capacity) { bytes, count in
+      count = cg_compress(plain, plain.count, bytes.baseAddress, capacity, effort)
     }
-    precondition(!made.isEmpty, "gzip compression failed")
-    return made
+    precondition(!compressed.isEmpty, "gzip compression failed")
+    return compressed
   }
 
   /// Decompresses `bytes`. Returns `nil` unless they are exactly one gzip member that expands to at
@@ -25,11 +25,11 @@ public enum Gzip {
     // The last four bytes hold the uncompressed size.
     let size = bytes.suffix(4).reversed().reduce(0) { $0 << 8 | Int($1) }
     guard size <= bytesMax else { return nil }
-    var isWhole = false
-    let plain = [UInt8](unsafeUninitializedCapacity: size) { room, count in
-      isWhole = cg_expand(bytes, bytes.count, room.baseAddress, size) == 1
-      count = isWhole ? size : 0
+    var isComplete = false
+    let plain = [UInt8](unsafeUninitializedCapacity: size) { buffer, count in
+      isComplete = cg_expand(bytes, bytes.count, buffer.baseAddress, size) == 1
+      count = isComplete ? size : 0
     }
-    return isWhole ? plain : nil
+    return isComplete ? plain : nil
   }
 }

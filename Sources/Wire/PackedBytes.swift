@@ -34,7 +34,7 @@ public struct PackedBytes: @unchecked Sendable {  // Shared memory is never writ
   /// Calls `body` to append at most `capacity` bytes.
   @inlinable @inline(__always)
   public mutating func pack<R>(atMost capacity: Int, _ body: (inout Packer) -> R) -> R {
-    var packer = Packer(memory: room(capacity) + used, capacity: capacity)
+    var packer = Packer(memory: reserve(capacity) + used, capacity: capacity)
     let result = body(&packer)
     used += packer.count
     return result
@@ -43,7 +43,7 @@ public struct PackedBytes: @unchecked Sendable {  // Shared memory is never writ
   /// Overwrites four bytes at `offset`, to fill in a value that was not known earlier.
   public mutating func patch32(at offset: Int, _ value: UInt32) {
     precondition(offset >= 0 && offset + 4 <= used, "patch32 offset out of bounds")
-    room(0).storeBytes(of: value.bigEndian, toByteOffset: offset, as: UInt32.self)
+    reserve(0).storeBytes(of: value.bigEndian, toByteOffset: offset, as: UInt32.self)
   }
 
   /// Calls `body` with the bytes in `range`, without copying them.
@@ -66,13 +66,13 @@ public struct PackedBytes: @unchecked Sendable {  // Shared memory is never writ
 
   // Returns uniquely referenced storage with space for `count` more bytes.
   @inlinable @inline(__always)
-  mutating func room(_ count: Int) -> UnsafeMutableRawPointer {
+  mutating func reserve(_ count: Int) -> UnsafeMutableRawPointer {
     if let base, used + count <= capacity, isKnownUniquelyReferenced(&memory) { return base }
-    return renew(count)
+    return reallocate(count)
   }
 
   @usableFromInline @inline(never)
-  mutating func renew(_ count: Int) -> UnsafeMutableRawPointer {
+  mutating func reallocate(_ count: Int) -> UnsafeMutableRawPointer {
     let larger = Memory(capacity: max(2 * capacity, used + count, 1024))
     if let base { larger.base.copyMemory(from: base, byteCount: used) }
     memory = larger

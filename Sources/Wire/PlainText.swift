@@ -31,7 +31,7 @@ public struct PlainText: Sendable {
   ///
   /// - Throws: `Failure` if the file contains a NUL byte or invalid UTF-16.
   public init(_ file: [UInt8]) throws(Failure) {
-    let text = Self.withPlainEnds(try Self.utf8(of: file))
+    let text = Self.normalisingLineEndings(try Self.utf8(of: file))
     if let nul = text.firstIndex(of: 0) {
       let line = 1 + text[..<nul].count { $0 == 0x0A }
       throw Failure(line: line, "found a NUL byte: this is not a text file")
@@ -120,7 +120,7 @@ public struct PlainText: Sendable {
   }
 
   /// Converts CRLF and CR line endings to LF.
-  private static func withPlainEnds(_ text: [UInt8]) -> [UInt8] {
+  private static func normalisingLineEndings(_ text: [UInt8]) -> [UInt8] {
     var result: [UInt8] = []
     result.reserveCapacity(text.count)
     for (i, byte) in text.enumerated() {

@@ -132,7 +132,7 @@ public struct Blocks<Record>: ~Copyable {
 
   @inlinable mutating func widen(_ block: inout Block) {
     let width = max(1, Int(block.width) * 2)
-    let wider = Block(base: take(width: width), width: width, count: block.count)
+    let wider = Block(base: allocateSlots(width: width), width: width, count: block.count)
     for slot in Int(block.base)..<Int(block.base) + Int(block.width)
     where cells[slot].index >= 0 {
       cells[vacancy(wider, cells[slot].index)] = cells[slot]
@@ -142,7 +142,7 @@ public struct Blocks<Record>: ~Copyable {
   }
 
   // Allocates `width` vacant slots and returns the first one.
-  @inlinable mutating func take(width: Int) -> Int32 {
+  @inlinable mutating func allocateSlots(width: Int) -> Int32 {
     let vacant = Cell(record: blank.pointee, index: -1)
     if let base = freed[width.trailingZeroBitCount].popLast() {
       for slot in Int(base)..<Int(base) + width { cells[slot] = vacant }
