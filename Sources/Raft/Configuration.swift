@@ -116,7 +116,7 @@ public struct Configuration: Hashable, Sendable {
   /// Returns whether `next` can safely follow this configuration, so that their quorums overlap.
   /// That holds if the voters are unchanged, `next` enters a joint configuration from the current
   /// voters, or `next` leaves a joint configuration with its new voters.
-  public func maySucceed(with next: Configuration) -> Bool {
+  public func allowsTransition(to next: Configuration) -> Bool {
     if next.voters == voters, next.outgoing == outgoing { return true }
     if isJoint { return !next.isJoint && next.voters == voters }
     return next.isJoint && next.outgoing == voters

@@ -35,10 +35,10 @@
     guard let configuration = try? Configuration(decoding: entry.payload) else {
       preconditionFailure("cannot decode configuration entry \(entry.id)")
     }
-    let isSound = !isLogged || effective?.maySucceed(with: configuration) ?? true
+    let isValid = !isLogged || effective?.allowsTransition(to: configuration) ?? true
     items.append((entry.index, configuration))
     isLogged = true
-    return isSound
+    return isValid
   }
 
   /// Drops the configurations after `index`. The oldest one stays effective, as if it had been set

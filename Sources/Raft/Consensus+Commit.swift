@@ -15,18 +15,18 @@ extension Consensus {
   ///
   /// - Precondition: The write with this sequence number was emitted in `Output.writes`.
   public mutating func logPersisted(_ sequence: UInt64, _ out: inout Output) {
-    precondition(sequence <= handedOut.lastSequence, "an unknown write was reported durable")
-    guard sequence > handedOut.persistedSequence else { return }
-    handedOut.persistedSequence = sequence
+    precondition(sequence <= emitted.lastSequence, "an unknown write was reported durable")
+    guard sequence > emitted.persistedSequence else { return }
+    emitted.persistedSequence = sequence
     var done = 0
-    while done < handedOut.pendingWrites.count, handedOut.pendingWrites[done].sequence <= sequence {
-      durableIndex = max(durableIndex, handedOut.pendingWrites[done].last)
+    while done < emitted.pendingWrites.count, emitted.pendingWrites[done].sequence <= sequence {
+      durableIndex = max(durableIndex, emitted.pendingWrites[done].last)
       done += 1
     }
-    handedOut.pendingWrites.removeFirst(done)
-    if suspect != nil { endSuspicion() }
+    emitted.pendingWrites.removeFirst(done)
+    if suspect != nil { clearSuspectIfRepaired() }
     countOwnVote(&out)
-    payOwedAck(&out)
+    sendDeferredAck(&out)
     if role == .leader {
       advanceCommit(&out)
       advanceCompactable()
@@ -78,7 +78,7 @@ extension Consensus {
     let reached = reachedByQuorum(configuration)
     guard reached > commit else { return false }
     if log.term(at: reached) != term, !has(.commitOldTermByCounting) {
-      pass(.oldTermNotCommitted)
+      hit(.oldTermNotCommitted)
       return false
     }
     require(
@@ -89,7 +89,7 @@ extension Consensus {
     for i in progress.indices where !replicate(to: i, &out) {
       if progress[i].state == .replicate, progress[i].sentCommit < commit { sendTail(to: i, &out) }
     }
-    tendMembership(&out)
+    advanceMembershipChange(&out)
     return true
   }
 
@@ -99,12 +99,12 @@ extension Consensus {
   mutating func advanceCompactable() {
     guard role == .leader else { return }
     var floor = min(commit, durableIndex)
-    let patience = UInt64(settings.floorTicks)
+    let retention = UInt64(settings.floorTicks)
     for i in progress.indices {
       if progress[i].state == .snapshot {
-        guard isKeptFor(progress[i]) else { continue }
+        guard retainsLog(for: progress[i]) else { continue }
         floor = min(floor, max(progress[i].snapshotBase.index, progress[i].match))
-      } else if now - progress[i].contact <= patience {
+      } else if now - progress[i].contact <= retention {
         floor = min(floor, progress[i].match)
       }
     }
@@ -113,21 +113,21 @@ extension Consensus {
 
   /// Returns whether to retain the log for a member that is fetching a snapshot. Retention ends
   /// `floorTicks` after its last progress report, or after `snapshotFloors * floorTicks` in total.
-  private func isKeptFor(_ member: Progress) -> Bool {
-    let patience = UInt64(settings.floorTicks)
-    return now - member.snapshotHeard <= patience
-      && now - member.snapshotSince <= Self.snapshotFloors * patience
+  private func retainsLog(for member: Progress) -> Bool {
+    let retention = UInt64(settings.floorTicks)
+    return now - member.snapshotHeard <= retention
+      && now - member.snapshotSince <= Self.snapshotFloors * retention
   }
 
   private static let snapshotFloors: UInt64 = 36
 
   /// Whether the leader is retaining its log for a member that is fetching a snapshot.
   public var keepsLogForSnapshot: Bool {
-    progress.contains { $0.state == .snapshot && isKeptFor($0) }
+    progress.contains { $0.state == .snapshot && retainsLog(for: $0) }
   }
 
   /// Reports that a member is still fetching its snapshot, which extends log retention for it.
-  public mutating func snapshotGoesOn(to node: NodeID) {
+  public mutating func reportSnapshotProgress(to node: NodeID) {
     guard role == .leader, let i = position(of: node) else { return }
     // If retention had already lapsed, treat this as a new attempt.
     if now - progress[i].snapshotHeard > UInt64(settings.floorTicks) {
@@ -140,11 +140,11 @@ extension Consensus {
 
   mutating func tickLeader(_ out: inout Output) {
     if isDiskHanging, !has(.ignoreHangingDisk) {
-      pass(.diskHung)
+      hit(.diskHung)
       return becomeFollower(term, leader: nil, &out)
     }
     if silence > UInt64(settings.electionTicks), !has(.ignoreLostQuorum) {
-      pass(.quorumLost)
+      hit(.quorumLost)
       return becomeFollower(term, leader: nil, &out)
     }
     if leading.transfer != nil { expireTransfer() }
@@ -153,8 +153,8 @@ extension Consensus {
     guard now % UInt64(settings.heartbeatTicks) == 0 else { return }
     measureIntervals()
     repeatSnapshotNeeds(&out)
-    tendMembership(&out)
-    tendPriority(&out)
+    advanceMembershipChange(&out)
+    transferIfOutranked(&out)
   }
 
   /// The number of ticks since a quorum, including this node, was last heard from.
@@ -190,11 +190,11 @@ extension Consensus {
     require(response.round <= leading.round, "heartbeat response for an unknown round")
     progress[i].contact = now
     progress[i].ackedRound = max(progress[i].ackedRound, response.round)
-    noticeLoss(i, response)
+    detectLostEntries(i, response)
     switch progress[i].state {
     case .snapshot:
       guard response.commit >= progress[i].snapshotBase.index else { break }
-      pass(.snapshotDone)
+      hit(.snapshotDone)
       progress[i].becomeProbe(next: min(response.commit, log.last.index).next)
       replicate(to: i, &out)
     case .probe:
@@ -214,7 +214,7 @@ extension Consensus {
   /// A follower has lost entries if its log is shorter than the index it acknowledged before the
   /// heartbeat was sent. If it reports a suspect log, its match index is reset to zero at once,
   /// because the surviving log may end in entries that were later overwritten.
-  private mutating func noticeLoss(_ i: Int, _ response: Message.HeartbeatResponse) {
+  private mutating func detectLostEntries(_ i: Int, _ response: Message.HeartbeatResponse) {
     let isNew = response.isSuspect && !progress[i].isSuspect
     progress[i].isSuspect = response.isSuspect
     if isNew || response.isSuspect && response.last < progress[i].match {
@@ -224,7 +224,7 @@ extension Consensus {
       progress[i].regressCheck = nil
       guard response.last < check.match else { return }
     }
-    pass(.regressed)
+    hit(.regressed)
     progress[i].match = min(progress[i].match, response.last)
     if progress[i].state == .snapshot {
       progress[i].next = progress[i].match.next

@@ -12,7 +12,7 @@
 
 extension Consensus {
   /// Whether this node is the leader or has heard from one within the election timeout.
-  var isSticky: Bool {
+  var hasRecentLeader: Bool {
     role == .leader || (leader != nil && election.elapsed < settings.electionTicks)
   }
 
@@ -33,8 +33,8 @@ extension Consensus {
       election.lostTerm != term
     else { return }
     election.lostTerm = term
-    pass(.lostConnectionHurried)
-    election.hurriedAttempts = 8
+    hit(.lostConnectionHurried)
+    election.fastAttempts = 8
     leader = nil
     failForwardedReads(&out)
     let rank = rank(among: configuration.voters.filter { $0.id != peer }, ties: true)
@@ -46,7 +46,7 @@ extension Consensus {
   mutating func tickElection(_ out: inout Output) {
     election.elapsed += 1
     guard election.elapsed >= election.timeout else { return }
-    election.vainWaits += 1
+    election.timeoutsWithoutLeader += 1
     if mayCampaign {
       startPreVote(&out)
     } else {
@@ -59,27 +59,27 @@ extension Consensus {
   /// voter that is being removed may campaign until it knows that the removal is committed, because
   /// it may be the only node with an up-to-date log (Raft thesis, section 4.2.2).
   @inline(__always) var mayCampaign: Bool {
-    guard !holdsBack, let configuration = configurations.effective else { return false }
+    guard !isCampaignSuppressed, let configuration = configurations.effective else { return false }
     let isLeaving =
       configurations.effectiveIndex > commit && configurations.previous?.isVoter(id) ?? false
     guard configuration.isVoter(id) || isLeaving else { return false }
-    let isWhole = !isDamaged || settings.planted.bug == .suspectCampaigns
-    return isWhole && !isDiskHanging
+    let isIntact = !isRecovering || settings.planted.bug == .suspectCampaigns
+    return isIntact && !isDiskHanging
   }
 
   /// Whether the oldest pending write has taken longer than an election timeout.
   var isDiskHanging: Bool {
-    guard let oldest = handedOut.pendingWrites.first else { return false }
+    guard let oldest = emitted.pendingWrites.first else { return false }
     return now - oldest.tick > UInt64(settings.electionTicks)
   }
 
   // MARK: Campaigns
 
   private mutating func startPreVote(_ out: inout Output) {
-    if isDamaged { _ = has(.suspectCampaigns) }
+    if isRecovering { _ = has(.suspectCampaigns) }
     becomeFollower(term, leader: nil, &out)
     role = .preCandidate
-    hurry()
+    shortenTimeout()
     election.votes.removeAll()
     election.votes.record(id, granted: true)
     if electionResult == .won { return startElection(transfer: false, &out) }
@@ -91,23 +91,23 @@ extension Consensus {
 
   /// Shortens the election timeout to 2 to 6 ticks for the first attempts after the leader
   /// disconnects.
-  private mutating func hurry() {
-    guard election.hurriedAttempts > 0 else { return }
-    election.hurriedAttempts -= 1
+  private mutating func shortenTimeout() {
+    guard election.fastAttempts > 0 else { return }
+    election.fastAttempts -= 1
     election.timeout = 2 + Int(jitter.next() % 5)
   }
 
   /// Increments the term and requests votes. The requests are sent once this node's own vote is
   /// durable.
   mutating func startElection(transfer: Bool, _ out: inout Output) {
-    let hurried = election.hurriedAttempts
+    let hurried = election.fastAttempts
     becomeFollower(term.next, leader: nil, &out)
     role = .candidate
     vote = id
     election.votes.removeAll()
-    election.hurriedAttempts = hurried
-    hurry()
-    election.sequence = handedOut.lastSequence + 1
+    election.fastAttempts = hurried
+    shortenTimeout()
+    election.sequence = emitted.lastSequence + 1
     for peer in otherVoters {
       let request = message(.voteRequest(last: log.last, transfer: transfer), to: peer)
       if has(.voteBeforeDurable) {
@@ -121,7 +121,7 @@ extension Consensus {
 
   /// Counts the candidate's own vote once it is durable.
   mutating func countOwnVote(_ out: inout Output) {
-    guard role == .candidate, election.sequence <= handedOut.persistedSequence else { return }
+    guard role == .candidate, election.sequence <= emitted.persistedSequence else { return }
     election.votes.record(id, granted: true)
     if electionResult == .won { becomeLeader(&out) }
   }
@@ -169,23 +169,23 @@ extension Consensus {
     guard mayVoteThoughSuspect(last) else { return false }
     if last >= log.last { return true }
     if last.index >= log.last.index, has(.ignoreLastTermInVote) { return true }
-    pass(.voteRefusedByLog)
+    hit(.voteRefusedByLog)
     return false
   }
 
   mutating func answerPreVote(_ request: Message, _ last: EntryID, _ out: inout Output) {
     let isOpen =
       request.term > term || vote == request.from || (vote == nil && leader == nil)
-    var holds = isSticky
+    var holds = hasRecentLeader
     if holds {
-      pass(.preVoteRefusedSticky)
+      hit(.preVoteRefusedSticky)
       if has(.forgetStickiness) { holds = false }
     }
     guard !holds, isOpen, isUpToDate(last) else {
       return send(.preVoteResponse(granted: false), to: request.from, &out)
     }
-    if election.hurriedAttempts > 0, role == .follower {
-      pass(.campaignHeldForAnother)
+    if election.fastAttempts > 0, role == .follower {
+      hit(.campaignHeldForAnother)
       election.elapsed = 0  // Delay this node's campaign in favour of the other one.
       election.timeout = max(election.timeout, 6)
     }
@@ -214,7 +214,7 @@ extension Consensus {
   /// Grants the same vote again for a repeated request, unless the vote is not yet durable.
   private mutating func repeatVote(_ candidate: NodeID, _ out: inout Output) {
     guard isHardStateDurable else { return }
-    pass(.voteRepeated)
+    hit(.voteRepeated)
     send(.voteResponse(granted: true), to: candidate, &out)
   }
 
@@ -231,11 +231,11 @@ extension Consensus {
     leader = id
     leading.transfer = nil
     leading.heartbeatElapsed = 0
-    election.hurriedAttempts = 0
-    election.vainWaits = 0
+    election.fastAttempts = 0
+    election.timeoutsWithoutLeader = 0
     leading.servesSince = now
-    leading.handOverWait = UInt64(settings.stableTicks)
-    leading.handedOverAt = .zero
+    leading.priorityTransferDelay = UInt64(settings.stableTicks)
+    leading.removalTransferIndex = .zero
     leading.termStart = log.last.index.next
     progress.removeAll(keepingCapacity: true)
     follow(members: configuration)

@@ -21,7 +21,7 @@ extension Consensus {
     require(compactable <= commit, "compactable index exceeds the commit index")
     require(last.term <= term, "the last entry's term exceeds the current term")
     require(
-      handedOut.persistedSequence <= handedOut.lastSequence,
+      emitted.persistedSequence <= emitted.lastSequence,
       "an unknown write was reported durable")
     require((role == .leader) == (leader == id), "role and leader id disagree")
     require(role == .leader || progress.isEmpty, "only a leader tracks progress")
@@ -33,7 +33,7 @@ extension Consensus {
       configurations.effectiveIndex <= last.index, "the effective configuration is not in the log"
     )
     require(
-      handedOut.pendingWrites.isEmpty == (handedOut.persistedSequence == handedOut.lastSequence),
+      emitted.pendingWrites.isEmpty == (emitted.persistedSequence == emitted.lastSequence),
       "pending writes do not match the write sequence")
   }
 }

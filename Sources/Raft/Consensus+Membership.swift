@@ -17,9 +17,9 @@ extension Consensus {
   ) throws(MembershipRefusal) -> EntryID {
     let next: Configuration
     do {
-      next = try judge(change)
+      next = try validate(change)
     } catch {
-      pass(.membershipRefused)
+      hit(.membershipRefused)
       throw error
     }
     let entry = append(next, &out)
@@ -43,7 +43,7 @@ extension Consensus {
       }
       status.priority = priority(of: member.id)
       if member.id == id {
-        status.isSuspect = isDamaged
+        status.isSuspect = isRecovering
         if role == .leader {
           status.match = durableIndex
           status.ticksSinceContact = 0
@@ -73,7 +73,7 @@ extension Consensus {
 
   // MARK: Validating a change
 
-  private mutating func judge(
+  private mutating func validate(
     _ change: MembershipChange
   ) throws(MembershipRefusal) -> Configuration {
     guard role == .leader, let present = configurations.effective else {
@@ -91,7 +91,7 @@ extension Consensus {
     }
     switch change {
     case .addLearner(let member, let promote):
-      try judge(newcomer: member, replacing: nil, present)
+      try validate(newcomer: member, replacing: nil, present)
       guard !promote || !member.id.isReader else {
         throw MembershipRefusal(.readerCannotVote(member.id))
       }
@@ -100,21 +100,21 @@ extension Consensus {
       }
       return present.adding(
         member, promotion: promote ? Configuration.Promotion(learner: member.id) : nil)
-    case .promote(let node): return try judge(promotion: node, present)
-    case .remove(let node): return try judge(removal: node, present)
+    case .promote(let node): return try validate(promotion: node, present)
+    case .remove(let node): return try validate(removal: node, present)
     case .replace(let old, let member):
       guard let known = present.member(old) else { throw MembershipRefusal(.unknown(old)) }
       guard present.isVoter(old) else { throw MembershipRefusal(.notVoter(old)) }
       guard !member.id.isReader else { throw MembershipRefusal(.readerCannotVote(member.id)) }
-      try judge(newcomer: member, replacing: known.id, present)
+      try validate(newcomer: member, replacing: known.id, present)
       let ids = present.voters.map(\.id).filter { $0 != old } + [member.id]
-      try judge(quorum: ids, assuming: member.id)
+      try validate(quorum: ids, assuming: member.id)
       return present.adding(
         member, promotion: Configuration.Promotion(learner: member.id, replacing: old))
     }
   }
 
-  private func judge(
+  private func validate(
     newcomer member: Member, replacing: NodeID?, _ present: Configuration
   ) throws(MembershipRefusal) {
     guard member.id.value > 0, member.incarnation > 0,
@@ -139,7 +139,7 @@ extension Consensus {
     }
   }
 
-  private func judge(
+  private func validate(
     promotion node: NodeID, _ present: Configuration
   ) throws(MembershipRefusal) -> Configuration {
     guard present.member(node) != nil, let i = position(of: node) else {
@@ -150,27 +150,27 @@ extension Consensus {
     guard present.voters.count < Configuration.votersMax else {
       throw MembershipRefusal(.tooManyVoters)
     }
-    guard answers(node) else { throw MembershipRefusal(.silent(node)) }
+    guard isResponsive(node) else { throw MembershipRefusal(.silent(node)) }
     guard hasCaughtUp(i) else {
       throw MembershipRefusal(.lagging(node, behind: log.last.index - progress[i].match))
     }
-    try judge(quorum: present.voters.map(\.id) + [node], assuming: nil)
+    try validate(quorum: present.voters.map(\.id) + [node], assuming: nil)
     return present.promoting(node, replacing: nil)
   }
 
-  private func judge(
+  private func validate(
     removal node: NodeID, _ present: Configuration
   ) throws(MembershipRefusal) -> Configuration {
     guard present.member(node) != nil else { throw MembershipRefusal(.unknown(node)) }
     guard present.isVoter(node) else { return present.removing(learner: node) }
     guard present.voters.count > 1 else { throw MembershipRefusal(.lastVoter(node)) }
-    try judge(quorum: present.voters.map(\.id).filter { $0 != node }, assuming: nil)
+    try validate(quorum: present.voters.map(\.id).filter { $0 != node }, assuming: nil)
     return present.removing(voter: node)
   }
 
   /// Throws unless a majority of `voters` is responsive, since otherwise nothing could commit.
-  private func judge(quorum voters: [NodeID], assuming: NodeID?) throws(MembershipRefusal) {
-    let answering = voters.filter { $0 == assuming || answers($0) }
+  private func validate(quorum voters: [NodeID], assuming: NodeID?) throws(MembershipRefusal) {
+    let answering = voters.filter { $0 == assuming || isResponsive($0) }
     guard answering.count * 2 > voters.count else {
       throw MembershipRefusal(
         .noQuorum(voters: voters.sorted(), answering: answering.sorted()))
@@ -178,7 +178,7 @@ extension Consensus {
   }
 
   /// Returns whether `node` has responded within the election timeout. Valid only on the leader.
-  func answers(_ node: NodeID) -> Bool {
+  func isResponsive(_ node: NodeID) -> Bool {
     if node == id { return true }
     return position(of: node).map { now - progress[$0].contact <= UInt64(settings.electionTicks) }
       ?? false
@@ -201,7 +201,7 @@ extension Consensus {
     for i in progress.indices { replicate(to: i, &out) }
     follow(members: next)
     for i in progress.indices { replicate(to: i, &out) }
-    pass(next.isJoint ? .jointEntered : next.learners.isEmpty ? .jointLeft : .learnerAdded)
+    hit(next.isJoint ? .jointEntered : next.learners.isEmpty ? .jointLeft : .learnerAdded)
     return entry
   }
 
@@ -218,7 +218,7 @@ extension Consensus {
   }
 
   /// Performs the next step of a membership change, even if an earlier leader started it.
-  mutating func tendMembership(_ out: inout Output) {
+  mutating func advanceMembershipChange(_ out: inout Output) {
     guard role == .leader, let present = configurations.effective, configurations.isLogged else {
       return
     }
@@ -227,7 +227,7 @@ extension Consensus {
     if present.isJoint {
       leaveJoint(present, &out)
     } else if !present.isVoter(id) {
-      bowOut(present, &out)
+      stepDownAfterRemoval(present, &out)
     } else if let promotion = present.promotion {
       promote(promotion, present, &out)
     }
@@ -235,22 +235,22 @@ extension Consensus {
 
   private mutating func leaveJoint(_ present: Configuration, _ out: inout Output) {
     let isLeaving = !present.voters.contains { $0.id == id }
-    if isLeaving, leading.handedOverAt != configurations.effectiveIndex {
-      leading.handedOverAt = configurations.effectiveIndex
+    if isLeaving, leading.removalTransferIndex != configurations.effectiveIndex {
+      leading.removalTransferIndex = configurations.effectiveIndex
       beginTransfer(to: bestTarget(among: present.voters), &out)
     }
     guard leading.transfer == nil, role == .leader else { return }
     if log.term(at: configurations.effectiveIndex) != term {
       if has(.neverLeaveJoint) { return }
-      pass(.jointLeftBySuccessor)
+      hit(.jointLeftBySuccessor)
     }
     _ = append(present.left, &out)
   }
 
   /// Steps down after this leader's removal is committed. If a voter is fully caught up, asks it to
   /// campaign immediately.
-  private mutating func bowOut(_ present: Configuration, _ out: inout Output) {
-    pass(.leaderRemoved)
+  private mutating func stepDownAfterRemoval(_ present: Configuration, _ out: inout Output) {
+    hit(.leaderRemoved)
     if let target = bestTarget(among: present.voters), match(target) == log.last.index {
       send(.timeoutNow, to: target, &out)
     }
@@ -261,13 +261,13 @@ extension Consensus {
     _ promotion: Configuration.Promotion, _ present: Configuration, _ out: inout Output
   ) {
     guard leading.transfer == nil, let i = position(of: promotion.learner),
-      answers(promotion.learner),
+      isResponsive(promotion.learner),
       hasCaughtUp(i), progress[i].caughtUpIntervals >= Self.intervalsForPromotion
     else { return }
     let next = present.promoting(promotion.learner, replacing: promotion.replacing)
-    let answering = next.voters.filter { answers($0.id) }
+    let answering = next.voters.filter { isResponsive($0.id) }
     guard answering.count * 2 > next.voters.count else { return }
-    pass(.promotedAutomatically)
+    hit(.promotedAutomatically)
     _ = append(next, &out)
   }
 

@@ -43,12 +43,12 @@ extension Consensus {
   /// - Precondition: No other read with this ticket is in progress (not checked).
   public mutating func requestRead(_ ticket: UInt64, _ out: inout Output) {
     if role == .leader {
-      takeRead(ticket, from: id, &out)
+      enqueueRead(ticket, from: id, &out)
     } else if let leader, following.reads.items.count < Settings.readsWaitingMax {
       let wire = following.reads.nextWire
       following.reads.nextWire &+= 1
       following.reads.items.append((wire, ticket, now))
-      pass(.readForwarded)
+      hit(.readForwarded)
       send(.readRequest(ticket: wire), to: leader, &out)
     } else {
       out.readsFailed.append(ticket)
@@ -59,7 +59,7 @@ extension Consensus {
   // MARK: Leader
 
   /// Queues a read from this node or a follower.
-  mutating func takeRead(_ ticket: UInt64, from origin: NodeID, _ out: inout Output) {
+  mutating func enqueueRead(_ ticket: UInt64, from origin: NodeID, _ out: inout Output) {
     let read = ReadTicket(origin: origin, ticket: ticket)
     guard role == .leader, leading.reads.count < Settings.readsWaitingMax else {
       return fail(read, &out)
@@ -118,7 +118,7 @@ extension Consensus {
 
   /// Fails all pending reads when this node loses leadership.
   mutating func failReads(_ out: inout Output) {
-    if leading.reads.count > 0 { pass(.readFailedWithLeadership) }
+    if leading.reads.count > 0 { hit(.readFailedWithLeadership) }
     for read in leading.reads.asked { fail(read, &out) }
     for read in leading.reads.waiting { fail(read, &out) }
     leading.reads.asked.removeAll(keepingCapacity: true)
@@ -153,7 +153,7 @@ extension Consensus {
     while expired < following.reads.items.count,
       now - following.reads.items[expired].since > UInt64(4 * settings.electionTicks)
     {
-      pass(.readExpired)
+      hit(.readExpired)
       out.readsFailed.append(following.reads.items[expired].ticket)
       expired += 1
     }

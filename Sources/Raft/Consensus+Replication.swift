@@ -59,8 +59,8 @@ extension Consensus {
 
   private mutating func join(_ entry: Entry) {
     log.append(entry)
-    let isSound = configurations.appended(entry)
-    require(isSound, "quorums of consecutive configurations must overlap")
+    let isValid = configurations.appended(entry)
+    require(isValid, "quorums of consecutive configurations must overlap")
   }
 
   /// The highest index that may be dropped from memory, because it is both applied and durable.
@@ -179,7 +179,7 @@ extension Consensus {
     if after < logBase.index { return needSnapshot(i, &out) }
     if let since = progress[i].fetchSince, now - since < UInt64(settings.electionTicks) { return }
     progress[i].fetchSince = now
-    pass(.fetchAsked)
+    hit(.fetchAsked)
     out.fetches.append(
       LogFetch(follower: progress[i].id, after: after, bytesMax: settings.bytesPerAppendMax))
   }
@@ -197,11 +197,11 @@ extension Consensus {
     }
     let isWanted =
       fetched.after.index.next == progress[i].next && !fetched.entries.isEmpty
-      && Message.Append.isSound(fetched.entries, after: fetched.after, term: term)
+      && Message.Append.isValid(fetched.entries, after: fetched.after, term: term)
       && fetched.after.index < log.base.index
       && !(progress[i].state == .probe && progress[i].probeSent)
       && !progress[i].inflights.isFull
-    guard isWanted else { return pass(.fetchDropped) }
+    guard isWanted else { return hit(.fetchDropped) }
     // Entries before the window are committed, so the result of an earlier fetch is still valid.
     let below = log.base.index - fetched.after.index
     let count = min(fetched.entries.count, settings.entriesPerAppendMax, below)
@@ -238,7 +238,7 @@ extension Consensus {
 
   /// Requests a snapshot for a member that needs compacted entries.
   private mutating func needSnapshot(_ i: Int, _ out: inout Output) {
-    pass(.snapshotAsked)
+    hit(.snapshotAsked)
     progress[i].becomeSnapshot(logBase, now: now)
     out.snapshotsNeeded.append(SnapshotNeed(to: progress[i].id, base: logBase))
   }
@@ -250,7 +250,7 @@ extension Consensus {
       && now - progress[i].snapshotAsked >= UInt64(4 * settings.electionTicks)
       && now - progress[i].contact <= UInt64(settings.electionTicks)
     {
-      pass(.snapshotRepeated)
+      hit(.snapshotRepeated)
       progress[i].becomeSnapshot(logBase, now: now)
       out.snapshotsNeeded.append(SnapshotNeed(to: progress[i].id, base: logBase))
     }
@@ -268,7 +268,7 @@ extension Consensus {
       || previous >= progress[i].next
       || (progress[i].state == .probe && previous.next != progress[i].next)
     if isStale { return }
-    pass(.conflictRepaired)
+    hit(.conflictRepaired)
     let common = log.lastEntry(atMost: min(hint.index, previous.previous), termAtMost: hint.term)
     // The terms of entries before the window are unknown, so use the follower's hint.
     let guess = common == log.base ? min(hint.index, log.base.index) : common.index
@@ -279,11 +279,11 @@ extension Consensus {
 
   /// Handles an append from the leader (AppendEntries in figure 2 of the Raft paper).
   mutating func receive(_ append: Message.Append, _ from: NodeID, _ out: inout Output) {
-    guard Message.Append.isSound(append.entries, after: append.previous, term: term) else { return }
+    guard Message.Append.isValid(append.entries, after: append.previous, term: term) else { return }
     follow(from, &out)
     // Apply back-pressure by dropping the append. The leader retries after its next heartbeat.
     if log.bytes > 2 * settings.windowBytesMax, applied < commit {
-      return pass(.appendRefusedForRoom)
+      return hit(.appendRefusedForRoom)
     }
     guard matches(append.previous) else {
       let below = min(append.previous.index.previous, log.last.index)
@@ -297,7 +297,7 @@ extension Consensus {
     {
       truncate(after: append.previous.index)
     }
-    takeNew(append.entries)
+    appendMissing(append.entries)
     following.verified = max(following.verified, append.previous.index + append.entries.count)
     advanceFollower(to: append.commit, compactable: append.compactable)
     acknowledge(following.verified, to: from, &out)
@@ -305,7 +305,7 @@ extension Consensus {
 
   /// Appends the entries that the log lacks. A conflicting entry is removed, along with all later
   /// ones.
-  private mutating func takeNew(_ entries: [Entry]) {
+  private mutating func appendMissing(_ entries: [Entry]) {
     if let first = entries.first, first.index == log.last.index.next, nextWrite.entries.isEmpty {
       for entry in entries { join(entry) }
       nextWrite.entries = entries  // Share the message's buffer instead of copying it.
@@ -330,18 +330,18 @@ extension Consensus {
 
   private mutating func truncate(after index: LogIndex) {
     require(index >= commit, "a committed entry must never be truncated")
-    pass(.truncated)
+    hit(.truncated)
     log.truncate(after: index)
     if configurations.effectiveIndex > index {
-      pass(.configurationTruncated)
+      hit(.configurationTruncated)
       if !has(.keepTruncatedConfiguration) { configurations.truncated(after: index) }
     }
     nextWrite.truncateAfter = min(nextWrite.truncateAfter ?? index, index)
     durableIndex = min(durableIndex, index)
     // Pending writes must not mark the truncated indexes as durable when they complete.
-    for i in handedOut.pendingWrites.indices
-    where handedOut.pendingWrites[i].last > index && !has(.staleCompletion) {
-      handedOut.pendingWrites[i].last = index
+    for i in emitted.pendingWrites.indices
+    where emitted.pendingWrites[i].last > index && !has(.staleCompletion) {
+      emitted.pendingWrites[i].last = index
     }
   }
 
@@ -356,17 +356,17 @@ extension Consensus {
     } else if match <= durableIndex, isHardStateDurable {
       send(accepted, to: leader, &out)
     } else {
-      pass(.ackOwed)
-      following.owedAck = (leader, max(match, following.owedAck?.match ?? .zero))
+      hit(.ackOwed)
+      following.deferredAck = (leader, max(match, following.deferredAck?.match ?? .zero))
     }
   }
 
   /// Sends a deferred acknowledgement once the writes that it waited for are durable.
-  mutating func payOwedAck(_ out: inout Output) {
-    guard let owed = following.owedAck, role == .follower, owed.match <= durableIndex,
+  mutating func sendDeferredAck(_ out: inout Output) {
+    guard let owed = following.deferredAck, role == .follower, owed.match <= durableIndex,
       isHardStateDurable
     else { return }
-    following.owedAck = nil
+    following.deferredAck = nil
     send(.appendResponse(.accepted(match: owed.match)), to: owed.leader, &out)
   }
 
@@ -375,9 +375,9 @@ extension Consensus {
     require(role != .leader, "two leaders in one term")
     if role != .follower || leader != from { becomeFollower(term, leader: from, &out) }
     election.elapsed = 0
-    election.vainWaits = 0
-    if election.hurriedAttempts > 0 {
-      election.hurriedAttempts = 0
+    election.timeoutsWithoutLeader = 0
+    if election.fastAttempts > 0 {
+      election.fastAttempts = 0
       resetElectionTimer()
     }
   }
@@ -409,7 +409,7 @@ extension Consensus {
 extension Message.Append {
   /// Returns whether `entries` follow `previous` consecutively, with terms that never decrease and
   /// do not exceed `term`.
-  static func isSound(_ entries: [Entry], after previous: EntryID, term: Term) -> Bool {
+  static func isValid(_ entries: [Entry], after previous: EntryID, term: Term) -> Bool {
     var last = previous
     for entry in entries {
       guard entry.index == last.index.next, entry.term >= last.term else { return false }

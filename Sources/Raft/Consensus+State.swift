@@ -21,7 +21,7 @@ extension Consensus {
   }
 
   /// The writes and state changes already emitted to the caller, and which writes are durable.
-  struct HandedOut {
+  struct Emitted {
     var lastSequence: UInt64 = 0
     var persistedSequence: UInt64 = 0
     var hardStateSequence: UInt64 = 0
@@ -36,8 +36,8 @@ extension Consensus {
     /// The highest term that the lost entries could have had.
     var term = Term.zero
     /// Whether `Output.suspectCleared` must be set once recovery completes.
-    var owesClearing = false
-    var inquiry: Inquiry?
+    var mustReportCleared = false
+    var query: RecoveryQuery?
   }
 
   /// The election timer, in ticks, and the state of the current campaign.
@@ -45,25 +45,25 @@ extension Consensus {
     var elapsed = 0
     var timeout = 0
     /// The number of consecutive election timeouts without a leader.
-    var vainWaits = 0
+    var timeoutsWithoutLeader = 0
     /// The last term in which the leader disconnected. Limits early elections to one per term.
     var lostTerm = Term.zero
-    var hurriedAttempts = 0
+    var fastAttempts = 0
     var votes = Votes()
     var sequence: UInt64 = 0
   }
 
   /// State that only a follower uses.
-  struct Following {
+  struct FollowerState {
     /// The highest index known to match the current leader's log.
     var verified: LogIndex
     /// An acknowledgement that is deferred until earlier writes are durable.
-    var owedAck: (leader: NodeID, match: LogIndex)?
+    var deferredAck: (leader: NodeID, match: LogIndex)?
     var reads = ForwardedReads()
   }
 
   /// State that only a leader uses, apart from follower progress.
-  struct Leading {
+  struct LeaderState {
     var heartbeatElapsed = 0
     /// The index of the leader's first entry in this term. Reads wait until it is committed.
     var termStart = LogIndex.zero
@@ -71,12 +71,13 @@ extension Consensus {
     var round: UInt64 = 0
     var reads = ReadRounds()
     var transfer: (target: NodeID, since: UInt64)?
-    /// The tick at which this node became leader or last failed a transfer. It waits `handOverWait`
-    /// ticks from then before transferring leadership to a higher-priority node.
+    /// The tick at which this node became leader or last failed a transfer. It waits
+    /// `priorityTransferDelay` ticks from then before transferring leadership to a higher-priority
+    /// node.
     var servesSince: UInt64 = 0
-    var handOverWait: UInt64 = 0
+    var priorityTransferDelay: UInt64 = 0
     /// The index of the configuration entry that removes this leader, once it has attempted a
     /// leadership transfer for that entry.
-    var handedOverAt = LogIndex.zero
+    var removalTransferIndex = LogIndex.zero
   }
 }

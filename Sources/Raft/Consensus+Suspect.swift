@@ -16,7 +16,7 @@
 // Not here: detecting corruption and persisting the claim (Storage).
 
 /// A query for the terms and log positions of the other voters.
-struct Inquiry: Sendable {
+struct RecoveryQuery: Sendable {
   /// A random value for each query, so that a response to an earlier boot cannot match.
   var nonce: UInt64
   var since: UInt64
@@ -26,7 +26,7 @@ struct Inquiry: Sendable {
 
 extension Consensus {
   /// Whether this node is still recovering from a corrupt log or an unreadable vote.
-  public var isDamaged: Bool { suspect != nil || voteUnreadable }
+  public var isRecovering: Bool { suspect != nil || voteUnreadable }
 
   /// The last entry that this node holds or may have held before the corruption.
   private var claimedLast: EntryID {
@@ -35,10 +35,10 @@ extension Consensus {
   }
 
   /// Starts recovery if corruption was found at startup.
-  mutating func startSuspicion() {
-    if suspect != nil { pass(.suspectStarted) }
-    if voteUnreadable { pass(.voteUnreadableStarted) }
-    recovery.owesClearing = isDamaged
+  mutating func startRecovery() {
+    if suspect != nil { hit(.suspectStarted) }
+    if voteUnreadable { hit(.voteUnreadableStarted) }
+    recovery.mustReportCleared = isRecovering
     recovery.term = term
   }
 
@@ -46,38 +46,37 @@ extension Consensus {
   mutating func mayVoteThoughSuspect(_ last: EntryID) -> Bool {
     guard let suspect, !has(.suspectVotesByRest) else { return true }
     if case .upTo(let claim) = suspect, last >= claim { return true }
-    pass(.suspectVoteRefused)
+    hit(.suspectVoteRefused)
     return false
   }
 
   // MARK: Querying the other voters
 
-  mutating func tickDamaged(_ out: inout Output) {
+  mutating func tickRecovery(_ out: inout Output) {
     if voteUnreadable, has(.voteUnreadably) { voteUnreadable = false }
-    endSuspicion()
-    guard isDamaged else { return }
-    if recovery.inquiry.map({ now - $0.since >= UInt64(4 * settings.electionTicks) }) ?? true {
-      recovery.inquiry = Inquiry(nonce: jitter.next(), since: now, asked: 0)
+    clearSuspectIfRepaired()
+    guard isRecovering else { return }
+    if recovery.query.map({ now - $0.since >= UInt64(4 * settings.electionTicks) }) ?? true {
+      recovery.query = RecoveryQuery(nonce: jitter.next(), since: now, asked: 0)
     }
-    guard var present = recovery.inquiry else { return }
+    guard var present = recovery.query else { return }
     if present.asked == 0 || now - present.asked >= UInt64(settings.heartbeatTicks) {
       present.asked = now
-      for peer in inquired where !present.answers.contains(where: { $0.from == peer }) {
+      for peer in votersToQuery where !present.answers.contains(where: { $0.from == peer }) {
         send(.standingRequest(nonce: present.nonce), to: peer, &out)
       }
     }
-    recovery.inquiry = present
+    recovery.query = present
     conclude(&out)
   }
 
   /// The nodes to query: the other voters of the newest configuration known locally or reported by
   /// a peer.
-  private var inquired: [NodeID] {
+  private var votersToQuery: [NodeID] {
     guard let configuration = configurations.effective else { return [] }
     var newest = configurations.effectiveIndex
     var ids = (configuration.voters + configuration.outgoing).map(\.id)
-    for answer in recovery.inquiry?.answers ?? [] where answer.standing.configurationIndex > newest
-    {
+    for answer in recovery.query?.answers ?? [] where answer.standing.configurationIndex > newest {
       newest = answer.standing.configurationIndex
       ids = answer.standing.voters
     }
@@ -100,10 +99,10 @@ extension Consensus {
   mutating func receive(
     _ standing: Message.Standing, term other: Term, _ from: NodeID, _ out: inout Output
   ) {
-    guard let present = recovery.inquiry, present.nonce == standing.nonce,
+    guard let present = recovery.query, present.nonce == standing.nonce,
       !present.answers.contains(where: { $0.from == from })
     else { return }
-    recovery.inquiry?.answers.append((from, other, standing))
+    recovery.query?.answers.append((from, other, standing))
     conclude(&out)
   }
 
@@ -111,16 +110,16 @@ extension Consensus {
 
   /// Recovers the term and lowers the claim, once all queried voters have responded.
   private mutating func conclude(_ out: inout Output) {
-    guard let inquiry = recovery.inquiry else { return }
-    let needed = inquired
-    let answers = inquiry.answers.filter { needed.contains($0.from) }
+    guard let query = recovery.query else { return }
+    let needed = votersToQuery
+    let answers = query.answers.filter { needed.contains($0.from) }
     guard answers.count == needed.count else { return }
     if voteUnreadable {
       guard !answers.contains(where: { $0.standing.isTermUnknown }) else { return }
       let highest = answers.map(\.term).reduce(term, max)
       voteUnreadable = false
       recovery.term = max(recovery.term, highest)
-      pass(.voteUnreadableEnded)
+      hit(.voteUnreadableEnded)
       becomeFollower(highest.next, leader: nil, &out)
     }
     guard let present = suspect, !needed.isEmpty,
@@ -128,29 +127,29 @@ extension Consensus {
     else { return }
     let held = answers.map(\.standing.last).reduce(EntryID.zero, max)
     if case .upTo(let claim) = present, claim <= held { return }
-    pass(.suspectLowered)
+    hit(.suspectLowered)
     suspect = .upTo(held)
-    endSuspicion()
+    clearSuspectIfRepaired()
   }
 
   /// Clears the suspect state if the durable log has reached the claim.
-  mutating func endSuspicion() {
+  mutating func clearSuspectIfRepaired() {
     guard let present = suspect, let lastTerm = log.term(at: durableIndex) else { return }
-    let isWhole =
+    let isIntact =
       switch present {
       case .upTo(let claim): EntryID(term: lastTerm, index: durableIndex) >= claim
       case .unknown: lastTerm > recovery.term
       }
-    guard isWhole else { return }
-    pass(.suspectRepaired)
+    guard isIntact else { return }
+    hit(.suspectRepaired)
     suspect = nil
-    recovery.inquiry = nil
+    recovery.query = nil
   }
 
   /// Sets `Output.suspectCleared` once, when recovery is complete and the hard state is durable.
   mutating func reportCleared(_ out: inout Output) {
-    guard recovery.owesClearing, !isDamaged, isHardStateDurable else { return }
-    recovery.owesClearing = false
+    guard recovery.mustReportCleared, !isRecovering, isHardStateDurable else { return }
+    recovery.mustReportCleared = false
     out.suspectCleared = true
   }
 }

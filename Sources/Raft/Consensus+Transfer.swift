@@ -35,7 +35,7 @@ extension Consensus {
   /// is able to lead and has an intact log.
   public mutating func transferLeadership(to target: NodeID, _ out: inout Output) -> Bool {
     guard role == .leader, target != id, let configuration = configurations.effective,
-      configuration.voters.contains(where: { $0.id == target }), answers(target),
+      configuration.voters.contains(where: { $0.id == target }), isResponsive(target),
       fitness(of: target) != .unable,
       position(of: target).map({ !progress[$0].isSuspect }) ?? false,
       leading.transfer == nil || leading.transfer?.target == target
@@ -50,7 +50,7 @@ extension Consensus {
 
   mutating func beginTransfer(to target: NodeID?, _ out: inout Output) {
     guard leading.transfer == nil, let target else { return }
-    pass(.transferBegun)
+    hit(.transferBegun)
     leading.transfer = (target, now)
     continueTransfer(&out)
   }
@@ -61,7 +61,7 @@ extension Consensus {
   func bestTarget(among voters: [Member]) -> NodeID? {
     var best: (i: Int, grade: Int, priority: UInt8)?
     for voter in voters {
-      guard voter.id != id, answers(voter.id), let i = position(of: voter.id),
+      guard voter.id != id, isResponsive(voter.id), let i = position(of: voter.id),
         !progress[i].isSuspect, progress[i].state != .snapshot, fitness(of: voter.id) != .unable
       else { continue }
       let grade = !hasCaughtUp(i) ? 0 : fitness(of: voter.id) == .poor ? 1 : 2
@@ -115,9 +115,10 @@ extension Consensus {
     guard let since = leading.transfer?.since, now - since > UInt64(settings.electionTicks) else {
       return
     }
-    pass(.transferAborted)
+    hit(.transferAborted)
     leading.transfer = nil
-    leading.handOverWait = min(2 * leading.handOverWait, 64 * UInt64(settings.stableTicks))
+    leading.priorityTransferDelay = min(
+      2 * leading.priorityTransferDelay, 64 * UInt64(settings.stableTicks))
     leading.servesSince = now
   }
 
@@ -169,24 +170,24 @@ extension Consensus {
     guard let configuration = configurations.effective else { return 0 }
     let rank = rank(among: configuration.voters, ties: false)
     guard rank > 0 else { return 0 }
-    let wait = (min(rank, 4) * settings.electionTicks) >> min(election.vainWaits, 16)
-    if wait > 0 { pass(.priorityWaited) }
+    let wait = (min(rank, 4) * settings.electionTicks) >> min(election.timeoutsWithoutLeader, 16)
+    if wait > 0 { hit(.priorityWaited) }
     return wait
   }
 
   /// Transfers leadership to a caught-up voter of higher priority, once this leader has been stable
   /// for long enough.
-  mutating func tendPriority(_ out: inout Output) {
+  mutating func transferIfOutranked(_ out: inout Output) {
     guard role == .leader, leading.transfer == nil, commit >= leading.termStart,
       !priorities.isEmpty,
-      now - leading.servesSince >= leading.handOverWait,
+      now - leading.servesSince >= leading.priorityTransferDelay,
       let configuration = configurations.effective,
       !configuration.isJoint, configurations.effectiveIndex <= commit,
       let target = bestTarget(among: configuration.voters), priority(of: target) > priority(of: id),
       fitness(of: target) == .able, let i = position(of: target),
       progress[i].caughtUpIntervals >= Self.intervalsForPromotion
     else { return }
-    pass(.priorityHandOver)
+    hit(.priorityHandOver)
     beginTransfer(to: target, &out)
   }
 }

@@ -74,7 +74,7 @@ public struct Consensus: ~Copyable {
 
   /// Set by the caller to stop this node from campaigning. The node still votes and acknowledges
   /// entries. If it is already the leader, the caller must also transfer leadership.
-  public var holdsBack = false
+  public var isCampaignSuppressed = false
 
   // Recovery from corruption (Consensus+Suspect).
   public internal(set) var suspect: Suspect?
@@ -82,7 +82,7 @@ public struct Consensus: ~Copyable {
   var recovery = Recovery()
 
   var nextWrite = NextWrite()
-  var handedOut: HandedOut
+  var emitted: Emitted
 
   // Time, in ticks since startup.
   var now: UInt64 = 0
@@ -97,9 +97,9 @@ public struct Consensus: ~Copyable {
   var fitness: [(id: NodeID, fitness: Fitness)] = []
 
   // Role-specific state.
-  var following: Following
+  var following: FollowerState
   var election = Election()
-  var leading = Leading()
+  var leading = LeaderState()
   var progress: [Progress] = []
 
   /// - Precondition: The restored entries follow `base` consecutively, and none has a later term
@@ -125,12 +125,12 @@ public struct Consensus: ~Copyable {
     commit = max(restored.base.index, min(told, last.index))
     applied = restored.base.index
     durableIndex = last.index
-    following = Following(verified: commit)
+    following = FollowerState(verified: commit)
     configurations = ConfigurationStack(restored.configuration, at: restored.base.index)
     logBase = restored.logBase
     suspect = restored.suspect
     voteUnreadable = restored.voteUnreadable
-    handedOut = HandedOut(
+    emitted = Emitted(
       role: RoleChange(role: .follower, term: term, leader: nil), commit: restored.base.index)
     jitter = SeededRandom(seed ^ (id.value &* 0xD6E8_FEB8_6659_FD93))
     following.reads.nextWire = jitter.next()
@@ -140,7 +140,7 @@ public struct Consensus: ~Copyable {
       if !configurations.appended(entry) { logBase = entry.id }
     }
     if has(.commitTailAtStart) { commit = last.index }
-    startSuspicion()
+    startRecovery()
     resetElectionTimer()
   }
 
@@ -158,7 +158,7 @@ public struct Consensus: ~Copyable {
   public mutating func tick(_ out: inout Output) {
     guard isActive else { return }
     now += 1
-    if isDamaged { tickDamaged(&out) }
+    if isRecovering { tickRecovery(&out) }
     if role == .leader {
       tickLeader(&out)
     } else if !voteUnreadable {
@@ -201,7 +201,7 @@ public struct Consensus: ~Copyable {
       switch message.body {
       case .preVoteRequest, .preVoteResponse(granted: true):
         return true  // Pre-votes carry a term that has not started yet.
-      case .voteRequest(_, transfer: false) where isSticky:
+      case .voteRequest(_, transfer: false) where hasRecentLeader:
         guard has(.forgetStickiness) else { return false }
         becomeFollower(message.term, leader: nil, &out)
       case .append, .heartbeat:
@@ -247,7 +247,7 @@ public struct Consensus: ~Copyable {
     case .appendResponse(let response): receive(response, from, &out)
     case .heartbeat(let heartbeat): receive(heartbeat, from, &out)
     case .heartbeatResponse(let response): receive(response, from, &out)
-    case .readRequest(let ticket): takeRead(ticket, from: from, &out)
+    case .readRequest(let ticket): enqueueRead(ticket, from: from, &out)
     case .readResponse(let ticket, let index): receiveRead(ticket, index, from, &out)
     case .timeoutNow: receiveTimeoutNow(from, &out)
     case .standingRequest, .standingResponse:
@@ -259,7 +259,7 @@ public struct Consensus: ~Copyable {
   mutating func becomeFollower(_ newTerm: Term, leader newLeader: NodeID?, _ out: inout Output) {
     precondition(newTerm >= term, "terms never decrease")
     if role == .leader {
-      if newTerm > term, leading.transfer != nil { pass(.transferDone) }
+      if newTerm > term, leading.transfer != nil { hit(.transferDone) }
       abandonLeadership(&out)
     }
     if newTerm > term || leader != newLeader { failForwardedReads(&out) }
@@ -268,8 +268,8 @@ public struct Consensus: ~Copyable {
       vote = nil
       nextWrite.hasHardState = true
       following.verified = commit
-      following.owedAck = nil
-      election.hurriedAttempts = 0
+      following.deferredAck = nil
+      election.fastAttempts = 0
     }
     role = .follower
     leader = newLeader
@@ -289,49 +289,49 @@ public struct Consensus: ~Copyable {
 
   /// Whether the current term and vote are durable.
   var isHardStateDurable: Bool {
-    !nextWrite.hasHardState && handedOut.hardStateSequence <= handedOut.persistedSequence
+    !nextWrite.hasHardState && emitted.hardStateSequence <= emitted.persistedSequence
   }
 
   /// Ends a call: emits its write, reports state changes and checks the invariants.
   mutating func finish(_ out: inout Output) {
-    handOutWrite(&out)
+    emitWrite(&out)
     let present = RoleChange(role: role, term: term, leader: leader)
-    if present != handedOut.role {
-      handedOut.role = present
+    if present != emitted.role {
+      emitted.role = present
       out.roleChange = present
     }
-    if commit > handedOut.commit {
-      handedOut.commit = commit
+    if commit > emitted.commit {
+      emitted.commit = commit
       out.commit = commit
       configurations.settle(upTo: commit)
     }
-    if compactable > handedOut.compactable {
-      handedOut.compactable = compactable
+    if compactable > emitted.compactable {
+      emitted.compactable = compactable
       out.compactable = compactable
     }
-    if recovery.owesClearing { reportCleared(&out) }
+    if recovery.mustReportCleared { reportCleared(&out) }
     checkInvariants()
   }
 
-  private mutating func handOutWrite(_ out: inout Output) {
+  private mutating func emitWrite(_ out: inout Output) {
     guard nextWrite.hasHardState || nextWrite.truncateAfter != nil || !nextWrite.entries.isEmpty
     else {
       precondition(
         nextWrite.afterDurable.isEmpty, "a message is waiting for a write that does not exist")
       return
     }
-    handedOut.lastSequence += 1
-    var write = LogWrite(sequence: handedOut.lastSequence, truncateAfter: nextWrite.truncateAfter)
+    emitted.lastSequence += 1
+    var write = LogWrite(sequence: emitted.lastSequence, truncateAfter: nextWrite.truncateAfter)
     swap(&write.entries, &nextWrite.entries)
     swap(&write.afterDurable, &nextWrite.afterDurable)
     if nextWrite.hasHardState {
       write.hardState = HardState(term: term, vote: vote, commit: min(commit, durableIndex))
-      handedOut.hardStateSequence = handedOut.lastSequence
+      emitted.hardStateSequence = emitted.lastSequence
       nextWrite.hasHardState = false
     }
     nextWrite.truncateAfter = nil
-    handedOut.pendingWrites.append(
-      PendingWrite(sequence: handedOut.lastSequence, last: log.last.index, tick: now))
+    emitted.pendingWrites.append(
+      PendingWrite(sequence: emitted.lastSequence, last: log.last.index, tick: now))
     out.writes.append(write)
   }
 }

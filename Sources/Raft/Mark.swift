@@ -26,10 +26,10 @@ package struct MarkCounts: Sendable {
 
   package subscript(_ mark: Mark) -> UInt32 { counts[mark.rawValue] }
 
-  mutating func pass(_ mark: Mark) { counts[mark.rawValue] &+= 1 }
+  mutating func hit(_ mark: Mark) { counts[mark.rawValue] &+= 1 }
 }
 
 extension Consensus {
   /// Records that a rare branch ran.
-  mutating func pass(_ mark: Mark) { marks.pass(mark) }
+  mutating func hit(_ mark: Mark) { marks.hit(mark) }
 }

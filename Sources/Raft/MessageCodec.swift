@@ -217,7 +217,7 @@ public enum MessageCodec {
     var entries: [Entry] = []
     entries.reserveCapacity(count)
     for _ in 0..<count { entries.append(try entry(&reader)) }
-    guard Message.Append.isSound(entries, after: previous, term: term) else {
+    guard Message.Append.isValid(entries, after: previous, term: term) else {
       throw .invalid("entry sequence")
     }
     return Message.Append(

@@ -63,7 +63,7 @@ extension Coordinator {
     case .copiedDirectory: directories.isOwnCopy && !planted.has(.takesOldDisks)
     case .olderExchange: origin.standing != .free
     case .outside: admission.outside != nil
-    case .damagedLog: consensus.isDamaged
+    case .damagedLog: consensus.isRecovering
     }
   }
 
@@ -101,6 +101,6 @@ extension Coordinator {
 
   /// Stops Raft from campaigning while this node is draining or not allowed to campaign.
   mutating func judgeCampaigning() {
-    consensus.holdsBack = health.isDraining || !may(.campaign)
+    consensus.isCampaignSuppressed = health.isDraining || !may(.campaign)
   }
 }

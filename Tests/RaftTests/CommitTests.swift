@@ -93,11 +93,11 @@ import Testing
     #expect(lab[1].core?.keepsLogForSnapshot == true)
     for _ in 0..<100 {
       lab.run(10)
-      lab[1].core?.snapshotGoesOn(to: NodeID(3))
+      lab[1].core?.reportSnapshotProgress(to: NodeID(3))
     }
     #expect(lab[1].core?.keepsLogForSnapshot == false, "not for ever")
     lab.run(100)
-    lab[1].core?.snapshotGoesOn(to: NodeID(3))
+    lab[1].core?.reportSnapshotProgress(to: NodeID(3))
     #expect(lab[1].core?.keepsLogForSnapshot == true)
   }
 }

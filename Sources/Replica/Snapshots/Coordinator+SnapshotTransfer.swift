@@ -98,7 +98,7 @@ extension Coordinator {
   private mutating func serve(
     _ message: SnapshotMessage, to peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
-    if case .goesOn = message { consensus.snapshotGoesOn(to: peer) }
+    if case .goesOn = message { consensus.reportSnapshotProgress(to: peer) }
     server.agreed(at: agreedIndex, now.monotonic)
     var subject = server.latest?.id
     if case .pieceRequest = message { subject = server.sent(to: peer) }
