@@ -20,7 +20,7 @@ extension Coordinator {
   package var isVoteUnreadable: Bool { consensus.voteUnreadable }
 
   /// Describes a queue or table that exceeds its limit, or `nil` if none does.
-  package var brokenBound: String? {
+  package var exceededLimit: String? {
     if pending.count > settings.pendingMax { return "\(pending.count) writes are pending" }
     if queue.count > settings.queueMax { return "\(queue.count) commands are queued" }
     if reads.count > settings.readsMax { return "\(reads.count) reads are pending" }
@@ -34,7 +34,7 @@ extension Coordinator {
   }
 
   /// The entry after which the on-disk log starts.
-  package var logStart: EntryID { ledger.base }
+  package var logStart: EntryID { retention.base }
 
   /// The newest index at which a majority agreed on the state, or 0 if none is known.
   package var agreedIndex: UInt64 { machine.agreement.lastAgreed?.index ?? 0 }
@@ -64,5 +64,5 @@ extension Coordinator {
   }
 
   /// Returns the faults listed in the node's status.
-  package func complaints(_ now: Moment) -> [String] { status(now).faults }
+  package func faultDescriptions(_ now: Moment) -> [String] { status(now).faults }
 }

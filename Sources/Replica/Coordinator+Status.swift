@@ -44,7 +44,7 @@ extension Coordinator {
     status.appliedIndex = marker.applied.index.value
     status.storedIndex = applied.stored
     status.durableIndex = consensus.durableIndex.value
-    status.flushedIndex = ledger.flushed
+    status.flushedIndex = retention.flushed
     status.stateHash = marker.stateHash
     status.stateHashIndex = marker.applied.index.value
     status.ready = ready
@@ -93,7 +93,7 @@ extension Coordinator {
   private func faults(_ now: Moment) -> [String] {
     var faults: [String] = []
     func add(_ impairments: Impairment...) { faults += impairments.compactMap { reason($0) } }
-    add(.damagedStore, .wrongState, .olderExchange, .copiedDirectory)
+    add(.damagedStore, .wrongState, .olderExchange, .rolledBackDirectory)
     if let index = machine.agreement.divided {
       faults.append(
         "no majority of voters agrees on the state at index \(index), so writes are halted:"

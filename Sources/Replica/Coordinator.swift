@@ -33,7 +33,7 @@ public struct Coordinator: ~Copyable {
   /// The error that halted `apply`, if any.
   var fault: ApplyFault?
   var applied: AppliedQueue
-  var ledger: LogLedger
+  var retention: LogRetention
 
   // Client requests.
   var reads: ReadTable
@@ -47,10 +47,10 @@ public struct Coordinator: ~Copyable {
   var lastWindowEnd: Int64 = 0
 
   // Membership.
-  var foundation: Foundation
+  var bootstrap: BootstrapEntries
   var admission: Admission
   var origin: Origin
-  var directories: Directories
+  var rollbacks: RollbackDetector
   var peers = Peers()
   var health = Health()
   var memberChanges: [MemberChange] = []
@@ -60,7 +60,7 @@ public struct Coordinator: ~Copyable {
   var server: SnapshotServer
   var client: SnapshotClient
   /// Whether `Effects.rebuild` has already been emitted.
-  var saidRebuild = false
+  var hasRequestedRebuild = false
 
   /// The counters maintained here. `status` fills in the other fields.
   var load = ReplicaStatus.Load()
@@ -94,26 +94,26 @@ public struct Coordinator: ~Copyable {
         "the voters \(voters) must include node \(identity.id), have no duplicates and number"
           + " at most \(Configuration.votersMax)")
     }
-    let foundation = try Foundation(genesis, hash: genesisHash)
+    let bootstrap = try BootstrapEntries(genesis, hash: genesisHash)
     var machine = try Self.machine(restored, rows, settings, accounts)
     machine.keep(by: identity)
     let marker = machine.marker
     try Self.check(marker, restored, genesisHash)
     self.machine = machine
-    self.foundation = foundation
+    self.bootstrap = bootstrap
     storeDamage = restored.storeDamage
     server = SnapshotServer(
       transfersMax: settings.snapshotTransfersMax,
       bytesPerSecond: settings.snapshotBytesPerSecond, makeEvery: settings.snapshotEveryBytes)
     client = SnapshotClient(seed: seed)
-    ledger = LogLedger(
+    retention = LogRetention(
       base: restored.logBase, flushed: marker.applied.index.value,
       trailingBytes: settings.trailingBytes, retainedBytes: settings.retainedBytesMax)
-    ledger.appended(restored.entries)
+    retention.appended(restored.entries)
     forwarding = Forwarding(boot: seed)
     reports = StateReports(own: identity)
     gate = BehaviourGate(node: identity.id, newest: settings.newestBehaviour)
-    directories = Directories(
+    rollbacks = RollbackDetector(
       own: identity, history: restored.history, heard: restored.boots)
     admission = Admission(own: identity, voters: voters.sorted(), mayFound: settings.mayFound)
     self.identity = identity
@@ -136,7 +136,7 @@ public struct Coordinator: ~Copyable {
       stored: marker.applied.index.value)
     reads = ReadTable(
       limit: settings.readsMax, seed: seed, roundTimeMin: settings.resendAfter)
-    judgeOwnConfiguration()
+    configurationChanged()
   }
 
   // MARK: Inputs
@@ -149,9 +149,9 @@ public struct Coordinator: ~Copyable {
     consensus.tick(&output)
     collect(now, &effects)
     watchLeadership(now, &effects)
-    sayHealth(now, &effects)
+    announceHealth(now, &effects)
     tickSnapshots(now, &effects)
-    endPatience(now, &effects)
+    expireRequests(now, &effects)
     flush(now, &effects)
   }
 
@@ -207,10 +207,10 @@ public struct Coordinator: ~Copyable {
   mutating func collect(_ now: Moment, _ effects: inout Effects) {
     for write in output.writes {
       health.disk.began(write: write.sequence, now.monotonic)
-      ledger.appended(write.entries)
+      retention.appended(write.entries)
       let changes =
         write.truncateAfter != nil || write.entries.contains { $0.kind == .configuration }
-      if changes { judgeOwnConfiguration() }
+      if changes { configurationChanged() }
       effects.writes.append(write)
     }
     for message in output.messages {
@@ -221,7 +221,7 @@ public struct Coordinator: ~Copyable {
     }
     for read in output.readsFailed { reads.fail(read, now.monotonic, pause: 20_000) }
     effects.fetches.append(contentsOf: output.fetches)
-    if !output.snapshotsNeeded.isEmpty { tellNeeds(now, &effects) }
+    if !output.snapshotsNeeded.isEmpty { sendSnapshotNotices(now, &effects) }
     if output.suspectCleared { effects.suspectCleared = true }
     if let change = output.roleChange {
       effects.roleChange = change

@@ -32,7 +32,7 @@ enum Impairment: CaseIterable {
   /// This binary cannot apply an entry.
   case haltedApply
   /// The data directory was rolled back and may have lost acknowledged entries.
-  case copiedDirectory
+  case rolledBackDirectory
   /// This cluster was restored or recovered from another one, which may still be running.
   case olderExchange
   /// This node is not in the effective configuration.
@@ -46,7 +46,7 @@ enum Impairment: CaseIterable {
     // The log is intact, so the node still votes and acknowledges.
     case .damagedStore, .wrongState: [.campaign, .propose, .apply, .serve, .report]
     case .haltedApply: [.propose, .apply, .serve]
-    case .copiedDirectory: [.vote, .acknowledge, .campaign, .serve]
+    case .rolledBackDirectory: [.vote, .acknowledge, .campaign, .serve]
     case .olderExchange: [.campaign, .serve]
     case .outside: [.serve]
     case .damagedLog: []
@@ -60,7 +60,7 @@ extension Coordinator {
     case .damagedStore: storeDamage != nil && !planted.has(.servesFenced)
     case .wrongState: machine.record.fence != nil && !planted.has(.servesFenced)
     case .haltedApply: fault != nil
-    case .copiedDirectory: directories.isOwnCopy && !planted.has(.takesOldDisks)
+    case .rolledBackDirectory: rollbacks.isOwnRolledBack && !planted.has(.takesOldDisks)
     case .olderExchange: origin.standing != .free
     case .outside: admission.outside != nil
     case .damagedLog: consensus.isRecovering
@@ -86,11 +86,11 @@ extension Coordinator {
     case .damagedStore: return storeDamage
     case .wrongState: return machine.record.fence?.description
     case .haltedApply: return fault.map { "apply halted at index \($0.index): \($0)" }
-    case .copiedDirectory:
+    case .rolledBackDirectory:
       return
         "this node's data directory was rolled back and may have lost acknowledged entries:"
-        + " \(Advice.wayBackForCopies)"
-    case .olderExchange: return objectionToServing
+        + " \(Advice.afterRollback)"
+    case .olderExchange: return reasonNotToServe
     case .outside: return admission.outside
     case .damagedLog:
       return consensus.suspect.map {
@@ -100,7 +100,7 @@ extension Coordinator {
   }
 
   /// Stops Raft from campaigning while this node is draining or not allowed to campaign.
-  mutating func judgeCampaigning() {
+  mutating func updateCampaignPermission() {
     consensus.isCampaignSuppressed = health.isDraining || !may(.campaign)
   }
 }

@@ -56,7 +56,7 @@ extension Coordinator {
   package mutating func plant(_ planted: Planted<ReplicaBug>) {
     self.planted = planted
     forwarding.planted = planted
-    ledger.planted = planted
+    retention.planted = planted
     gate.planted = planted
     // This bug causes divergence only if some replicas have it and others do not.
     let isSpared = planted.bug == .raisesLate && forwarding.boot & 1 == 0

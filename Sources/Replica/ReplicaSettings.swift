@@ -18,7 +18,7 @@ public struct ReplicaSettings: Sendable {
   public var queueMax = 32_768
   public var queueBytesMax = 32 << 20
   /// The request timeout. After it, a write's outcome is unknown and a read fails.
-  public var patience: Int64 = 10_000_000
+  public var requestTimeout: Int64 = 10_000_000
   /// How long to wait for a forwarded request to complete before resending it to the leader.
   public var resendAfter: Int64 = 300_000
   /// The maximum number of entries in an applied batch, and of unstored batches before `apply`

@@ -65,7 +65,8 @@ extension RowReader {
     try scan(from: from, upTo: upTo, reverse: reverse, body)
   }
 
-  /// Calls `body` for each row whose key starts with `prefix`, in key order, until it returns `false`.
+  /// Calls `body` for each row whose key starts with `prefix`, in key order, until it returns
+  /// `false`.
   public func scan(prefix: [UInt8], _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool) throws {
     try scan(from: prefix, upTo: RowKey.after(prefix), reverse: false, body)
   }

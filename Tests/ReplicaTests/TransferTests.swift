@@ -263,19 +263,19 @@ import Wire
   @Test func `a client that is at work says so, and its transfer lasts as long`() {
     let fetch = Fetch()
     fetch.tick()
-    #expect(fetch.client.goesOn(fetch.now) == nil)
+    #expect(fetch.client.keepalive(fetch.now) == nil)
     fetch.hear(.manifest(transfer: fetch.transfer, id: Self.id, total: 1, offset: 0, bytes: [7]))
-    #expect(fetch.client.goesOn(fetch.now) == fetch.transfer)
-    #expect(fetch.client.goesOn(fetch.now) == nil, "not all the time")
+    #expect(fetch.client.keepalive(fetch.now) == fetch.transfer)
+    #expect(fetch.client.keepalive(fetch.now) == nil, "not all the time")
     var server = Self.server()
     var effects: [SnapshotEffect] = []
     _ = server.receive(Self.ask(5), from: NodeID(2), stored: 100, .agreed, 0, &effects)
     // It looks for hours at what it has already.
     var now: Int64 = 0
     for _ in 0..<10_000 {
-      now += SnapshotClient.signPause
+      now += SnapshotClient.keepaliveInterval
       _ = server.receive(
-        .goesOn(transfer: 5), from: NodeID(2), stored: 100, .agreed, now, &effects)
+        .keepalive(transfer: 5), from: NodeID(2), stored: 100, .agreed, now, &effects)
       server.tick(now, &effects)
     }
     #expect(server.transferCount == 1)

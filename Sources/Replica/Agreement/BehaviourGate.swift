@@ -64,7 +64,7 @@ struct BehaviourGate {
   /// that this one rejected.
   ///
   /// - Parameter peers: The latest handshake of each peer.
-  func objection(
+  func rejectionReason(
     to version: UInt32, inForce: UInt32, members: [Member], peers: Peers
   ) -> String? {
     guard version > inForce else { return nil }
@@ -74,14 +74,14 @@ struct BehaviourGate {
         + " versions \(versions.lowerBound) to \(versions.upperBound); upgrade it first"
     }
     for member in members where member.id != node {
-      if let objection = objection(to: version, of: member, peers) {
-        return planted.has(.raisesUnasked) ? nil : objection
+      if let reason = rejectionReason(to: version, of: member, peers) {
+        return planted.has(.raisesUnasked) ? nil : reason
       }
     }
     return nil
   }
 
-  private func objection(
+  private func rejectionReason(
     to version: UInt32, of member: Member, _ peers: Peers
   ) -> String? {
     let name = "behaviour version \(version) is refused: node \(member.id)"
@@ -137,7 +137,7 @@ struct BehaviourGate {
   }
 
   /// Returns the active version, or a higher one that this leader has accepted but not yet applied.
-  func versionToCome(inForce: UInt32, isInFlight: (RequestID) -> Bool) -> UInt32 {
+  func pendingVersion(inForce: UInt32, isInFlight: (RequestID) -> Bool) -> UInt32 {
     agreed.filter { isInFlight($0.request) }.map(\.version).reduce(inForce, max)
   }
 }

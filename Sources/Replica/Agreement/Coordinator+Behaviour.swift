@@ -3,16 +3,16 @@
 //
 // Invariant: a leader decides only after applying all entries from earlier terms, so it never
 // rejects a request that is already in the log.
-// Not here: the rules (BehaviourGate), and accepting peer connections (Coordinator+Greeting).
+// Not here: the rules (BehaviourGate), and accepting peer connections (Coordinator+Handshake).
 
 import Raft
 import Schema
 import Wire
 
 extension Coordinator {
-  private func objection(toVersion version: UInt32) -> String? {
+  private func rejectionReason(toVersion version: UInt32) -> String? {
     guard let members = consensus.configuration?.members else { return nil }
-    return gate.objection(
+    return gate.rejectionReason(
       to: version, inForce: machine.behaviourVersion, members: members, peers: peers)
   }
 
@@ -21,7 +21,7 @@ extension Coordinator {
   mutating func refuseRaises(_ effects: inout Effects) {
     for raise in gate.waiting({ pending.contains($0) })
     where !queue.isInFlight(raise.request) && machine.outcome(of: raise.request) == nil {
-      if let reason = objection(toVersion: raise.version) {
+      if let reason = rejectionReason(toVersion: raise.version) {
         answer(raise.request, .refused(reason), &effects)
       } else {
         gate.agree(to: raise, inForce: machine.behaviourVersion)
@@ -34,7 +34,7 @@ extension Coordinator {
     to raise: BehaviourGate.Raise, from peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) -> Bool {
     let known = gate.refusal(of: raise.request)
-    guard let reason = known ?? objection(toVersion: raise.version) else {
+    guard let reason = known ?? rejectionReason(toVersion: raise.version) else {
       gate.agree(to: raise, inForce: machine.behaviourVersion)
       return true
     }
@@ -56,7 +56,7 @@ extension Coordinator {
 
   /// Returns a rejection if a joining node does not support the active or pending behaviour
   /// version.
-  func versionObjection(to request: MemberRequest) -> ClusterOutcome? {
+  func versionRejection(to request: MemberRequest) -> ClusterOutcome? {
     let id: NodeID
     switch request {
     case .add(let newcomer, _, _, _), .replace(_, let newcomer, _, _): id = newcomer
@@ -64,7 +64,7 @@ extension Coordinator {
     }
     // Until then, the log may contain an upgrade that this leader has not applied.
     guard mayPropose else { return .refused(MembershipRefusal(.notCommittedYet)) }
-    let version = gate.versionToCome(inForce: machine.behaviourVersion) { queue.isInFlight($0) }
+    let version = gate.pendingVersion(inForce: machine.behaviourVersion) { queue.isInFlight($0) }
     guard let hello = peers.unknown.first(where: { $0.node == id }) else {
       let isMember = consensus.configuration?.member(id) != nil
       return isMember || version <= Behaviour.first

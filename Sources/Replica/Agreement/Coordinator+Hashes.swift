@@ -16,7 +16,7 @@ extension Coordinator {
   /// Runs on every iteration.
   mutating func flushReports(_ now: Moment, _ effects: inout Effects) {
     let votes = machine.marker.configuration?.isVoter(identity.id) ?? false
-    reports.look(at: machine, votes: votes || planted.bug == .learnersCountInHash)
+    reports.refresh(from: machine, votes: votes || planted.bug == .learnersCountInHash)
     guard !reports.isEmpty, may(.report) else { return }
     let leader = consensus.leader
     if mayPropose {
@@ -68,10 +68,10 @@ extension Coordinator {
     // and the node would stop acknowledging entries.
     if !may(.apply) { consensus.entriesApplied(upTo: consensus.commit) }
     guard let reason = reason(.damagedStore) ?? reason(.wrongState) else { return }
-    judgeCampaigning()
+    updateCampaignPermission()
     abandon(&effects)
-    guard !saidRebuild else { return }
-    saidRebuild = true
+    guard !hasRequestedRebuild else { return }
+    hasRequestedRebuild = true
     effects.rebuild = reason
   }
 }

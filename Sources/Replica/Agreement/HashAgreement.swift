@@ -139,7 +139,7 @@ public struct HashAgreement: Hashable, Sendable {
     let position =
       points[slot].votes.firstIndex { $0.node > report.node } ?? points[slot].votes.count
     points[slot].votes.insert(vote, at: position)
-    judge(slot, configuration)
+    evaluate(slot, configuration)
     return true
   }
 
@@ -183,7 +183,7 @@ public struct HashAgreement: Hashable, Sendable {
     return trust
   }
 
-  private mutating func judge(_ slot: Int, _ configuration: Configuration) {
+  private mutating func evaluate(_ slot: Int, _ configuration: Configuration) {
     guard points[slot].agreed == nil else { return }
     let votes = points[slot].votes
     var sets = [configuration.voters.map(\.id)]

@@ -36,7 +36,7 @@ struct StateReports {
   /// The reports proposed in term `proposedIn` and not yet counted.
   private var proposed: [HashReport] = []
   private var proposedIn = Term.zero
-  private var appliedAtLook: UInt64 = .max
+  private var appliedAtRefresh: UInt64 = .max
   private var addressed: Addressed?
   private var addressedAt: Int64 = 0
   /// When a comparison for a snapshot was last started or requested, in monotonic microseconds.
@@ -51,10 +51,10 @@ struct StateReports {
   /// Recomputes which local hashes are still uncounted, if any entries were applied.
   ///
   /// - Parameter votes: Whether this node's reports count.
-  mutating func look(at machine: borrowing StateMachine, votes: Bool) {
+  mutating func refresh(from machine: borrowing StateMachine, votes: Bool) {
     let applied = machine.marker.applied.index.value
-    guard applied != appliedAtLook else { return }
-    appliedAtLook = applied
+    guard applied != appliedAtRefresh else { return }
+    appliedAtRefresh = applied
     let agreement = machine.agreement
     waiting.removeAll { agreement.hasReport(of: $0.node, at: $0.index) }
     uncounted.removeAll()

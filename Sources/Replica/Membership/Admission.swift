@@ -9,7 +9,7 @@
 //     empty, because the third node has never listed its new incarnation.
 //   * A node that knows the cluster exists takes no part in bootstrapping. It can learn this from
 //     its settings, or from any node that has the same genesis and a configuration.
-// Not here: starting Raft with the configuration (Coordinator+Founding).
+// Not here: starting Raft with the configuration (Coordinator+Bootstrap).
 
 import Raft
 import Wire
@@ -34,9 +34,9 @@ struct Admission {
   /// A peer whose configuration does not list this node, and that configuration's highest id.
   private var founded: (by: NodeID, highestID: NodeID)?
   /// The initial members that this node last announced, and when, in monotonic microseconds.
-  private var said: [Member] = []
-  private var saidAt = Int64.min / 2
-  private static let sayPause: Int64 = 200_000
+  private var announced: [Member] = []
+  private var announcedAt = Int64.min / 2
+  private static let announceInterval: Int64 = 200_000
 
   init(own: Member, voters: [NodeID], mayFound: Bool) {
     self.own = own
@@ -61,9 +61,9 @@ struct Admission {
 
   /// Returns whether to announce the initial members now. They are announced on every change, and
   /// periodically in case a message is lost.
-  mutating func isToSay(_ founders: [Member], _ now: Int64) -> Bool {
-    guard founders != said || now - saidAt >= Self.sayPause else { return false }
-    (said, saidAt) = (founders, now)
+  mutating func shouldAnnounce(_ founders: [Member], _ now: Int64) -> Bool {
+    guard founders != announced || now - announcedAt >= Self.announceInterval else { return false }
+    (announced, announcedAt) = (founders, now)
     return true
   }
 
@@ -88,7 +88,7 @@ struct Admission {
   ///   bootstrap.
   mutating func seek(_ hellos: [PeerHello], founders: [Member]) -> Configuration? {
     outside = nil
-    switch judge(hellos, founders) {
+    switch evaluate(hellos, founders) {
     case .wait: return nil
     case .stayOutside(let reason):
       outside = reason
@@ -97,7 +97,7 @@ struct Admission {
     }
   }
 
-  private func judge(_ hellos: [PeerHello], _ founders: [Member]) -> Verdict {
+  private func evaluate(_ hellos: [PeerHello], _ founders: [Member]) -> Verdict {
     // One peer that lists this node is enough. The others may be lagging, or may have sent their
     // handshake before this node was added.
     let naming = hellos.last { $0.configuration.map(names) ?? false }
@@ -105,7 +105,7 @@ struct Admission {
     if let founded {
       return .stayOutside(
         "\(name) is not a member according to node \(founded.by):"
-          + " \(Advice.wayIn(for: own.id, above: founded.highestID))")
+          + " \(Advice.howToJoin(for: own.id, above: founded.highestID))")
     }
     guard mayFound else {
       return .stayOutside(
@@ -113,11 +113,11 @@ struct Admission {
           + " member: check --peers, and add the node with `exctl member add` or `exctl member"
           + " replace`")
     }
-    return judge(peers: hellos, founders)
+    return evaluate(peers: hellos, founders)
   }
 
   /// Checks whether all configured peers propose the same initial members.
-  private func judge(peers hellos: [PeerHello], _ founders: [Member]) -> Verdict {
+  private func evaluate(peers hellos: [PeerHello], _ founders: [Member]) -> Verdict {
     let peers = voters.filter { $0 != own.id }
     let heard = peers.compactMap { peer in hellos.first { $0.node == peer } }
     if let other = heard.first(where: { hello in

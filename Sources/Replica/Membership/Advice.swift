@@ -1,14 +1,14 @@
 // Advice: the remedies suggested to operators when a node is rejected. Rejections, the status and
 // the log share this wording.
 //
-// Not here: when the advice is shown (Admission, Coordinator+Greeting, Impairment).
+// Not here: when the advice is shown (Admission, Coordinator+Handshake, Impairment).
 
 import Raft
 
 enum Advice {
   /// Explains how a non-member can join the cluster. Node ids and data directories cannot be
   /// reused.
-  static func wayIn(for node: NodeID, above highest: NodeID) -> String {
+  static func howToJoin(for node: NodeID, above highest: NodeID) -> String {
     if node.isReader {
       return "a read replica joins automatically within seconds if there are fewer than"
         + " \(Configuration.learnersMax) learners"
@@ -20,7 +20,7 @@ enum Advice {
   }
 
   /// Explains how to recover from a rolled-back data directory.
-  static let wayBackForCopies =
+  static let afterRollback =
     "start the node with an empty data directory and a new id, then run `exctl member"
     + " replace`; if too few nodes remain to elect a leader, stop all nodes and use `exctl"
     + " recover force-new-cluster`"

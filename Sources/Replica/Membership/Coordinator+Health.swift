@@ -25,7 +25,7 @@ extension Coordinator {
   /// it succeeds, but still accepts writes. The process may exit once `isDrained` is true.
   public mutating func drain() {
     health.isDraining = true
-    judgeCampaigning()
+    updateCampaignPermission()
   }
 
   /// Sets whether this node avoids leadership while another node can lead. Its other work is
@@ -70,7 +70,7 @@ extension Coordinator {
     if !may(.apply) { present.insert(.fenced) }
     if storeStalls { present.insert(.stalled) }
     if health.isDraining { present.insert(.draining) }
-    if isRenewed { present.insert(.renewed) }
+    if hasObsoleteReport { present.insert(.stateReplaced) }
     if isBehind || health.isResting { present.insert(.behind) }
     if clock.isOff { present.insert(.clockOff) }
     if health.watchesTime { present.insert(.watchesTime) }
@@ -85,7 +85,7 @@ extension Coordinator {
 
   /// Whether this leader is resting or still catching up, while another node could lead
   /// immediately.
-  private var isBetterRelieved: Bool {
+  private var shouldYieldLeadership: Bool {
     (health.isResting || isBehind && !mayPropose)
       && hasOtherVoter { member, health in !member.isSuspect && health.fitness == .able }
   }
@@ -101,9 +101,11 @@ extension Coordinator {
     health.isSpaceLow || consensus.leader.map { health.of($0).contains(.lowSpace) } ?? false
   }
 
-  mutating func sayHealth(_ now: Moment, _ effects: inout Effects) {
+  mutating func announceHealth(_ now: Moment, _ effects: inout Effects) {
     let present = ownHealth
-    guard health.isToSay(present, isMember: consensus.isActive, now.monotonic) else { return }
+    guard health.shouldAnnounce(present, isMember: consensus.isActive, now.monotonic) else {
+      return
+    }
     for peer in peers.connected {
       effects.send(.health(present), to: peer, now)
     }
@@ -137,14 +139,14 @@ extension Coordinator {
   /// hanging disk, a stalled store, low disk space while another voter has enough, an apply
   /// backlog, a diverged state, a halted `apply`, and draining or resting.
   mutating func watchLeadership(_ now: Moment, _ effects: inout Effects) {
-    health.disk.look(at: applied, now.monotonic)
-    guard consensus.role == .leader else { return health.isFit() }
+    health.disk.check(against: applied, now.monotonic)
+    guard consensus.role == .leader else { return health.markFit() }
     let hangs = diskHangs(now)
     let mustGo = clock.isOff || !may(.apply)
     let shouldGo =
-      storeStalls || health.isDraining || (health.isSpaceLow && isBetterElsewhere)
-      || isBetterRelieved
-    guard hangs || mustGo || shouldGo else { return health.isFit() }
+      storeStalls || health.isDraining || (health.isSpaceLow && otherVoterHasSpace)
+      || shouldYieldLeadership
+    guard hangs || mustGo || shouldGo else { return health.markFit() }
     let handOver =
       hangs
       ? .stepDown
@@ -154,14 +156,14 @@ extension Coordinator {
     case .stay: break
     case .transfer: consensus.transferLeadership(&output)
     case .stepDown:
-      health.isFit()
+      health.markFit()
       consensus.stepDown(&output)
     }
     collect(now, &effects)
   }
 
   /// Whether leadership can be transferred and another responsive voter has enough disk space.
-  private var isBetterElsewhere: Bool {
+  private var otherVoterHasSpace: Bool {
     hasTransferTarget && hasOtherVoter { _, health in !health.contains(.lowSpace) }
   }
 

@@ -3,7 +3,7 @@
 // Invariant: each request is answered exactly once. It is either rejected without effect,
 // committed, or unknown because this node lost leadership first.
 // Not here: the membership rules (Consensus+Membership), and accepting peer connections
-// (Coordinator+Greeting).
+// (Coordinator+Handshake).
 
 import Raft
 
@@ -47,7 +47,7 @@ extension Coordinator {
           "this leader is about to hand over: try again", code: MembershipRefusal(.handingOver).code
         ))
     }
-    if let refusal = versionObjection(to: request) { return answer(refusal) }
+    if let refusal = versionRejection(to: request) { return answer(refusal) }
     let change: MembershipChange
     switch request {
     case .add(let id, let address, let promote, let incarnation):
@@ -70,7 +70,7 @@ extension Coordinator {
       answer(.refused(error))
     }
     collect(now, &effects)
-    judgeOwnConfiguration()
+    configurationChanged()
   }
 
   /// Returns whether the peer accepts forwarded admin requests, according to its handshake.

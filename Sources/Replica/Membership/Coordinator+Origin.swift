@@ -12,8 +12,8 @@
 //     restarts and however long the peer is silent. The peer may be down only temporarily.
 //   * A cluster that has served yields while enough such peers respond to form a majority.
 //   * The older cluster takes no action, so it can run a version without this check.
-// Not here: rejecting connections between the two clusters (Coordinator+Greeting), and generating a
-// lineage (Storage).
+// Not here: rejecting connections between the two clusters (Coordinator+Handshake), and generating
+// a lineage (Storage).
 
 import Raft
 
@@ -23,9 +23,9 @@ struct Origin {
     /// This cluster may serve.
     case free
     /// Waiting to see whether these peers still belong to the older cluster.
-    case listens([NodeID])
+    case waiting([NodeID])
     /// Yielding, because these peers still belong to the older cluster.
-    case givesWay([NodeID])
+    case yielding([NodeID])
   }
 
   var standing = Standing.free
@@ -33,7 +33,7 @@ struct Origin {
   var isUnused: Bool
   /// When the wait for peers started, in monotonic microseconds. It is `nil` before the first tick,
   /// and far in the past once the wait is over.
-  var listensSince: Int64?
+  var waitingSince: Int64?
   /// The peers that responded for an older cluster, and when each last did so, in monotonic
   /// microseconds.
   var heard: [(node: NodeID, at: Int64)] = []
@@ -50,7 +50,7 @@ struct Origin {
 
 extension Coordinator {
   /// How long to wait for peers after startup. Peers try to connect several times per second.
-  private static let listening: Int64 = 5_000_000
+  private static let peerWait: Int64 = 5_000_000
   /// How long a peer's response stays valid.
   private static let memory: Int64 = 60_000_000
 
@@ -72,7 +72,7 @@ extension Coordinator {
   }
 
   /// Handles a peer's rejection of this node's handshake. Parses the peer's lineage from the
-  /// reason, whose wording is defined in `objection(to:)`.
+  /// reason, whose wording is defined in `rejectionReason(to:)`.
   public mutating func refused(
     by peer: NodeID, _ reason: String, _ now: Moment, _ effects: inout Effects
   ) {
@@ -94,58 +94,58 @@ extension Coordinator {
     // Persist the response as a directory boot. It uses this cluster's lineage as the incarnation,
     // which cannot collide with a real directory of that peer.
     guard origin.isUnused,
-      directories.take(DirectoryBoot(node: peer, incarnation: lineage, age: 1, nonce: 0))
+      rollbacks.take(DirectoryBoot(node: peer, incarnation: lineage, age: 1, nonce: 0))
     else { return }
-    effects.boots = directories.heard
+    effects.boots = rollbacks.heard
   }
 
   private func hasAnswered(_ peer: NodeID) -> Bool {
-    directories.heard.contains { $0.node == peer && $0.incarnation == lineage }
+    rollbacks.heard.contains { $0.node == peer && $0.incarnation == lineage }
   }
 
   // MARK: Deciding whether to serve
 
   /// Re-evaluates whether this cluster may serve. Runs on every tick, before Raft can campaign.
   mutating func watchOrigin(_ now: Moment, _ effects: inout Effects) {
-    let standing = judgeOrigin(now)
+    let standing = evaluateOrigin(now)
     guard standing != origin.standing else { return }
     origin.standing = standing
-    judgeCampaigning()
+    updateCampaignPermission()
     guard standing != .free else { return }
     consensus.stepDown(&output)
     collect(now, &effects)
     abandon(&effects)
   }
 
-  private mutating func judgeOrigin(_ now: Moment) -> Origin.Standing {
+  private mutating func evaluateOrigin(_ now: Moment) -> Origin.Standing {
     let others = outsiders
     guard !others.isEmpty else { return .free }
     if consensus.role == .leader { origin.isUnused = false }
     if origin.isUnused {
       let answered = others.filter { hasAnswered($0) }
-      if !answered.isEmpty { return .givesWay(answered) }
+      if !answered.isEmpty { return .yielding(answered) }
     } else {
       origin.heard.removeAll { now.monotonic - $0.at > Self.memory }
       let answering = others.filter { peer in origin.heard.contains { $0.node == peer } }
-      if 2 * answering.count > others.count { return .givesWay(answering) }
+      if 2 * answering.count > others.count { return .yielding(answering) }
     }
-    let since = origin.listensSince ?? now.monotonic
+    let since = origin.waitingSince ?? now.monotonic
     // If there is a leader, it has already completed the wait.
-    let hasListened = now.monotonic - since >= Self.listening || consensus.leader != nil
-    origin.listensSince = hasListened ? .min / 2 : since
-    return hasListened ? .free : .listens(others)
+    let hasWaited = now.monotonic - since >= Self.peerWait || consensus.leader != nil
+    origin.waitingSince = hasWaited ? .min / 2 : since
+    return hasWaited ? .free : .waiting(others)
   }
 
   /// The one-sentence reason why this cluster is not serving, or `nil` if it may serve.
-  var objectionToServing: String? {
+  var reasonNotToServe: String? {
     let name = clusterName(consensus.configuration)
     switch origin.standing {
     case .free: return nil
-    case .listens(let peers):
+    case .waiting(let peers):
       return "cluster \(name) was restored or recovered: before serving, this node waits"
-        + " \(Self.listening / 1_000_000) s to see whether \(Self.list(peers)) in --peers still"
+        + " \(Self.peerWait / 1_000_000) s to see whether \(Self.list(peers)) in --peers still"
         + " \(peers.count == 1 ? "serves" : "serve") the original cluster"
-    case .givesWay(let peers):
+    case .yielding(let peers):
       return "cluster \(name) was restored or recovered, but \(Self.list(peers)) still"
         + " \(peers.count == 1 ? "belongs" : "belong") to the original cluster, so this node"
         + " will not serve: to replace a lost member, start it with an empty data directory and"

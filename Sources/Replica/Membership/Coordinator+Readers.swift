@@ -21,7 +21,7 @@ extension Coordinator {
     guard consensus.role == .leader, isSound, machine.behaviourVersion >= Behaviour.people else {
       return nil
     }
-    guard let change = dueForgetting() ?? dueWelcome(address) else { return nil }
+    guard let change = nextReaderRemoval() ?? nextReaderAddition(address) else { return nil }
     do throws(MembershipRefusal) {
       _ = try consensus.changeMembership(change, &output)
     } catch {
@@ -30,7 +30,7 @@ extension Coordinator {
       return nil
     }
     collect(now, &effects)
-    judgeOwnConfiguration()
+    configurationChanged()
     return switch change {
     case .addLearner(let member, _): "adding read replica \(member.id) at \(member.address)"
     case .remove(let id): "removing read replica \(id): it has stopped responding"
@@ -38,13 +38,13 @@ extension Coordinator {
     }
   }
 
-  private func dueForgetting() -> MembershipChange? {
+  private func nextReaderRemoval() -> MembershipChange? {
     consensus.members.first {
       $0.member.id.isReader && ($0.ticksSinceContact ?? 0) > settings.readerSilenceTicks
     }.map { .remove($0.member.id) }
   }
 
-  private mutating func dueWelcome(_ address: (NodeID) -> String) -> MembershipChange? {
+  private mutating func nextReaderAddition(_ address: (NodeID) -> String) -> MembershipChange? {
     let isFull = consensus.members.count { $0.standing == .learner } >= Configuration.learnersMax
     guard !isFull, let hello = peers.takeReader() else { return nil }
     guard hello.applies(machine.behaviourVersion),
@@ -54,10 +54,10 @@ extension Coordinator {
       id: hello.node, incarnation: hello.incarnation, address: address(hello.node))
     // Remove an unresponsive replica at the same address, which would otherwise block the new one
     // until it times out.
-    let patience = settings.consensus.stableTicks
+    let silenceMax = settings.consensus.stableTicks
     let former = consensus.members.first {
       $0.member.id.isReader && !member.address.isEmpty && $0.member.address == member.address
-        && ($0.ticksSinceContact ?? 0) > patience
+        && ($0.ticksSinceContact ?? 0) > silenceMax
     }
     if let former { return .remove(former.member.id) }
     return .addLearner(member, promote: false)

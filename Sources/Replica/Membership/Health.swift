@@ -21,7 +21,7 @@ public struct NodeHealth: OptionSet, Hashable, Sendable {
   public static let draining = NodeHealth(rawValue: 8)
   /// The node's state was replaced after it reported a hash that is still undecided, so that report
   /// is obsolete.
-  public static let renewed = NodeHealth(rawValue: 16)
+  public static let stateReplaced = NodeHealth(rawValue: 16)
 
   /// The node should lead only if no other can, because it has an apply backlog or an operator
   /// drained it.
@@ -53,7 +53,7 @@ struct Health {
     case stepDown
   }
 
-  private static let sayPause: Int64 = 1_000_000
+  private static let announceInterval: Int64 = 1_000_000
   private static let transferPause: Int64 = 1_000_000
   /// How long a leader that must resign tries to transfer leadership before it steps down.
   private static let transferMax: Int64 = 3_000_000
@@ -68,8 +68,8 @@ struct Health {
   var watchesTime = false
   var disk = DiskWatch()
   private var peers: [(node: NodeID, health: NodeHealth)] = []
-  private var said: NodeHealth = []
-  private var saidAt: Int64 = 0
+  private var announced: NodeHealth = []
+  private var announcedAt: Int64 = 0
   private var unfitSince: Int64?
   private var transferredAt: Int64 = 0
 
@@ -87,18 +87,18 @@ struct Health {
   /// Returns whether to send a health report now. Reports are sent on every change, and once a
   /// second while a flag is set or the node is a member. They are the only way in which followers
   /// sample each other's clocks, which cluster time requires.
-  mutating func isToSay(_ present: NodeHealth, isMember: Bool, _ now: Int64) -> Bool {
-    let isDue = now - saidAt >= Self.sayPause
-    guard present != said || (isDue && (isMember || !present.isEmpty)) else { return false }
-    (said, saidAt) = (present, now)
+  mutating func shouldAnnounce(_ present: NodeHealth, isMember: Bool, _ now: Int64) -> Bool {
+    let isDue = now - announcedAt >= Self.announceInterval
+    guard present != announced || (isDue && (isMember || !present.isEmpty)) else { return false }
+    (announced, announcedAt) = (present, now)
     return true
   }
 
   /// Forces another report, because a peer that has just reconnected may have missed the last one.
-  mutating func repeatSoon() { said = [] }
+  mutating func repeatSoon() { announced = [] }
 
   /// Records that this node is a healthy leader or not the leader.
-  mutating func isFit() { unfitSince = nil }
+  mutating func markFit() { unfitSince = nil }
 
   /// Returns the next action for a leader that should give up leadership.
   ///
@@ -130,7 +130,7 @@ struct DiskWatch {
   /// index at that time.
   private var waitsSince: Int64?
   private var stored: UInt64 = 0
-  private var lookedAt: Int64 = 0
+  private var checkedAt: Int64 = 0
 
   mutating func began(write sequence: UInt64, _ now: Int64) { writes.append((sequence, now)) }
 
@@ -145,8 +145,8 @@ struct DiskWatch {
   }
 
   /// Checks whether the store is making progress. Call it on every tick.
-  mutating func look(at applied: borrowing AppliedQueue, _ now: Int64) {
-    lookedAt = now
+  mutating func check(against applied: borrowing AppliedQueue, _ now: Int64) {
+    checkedAt = now
     if applied.hasRoom || applied.stored != stored || applied.outstandingCount == 0 {
       waitsSince = nil
       stored = applied.stored
@@ -156,5 +156,5 @@ struct DiskWatch {
   }
 
   /// Returns whether the store has blocked `apply` without progress for longer than `limit`.
-  func storeStalls(limit: Int64) -> Bool { waitsSince.map { lookedAt - $0 > limit } ?? false }
+  func storeStalls(limit: Int64) -> Bool { waitsSince.map { checkedAt - $0 > limit } ?? false }
 }

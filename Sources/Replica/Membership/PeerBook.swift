@@ -8,7 +8,7 @@
 //     since that node may be the leader.
 //   * A node's report of its own address is authoritative. Its reports about other nodes are used
 //     only if no address is known.
-// Not here: connections (Node), and accepting peers (Coordinator+Greeting).
+// Not here: connections (Node), and accepting peers (Coordinator+Handshake).
 
 import Raft
 

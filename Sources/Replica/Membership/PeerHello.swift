@@ -126,7 +126,7 @@ public struct PeerHello: Hashable, Sendable {
 }
 
 /// The decision on a peer's handshake.
-public enum Greeting: Hashable, Sendable {
+public enum HandshakeResult: Hashable, Sendable {
   case accept
   /// Close the connection. The reason includes both nodes' values, because both nodes log it.
   case refuse(String)

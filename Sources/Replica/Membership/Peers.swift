@@ -1,7 +1,7 @@
 // Peers: the connected peers and the latest handshake of each.
 //
 // Invariant: its size is bounded by the members, the configured peers and a few unknown nodes.
-// Not here: accepting peers (Coordinator+Greeting), and their health (Health).
+// Not here: accepting peers (Coordinator+Handshake), and their health (Health).
 
 import Raft
 

@@ -24,7 +24,7 @@ extension Coordinator {
   // MARK: 1. A member needs a snapshot
 
   /// Notifies the members that Raft says need a snapshot.
-  mutating func tellNeeds(_ now: Moment, _ effects: inout Effects) {
+  mutating func sendSnapshotNotices(_ now: Moment, _ effects: inout Effects) {
     for need in output.snapshotsNeeded {
       effects.send(.snapshot(.needed(atLeast: need.base.index.value)), to: need.to, now)
     }
@@ -35,21 +35,21 @@ extension Coordinator {
     endContradicted()
     server.agreed(at: agreedIndex, now.monotonic)
     if !server.isIdle { server.tick(now.monotonic, &effects.snapshots) }
-    haveCompared(now, &effects)
+    requestComparison(now, &effects)
     if isSound { server.makeIfDue(now.monotonic, &effects.snapshots) }
   }
 
   private mutating func tickFetch(_ now: Moment, _ effects: inout Effects) {
     if client.isWaiting, needsState || client.isActive {
-      let atLeast = needsState ? ledger.base.index.value : client.atLeast
+      let atLeast = needsState ? retention.base.index.value : client.atLeast
       client.want(atLeast: atLeast, from: sources, now.monotonic)
     }
     endNeedlessFetch(now, &effects)
     guard client.isActive else { return }
     client.tick(now, &effects)
-    guard let transfer = client.goesOn(now.monotonic) else { return }
+    guard let transfer = client.keepalive(now.monotonic) else { return }
     for peer in Set([client.source, consensus.leader].compactMap { $0 }).sorted() {
-      effects.send(.snapshot(.goesOn(transfer: transfer)), to: peer, now)
+      effects.send(.snapshot(.keepalive(transfer: transfer)), to: peer, now)
     }
   }
 
@@ -71,7 +71,7 @@ extension Coordinator {
       if client.hasBegun, planted.has(.installsOlder) { return }
       client.cancel(now, &effects)
     } else if let snapshot = client.snapshot,
-      snapshot.index < max(ledger.base.index, ledger.mayBegin)
+      snapshot.index < max(retention.base.index, retention.compactionIndex)
     {
       client.failed(now.monotonic)
     }
@@ -90,7 +90,7 @@ extension Coordinator {
     case .compare(let atLeast):
       guard atLeast <= consensus.lastIndex.value else { return }
       compare(now, &effects)
-    case .manifestRequest, .pieceRequest, .done, .goesOn: serve(message, to: peer, now, &effects)
+    case .manifestRequest, .pieceRequest, .done, .keepalive: serve(message, to: peer, now, &effects)
     case .manifest, .piece, .refused: client.receive(message, from: peer, now, &effects)
     }
   }
@@ -98,7 +98,7 @@ extension Coordinator {
   private mutating func serve(
     _ message: SnapshotMessage, to peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
-    if case .goesOn = message { consensus.reportSnapshotProgress(to: peer) }
+    if case .keepalive = message { consensus.reportSnapshotProgress(to: peer) }
     server.agreed(at: agreedIndex, now.monotonic)
     var subject = server.latest?.id
     if case .pieceRequest = message { subject = server.sent(to: peer) }

@@ -36,23 +36,25 @@ extension Coordinator {
 
   /// Returns how far the voters confirm the local state at `index`.
   private func trust(since index: UInt64) -> StateTrust {
-    machine.agreement.trust(in: machine.record.samples, since: index, counts: { isHeard($0) })
+    machine.agreement.trust(in: machine.record.samples, since: index, counts: { reportCounts($0) })
   }
 
   /// A point at which the hashes differ and too few voters have reported to decide which is wrong.
-  package var dispute: HashAgreement.Point? { machine.agreement.dispute(counts: { isHeard($0) }) }
+  package var dispute: HashAgreement.Point? {
+    machine.agreement.dispute(counts: { reportCounts($0) })
+  }
 
   /// Returns whether a node's report counts while there is no majority. It does not if the node is
   /// no longer a voter, or has reported that its state is unusable or was replaced.
-  private func isHeard(_ node: NodeID) -> Bool {
+  private func reportCounts(_ node: NodeID) -> Bool {
     guard machine.marker.configuration?.isVoter(node) ?? false else { return false }
     return node == identity.id
-      ? !isRenewed : health.of(node).isDisjoint(with: [.fenced, .renewed])
+      ? !hasObsoleteReport : health.of(node).isDisjoint(with: [.fenced, .stateReplaced])
   }
 
   /// Whether this node has an undecided hash report for a state that it has since replaced, either
   /// with a snapshot or by replaying the log with a different result.
-  var isRenewed: Bool {
+  var hasObsoleteReport: Bool {
     machine.agreement.hasOldReport(
       of: identity.id, before: machine.record.ownFrom, machine.record.samples)
   }
@@ -60,7 +62,7 @@ extension Coordinator {
   // MARK: Comparing
 
   /// Starts or requests a state comparison for a snapshot that a peer is waiting for.
-  mutating func haveCompared(_ now: Moment, _ effects: inout Effects) {
+  mutating func requestComparison(_ now: Moment, _ effects: inout Effects) {
     guard let index = server.wantsComparison, isSound else { return }
     let trust = trust(since: index)
     guard trust != .agreed,

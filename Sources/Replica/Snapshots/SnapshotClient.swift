@@ -23,7 +23,7 @@ struct SnapshotClient: Sendable {
   static let answerMax: Int64 = 1_000_000
   static let attemptsMax = 5
   /// The keepalive interval.
-  static let signPause: Int64 = 1_000_000
+  static let keepaliveInterval: Int64 = 1_000_000
   /// The polling interval while the source prepares its snapshot.
   static let preparePause: Int64 = 200_000
   static let pauseMin: Int64 = 500_000
@@ -67,8 +67,8 @@ struct SnapshotClient: Sendable {
   private var asked: [Asked] = []
   private var preparesSince: Int64?
   /// Whether the current source has delivered any chunks in this attempt.
-  private var hasGained = false
-  private var signedAt = Int64.min / 2
+  private var hasReceivedChunks = false
+  private var keepaliveAt = Int64.min / 2
 
   /// `seed` keeps transfer numbers distinct across processes.
   init(seed: UInt64) { transfer = seed >> 1 }
@@ -106,9 +106,9 @@ struct SnapshotClient: Sendable {
   }
 
   /// Returns the transfer number if a keepalive is due.
-  mutating func goesOn(_ now: Int64) -> UInt64? {
-    guard hasBegun, now - signedAt >= Self.signPause else { return nil }
-    signedAt = now
+  mutating func keepalive(_ now: Int64) -> UInt64? {
+    guard hasBegun, now - keepaliveAt >= Self.keepaliveInterval else { return nil }
+    keepaliveAt = now
     return transfer
   }
 
@@ -206,7 +206,7 @@ struct SnapshotClient: Sendable {
   ) {
     guard stage == .fetching, let i = asked.firstIndex(where: { $0.piece == piece }) else { return }
     asked.remove(at: i)
-    hasGained = true
+    hasReceivedChunks = true
     missing += again
     ask(now, &effects)
   }
@@ -283,8 +283,8 @@ struct SnapshotClient: Sendable {
 
   /// Abandons the current source and schedules the next attempt.
   private mutating func leave(_ now: Int64) {
-    let isInterrupted = hasGained && stage == .fetching
-    hasGained = false
+    let isInterrupted = hasReceivedChunks && stage == .fetching
+    hasReceivedChunks = false
     clear()
     if isInterrupted, nextSource > 0 {
       nextSource -= 1

@@ -25,7 +25,7 @@ public enum SnapshotMessage: Hashable, Sendable {
   /// Server to leader: requests a state comparison at this index or later.
   case compare(atLeast: UInt64)
   /// Client to server and leader: a keepalive for a transfer in progress.
-  case goesOn(transfer: UInt64)
+  case keepalive(transfer: UInt64)
 
   /// A server's reason for rejecting a request. Raw values are sent to peers, so never renumber
   /// them.
@@ -83,7 +83,7 @@ public enum SnapshotMessage: Hashable, Sendable {
     case .compare(let atLeast):
       writer.u8(8)
       writer.u64(atLeast)
-    case .goesOn(let transfer):
+    case .keepalive(let transfer):
       writer.u8(9)
       writer.u64(transfer)
     }
@@ -117,7 +117,7 @@ public enum SnapshotMessage: Hashable, Sendable {
       self = .refused(transfer: transfer, refusal)
     case 7: self = .done(transfer: try reader.u64())
     case 8: self = .compare(atLeast: try reader.u64())
-    case 9: self = .goesOn(transfer: try reader.u64())
+    case 9: self = .keepalive(transfer: try reader.u64())
     default: throw .invalid("snapshot message kind")
     }
   }

@@ -165,7 +165,7 @@ struct SnapshotServer: Sendable {
     case .done(let number):
       if let i = position(peer, number) { transfers.remove(at: i) }
       return nil
-    case .goesOn(let number):
+    case .keepalive(let number):
       if let i = position(peer, number) { transfers[i].heard = now }
       return nil
     case .needed, .manifest, .piece, .refused, .compare:

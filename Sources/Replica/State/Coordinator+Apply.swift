@@ -13,7 +13,7 @@ import Wire
 
 extension Coordinator {
   /// The number of commands after which applying continues in the next iteration.
-  private static let commandsPerTurnMax: UInt64 = 20_000
+  private static let commandsPerIterationMax: UInt64 = 20_000
   /// A batch ends after the entry that brings it to this many commands.
   private static let commandsPerBatchMax: UInt64 = 4096
 
@@ -25,7 +25,7 @@ extension Coordinator {
 
   mutating func applyCommitted(_ effects: inout Effects) {
     let start = machine.commandsApplied
-    while needsFlush, machine.commandsApplied - start < Self.commandsPerTurnMax {
+    while needsFlush, machine.commandsApplied - start < Self.commandsPerIterationMax {
       applyBatch(&effects)
     }
     var durable = consensus.durableIndex
@@ -53,14 +53,14 @@ extension Coordinator {
       }
       load.entriesApplied += 1
       server.applied(entry.payload.count)
-      if entry.kind == .configuration { judgeOwnConfiguration() }
+      if entry.kind == .configuration { configurationChanged() }
       if machine.endsBatch || !may(.apply) { break }
     }
     guard !events.isEmpty else { return }
     consensus.entriesApplied(upTo: machine.marker.applied.index)
     // Do not send replies from an unusable state. Waiting clients will get an unknown outcome.
-    let isWorthless = needsState
-    for position in 0..<outcomes.count where !isWorthless {
+    let isUntrusted = needsState
+    for position in 0..<outcomes.count where !isUntrusted {
       let request = outcomes.request(position)
       queue.applied(request)
       guard pending.contains(request) else { continue }
@@ -96,18 +96,18 @@ extension Coordinator {
   }
 
   /// Completes the requests that are past their deadline in log time, or have timed out.
-  mutating func endPatience(_ now: Moment, _ effects: inout Effects) {
+  mutating func expireRequests(_ now: Moment, _ effects: inout Effects) {
     // Expiry is final even if entries are still unapplied. Their timestamps are no earlier than
     // this one, so `apply` will reject the request.
     let marker = machine.marker
     for id in pending.expired(at: marker.stamp) {
       answer(id, .expired(index: marker.applied.index.value), &effects)
     }
-    for id in pending.older(than: now.monotonic - settings.patience) {
+    for id in pending.older(than: now.monotonic - settings.requestTimeout) {
       answer(id, .unknown, &effects)
     }
     reads.giveUp(now.monotonic)
-    for ticket in reads.takeOlder(than: now.monotonic - settings.patience) {
+    for ticket in reads.takeOlder(than: now.monotonic - settings.requestTimeout) {
       effects.readsFailed.append(ticket)
     }
   }

@@ -2,7 +2,7 @@
 // compaction.
 //
 // Invariant: the log is never compacted past a snapshot that is about to be swapped in.
-// Not here: compacting the files (`LogStore.compact`), and the retention policy (LogLedger).
+// Not here: compacting the files (`LogStore.compact`), and the retention policy (LogRetention).
 
 import Raft
 
@@ -29,24 +29,24 @@ extension Coordinator {
 
   /// Reports a completed flush of the store. `index` must have been read before the flush started.
   public mutating func flushed(upTo index: UInt64, _ effects: inout Effects) {
-    ledger.flushed(upTo: min(index, applied.stored))
+    retention.flushed(upTo: min(index, applied.stored))
     reportCompaction(&effects)
   }
 
   /// Reports that the on-disk log now starts after `base`.
   public mutating func logCompacted(to base: EntryID) {
     consensus.logCompacted(to: base)
-    ledger.compacted(to: base)
+    retention.compacted(to: base)
   }
 
   mutating func reportCompaction(_ effects: inout Effects) {
     guard !needsState else { return }
     // When disk space is low, stop retaining the log for a snapshot transfer. Otherwise one slow
     // member could block all writes.
-    let limit = ledger.compactionLimit(
-      needless: consensus.compactable, applied: machine.marker.applied.index,
+    let limit = retention.compactionLimit(
+      compactable: consensus.compactable, applied: machine.marker.applied.index,
       installing: client.installing,
-      isShort: health.isSpaceLow || !consensus.keepsLogForSnapshot)
+      enforcesLimit: health.isSpaceLow || !consensus.keepsLogForSnapshot)
     if let limit { effects.compactUpTo = limit }
   }
 }

@@ -68,7 +68,8 @@ extension Coordinator {
     // anything that the gateway's field limits miss. The leader checks forwarded writes too
     // (`take`).
     let account = machine.account(of: request.header.key)
-    guard pending.contains(id) || (mayTake(from: account) && CommandCodec.reads(request)) else {
+    guard pending.contains(id) || (acceptsWrites(from: account) && CommandCodec.reads(request))
+    else {
       return refusal
     }
     let added = pending.add(
@@ -86,7 +87,7 @@ extension Coordinator {
   /// Each node enforces the account quota only for its own clients, so an account can exceed it by
   /// the writes pending on other nodes. The leader does not check forwarded writes, because
   /// rejecting one would block all writes queued behind it.
-  private func mayTake(from account: AccountID) -> Bool {
+  private func acceptsWrites(from account: AccountID) -> Bool {
     guard !health.refusesWrites, isSound, !lacksSpace, machine.agreement.divided == nil,
       machine.duplicatesCount + pending.count < settings.duplicatesMax,
       machine.duplicateBytes < settings.duplicateBytesMax
@@ -99,7 +100,7 @@ extension Coordinator {
   }
 
   /// Whether the duplicate table is full enough that an account could be over its quota.
-  var mayRefuse: Bool {
+  var mayExceedQuota: Bool {
     machine.duplicatesCount >= settings.duplicatesMax / settings.accountShare
       || machine.duplicateBytes >= settings.duplicateBytesMax / settings.accountShare
   }
@@ -112,7 +113,7 @@ extension Coordinator {
     applyCommitted(&effects)
     clock.follow(stamp: machine.marker.stamp, now)
     if mayPropose {
-      if propose(foundations: now, &effects) {
+      if propose(bootstrapEntries: now, &effects) {
         enqueuePending(now, &effects)
         proposeQueued(now, &effects)
         proposeTick(now, &effects)
@@ -154,7 +155,7 @@ extension Coordinator {
 
   /// Records the current leader, and resends all pending writes if it changed.
   private mutating func handOver(to leadership: RoleChange) {
-    if forwarding.handOver(to: leadership) { repeatPending() }
+    if forwarding.handOver(to: leadership) { resendPending() }
   }
 
   /// Returns a different request id, for the injected bug `freshRequestIDs`.
@@ -202,7 +203,7 @@ extension Coordinator {
     // If an entry leaves countdown work unfinished, propose another once it has been applied.
     let endsCountdown =
       lastStamp <= machine.marker.stamp && machine.exchange.nextCountdown ?? .max <= stamp
-    let makesRoom = mayRefuse && moved >= Self.expiryPause
+    let makesRoom = mayExceedQuota && moved >= Self.expiryPause
     let keepsTime = clock.lead > 0 && moved >= Self.aheadPause
     guard closesWindow || makesRoom || keepsTime || isWatched || endsCountdown,
       consensus.canPropose
@@ -228,14 +229,14 @@ extension Coordinator {
     }
     handOver(to: RoleChange(role: .follower, term: consensus.term, leader: leader))
     if let oldest = pending.oldestHandedOver, now.monotonic - oldest >= settings.resendAfter {
-      repeatPending()
+      resendPending()
     }
-    if forwarding.needsEpoch { repeatPending() }
+    if forwarding.needsEpoch { resendPending() }
     while pending.hasUnsent { forwardOnce(to: leader, now, &effects) }
   }
 
   /// Resends all pending writes to the leader in order, because some may have been lost.
-  mutating func repeatPending() {
+  mutating func resendPending() {
     pending.rewind()
     forwarding.restart()
   }

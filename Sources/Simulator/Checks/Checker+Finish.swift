@@ -125,7 +125,7 @@ extension Checker {
     let states = world.nodes.map { node -> String in
       guard let boot = node.boot else { return "\(node.id): down (\(node.refusal ?? "?"))" }
       let own = boot.coordinator
-        .complaints(node.now(world.time)).joined(separator: "; ")
+        .faultDescriptions(node.now(world.time)).joined(separator: "; ")
       return "\(node.id): \(boot.coordinator.role) t\(boot.coordinator.term)"
         + " applied \(boot.coordinator.appliedIndex) stored \(boot.coordinator.storedIndex)"
         + " last \(boot.coordinator.lastID) disk \(node.shadow.last) \(own)"

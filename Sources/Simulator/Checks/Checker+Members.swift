@@ -63,7 +63,7 @@ extension Checker {
   }
 
   /// A node is refused only by one whose configuration does not name it.
-  func refused(_ a: SimNode, _ first: Greeting, _ b: SimNode, _ second: Greeting) {
+  func refused(_ a: SimNode, _ first: HandshakeResult, _ b: SimNode, _ second: HandshakeResult) {
     refused(by: a, b, first)
     refused(by: b, a, second)
   }
@@ -75,7 +75,7 @@ extension Checker {
     }
   }
 
-  private func refused(by a: SimNode, _ b: SimNode, _ greeting: Greeting) {
+  private func refused(by a: SimNode, _ b: SimNode, _ greeting: HandshakeResult) {
     guard case .refuse(let reason) = greeting else { return }
     world.mark(.unknownPeerRefused)
     guard let configuration = a.boot?.coordinator.configuration, !a.harm.isPutBack,

@@ -123,7 +123,7 @@ package final class Checker {
 
   /// Queues and windows have their bounds, whatever the weather.
   func bounds(_ node: SimNode, _ boot: Boot) {
-    if let broken = boot.coordinator.brokenBound {
+    if let broken = boot.coordinator.exceededLimit {
       fail("bounds", "at node \(node.id) \(broken)")
     }
     // Every write is a message, a proposal, a vote or a mark of commitment of its own at most.

@@ -7,7 +7,7 @@
 //   * a suspect log is never written to
 // Locks, always taken in this order: writer, spares, index. No lock but the writer's is held during a sync.
 // Not here: the format (LogFormat), what damage means (LogScanner, GroupScan), what the entries mean, how far the log
-// may be removed by `compact` (Replica/Snapshots/LogLedger).
+// may be removed by `compact` (Replica/Snapshots/LogRetention).
 
 import Glibc
 import Raft

@@ -1,4 +1,4 @@
-// Coordinator+Founding: obtains a new node's first configuration, and proposes a new cluster's
+// Coordinator+Bootstrap: obtains a new node's first configuration, and proposes a new cluster's
 // first entries.
 //
 // Invariants:
@@ -24,8 +24,8 @@ extension Coordinator {
   var founders: [Member] { isNew ? admission.founders(peers.hellos) : [] }
 
   /// Announces the proposed initial members to all peers.
-  mutating func sayFounders(_ now: Moment, _ effects: inout Effects) {
-    guard isNew, admission.isToSay(founders, now.monotonic) else { return }
+  mutating func announceFounders(_ now: Moment, _ effects: inout Effects) {
+    guard isNew, admission.shouldAnnounce(founders, now.monotonic) else { return }
     sendHellos(now, &effects)
   }
 
@@ -33,7 +33,7 @@ extension Coordinator {
   mutating func learnOfCluster(
     from hello: PeerHello, _ now: Moment, _ effects: inout Effects
   ) {
-    guard !consensus.isActive, hello.genesisHash == foundation.hash else { return }
+    guard !consensus.isActive, hello.genesisHash == bootstrap.hash else { return }
     let wasNew = isNew
     guard admission.learn(from: hello) else { return }
     if wasNew { sendHellos(now, &effects) }
@@ -45,7 +45,7 @@ extension Coordinator {
   mutating func seekConfiguration(_ now: Moment, _ effects: inout Effects) {
     guard let configuration = admission.seek(peers.hellos, founders: founders) else { return }
     consensus.activate(configuration)
-    judgeOwnConfiguration()
+    configurationChanged()
     sendHellos(now, &effects)
   }
 
@@ -60,14 +60,14 @@ extension Coordinator {
   /// Runs the admission steps that need no handshake: a single-node cluster bootstraps at once, and
   /// a join-only node reports that it is waiting.
   mutating func seekAtStart(_ now: Moment, _ effects: inout Effects) {
-    sayFounders(now, &effects)
+    announceFounders(now, &effects)
     guard !consensus.isActive, !has(.outside) else { return }
     guard admission.voters.count == 1 || !settings.mayFound else { return }
     seekConfiguration(now, &effects)
   }
 
   /// Updates this node's membership status and the clock quorum from the effective configuration.
-  mutating func judgeOwnConfiguration() {
+  mutating func configurationChanged() {
     guard let configuration = consensus.configuration else { return }
     clock.resize(voters: configuration.voters.count)
     admission.follow(configuration, isApplied: machine.marker.configuration != nil)
@@ -77,25 +77,25 @@ extension Coordinator {
 
   /// Proposes the configuration and genesis entries if they are missing. Returns `true` once both
   /// are applied and client writes may be proposed.
-  mutating func propose(foundations now: Moment, _ effects: inout Effects) -> Bool {
+  mutating func propose(bootstrapEntries now: Moment, _ effects: inout Effects) -> Bool {
     if machine.marker.configuration == nil {
-      guard foundation.configurationProposedIn != consensus.term,
+      guard bootstrap.configurationProposedIn != consensus.term,
         let configuration = consensus.configuration
       else { return false }
       if consensus.propose(configuration.encoded, .configuration, &output) != nil {
-        foundation.configurationProposedIn = consensus.term
+        bootstrap.configurationProposedIn = consensus.term
       }
       collect(now, &effects)
       return false
     }
     guard machine.marker.genesisHash.isEmpty else { return true }
-    guard foundation.genesisProposedIn != consensus.term, foundation.isWhole else { return false }
+    guard bootstrap.genesisProposedIn != consensus.term, bootstrap.isComplete else { return false }
     let stamp = nextStamp(now)
     let newest = gate.newestForAll(consensus.configuration?.members ?? [], peers: peers)
-    let payload = EntryPayload.encode(stamp: stamp, requests: foundation.commands(upTo: newest))
+    let payload = EntryPayload.encode(stamp: stamp, requests: bootstrap.commands(upTo: newest))
     if consensus.propose(payload, .command, &output) != nil {
       lastStamp = stamp
-      foundation.genesisProposedIn = consensus.term
+      bootstrap.genesisProposedIn = consensus.term
     }
     collect(now, &effects)
     return false

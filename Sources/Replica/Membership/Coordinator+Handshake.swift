@@ -1,12 +1,12 @@
-// Coordinator+Greeting: accepts or rejects peers based on their handshake.
+// Coordinator+Handshake: accepts or rejects peers based on their handshake.
 //
 // Invariants:
 //   * A node with a rolled-back data directory is rejected by every peer that has seen a later
-//     state of that directory (Directories).
+//     state of that directory (RollbackDetector).
 //   * A node that knows it was rolled back ignores all Raft messages, because its responses would
 //     be based on stale data.
 //   * A directory's age is announced only after it is durable.
-// Not here: authenticating peers (Node), and nodes without a configuration (Coordinator+Founding).
+// Not here: authenticating peers (Node), and nodes without a configuration (Coordinator+Bootstrap).
 
 import Raft
 import Schema
@@ -16,8 +16,8 @@ extension Coordinator {
   /// The handshake that this node sends on every new connection.
   public var hello: PeerHello {
     PeerHello(
-      genesisHash: foundation.hash, node: identity.id, incarnation: identity.incarnation,
-      history: directories.history, boots: directories.heard, founders: founders,
+      genesisHash: bootstrap.hash, node: identity.id, incarnation: identity.incarnation,
+      history: rollbacks.history, boots: rollbacks.heard, founders: founders,
       configuration: consensus.configuration, versions: gate.versions,
       priority: settings.consensus.priority)
   }
@@ -25,27 +25,27 @@ extension Coordinator {
   /// Handles a peer's handshake. If it is rejected, the caller must close the connection.
   public mutating func greet(
     _ hello: PeerHello, _ now: Moment, _ effects: inout Effects
-  ) -> Greeting {
+  ) -> HandshakeResult {
     learnOfCluster(from: hello, now, &effects)
     // Ignore a rolled-back peer's information, which may have come from other rolled-back nodes.
-    if hello.genesisHash == foundation.hash, !isCopy(hello) {
-      judgeOwnDirectory(by: hello, now, &effects)
+    if hello.genesisHash == bootstrap.hash, !isRolledBack(hello) {
+      checkOwnDirectory(by: hello, now, &effects)
       noteExchange(of: hello, now, &effects)
     }
-    if let reason = objection(to: hello) {
-      if consensus.configuration?.member(hello.node) == nil, hello.genesisHash == foundation.hash,
+    if let reason = rejectionReason(to: hello) {
+      if consensus.configuration?.member(hello.node) == nil, hello.genesisHash == bootstrap.hash,
         hello.node != identity.id
       {
         peers.remember(unknown: hello)
       }
       return .refuse(reason)
     }
-    welcome(hello, now, &effects)
+    accept(hello, now, &effects)
     return .accept
   }
 
-  private mutating func welcome(_ hello: PeerHello, _ now: Moment, _ effects: inout Effects) {
-    if directories.take(hello.boot) { effects.boots = directories.heard }
+  private mutating func accept(_ hello: PeerHello, _ now: Moment, _ effects: inout Effects) {
+    if rollbacks.take(hello.boot) { effects.boots = rollbacks.heard }
     consensus.learnPriority(of: hello.node, hello.priority)
     forwarding.forget(hello.node)
     health.repeatSoon()
@@ -54,7 +54,7 @@ extension Coordinator {
       admission.voters.contains(node) || members.contains { $0.id == node }
     }
     if !consensus.isActive {
-      sayFounders(now, &effects)
+      announceFounders(now, &effects)
       seekConfiguration(now, &effects)
     } else if hello.configuration == nil {
       // This node's last handshake may predate its activation, and the peer may have no other
@@ -62,7 +62,7 @@ extension Coordinator {
       sendHello(to: hello.node, now, &effects)
     }
     // Writes forwarded over the old connection may have been lost.
-    if hello.node == consensus.leader { repeatPending() }
+    if hello.node == consensus.leader { resendPending() }
   }
 
   /// Reports that the peer closed the connection on which it sends to this node.
@@ -74,24 +74,24 @@ extension Coordinator {
   }
 
   /// Returns the reason to reject a peer, or `nil` to accept it.
-  private func objection(to hello: PeerHello) -> String? {
-    guard hello.genesisHash == foundation.hash else {
+  private func rejectionReason(to hello: PeerHello) -> String? {
+    guard hello.genesisHash == bootstrap.hash else {
       return "node \(hello.node) has genesis \(Hex.encode(hello.genesisHash)), node"
-        + " \(identity.id) has genesis \(Hex.encode(foundation.hash)): they are different clusters"
+        + " \(identity.id) has genesis \(Hex.encode(bootstrap.hash)): they are different clusters"
     }
     guard hello.node != identity.id else {
       return "the peer has the same id as this node (\(hello.node)): either two nodes share an id,"
         + " or the node is connecting to itself"
     }
-    if has(.copiedDirectory) {
+    if has(.rolledBackDirectory) {
       return
         "the data directory of node \(identity.id) was rolled back, so the node cannot"
         + " rejoin"
     }
-    if isCopy(hello) {
+    if isRolledBack(hello) {
       return
         "the data directory of node \(hello.node) was rolled back and may have lost"
-        + " acknowledged entries: \(Advice.wayBackForCopies)"
+        + " acknowledged entries: \(Advice.afterRollback)"
     }
     guard hello.versions.overlaps(gate.versions) else {
       return
@@ -114,12 +114,12 @@ extension Coordinator {
       if isAhead(hello, configuration) { return nil }
       return "node \(hello.node) with incarnation \(Hex.encode(hello.incarnation)) is not a member"
         + " (it was removed or never added):"
-        + " \(Advice.wayIn(for: hello.node, above: configuration.highestID))"
+        + " \(Advice.howToJoin(for: hello.node, above: configuration.highestID))"
     }
     guard known == hello.incarnation else {
       return "node \(hello.node) has incarnation \(Hex.encode(hello.incarnation)), but the cluster"
         + " expects \(Hex.encode(known)), so its data directory was replaced:"
-        + " \(Advice.wayIn(for: hello.node, above: configuration.highestID))"
+        + " \(Advice.howToJoin(for: hello.node, above: configuration.highestID))"
     }
     return nil
   }
@@ -136,7 +136,7 @@ extension Coordinator {
   /// otherwise the start of the genesis hash. Empty while this node has no configuration.
   var exchangeID: String {
     guard let lineage = consensus.configuration?.lineage else { return "" }
-    return lineage == 0 ? Hex.encode(Array(foundation.hash.prefix(8))) : Hex.encode(lineage)
+    return lineage == 0 ? Hex.encode(Array(bootstrap.hash.prefix(8))) : Hex.encode(lineage)
   }
 
   /// Returns whether the peer joined after this node's latest configuration: it has a higher id,
@@ -154,16 +154,16 @@ extension Coordinator {
 
   // MARK: Rollback detection
 
-  private func isCopy(_ hello: PeerHello) -> Bool {
-    directories.isCopy(hello) && !planted.has(.takesOldDisks)
+  private func isRolledBack(_ hello: PeerHello) -> Bool {
+    rollbacks.isRolledBack(hello) && !planted.has(.takesOldDisks)
   }
 
-  private mutating func judgeOwnDirectory(
+  private mutating func checkOwnDirectory(
     by hello: PeerHello, _ now: Moment, _ effects: inout Effects
   ) {
-    if directories.judgeOwn(by: hello) { effects.boots = directories.heard }
-    guard has(.copiedDirectory) else { return }
-    judgeCampaigning()
+    if rollbacks.detectOwnRollback(by: hello) { effects.boots = rollbacks.heard }
+    guard has(.rolledBackDirectory) else { return }
+    updateCampaignPermission()
     consensus.stepDown(&output)
     collect(now, &effects)
   }
@@ -171,7 +171,7 @@ extension Coordinator {
   /// Records the data directory's new age and announces it to the peers. The age must already be
   /// durable.
   public mutating func grow(to age: UInt64, _ now: Moment, _ effects: inout Effects) {
-    directories.grow(to: age)
+    rollbacks.grow(to: age)
     for peer in peers.connected {
       effects.send(.age(age), to: peer, now)
     }
@@ -180,6 +180,6 @@ extension Coordinator {
   /// Records the age that a peer announced for its data directory.
   mutating func note(age: UInt64, of peer: NodeID, _ effects: inout Effects) {
     guard let boot = peers.grow(peer, to: age) else { return }
-    if directories.take(boot) { effects.boots = directories.heard }
+    if rollbacks.take(boot) { effects.boots = rollbacks.heard }
   }
 }

@@ -1,13 +1,13 @@
-// Foundation: the entries that bootstrap a cluster: its first configuration and its genesis.
+// BootstrapEntries: the entries that bootstrap a cluster: its first configuration and its genesis.
 //
 // Invariant: a leader proposes each entry at most once per term, and only if the log lacks it.
-// Not here: choosing the initial members (Admission), and when to propose (Coordinator+Founding).
+// Not here: choosing the initial members (Admission), and when to propose (Coordinator+Bootstrap).
 
 import Raft
 import Schema
 
 /// The encoded genesis, and the terms in which the bootstrap entries were proposed.
-struct Foundation {
+struct BootstrapEntries {
   /// The 32-byte SHA-256 of the genesis.
   let hash: [UInt8]
   private let commands: [[UInt8]]
@@ -47,7 +47,7 @@ struct Foundation {
 
   /// Whether this node has the full genesis. A node that joined later has only the genesis mark,
   /// which on its own would create a cluster without a name.
-  var isWhole: Bool { commands.count > 1 }
+  var isComplete: Bool { commands.count > 1 }
 
   /// Returns the genesis commands with the behaviour version capped at `newest`.
   func commands(upTo newest: UInt32) -> [[UInt8]] {

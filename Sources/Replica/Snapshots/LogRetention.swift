@@ -1,5 +1,5 @@
-// LogLedger: the log retention policy. Tracks the log's start and size, and decides how far it may
-// be compacted.
+// LogRetention: the log retention policy. Tracks the log's start and size, and decides how far it
+// may be compacted.
 //
 // Invariants:
 //   * The log is compacted only up to an index covered by a completed flush.
@@ -14,7 +14,7 @@ import Wire
 
 /// The start of the log, and its cumulative size by index, sampled at about 1 % of the trailing
 /// window.
-struct LogLedger: Sendable {
+struct LogRetention: Sendable {
   var planted = Planted<ReplicaBug>()
   private static let samplesMax = 4096
   /// The bytes to retain even if no active member needs them.
@@ -30,7 +30,7 @@ struct LogLedger: Sendable {
   /// The last index covered by a completed flush of the store.
   private(set) var flushed: UInt64
   /// The highest index for which compaction has been allowed. It may already have happened.
-  private(set) var mayBegin = LogIndex.zero
+  private(set) var compactionIndex = LogIndex.zero
 
   init(base: EntryID, flushed: UInt64, trailingBytes: UInt64, retainedBytes: UInt64) {
     self.base = base
@@ -77,20 +77,20 @@ struct LogLedger: Sendable {
   /// - Parameters:
   ///   - needless: The index up to which no active member needs the log.
   ///   - installing: A snapshot that may replace the store at the next startup.
-  ///   - isShort: Whether to enforce `retainedBytes` even if a member needs more.
+  ///   - enforcesLimit: Whether to enforce `retainedBytes` even if a member needs more.
   mutating func compactionLimit(
-    needless: LogIndex, applied: LogIndex, installing: EntryID?,
-    isShort: @autoclosure () -> Bool
+    compactable: LogIndex, applied: LogIndex, installing: EntryID?,
+    enforcesLimit: @autoclosure () -> Bool
   ) -> LogIndex? {
-    var wanted = min(needless.value, index(keeping: trailingBytes))
+    var wanted = min(compactable.value, index(keeping: trailingBytes))
     let floor = index(keeping: retainedBytes)
-    if floor > wanted, floor > mayBegin.value, isShort() { wanted = floor }
+    if floor > wanted, floor > compactionIndex.value, enforcesLimit() { wanted = floor }
     wanted = min(wanted, applied.value)
     var limit = min(wanted, flushed)
     if wanted > limit, planted.has(.compactsBeforeFlush) { limit = wanted }
     if let installing { limit = min(limit, installing.index.value) }
-    guard limit > mayBegin.value else { return nil }
-    mayBegin = LogIndex(limit)
-    return mayBegin
+    guard limit > compactionIndex.value else { return nil }
+    compactionIndex = LogIndex(limit)
+    return compactionIndex
   }
 }

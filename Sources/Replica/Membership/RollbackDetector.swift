@@ -1,5 +1,5 @@
-// Directories: detects rolled-back data directories by comparing their histories with the boots
-// that peers remember.
+// RollbackDetector: detects rolled-back data directories by comparing their histories with the
+// boots that peers remember.
 //
 // A rolled-back node may have lost acknowledged entries, so it cannot rejoin.
 // Invariants:
@@ -9,25 +9,25 @@
 //     the original directory.
 //   * A node that detects its own rollback persists that fact, because the next peers that it meets
 //     may not know.
-// Not here: the file (Storage), rejecting peers (Coordinator+Greeting), and the history type
+// Not here: the file (Storage), rejecting peers (Coordinator+Handshake), and the history type
 // (Raft.DirectoryHistory).
 
 import Raft
 
 /// The history of the local data directory, and the last known boot of each peer's.
-struct Directories: Sendable {
+struct RollbackDetector: Sendable {
   let own: Member
   private(set) var history: DirectoryHistory
   /// The last boot that each peer reported.
   private(set) var heard: [DirectoryBoot]
   /// Whether the local data directory was rolled back.
-  private(set) var isOwnCopy: Bool
+  private(set) var isOwnRolledBack: Bool
 
   init(own: Member, history: DirectoryHistory, heard: [DirectoryBoot]) {
     self.own = own
     self.history = history
     self.heard = heard
-    isOwnCopy = Self.contradict(heard, history, of: own)
+    isOwnRolledBack = Self.contradict(heard, history, of: own)
   }
 
   /// Returns whether `heard` contains a boot of `member` that is missing from its `history`.
@@ -42,16 +42,16 @@ struct Directories: Sendable {
   /// Returns whether the peer's directory was rolled back, according to this node's records or the
   /// peer's own. Never record such a peer's boot: it would make the original directory look rolled
   /// back.
-  func isCopy(_ hello: PeerHello) -> Bool {
+  func isRolledBack(_ hello: PeerHello) -> Bool {
     Self.contradict(heard, hello.history, of: hello.member)
       || Self.contradict(hello.boots, hello.history, of: hello.member)
   }
 
   /// Checks the local directory against the boots that the peer remembers. Returns `true` if this
   /// reveals a rollback for the first time.
-  mutating func judgeOwn(by hello: PeerHello) -> Bool {
-    guard !isOwnCopy, Self.contradict(hello.boots, history, of: own) else { return false }
-    isOwnCopy = true
+  mutating func detectOwnRollback(by hello: PeerHello) -> Bool {
+    guard !isOwnRolledBack, Self.contradict(hello.boots, history, of: own) else { return false }
+    isOwnRolledBack = true
     // Persist the finding as a boot that can never match the history.
     _ = take(DirectoryBoot(node: own.id, incarnation: own.incarnation, age: .max, nonce: 0))
     return true
