@@ -74,11 +74,11 @@ struct NodePorts {
         $0, group: group, loops: loops, connectionsMax: connections,
         offer: HTTPServer.Offer(
           service: admin, site: WebSite(settings.web, for: .operators, settings.adminLogin),
-          certificate: certificate))
+          certificate: certificate, proxies: { addresses.proxies }))
     }
     let offer = HTTPServer.Offer(
       service: client, site: WebSite(settings.web, for: .customers, edge.login),
-      certificate: certificate)
+      certificate: certificate, proxies: { addresses.proxies })
     var clientServers: [HTTPServer] = []
     for address in [settings.clientListen, settings.sharedListen].compactMap({ $0 }) {
       let server = try bind("client", address) {

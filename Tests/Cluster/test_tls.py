@@ -160,6 +160,24 @@ def test_a_proxy_header_stands_before_tls(single, issuer):
         assert s.recv(4096).startswith(b"HTTP/1.1 200")
 
 
+PROXY_2 = b"\r\n\r\n\0\r\nQUIT\n"
+
+
+@pytest.mark.parametrize("header", [
+    b"", b"PROXY TCP4 10.1.2.3 127.0.0.1 4000 7081\r\n", PROXY_2 + b"\x20\0\0\0",
+    PROXY_2 + b"\x21\x11\0\x0c" + bytes([10, 1, 2, 3, 127, 0, 0, 1, 15, 160, 27, 169])])
+def test_the_admin_port_takes_a_proxy_header_from_a_trusted_balancer(single, issuer, header):
+    plain = socket.create_connection(("127.0.0.1", single.admin_ports[0]), timeout=10, source_address=("127.0.0.9", 0))
+    plain.sendall(header)
+    with issuer.trust().wrap_socket(plain, server_hostname="127.0.0.1") as s:
+        s.sendall(b"GET /health/ready HTTP/1.1\r\nHost: x\r\n\r\n")
+        assert s.recv(4096).startswith(b"HTTP/1.1 200")
+    if header:
+        with socket.create_connection(("127.0.0.1", single.admin_ports[0]), timeout=10) as stranger:
+            stranger.sendall(header)
+            assert stranger.recv(4096).startswith(b"HTTP/1.1 400")
+
+
 def test_connections_that_never_finish_their_handshake_keep_nobody_out(single):
     silent = [socket.create_connection(("127.0.0.1", single.client_ports[0])) for _ in range(300)]
     for s in silent[::2]:

@@ -142,8 +142,8 @@ struct LimitFlags: ParsableArguments {
   var streamMessagesPerSecond: String?
   @Option(
     help: """
-      Balancers in front of the client port, such as 10.0.0.0/8,192.168.1.7: they alone may say for whom they speak, \
-      by the PROXY protocol and X-Forwarded-For (default: nobody).
+      Load balancers that may pass on a client's address, such as 10.0.0.0/8,192.168.1.7: by the PROXY protocol on the \
+      client and admin ports, or by X-Forwarded-For on the client port (default: none).
       """)
   var trustedProxies: String?
 

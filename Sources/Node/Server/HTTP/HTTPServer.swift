@@ -23,6 +23,12 @@ struct HTTPServer {
     var site: WebSite?
     /// `nil`: it speaks plain HTTP.
     var certificate: CertificateWatch?
+    /// Returns the load balancers that may send a PROXY header. A reload can change them.
+    var proxies: @Sendable () -> TrustedProxies
+
+    fileprivate func isFromProxy(_ channel: any Channel) -> Bool {
+      proxies().contains(ClientAddress(channel.remoteAddress?.ipAddress ?? ""))
+    }
   }
 
   /// What a port for everybody has beside HTTP.
@@ -70,10 +76,10 @@ struct HTTPServer {
           }
           guard loop.openConnections < httpMax,
             loop.openConnections + loop.streams.count < allMax
-          else { return try refuse(channel, crowd, offer.certificate, open) }
+          else { return try refuse(channel, crowd, offer) }
           guard let open else { return try configure(channel, loop, offer, nil, nil) }
           guard let permit = admit(open, channel, loop) else {
-            return try refuse(channel, crowd, offer.certificate, open)
+            return try refuse(channel, crowd, offer)
           }
           try configure(channel, loop, offer, permit, open.upgrade)
         }
@@ -97,15 +103,10 @@ struct HTTPServer {
   }
 
   /// Tells one client too many to come back later.
-  private static func refuse(
-    _ channel: any Channel, _ crowd: CrowdedPort, _ certificate: CertificateWatch?, _ open: Public?
-  ) throws {
-    if let certificate {
+  private static func refuse(_ channel: any Channel, _ crowd: CrowdedPort, _ offer: Offer) throws {
+    if let certificate = offer.certificate {
       let pipeline = channel.pipeline.syncOperations
-      let address = ClientAddress(channel.remoteAddress?.ipAddress ?? "")
-      if open?.connections.proxies.contains(address) == true {
-        try pipeline.addHandler(ProxyGate { _ in true })
-      }
+      if offer.isFromProxy(channel) { try pipeline.addHandler(ProxyGate { _ in true }) }
       try pipeline.addHandler(TLSGate { certificate.context })
     }
     try crowd.refuse(channel)
@@ -123,11 +124,11 @@ struct HTTPServer {
     let decoder = ByteToMessageHandler(
       RequestDecoder { [weak connection] in connection?.takeStop() ?? false })
     let pipeline = channel.pipeline.syncOperations
-    if let permit, permit.isOfProxy {
+    if permit?.isOfProxy ?? offer.isFromProxy(channel) {
       try pipeline.addHandler(
         ProxyGate { [unowned connection] client in
           connection.address = client
-          if permit.belong(to: client) { return true }
+          if permit?.belong(to: client) ?? true { return true }
           loop.metrics.connectionsRefused.add()
           return false
         })
