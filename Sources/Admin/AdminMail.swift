@@ -6,7 +6,7 @@ import Gateway
 import Schema
 
 extension AdminContext {
-  /// `{address}` -> `{address}` once the mail server has taken a test mail for it.
+  /// `{address}` -> `{address, warning?}` once the mail server has taken a test mail for it.
   func testMail() throws(AdminRefusal) -> Action {
     let letters = try peopleDoor().letters
     let address = try reading { fields throws(AdminFailure) in try fields.text("address") }
@@ -16,11 +16,17 @@ extension AdminContext {
     guard let name = LoginName(address), name.isMailAddress else {
       throw .failure(AdminFailure(400, "address must be an e-mail address"))
     }
-    return .mail(letters.test(name, at: time), isAwaited: true) { reason in
-      if let reason {
+    return .mail(letters.test(name, at: time), isAwaited: true) { receipt in
+      if let reason = receipt.failure {
         return .respond(AdminAnswer.error(AdminFailure(502, "the mail was not taken: \(reason)")))
       }
-      return .respond(.json { w in w.object { $0.field("address", name.text) } })
+      return .respond(
+        .json { w in
+          w.object { w in
+            w.field("address", name.text)
+            if let warning = receipt.warning { w.field("warning", warning) }
+          }
+        })
     }
   }
 }

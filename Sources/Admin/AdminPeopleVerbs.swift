@@ -101,8 +101,8 @@ extension AdminContext {
           purpose == .invitation
           ? letters.invitation(profile, person, at: time)
           : letters.password(profile, person, at: time)
-        return .mail(mail, isAwaited: true) { reason in
-          guard let reason else { return .respond(answer) }
+        return .mail(mail, isAwaited: true) { receipt in
+          guard let reason = receipt.failure else { return .respond(answer) }
           return .respond(
             AdminAnswer.error(
               AdminFailure(502, "the link is made, but the mail was not taken: \(reason)")))

@@ -5,7 +5,6 @@
 //
 // Not here: what the parts do.
 
-import CLinux
 import Gateway
 import Glibc
 import Logging
@@ -170,7 +169,7 @@ struct NodeThreads {
   private let boots: WorkerThread
   private let signatures: WorkerThread
   private let vault: WorkerThread
-  private let mail: WorkerThread
+  private let mail: (thread: WorkerThread, sender: MailThread)
   private let log: WorkerThread
   private let requests: RequestLog
   private let certificate: (thread: WorkerThread, watch: CertificateWatch)?
@@ -208,7 +207,7 @@ struct NodeThreads {
       helper: .start("helper") { helper.run() }, watch: .start("watch") { watch.run() },
       snapshots: .start("snapshots") { snapshots.run() }, boots: .start("boots") { boots.run() },
       signatures: .start("signatures") { signatures.run() }, vault: .start("vault") { vault.run() },
-      mail: .start("mail") { mail.run() }, log: .start("log") { log.run() },
+      mail: (.start("mail") { mail.run() }, mail), log: .start("log") { log.run() },
       requests: shared.requests,
       certificate: certificate.map { watch in (.start("certificate") { watch.run() }, watch) })
   }
@@ -227,8 +226,8 @@ struct NodeThreads {
     queues.vault.post(.stop)
     vault.join()
     queues.mail.post(.stop)
-    cm_stop()
-    mail.join()
+    mail.sender.cancel()
+    mail.thread.join()
     queues.snapshots.post(.stop)
     let isDone = snapshots.join(until: end)
     queues.core.post(.stop)

@@ -11,11 +11,14 @@ from castle import free_ports, until
 class Mailbox:
     """Takes mails to everybody but whose address begins with `no-`."""
 
-    def __init__(self):
-        self.mails, self.port, self.running = [], free_ports(1)[0], None
+    def __init__(self, port=None, **options):
+        """`options` are those of aiosmtpd's SMTP class."""
+        self.mails, self.port, self.running = [], port or free_ports(1)[0], None
+        self.options, self.sessions = options, []
 
     def __enter__(self):
-        self.running = Controller(self, hostname="127.0.0.1", port=self.port, server_hostname="mail", ready_timeout=60)
+        self.running = Controller(self, hostname="127.0.0.1", port=self.port, server_hostname="mail", ready_timeout=60,
+                                  **self.options)
         self.running.start()
         return self
 
@@ -29,12 +32,13 @@ class Mailbox:
 
     async def handle_RCPT(self, server, session, envelope, address, options):
         if address.startswith("no-"):
-            return "550 there is nobody of this name"
+            return f"550 <{address}>: there is nobody of this name"
         envelope.rcpt_tos.append(address)
         return "250 OK"
 
     async def handle_DATA(self, server, session, envelope):
         mail = email.message_from_bytes(envelope.content.replace(b"\r\n", b"\n"), policy=email.policy.default)
+        self.sessions.append((session.host_name, session.ssl is not None, bool(session.authenticated)))
         self.mails.append((list(envelope.rcpt_tos), mail))
         return "250 OK"
 

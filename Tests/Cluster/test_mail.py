@@ -191,6 +191,8 @@ def test_a_notice_of_an_operator_reaches_the_page_and_programs(cluster):
     (["--mail-url", "smtp://127.0.0.1:PORT", "--mail-from", "a@b.example\r\nc@d.example"], "is no e-mail address"),
     (["--mail-url", "smtp://127.0.0.1:PORT", "--mail-from", "a@b.example"], "needs --public-url"),
     (["--mail-from", "a@b.example"], "needs --mail-url"),
+    ([*flags("PORT"), "--mail-ca-file", __file__], "contains no PEM certificate"),
+    ([*flags("PORT"), "--mail-helo-name", "two words"], "is not a host name"),
 ])
 def test_wrong_settings_are_named(more, words):
     port = str(free_ports(1)[0])

@@ -138,7 +138,7 @@ final class Venue {
     case .hash(let job, let then, _): return finish(then(job.run()))
     case .mail(let mail, _, let then):
       mails.append(mail)
-      return finish(then(nil))
+      return finish(then(MailReceipt()))
     case .barrier, .check: return Response(status: 0, body: [])
     }
   }

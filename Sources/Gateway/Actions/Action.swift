@@ -25,9 +25,9 @@ public enum Action: Sendable {
   case submit(Request, then: @Sendable (WriteOutcome) -> Action)
   /// Look at the replicated state on the publisher thread, after a read index that was drawn for it.
   case look(then: @Sendable (ReadModel) -> Action, failure: Response)
-  /// Hand a mail to the mail thread. `then` comes at once with `nil`; if it is awaited, once the server has taken the
-  /// mail, or with the reason why not.
-  case mail(Mail, isAwaited: Bool, then: @Sendable (String?) -> Action)
+  /// Hand a mail to the mail thread. `then` runs at once with an empty receipt, or, if the mail is awaited, after the
+  /// server has replied.
+  case mail(Mail, isAwaited: Bool, then: @Sendable (MailReceipt) -> Action)
   /// Hash a password on the vault thread.
   case hash(PasswordJob, then: @Sendable ([UInt8]) -> Action, failure: Response)
 }

@@ -1,27 +1,23 @@
-// MailSettings: what a node was told about the server that takes its mails.
+// The validated settings of the mail server.
 //
-// Invariant: off loopback mails travel by TLS, so nobody on the way reads the links in them.
+// Invariant: mail to another machine uses TLS with a verified certificate, because it contains login links.
 // Not here: sending (MailThread).
 
-import CLinux
 import Gateway
+import NIOSSL
+import Remote
 import Wire
 
-/// The checked settings of the mail server.
+/// The mail server and the sender's address.
 struct MailSettings {
-  /// `smtp://host:port` or `smtps://host:port`.
-  var url: String
-  /// Whether a plain connection is not enough.
-  var needsTLS: Bool
+  var server: SMTPServer
   /// The address that mails come from.
   var sender: String
-  /// Name and password at the server.
-  var login: (user: String, password: String)?
 
   /// `nil` without `--mail-url`.
   init?(_ sources: SettingSources, _ publicURL: PublicURL?) throws(SettingError) {
     guard let value = sources[.mailURL] else {
-      for name in [SettingName.mailFrom, .mailUser, .mailPasswordFile] {
+      for name in [SettingName.mailFrom, .mailUser, .mailPasswordFile, .mailCAFile, .mailHeloName] {
         if let other = sources[name] { throw SettingError("\(other.origin) needs --mail-url") }
       }
       return nil
@@ -35,19 +31,53 @@ struct MailSettings {
     else {
       throw SettingError("\(value.origin): '\(value.text)' is no server such as smtp://host:587")
     }
-    url = scheme + address.description
-    needsTLS = scheme == "smtp://" && !address.isLoopback
     guard let from = sources[.mailFrom] else {
       throw SettingError("\(value.origin) needs --mail-from, the address that mails come from")
     }
     sender = PlainText.trimmed(from.text)
-    guard cm_is_address(sender) else {
+    guard SMTPClient.isAddress(sender) else {
       throw SettingError("\(from.origin): '\(from.text)' is no e-mail address")
     }
-    guard publicURL != nil else {
+    guard let publicURL else {
       throw SettingError("\(value.origin) needs --public-url: links in mails begin with it")
     }
-    login = try Self.login(sources)
+    let certificates = try Self.trustedCertificates(sources)
+    // A local relay usually has no certificate, or a self-signed one.
+    let isLocalRelay = scheme == "smtp://" && address.isLoopback && certificates == nil
+    server = SMTPServer(
+      url: scheme + address.description, security: isLocalRelay ? .opportunistic : .verified,
+      heloName: try Self.heloName(sources, publicURL, sender: sender))
+    server.trustedCertificates = certificates
+    server.login = try Self.login(sources)
+  }
+
+  private static func trustedCertificates(
+    _ sources: SettingSources
+  ) throws(SettingError) -> [UInt8]? {
+    guard let file = sources[.mailCAFile] else { return nil }
+    let pem = try SmallFile.readText(file.text, what: "mail CA file").bytes
+    guard let certificates = try? NIOSSLCertificate.fromPEMBytes(pem), !certificates.isEmpty else {
+      throw SettingError("the mail CA file \(file.text) contains no PEM certificate")
+    }
+    return pem
+  }
+
+  /// Servers commonly require a fully qualified name that resolves, which the machine's own name often is not.
+  private static func heloName(
+    _ sources: SettingSources, _ publicURL: PublicURL, sender: String
+  ) throws(SettingError) -> String {
+    if let value = sources[.mailHeloName] {
+      let name = PlainText.trimmed(value.text)
+      guard SMTPClient.isHeloName(name) else {
+        throw SettingError(
+          "\(value.origin): '\(value.text)' is not a host name such as node1.castle.example")
+      }
+      return name
+    }
+    let host = publicURL.origin.drop { $0 != "/" }.dropFirst(2).prefix { $0 != ":" }
+    let isDomain = host.contains(".") && host.last?.isLetter == true
+    if isDomain, SMTPClient.isHeloName(String(host)) { return String(host) }
+    return String(sender.drop { $0 != "@" }.dropFirst())
   }
 
   private static func login(

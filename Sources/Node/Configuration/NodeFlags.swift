@@ -186,11 +186,18 @@ struct MailFlags: ParsableArguments {
   @Option(help: "The address that mails come from.") var mailFrom: String?
   @Option(help: "The name to log in with at the mail server.") var mailUser: String?
   @Option(help: "A file (mode 0600) with the password for it.") var mailPasswordFile: String?
+  @Option(
+    name: .customLong("mail-ca-file"),
+    help: "CA certificates (PEM) that verify the mail server (default: the system's).")
+  var mailCAFile: String?
+  @Option(help: "The host name sent with EHLO (default: the host of --public-url).")
+  var mailHeloName: String?
 
   var given: [(SettingName, String?)] {
     [
       (.mailURL, mailURL), (.mailFrom, mailFrom), (.mailUser, mailUser),
-      (.mailPasswordFile, mailPasswordFile),
+      (.mailPasswordFile, mailPasswordFile), (.mailCAFile, mailCAFile),
+      (.mailHeloName, mailHeloName),
     ]
   }
 }

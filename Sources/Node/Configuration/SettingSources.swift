@@ -64,6 +64,8 @@ enum SettingName: String, CaseIterable {
   case mailFrom = "mail-from"
   case mailUser = "mail-user"
   case mailPasswordFile = "mail-password-file"
+  case mailCAFile = "mail-ca-file"
+  case mailHeloName = "mail-helo-name"
   case accessLog = "access-log"
   case logFormat = "log-format"
   case slow = "slow-ms"

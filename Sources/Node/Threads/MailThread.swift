@@ -4,16 +4,18 @@
 // Not here: what the leader tells out of the trail (TrailMail), who is next and when one is tried again (Gateway's
 // Outbox), what mails say (Gateway's Letters).
 
-import CLinux
 import Gateway
 import Glibc
+import Remote
 import Synchronization
 
 /// The thread for mails.
 final class MailThread: Sendable {
   private static let second: Int64 = 1_000_000
 
-  private let settings: MailSettings?
+  private let smtp: (client: SMTPClient, sender: String)?
+  /// Whether the previous accepted mail had a warning. Repeated warnings are not logged.
+  private let hasWarned = Atomic(false)
   /// `nil`: there are no persons who could be told something.
   private let letters: Letters?
   private let queues: NodeQueues
@@ -24,12 +26,15 @@ final class MailThread: Sendable {
     _ settings: MailSettings?, letters: Letters?, queues: NodeQueues, shared: NodeShared,
     loops: [LoopState]
   ) {
-    self.settings = settings
+    smtp = settings.map { (SMTPClient($0.server), $0.sender) }
     self.letters = letters
     self.queues = queues
     self.shared = shared
     self.loops = loops
   }
+
+  /// Aborts the mail that is being sent, so that a shutdown does not wait for the server.
+  func cancel() { smtp?.client.cancel() }
 
   /// Runs until `.stop`.
   func run() {
@@ -48,10 +53,9 @@ final class MailThread: Sendable {
         case .send(let mail):
           if !outbox.add(mail, at: shared.clusterTime) { shared.metrics.mailsLost.add() }
         case .sendNow(let mail, let ticket):
-          let (outcome, reason) = send(mail)
+          let (outcome, receipt) = send(mail)
           if outcome == .taken { outbox.wake() }
-          let answer = outcome == .taken ? nil : reason
-          loops[LoopState.index(of: ticket)].deliver([.mailed(ticket, answer)])
+          loops[LoopState.index(of: ticket)].deliver([.mailed(ticket, receipt)])
         case .trail(let page):
           for mail in trail?.take(page) ?? [] where !outbox.add(mail, at: shared.clusterTime) {
             shared.metrics.mailsLost.add()
@@ -80,41 +84,32 @@ final class MailThread: Sendable {
 
   /// Returns whether the mail is given up.
   private func send(_ mail: Mail, of outbox: inout Outbox) -> Bool {
-    let (outcome, reason) = send(mail)
+    let (outcome, receipt) = send(mail)
+    // Replies often quote the recipient, and more people can read the log than the profiles.
+    let reason = (receipt.failure ?? "").split(separator: " ")
+      .map { $0.contains("@") ? "<address>" : String($0) }.joined(separator: " ")
     let isGivenUp = outbox.note(outcome, of: mail, at: shared.clusterTime)
     switch outcome {
     case .taken: shared.metrics.mailsSent.add()
     case .away: shared.log.warning("mails wait: \(reason)")
     case .refused:
       if isGivenUp { shared.metrics.mailsLost.add() }
-      // No address: logs are read by more people than profiles.
       shared.log.notice("the mail server has turned a mail down: \(reason)")
     }
     return isGivenUp
   }
 
-  private func send(_ mail: Mail) -> (MailOutcome, reason: String) {
-    guard let settings else { return (.away, "this node has no --mail-url") }
+  private func send(_ mail: Mail) -> (MailOutcome, MailReceipt) {
+    guard let smtp else { return (.away, MailReceipt(failure: "this node has no --mail-url")) }
     let name = mail.record.map { "record-\($0)" } ?? Random.alphanumeric(24)
-    let message = mail.message(from: settings.sender, name: name, at: SystemClock.wall())
-    var reason = [CChar](repeating: 0, count: 256)
-    let outcome = settings.url.withCString { url in
-      Self.with(settings.login) { user, password in
-        var server = cm_server(url: url, tls: settings.needsTLS, user: user, password: password)
-        return cm_send(
-          &server, settings.sender, mail.to, message, message.count, &reason, reason.count)
-      }
+    let message = mail.message(from: smtp.sender, name: name, at: SystemClock.wall())
+    switch smtp.client.send(message, from: smtp.sender, to: mail.to) {
+    case .accepted(let warning):
+      let isRepeated = hasWarned.exchange(warning != nil, ordering: .relaxed)
+      if let warning, !isRepeated { shared.log.warning("mail: \(warning)") }
+      return (.taken, MailReceipt(warning: warning))
+    case .rejected(let reason): return (.refused, MailReceipt(failure: reason))
+    case .unavailable(let reason): return (.away, MailReceipt(failure: reason))
     }
-    let text = String(
-      decoding: reason.prefix { $0 != 0 }.map(UInt8.init(bitPattern:)), as: UTF8.self)
-    return (outcome == cm_taken ? .taken : outcome == cm_refused ? .refused : .away, text)
-  }
-
-  private static func with<Result>(
-    _ login: (user: String, password: String)?,
-    _ body: (UnsafePointer<CChar>?, UnsafePointer<CChar>?) -> Result
-  ) -> Result {
-    guard let login else { return body(nil, nil) }
-    return login.user.withCString { user in login.password.withCString { body(user, $0) } }
   }
 }

@@ -16,7 +16,11 @@ struct MailCommand: ParsableCommand {
     func run() throws {
       try cluster.show(
         .post("mail/test", isIdempotent: false) { $0.field("address", address) },
-        table: { "The mail server has taken a mail to \($0.cell("address")). Look there." })
+        table: { answer in
+          let warning = answer["warning"]?.text.map { "\nWarning: \($0)." } ?? ""
+          return
+            "The mail server has taken a mail to \(answer.cell("address")). Look there.\(warning)"
+        })
     }
   }
 }

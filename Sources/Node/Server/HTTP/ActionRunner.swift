@@ -69,12 +69,12 @@ struct ActionRunner: Sendable {
       loop.offer(.read(query), to: queues.core, orElse: .readFailed(ticket))
     case .mail(let mail, isAwaited: false, let then):
       if !queues.mail.offer(.send(mail)) { metrics.mailsLost.add() }
-      goOn(then(nil))
+      goOn(then(MailReceipt()))
     case .mail(let mail, isAwaited: true, let then):
       guard let ticket = loop.issue(.mail { goOn(then($0)) }, patience: LoopState.mailPatience)
-      else { return goOn(then("this node is busy")) }
+      else { return goOn(then(MailReceipt(failure: "this node is busy"))) }
       if !queues.mail.offer(.sendNow(mail, ticket: ticket)) {
-        loop.withdraw(.mailed(ticket, "too many mails wait"))
+        loop.withdraw(.mailed(ticket, MailReceipt(failure: "too many mails wait")))
       }
     case .hash(let job, let then, let failure):
       let waiting = LoopState.Waiting.hash(reply, { goOn(then($0)) }, failure: failure)

@@ -25,8 +25,7 @@ enum Delivery: Sendable {
   case next(UInt64, Action)
   /// The hash of a password.
   case hashed(UInt64, [UInt8])
-  /// Why the server did not take a mail; `nil`: it did.
-  case mailed(UInt64, String?)
+  case mailed(UInt64, MailReceipt)
 
   var ticket: UInt64 {
     switch self {
@@ -66,7 +65,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     /// What to do with the next action; `failure` if the state could not be read.
     case look(ReplySlot, (Action) -> Void, failure: Response)
     case hash(ReplySlot, ([UInt8]) -> Void, failure: Response)
-    case mail((String?) -> Void)
+    case mail((MailReceipt) -> Void)
   }
 
   let loop: any EventLoop
@@ -179,7 +178,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case .read(let slot), .barrier(let slot, _), .check(let slot, _), .control(let slot):
       slot.send(ServiceReply.overloaded)
     case .submit(let goOn): goOn(.overloaded)
-    case .mail(let goOn): goOn("this node is busy")
+    case .mail(let goOn): goOn(MailReceipt(failure: "this node is busy"))
     case .look(let slot, _, let failure), .hash(let slot, _, let failure): slot.send(failure)
     }
   }
@@ -258,7 +257,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case (.submit(let goOn), .response): goOn(.overloaded)
     case (.look(_, let goOn, _), .next(_, let action)): goOn(action)
     case (.hash(_, let goOn, _), .hashed(_, let hash)): goOn(hash)
-    case (.mail(let goOn), .mailed(_, let reason)): goOn(reason)
+    case (.mail(let goOn), .mailed(_, let receipt)): goOn(receipt)
     default: fail(what)
     }
   }
@@ -268,7 +267,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case .write(let slot, let render): slot.send(render(.unknown))
     case .control(let slot): slot.send(AdminAPI.response(.ended(.unknown)))
     case .submit(let goOn): goOn(.unknown)
-    case .mail(let goOn): goOn("the mail server takes too long")
+    case .mail(let goOn): goOn(MailReceipt(failure: "the mail server takes too long"))
     case .look(let slot, _, let failure), .hash(let slot, _, let failure): slot.send(failure)
     case .read(let slot), .barrier(let slot, _), .check(let slot, _):
       slot.send(ServiceReply.readFailed)

@@ -1,0 +1,94 @@
+// Submits mail to an SMTP server with libcurl.
+//
+// Not here: the text of a message (Gateway), retries (Node).
+
+import Synchronization
+
+/// An SMTP server and how to connect to it.
+public struct SMTPServer: Sendable {
+  /// The use of TLS.
+  public enum Security: Sendable {
+    /// TLS with a verified certificate is required.
+    case verified
+    /// STARTTLS is used if it works, with any certificate. Only for a server on this machine.
+    case opportunistic
+  }
+
+  /// `smtp://host:port` or `smtps://host:port`.
+  public var url: String
+  public var security: Security
+  /// The argument of EHLO: a host name, or an address literal in brackets.
+  public var heloName: String
+  /// PEM certificates that replace the system's trusted CAs.
+  public var trustedCertificates: [UInt8]?
+  public var login: (user: String, password: String)?
+
+  public init(url: String, security: Security, heloName: String) {
+    self.url = url
+    self.security = security
+    self.heloName = heloName
+  }
+}
+
+/// The result of submitting one message.
+public enum SMTPResult: Sendable {
+  /// `warning` is set if the configured login was not used.
+  case accepted(warning: String?)
+  /// The server rejected this message, and may accept others.
+  case rejected(String)
+  /// No message can be sent at present.
+  case unavailable(String)
+}
+
+/// Sends each message over a new connection.
+public final class SMTPClient: Sendable {
+  private let server: SMTPServer
+  private let cancelled = Atomic(false)
+
+  public init(_ server: SMTPServer) { self.server = server }
+
+  var isCancelled: Bool { cancelled.load(ordering: .relaxed) }
+
+  /// Aborts the current and all later submissions. Can be called from any thread.
+  public func cancel() { cancelled.store(true, ordering: .relaxed) }
+
+  /// Returns whether `text` is one plain address. A line break in it would inject an SMTP command.
+  public static func isAddress(_ text: String) -> Bool {
+    let parts = text.utf8.split(separator: UInt8(ascii: "@"), omittingEmptySubsequences: false)
+    return parts.count == 2 && (1...64).contains(parts[0].count)
+      && (1...189).contains(parts[1].count) && consists(parts[0], ofAlphanumericsAnd: "._%+-")
+      && consists(parts[1], ofAlphanumericsAnd: ".-")
+  }
+
+  /// Returns whether `text` is a host name or an address literal such as `[192.0.2.1]`.
+  public static func isHeloName(_ text: String) -> Bool {
+    let isLiteral = text.hasPrefix("[") && text.hasSuffix("]")
+    let name = (isLiteral ? text.dropFirst().dropLast() : text[...]).utf8
+    return (1...253).contains(name.count)
+      && consists(name, ofAlphanumericsAnd: isLiteral ? ".:" : ".-")
+  }
+
+  private static func consists(
+    _ bytes: some Sequence<UInt8>, ofAlphanumericsAnd others: String
+  ) -> Bool {
+    bytes.allSatisfy {
+      (0x30...0x39).contains($0) || (0x61...0x7A).contains($0 | 0x20) || others.utf8.contains($0)
+    }
+  }
+
+  /// Submits `message`, which has its headers and CRLF line endings. Blocks for up to a minute per connection.
+  public func send(_ message: [UInt8], from sender: String, to recipient: String) -> SMTPResult {
+    guard Self.isAddress(sender), Self.isAddress(recipient) else {
+      return .rejected("the sender or recipient is not an e-mail address")
+    }
+    func attempt(usesTLS: Bool) -> SMTPTransfer {
+      let transfer = SMTPTransfer(message, server: server, client: self)
+      transfer.perform(from: sender, to: recipient, usesTLS: usesTLS)
+      return transfer
+    }
+    let first = attempt(usesTLS: true)
+    // A local relay may advertise STARTTLS without a usable certificate.
+    guard server.security == .opportunistic, first.failedAtTLS else { return first.result }
+    return attempt(usesTLS: false).result
+  }
+}
