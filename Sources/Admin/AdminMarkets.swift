@@ -17,17 +17,23 @@ extension AdminContext {
     }
   }
 
-  /// A symbol with filters and fees -> the definition as it was taken, defaults included.
+  /// A symbol with filters, fees and `halted?` -> the definition as it was taken, defaults included.
   func addSymbol() throws(AdminRefusal) -> Action {
     let (base, quote) = try symbolAssets()
     let assets = (try asset(base), try asset(quote))
     let symbol = try reading { fields throws(AdminFailure) in
-      try SymbolDefinition.symbol(&fields) { Int(($0 == base ? assets.0 : assets.1).scale) }
+      var symbol = try SymbolDefinition.symbol(&fields) {
+        Int(($0 == base ? assets.0 : assets.1).scale)
+      }
+      symbol.isHalted = try fields.optionalFlag("halted") ?? false
+      return symbol
     }
+    if symbol.isHalted { try requireSymbolCorrections("a symbol cannot be added halted") }
     return write(.addSymbol(symbol)) { reply, w in
       guard case .symbol(let id) = reply else { return }
       let info = SymbolInfo(
-        id: id, name: symbol.name, base: assets.0.id, quote: assets.1.id, status: .trading,
+        id: id, name: symbol.name, base: assets.0.id, quote: assets.1.id,
+        status: symbol.isHalted ? .halt : .trading,
         filters: symbol.filters, makerRate: symbol.makerRate, takerRate: symbol.takerRate)
       Self.write(info, base: assets.0, quote: assets.1, to: &w)
     }

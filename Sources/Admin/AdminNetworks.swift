@@ -110,6 +110,10 @@ extension AdminContext {
     }
     try set("addressPattern", \.addressPattern)
     try set("tagPattern", \.tagPattern)
+    guard !network.needsTag || !network.tagPattern.isEmpty else {
+      throw fields.wrong(
+        "needsTag", "requires a tagPattern, such as ^[0-9]{1,10}$; set one, or turn needsTag off")
+    }
   }
 
   private static func write(_ network: Network, _ catalog: Catalog, to w: inout JSONWriter) {

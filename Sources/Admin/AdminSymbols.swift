@@ -48,11 +48,34 @@ extension AdminContext {
       try SymbolDefinition.change(
         old.filters, &fields, baseScale: Int(base.scale), quoteScale: Int(quote.scale))
     }
-    return write(.setSymbolFilters(SetSymbolFilters(symbol: old.id, filters: filters))) { _, w in
+    let command = Command.setSymbolFilters(SetSymbolFilters(symbol: old.id, filters: filters))
+    let answer: @Sendable (inout JSONWriter) -> Void = { w in
       var new = old
       new.filters = filters
       Self.write(new, base: base, quote: quote, to: &w)
     }
+    let changesTick = filters.tickSize != old.filters.tickSize
+    guard changesTick || filters.stepSize != old.filters.stepSize else {
+      return write(command) { _, w in answer(&w) }
+    }
+    let problem = "\(changesTick ? "tickSize" : "stepSize") cannot change"
+    try requireSymbolCorrections(problem)
+    // The filters were validated above, so the engine rejects them only because of an order.
+    let tooLate = AdminAnswer.error(
+      AdminFailure(400, "\(problem): \(old.name) has had orders; halt it and add a new symbol"))
+    return submit(
+      command, refused: { $0 == .invalidDefinition ? .respond(tooLate) : nil },
+      then: { _, index in .respond(AdminAnswer.at(index, .json { w in w.object(answer) })) })
+  }
+
+  /// Rejects the request before it reaches the log, where a node of an older version could not decode it.
+  func requireSymbolCorrections(_ problem: String) throws(AdminRefusal) {
+    let needed = Behaviour.symbolCorrections
+    guard status.replica.behaviour < needed else { return }
+    throw .failure(
+      AdminFailure(
+        400,
+        "\(problem) below behaviour version \(needed): run 'exctl settings behaviour \(needed)'"))
   }
 
   /// `{allowed: [modes], standard}` -> the same with the name.

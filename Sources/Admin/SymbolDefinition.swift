@@ -79,15 +79,14 @@ enum SymbolDefinition {
     return filters
   }
 
-  /// The filters with what the fields say in place of what there was. Tick, step and the minutes of the average cannot
-  /// change.
+  /// Returns `old` with the given fields replaced. The engine decides whether tick and step size may still change.
   static func change(
     _ old: SymbolFilters, _ fields: inout AdminFields, baseScale: Int, quoteScale: Int
   ) throws(AdminFailure) -> SymbolFilters {
-    for name in ["tickSize", "stepSize", "averagePriceMinutes"] where fields.value(name) != nil {
-      throw fields.wrong(name, "cannot change: what rests in the book depends on it")
+    guard fields.value("averagePriceMinutes") == nil else {
+      throw fields.wrong("averagePriceMinutes", "cannot change after the symbol is added")
     }
-    var new = old
+    var new = try resized(old, &fields, baseScale: baseScale, quoteScale: quoteScale)
     func amount(_ name: String, _ scale: Int, _ path: WritableKeyPath<SymbolFilters, Int64>)
       throws(AdminFailure)
     {
@@ -113,6 +112,31 @@ enum SymbolDefinition {
         400,
         "the filters contradict each other: a minimum above its maximum, or a market step that is no multiple of "
           + "stepSize")
+    }
+    return new
+  }
+
+  /// Applies `tickSize` and `stepSize`. Bounds that still have their defaults follow the new size, because those
+  /// defaults were derived from the old one.
+  private static func resized(
+    _ old: SymbolFilters, _ fields: inout AdminFields, baseScale: Int, quoteScale: Int
+  ) throws(AdminFailure) -> SymbolFilters {
+    var new = old
+    if let tick = try fields.optionalAmount("tickSize", scale: quoteScale) {
+      guard tick > 0 else { throw fields.wrong("tickSize", "must be above 0") }
+      new.tickSize = tick
+      if old.minPrice == old.tickSize { new.minPrice = tick }
+      if old.maxPrice == standardPriceMax(tick: old.tickSize, scale: quoteScale) {
+        new.maxPrice = standardPriceMax(tick: tick, scale: quoteScale)
+      }
+    }
+    if let step = try fields.optionalAmount("stepSize", scale: baseScale) {
+      guard step > 0 else { throw fields.wrong("stepSize", "must be above 0") }
+      new.stepSize = step
+      if old.minQuantity == old.stepSize { new.minQuantity = step }
+      if old.maxQuantity == standardQuantityMax(step: old.stepSize, scale: baseScale) {
+        new.maxQuantity = standardQuantityMax(step: step, scale: baseScale)
+      }
     }
     return new
   }

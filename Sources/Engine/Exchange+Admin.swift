@@ -179,6 +179,7 @@ extension Exchange {
   mutating func addSymbol(
     _ add: AddSymbol, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
+    if add.isHalted, !isAt(Behaviour.symbolCorrections) { throw .levelRefused }
     guard Self.isName(add.name, Self.isMarketByte, CommandCodec.Limit.symbol),
       add.filters.isValid, add.makerRate >= 0, add.makerRate <= Amounts.rateMax,
       add.takerRate >= 0, add.takerRate <= Amounts.rateMax, add.base != add.quote
@@ -188,7 +189,8 @@ extension Exchange {
     guard symbols.symbol(named: add.name) == nil else { throw .symbolExists }
     guard symbols.infos.count < SymbolTable.symbolsMax else { throw .limitReached }
     let info = SymbolInfo(
-      id: symbols.nextSymbol, name: add.name, base: base.id, quote: quote.id, status: .trading,
+      id: symbols.nextSymbol, name: add.name, base: base.id, quote: quote.id,
+      status: add.isHalted ? .halt : .trading,
       filters: add.filters, makerRate: add.makerRate, takerRate: add.takerRate)
     symbols.add(info)
     openDiscount()

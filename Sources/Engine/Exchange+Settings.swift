@@ -12,8 +12,10 @@ extension Exchange {
   ) throws(Rejection) -> Reply {
     guard let symbol = symbols.index(of: set.symbol) else { throw .symbolUnknown }
     let old = symbols.states[symbol].filters
-    guard set.filters.isValid, set.filters.tickSize == old.tickSize,
-      set.filters.stepSize == old.stepSize,
+    let keepsSizes = set.filters.tickSize == old.tickSize && set.filters.stepSize == old.stepSize
+    let isCorrectable =
+      isAt(Behaviour.symbolCorrections) && symbols.states[symbol].counters.nextOrder == 1
+    guard set.filters.isValid, keepsSizes || isCorrectable,
       set.filters.averagePriceMinutes == old.averagePriceMinutes
     else { throw .invalidDefinition }
     if set.filters == old { return .done }

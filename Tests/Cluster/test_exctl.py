@@ -319,7 +319,7 @@ def test_a_symbol_s_rules_and_commissions_are_changed(cluster):
     before = ok(cluster, "symbol", "show", "BTCUSDT")
     assert before["percentPriceBid"] == {"up": "1.20000000", "down": "0.80000000"}
     assert before["trailingDelta"]["maxBelow"] == 2000
-    for wrong in ("tickSize=5", "minPrice=99999999", "minNotionl=1", "minNotional=x"):
+    for wrong in ("averagePriceMinutes=1", "minPrice=99999999", "minNotionl=1", "minNotional=x"):
         refused(cluster, "symbol", "filters", "BTCUSDT", wrong)
     refused(cluster, "symbol", "filters", "BTCUSDT", "maxOpenOrders=x", code=USAGE)
     assert "no such symbol" in refused(cluster, "symbol", "filters", "NONE", "minNotional=7")
@@ -531,3 +531,21 @@ def test_the_next_node_is_asked_when_one_is_down(cluster):
         assert len(table.splitlines()) == 4 and f":{order[0]}" not in table + err
     finally:
         cluster.serve(leader)
+
+
+def test_a_symbol_is_added_halted_and_corrected_until_its_first_order(cluster):
+    ok(cluster, "asset", "add", "LATE")
+    added = ok(cluster, "symbol", "add", "LATEUSDT", "--base", "LATE", "--quote", "USDT", "--tick-size", "1",
+               "--step-size", "1", "--min-quantity", "2", "--halted")
+    assert added["status"] == ok(cluster, "symbol", "show", "LATEUSDT")["status"] == "HALT"
+    fixed = ok(cluster, "symbol", "filters", "LATEUSDT", "tickSize=0.01", "stepSize=0.1")
+    # The default minimum follows the new size; the explicit one stays.
+    assert [fixed[name] for name in ("tickSize", "minPrice", "stepSize", "minQuantity")] == [
+        "0.01000000", "0.01000000", "0.10000000", "2.00000000"]
+    ok(cluster, "symbol", "resume", "LATEUSDT")
+    cluster.wait_shown()
+    buyer = cluster.customer("early", USDT=100)
+    assert buyer.order("LATEUSDT", "BUY", quantity="2.5", price="0.25")["status"] == "NEW"
+    buyer.cancel("LATEUSDT", orderId=1)
+    assert "LATEUSDT has had orders" in refused(cluster, "symbol", "filters", "LATEUSDT", "tickSize=0.05")
+    cluster.check_hashes()

@@ -197,8 +197,17 @@ import Testing
     ("assets/BTC/limit", #"{"orderMax":"-1"}"#, "orderMax is no decimal number: -1"),
     ("assets/DOGE/limit", #"{"orderMax":"1"}"#, "no such asset: DOGE"),
     ("symbols/NONE/filters", "{}", "no such symbol: NONE"),
-    ("symbols/BTCUSDT/filters", #"{"tickSize":"2"}"#, "tickSize cannot change"),
-    ("symbols/BTCUSDT/filters", #"{"stepSize":"2"}"#, "stepSize cannot change"),
+    ("symbols/BTCUSDT/filters", #"{"tickSize":"0.000002"}"#, "tickSize cannot change"),
+    ("symbols/BTCUSDT/filters", #"{"stepSize":"0.00000002"}"#, "stepSize cannot change"),
+    ("symbols/BTCUSDT/filters", #"{"tickSize":"0"}"#, "tickSize must be above 0"),
+    (
+      "symbols", #"{"base":"BTC","quote":"USDT","tickSize":"1","stepSize":"1","halted":true}"#,
+      "a symbol cannot be added halted below behaviour version 7"
+    ),
+    (
+      "networks", #"{"asset":"BTC","network":"BTC","needsTag":true}"#,
+      "needsTag requires a tagPattern"
+    ),
     ("symbols/BTCUSDT/filters", #"{"minPrice":"9"}"#, "the filters contradict each other"),
     ("symbols/BTCUSDT/filters", #"{"percentPrice":{"up":"1.2"}}"#, "percentPrice.down is missing"),
     (

@@ -2,8 +2,10 @@
 //
 // Not here: their bytes (CommandCodec+Admin), what they do (Exchange+Settings).
 
-/// Replaces the filters of a symbol. Tick, step and the minutes of the average price stay as they
-/// are: what rests in the book and what was averaged depends on them. Resting orders stay.
+/// Replaces the filters of a symbol. Resting orders stay.
+///
+/// The book is indexed by tick and step size, so these can change only before the symbol's first order, and only from
+/// `Behaviour.symbolCorrections` on. `averagePriceMinutes` never changes.
 public struct SetSymbolFilters: Hashable, Sendable {
   public var symbol: SymbolID
   public var filters: SymbolFilters

@@ -297,6 +297,8 @@ public struct AddSymbol: Hashable, Sendable {
   public var filters: SymbolFilters
   public var makerRate: Int64
   public var takerRate: Int64
+  /// Lists the symbol as HALT instead of TRADING. Requires `Behaviour.symbolCorrections`.
+  public var isHalted = false
 
   public init(
     name: String, base: String, quote: String, filters: SymbolFilters, makerRate: Int64,

@@ -51,9 +51,11 @@ public enum CommandCodec {
 
   // placeOrder 2: see CommandCodec+Orders. addSymbol 2: with the rules of the symbol. createAccount 2:
   // with the account above it. createKey 2: with terms.
+  // addSymbol 3: the fields of 2; the symbol is listed halted.
   private static func version(of kind: Kind) -> UInt16 {
     switch kind {
-    case .addSymbol, .placeOrder, .createAccount, .createKey: 2
+    case .addSymbol: 3
+    case .placeOrder, .createAccount, .createKey: 2
     default: 1
     }
   }
@@ -61,6 +63,7 @@ public enum CommandCodec {
   /// The version that a command is written in: where an older one says it all, programs that know no other read it.
   private static func version(of command: Command, _ kind: Kind) -> UInt16 {
     if case .createKey(let create) = command, create.terms == .plain { return 1 }
+    if case .addSymbol(let symbol) = command, !symbol.isHalted { return 2 }
     return version(of: kind)
   }
 
@@ -467,6 +470,7 @@ extension CommandCodec {
       quote: try r.text(limit: Limit.asset), filters: try r.filters(), makerRate: try r.i64(),
       takerRate: try r.i64())
     if version >= 2 { add.filters.rules = try r.rules() }
+    add.isHalted = version == 3
     return add
   }
 }

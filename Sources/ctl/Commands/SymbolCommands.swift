@@ -76,8 +76,11 @@ struct SymbolCommand: ParsableCommand {
 
   struct Add: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add a trading pair of two assets; it trades at once.",
-      discussion: "Amounts are decimal numbers; 0 switches a bound off.")
+      abstract: "Add a trading pair of two assets. It trades at once, unless --halted is given.",
+      discussion: """
+        Amounts are decimal numbers; 0 switches a bound off. 'exctl symbol filters' can correct the tick and step \
+        size until the pair's first order.
+        """)
     @Argument(help: "Usually base and quote joined, for example BTCUSDT.") var name: String
     @Option var base: String
     @Option var quote: String
@@ -91,6 +94,7 @@ struct SymbolCommand: ParsableCommand {
     @Option(help: "Open orders of one account. Default: 200.") var maxOpenOrders: UInt32?
     @Option(help: "Commission, as 0.001 or 0.1%. Default: 0.001.") var makerFee: String?
     @Option(help: "Commission, as 0.001 or 0.1%. Default: 0.001.") var takerFee: String?
+    @Flag(help: "Accept no orders until 'exctl symbol resume'.") var halted = false
     @Flag(help: "A commission above 1 % is meant.") var yes = false
     @OptionGroup var cluster: ClusterOptions
 
@@ -115,6 +119,7 @@ struct SymbolCommand: ParsableCommand {
             w.string(value)
           }
           if let maxOpenOrders { w.field("maxOpenOrders", maxOpenOrders) }
+          if halted { w.field("halted", true) }
         })
     }
   }

@@ -41,7 +41,7 @@ extension SymbolCommand {
         maxOpenOrders icebergParts maxAlgoOrders maxIcebergOrders maxOrderLists maxOrderAmends. Bands as \
         UP:DOWN, multipliers of the reference price: percentPrice percentPriceBid percentPriceAsk \
         executionBid executionAsk. trailingDelta as MINABOVE:MAXABOVE:MINBELOW:MAXBELOW. 0 switches a bound \
-        off.
+        off. tickSize and stepSize can change until the pair's first order.
         """)
     @Argument(help: "For example BTCUSDT.") var name: String
     @Argument(help: "For example minNotional=5 percentPriceBid=1.2:0.8")
