@@ -23,6 +23,13 @@ public enum Genesis {
   /// The largest genesis, in bytes.
   public static let bytesMax = 1 << 20
 
+  /// The highest commission that needs no confirmation: 1 %, in units of 10^-8. A higher one is usually a percentage
+  /// without its sign, since 0.1 means 10 %.
+  public static let usualFeeMax: Int64 = 1_000_000
+
+  /// The field that confirms commissions above `usualFeeMax`.
+  private static let feeConfirmation = "allowHighFees"
+
   /// The genesis of a node that was given none: a demonstration venue with BTCUSDT and ETHUSDT.
   public static let standard = [UInt8](
     """
@@ -58,6 +65,9 @@ public enum Genesis {
     public var text: [UInt8]
     /// The commands of the first log entry, which begin with the genesis mark.
     public var commands: [Command]
+    /// Set if a commission above `usualFeeMax` is not confirmed. This stops a new cluster only, so that existing ones
+    /// still start.
+    public var unconfirmedFee: GenesisError?
 
     init(clusterID: String, hash: [UInt8], text: [UInt8], commands: [Command]) {
       self.clusterID = clusterID
@@ -123,9 +133,10 @@ public enum Genesis {
     let assetValues = try fields.optionalElements("assets") ?? []
     let symbolValues = try fields.optionalElements("symbols") ?? []
     let discountValue = fields.value("discount")
+    let allowsHighFees = try fields.optionalFlag(feeConfirmation) ?? false
     try fields.finish()
 
-    let text = GenesisText.of(json)
+    let text = GenesisText.of(withoutConfirmation(json))
     let hash = SHA256.of(text)
     var commands: [Command] = [.genesis(GenesisMark(clusterID: clusterID, hash: hash))]
     // The engine numbers assets and symbols from 1, in the order of the commands.
@@ -166,7 +177,34 @@ public enum Genesis {
     commands += offers
     // A new cluster begins with the newest behaviour; one that was upgraded is told when.
     commands.append(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
-    return Contents(clusterID: clusterID, hash: hash, text: text, commands: commands)
+    var contents = Contents(clusterID: clusterID, hash: hash, text: text, commands: commands)
+    if !allowsHighFees { contents.unconfirmedFee = highFee(in: commands) }
+    return contents
+  }
+
+  /// The confirmation is not part of the genesis hash, so adding it to a file does not name a different cluster.
+  private static func withoutConfirmation(_ json: JSONValue) -> JSONValue {
+    guard case .object(let fields) = json else { return json }
+    return .object(fields.filter { $0.name != feeConfirmation })
+  }
+
+  private static func highFee(in commands: [Command]) -> GenesisError? {
+    for case .addSymbol(let symbol) in commands {
+      for (field, rate) in [("makerFee", symbol.makerRate), ("takerFee", symbol.takerRate)]
+      where rate > usualFeeMax {
+        return GenesisError(
+          "\(field) of \(symbol.name) is a commission of \(percent(rate)) % (0.001 means 0.1 %); "
+            + "correct it, or add \"\(feeConfirmation)\": true next to clusterId")
+      }
+    }
+    return nil
+  }
+
+  /// Formats a commission rate as a percentage, without trailing zeros or the percent sign.
+  public static func percent(_ rate: Int64) -> String {
+    var text = Decimal.text(rate, scale: 6, decimals: 6)
+    while text.hasSuffix("0") { text.removeLast() }
+    return text.hasSuffix(".") ? String(text.dropLast()) : text
   }
 
   /// `{"asset", "factor"}`: what commission may be paid in, and what the standard commission is multiplied by then.

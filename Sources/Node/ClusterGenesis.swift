@@ -29,13 +29,25 @@ struct ClusterGenesis {
     if let founding = try DataDirectory.founding(at: settings.dataDirectory) {
       return known(founding, settings, log)
     }
+    return try forNewDirectory(settings) { log.warning("\($0)") }
+  }
+
+  /// Returns the genesis of a node that has no data yet. Changes nothing on disk.
+  static func forNewDirectory(
+    _ settings: NodeSettings, warn: (String) -> Void
+  ) throws -> ClusterGenesis {
     guard let path = settings.genesisFile else { return try withoutFile(settings) }
     do {
       let file = try read(path)
+      if settings.mayFound, let fee = file.contents.unconfirmedFee {
+        throw SettingError(
+          "\(path): \(fee) (a node that joins an existing cluster can use --cluster-state existing)"
+        )
+      }
       return ClusterGenesis(
         contents: file.contents, mayFound: true, kept: file.contents.text, file: file)
     } catch  where !settings.mayFound {
-      log.warning("\(error): this node joins a cluster, and needs no genesis")
+      warn("\(error): this node joins a cluster, and needs no genesis")
       return joining(cluster: noHash)
     }
   }

@@ -74,10 +74,7 @@ struct ExnodeMain {
       write(1, line, line.count)
       exit(0)
     }
-    var environment: [String: String] = [:]
-    for name in SettingName.allCases {
-      if let value = getenv(name.variable) { environment[name.variable] = String(cString: value) }
-    }
+    let environment = SettingSources.environment
     let sources = try SettingSources(flags: flags.values, environment: environment) {
       path throws(SettingError) in
       try SmallFile.readText(path, what: "configuration file")

@@ -44,6 +44,7 @@ final class NodeProcess: Sendable {
   init(_ settings: NodeSettings, log: Logger) throws {
     self.log = log
     self.settings = Mutex(settings)
+    if let problem = StartupCheck(settings).problems.first { throw problem.error }
     if let files = settings.tls {
       certificate = try CertificateWatch(files, log: log)
     } else {

@@ -13,8 +13,14 @@ from castle import BUILD, Cluster, Refused, exchange, until
 from raw_socket import RawSocket, signed
 
 
-def check(file: pathlib.Path) -> tuple[int, list[str]]:
-    done = subprocess.run([BUILD / "exnode", "config", "check", file], capture_output=True, text=True)
+def no_aws(home: pathlib.Path) -> dict[str, str]:
+    return {"HOME": str(home), "AWS_EC2_METADATA_DISABLED": "true"}
+
+
+def check(file: pathlib.Path, *flags: str, **variables: str) -> tuple[int, list[str]]:
+    environment = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
+    done = subprocess.run([BUILD / "exnode", "config", "check", file, *flags], capture_output=True, text=True,
+                          cwd=file.parent, env={**environment, **no_aws(file.parent), **variables})
     return done.returncode, done.stdout.replace(f"{file} ", "").splitlines()
 
 
@@ -49,8 +55,68 @@ tls-key = {tmp_path}/no.key
     ]
     # What a file leaves to flags is no mistake of it.
     file.write_text("peers = 3=127.0.0.1:9081\n")
-    assert check(file) == (0, ["is in order"])
+    code, lines = check(file)
+    assert (code, lines[-1]) == (0, "is in order")
+    assert "# data-dir is not set: pass it when starting the node" in lines
+    # A region alone selects the default S3 endpoint.
+    file.write_text("history-archive = s3://bucket/folder\n")
+    assert check(file, AWS_REGION="eu-central-1", AWS_ACCESS_KEY_ID="id", AWS_SECRET_ACCESS_KEY="key")[0] == 0
     assert subprocess.run([BUILD / "exnode", "config", "check"], capture_output=True).returncode == 64
+
+
+def high_fee_genesis(**more: bool) -> str:
+    return json.dumps({**more, "clusterId": "dear", "assets": [{"name": "A"}, {"name": "B"}], "symbols": [
+        {"base": "A", "quote": "B", "tickSize": "1", "stepSize": "1", "makerFee": "0.1"}]})
+
+
+@pytest.mark.parametrize(("wrong", "words"), [
+    ({"genesis": "missing.json"}, "cannot read the genesis file missing.json"),
+    ({"genesis": "broken.json"}, "not JSON"),
+    ({"genesis": "dear.json"}, "makerFee of AB is a commission of 10 %"),
+    ({"client-listen": "0.0.0.0:18081"}, "a new cluster needs a genesis"),
+    ({"peer-listen": "127.0.0.1:18081", "client-listen": "127.0.0.1:18081"}, "use the same port"),
+    ({"shared-listen": "0.0.0.0:7081"}, "use the same port"),
+    ({"data-dir": "token/data"}, "Not a directory"),
+    ({"data-dir": "/proc/castle/data"}, "cannot use the data directory /proc/castle/data"),
+    ({"data-dir": "."}, "is not empty and not a data directory"),
+    ({"access-log": "missing/access.log"}, "cannot write the access log"),
+    ({"history-archive": "s3://bucket/folder"}, "AWS_ENDPOINT_URL"),
+])
+def test_the_check_rejects_what_start_up_rejects(tmp_path: pathlib.Path, wrong: dict, words: str) -> None:
+    (tmp_path / "token").write_text("x" * 32)
+    (tmp_path / "token").chmod(0o600)
+    (tmp_path / "broken.json").write_text("{")
+    (tmp_path / "dear.json").write_text(high_fee_genesis())
+    file = tmp_path / "castle.conf"
+    settings = {"id": 1, "data-dir": "data", "admin-token-file": "token", **wrong}
+    file.write_text("".join(f"{name} = {value}\n" for name, value in settings.items()))
+    before = sorted(tmp_path.iterdir())
+    code, lines = check(file)
+    assert code == 1 and words in lines[0], lines
+    started = subprocess.run([BUILD / "exnode", "--config", file], cwd=tmp_path, capture_output=True, text=True,
+                             env=no_aws(tmp_path), timeout=20)
+    assert started.returncode == 1 and words in started.stderr, started
+    assert sorted(tmp_path.iterdir()) == before
+
+
+def test_the_check_prints_the_settings_of_a_running_node_whose_genesis_has_a_high_fee(tmp_path: pathlib.Path) -> None:
+    genesis, file = tmp_path / "genesis.json", tmp_path / "castle.conf"
+    genesis.write_text(high_fee_genesis(allowHighFees=True))
+    file.write_text("priority = 7\nzone = file\n")
+    with Cluster(nodes=1, genesis=genesis) as cluster:
+        # The fee stops only a new cluster.
+        genesis.write_text(high_fee_genesis())
+        assert subprocess.run([BUILD / "exctl", "genesis", genesis], capture_output=True).returncode == 1
+        cluster.kill(0, signal.SIGTERM)
+        cluster.serve(0)
+        code, lines = check(file, *cluster.arguments(0)[1:], EXNODE_ZONE="variable")
+        assert (code, lines[-1]) == (0, "is in order"), lines
+        assert {"id = 1  # --id", "priority = 7  # line 1", "zone = variable  # EXNODE_ZONE",
+                "events-days = 7  # default", "# mail-url is not set"} <= set(lines)
+        assert not any(secret in line for line in lines
+                       for secret in (cluster.token, (cluster.folder / "cluster.secret").read_text()))
+        code, lines = check(file, "--data-dir", str(cluster.folder / "node1"), "--id", "2")
+        assert code == 1 and "belongs to node 1, not to node 2" in lines[0]
 
 
 @pytest.fixture

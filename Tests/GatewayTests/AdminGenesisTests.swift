@@ -17,6 +17,23 @@ import Wire
     }
   }
 
+  @Test func `a fee above 1 percent needs a confirmation that does not change the hash`() throws {
+    func read(fee: String, _ extra: String = "") throws -> Genesis.Contents {
+      let json = """
+        {\(extra)"clusterId":"x","assets":[{"name":"A"},{"name":"B"}],
+        "symbols":[{"base":"A","quote":"B","tickSize":"1","stepSize":"1","takerFee":"\(fee)"}]}
+        """
+      return try Genesis.read(Array(json.utf8))
+    }
+    #expect(try read(fee: "0.01").unconfirmedFee == nil)
+    let high = try read(fee: "0.1")
+    let message = try #require(high.unconfirmedFee).description
+    #expect(message.contains("takerFee of AB is a commission of 10 %"))
+    let confirmed = try read(fee: "0.1", #""allowHighFees":true,"#)
+    #expect(confirmed.unconfirmedFee == nil)
+    #expect(confirmed.hash == high.hash && confirmed.text == high.text)
+  }
+
   @Test func `the standard genesis is the demonstration venue`() throws {
     let genesis = try Genesis.read(Genesis.standard)
     #expect(genesis.clusterID == "castle-demo")

@@ -1,7 +1,7 @@
-// ConfigCheck: `exnode config check FILE`: everything that is wrong with a configuration file, in one go.
+// `exnode config check FILE`: reports every problem that would stop a node from starting, or prints its settings.
 //
-// What the file leaves to flags may be missing. Nothing is started or written.
-// Not here: what settings mean (NodeSettings).
+// Nothing is started or written. Required settings may be absent, since a file can leave them to the command line.
+// Not here: the checks themselves (NodeSettings, StartupCheck).
 
 import ArgumentParser
 import Glibc
@@ -16,51 +16,66 @@ struct ConfigCommand: ParsableCommand {
 
 struct ConfigCheck: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "check", abstract: "Say everything that is wrong with a configuration file.",
+    commandName: "check",
+    abstract: "Validate a configuration file as start-up does, and print the effective settings.",
     discussion: """
-      Reads the secrets and certificates that the file names, too; run it as the user of the node. Exits with 0 if a \
-      node can use the file, with 1 if not.
+      Run it as the node's user, with the node's working directory and environment. Flags of the node may follow the \
+      file. It changes nothing and works while the node runs. Exits with 0 if the settings are valid, with 1 if not.
       """)
   @Argument(help: "The file that --config is to name.") var file: String
+  @OptionGroup(visibility: .private) var flags: NodeFlags
 
   func run() throws {
     var mistakes: [SettingError] = []
+    var settings: NodeSettings?
     do throws(SettingError) {
       let text = try SmallFile.readText(file, what: "configuration file")
-      let sources = SettingSources(file: file, text, &mistakes)
-      mistakes += Self.mistakes(in: sources)
+      let sources = SettingSources(
+        file: file, text, flags: flags.values, environment: SettingSources.environment, &mistakes)
+      settings = Self.validate(sources, &mistakes)
     } catch {
       mistakes.append(error)
     }
-    let lines = mistakes.sorted { $0.line ?? .max < $1.line ?? .max }.map(\.description)
-    for line in lines { Self.say(StderrLog.escaped(line)) }
-    guard lines.isEmpty else { throw ExitCode(1) }
+    guard mistakes.isEmpty, let settings else {
+      for mistake in mistakes.sorted(by: { $0.line ?? .max < $1.line ?? .max }) {
+        Self.say(mistake.description)
+      }
+      throw ExitCode(1)
+    }
+    for line in settings.effectiveLines { Self.say(line) }
+    for warning in StartupCheck(settings).warnings { Self.say("warning: \(warning)") }
     Self.say("\(file) is in order")
   }
 
   private static func say(_ line: String) {
-    let bytes = Array("\(line)\n".utf8)
+    let bytes = Array("\(StderrLog.escaped(line))\n".utf8)
     _ = write(1, bytes, bytes.count)
   }
 
-  /// Takes away one wrong setting after the other, until the rest is right.
-  private static func mistakes(in all: SettingSources) -> [SettingError] {
+  /// Removes invalid settings one by one, so that a single run reports all of them. Returns the remaining settings.
+  private static func validate(
+    _ all: SettingSources, _ mistakes: inout [SettingError]
+  ) -> NodeSettings? {
     var sources = all
-    var found: [SettingError] = []
-    var gone: [SettingName] = []
+    var removed: [SettingName] = []
+    func report(_ error: SettingError, at value: SettingValue?) {
+      // An error that only follows from a removal is not a mistake in the file.
+      guard !removed.contains(where: { error.description.contains("--\($0.rawValue)") }) else {
+        return
+      }
+      mistakes.append(value.map { error.placed(at: $0) } ?? error)
+    }
     while true {
       do throws(SettingError) {
         let settings = try NodeSettings(sources)
-        if let tls = settings.tls { _ = try ServerCertificate(tls) }
-        return found
+        for (name, error) in StartupCheck(settings).problems { report(error, at: sources[name]) }
+        return settings
       } catch {
-        // What is missing only because it was taken away is no mistake of its own.
-        let isEcho = gone.contains { error.description.contains("--\($0.rawValue)") }
         let blamed = sources.setting(blamedBy: error)
-        if !isEcho { found.append(blamed.map { error.placed(at: $0.value) } ?? error) }
-        guard let name = blamed?.name else { return found }
+        report(error, at: blamed?.value)
+        guard let name = blamed?.name else { return nil }
         sources.remove(name)
-        gone.append(name)
+        removed.append(name)
       }
     }
   }

@@ -32,4 +32,12 @@ struct HistorySettings {
     }
     archive = (parts.bucket, parts.folder.isEmpty ? "" : parts.folder + "/")
   }
+
+  /// Returns the archive's bucket as the environment describes it, without sending a request; `nil` without an archive.
+  func archiveBucket() throws(SettingError) -> (bucket: S3Bucket, prefix: String)? {
+    guard let (name, prefix) = archive else { return nil }
+    do throws(BucketFailure) { return (try S3Bucket(name: name), prefix) } catch {
+      throw SettingError("--history-archive: \(error)")
+    }
+  }
 }

@@ -103,21 +103,14 @@ struct SettingValue: Equatable {
 /// The merged sources.
 struct SettingSources {
   private var values: [SettingName: SettingValue] = [:]
-  /// Only a file is looked at: what has to be there may come from elsewhere.
+  /// Whether required settings may be absent, as in `config check`.
   private(set) var isPartial = false
 
   init(
     flags: [SettingName: String], environment: [String: String],
     readFile: (String) throws(SettingError) -> PlainText
   ) throws(SettingError) {
-    var merged: [SettingName: SettingValue] = [:]
-    for name in SettingName.allCases {
-      if let text = flags[name] {
-        merged[name] = SettingValue(text: text, origin: "--\(name.rawValue)")
-      } else if let text = environment[name.variable], !text.isEmpty {
-        merged[name] = SettingValue(text: text, origin: name.variable)
-      }
-    }
+    var merged = Self.merge(flags, environment)
     if let file = merged[.config] {
       var mistakes: [SettingError] = []
       let parsed = Self.parse(try readFile(file.text), file: file.text, &mistakes)
@@ -127,10 +120,37 @@ struct SettingSources {
     values = merged
   }
 
-  /// What a file alone says, without its lines that say nothing: those are added to `mistakes`.
-  init(file: String, _ text: PlainText, _ mistakes: inout [SettingError]) {
-    values = Self.parse(text, file: file, &mistakes)
+  /// Merges the sources for `config check`: invalid lines are added to `mistakes` and skipped.
+  init(
+    file: String, _ text: PlainText, flags: [SettingName: String], environment: [String: String],
+    _ mistakes: inout [SettingError]
+  ) {
+    let parsed = Self.parse(text, file: file, &mistakes)
+    values = Self.merge(flags, environment).merging(parsed) { stronger, _ in stronger }
     isPartial = true
+  }
+
+  /// The `EXNODE_` variables of this process.
+  static var environment: [String: String] {
+    var found: [String: String] = [:]
+    for name in SettingName.allCases {
+      if let value = getenv(name.variable) { found[name.variable] = String(cString: value) }
+    }
+    return found
+  }
+
+  private static func merge(
+    _ flags: [SettingName: String], _ environment: [String: String]
+  ) -> [SettingName: SettingValue] {
+    var merged: [SettingName: SettingValue] = [:]
+    for name in SettingName.allCases {
+      if let text = flags[name] {
+        merged[name] = SettingValue(text: text, origin: "--\(name.rawValue)")
+      } else if let text = environment[name.variable], !text.isEmpty {
+        merged[name] = SettingValue(text: text, origin: name.variable)
+      }
+    }
+    return merged
   }
 
   subscript(name: SettingName) -> SettingValue? { values[name] }

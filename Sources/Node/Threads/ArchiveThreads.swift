@@ -39,13 +39,7 @@ final class ArchiveThreads: Sendable {
     loops: [LoopState]
   ) throws(SettingError) {
     (self.cache, self.queues, self.shared, self.loops) = (cache, queues, shared, loops)
-    guard let (name, prefix) = settings.archive else {
-      place = nil
-      return
-    }
-    do throws(BucketFailure) { place = (try S3Bucket(name: name), prefix) } catch {
-      throw SettingError("--history-archive: \(error)")
-    }
+    place = try settings.archiveBucket()
   }
 
   /// Starts the threads, if there is an archive. They touch no file, and end with the process: a stop does not wait

@@ -27,6 +27,7 @@ struct GenesisCommand: ParsableCommand {
           .init("fileHash", .string(Genesis.digits(SHA256.of(bytes)))),
           .init("commands", .number(String(genesis.commands.count))),
         ]))
+      if let fee = genesis.unconfirmedFee { throw fee }
     } catch {
       throw CtlFailure("\(file): \(error)")
     }

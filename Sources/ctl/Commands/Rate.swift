@@ -2,8 +2,8 @@
 //
 // Not here: what an order may pay at most (Engine).
 
+import Admin
 import Gateway
-import Glibc
 
 /// A commission rate.
 struct Rate {
@@ -12,8 +12,6 @@ struct Rate {
   /// As it was written.
   let text: String
 
-  /// 1 %. What is above it is seldom meant: 0.1% without its sign is 10 %.
-  private static let usualMax: Int64 = 1_000_000
   /// 10 %, above which a node refuses.
   private static let most: Int64 = 10_000_000
 
@@ -39,21 +37,9 @@ struct Rate {
   /// is left to the node to refuse.
   static func confirm(_ rates: [Rate], isMeant: Bool) throws(CtlFailure) {
     guard !isMeant, let highest = rates.max(by: { $0.units < $1.units }),
-      highest.units > usualMax, highest.units <= most
+      highest.units > Genesis.usualFeeMax, highest.units <= most
     else { return }
-    let fact = "'\(highest.text)' is a commission of \(highest.perCent) %"
-    guard isatty(STDIN_FILENO) == 1 else {
-      throw CtlFailure("\(fact), so nothing was changed: give --yes if it is meant")
-    }
-    print("\(fact). Is it meant? Type 'yes' to go on: ", terminator: "")
-    fflush(nil)
-    guard readLine() == "yes" else { throw CtlFailure("nothing was changed") }
-  }
-
-  /// Per cent without needless zeros.
-  private var perCent: String {
-    var text = Decimal.text(units, scale: 6, decimals: 6)
-    while text.hasSuffix("0") { text.removeLast() }
-    return text.hasSuffix(".") ? String(text.dropLast()) : text
+    try confirmOrFail(
+      "'\(highest.text)' is a commission of \(Genesis.percent(highest.units)) %")
   }
 }

@@ -1,0 +1,50 @@
+// Lists the settings that a node would run with, for `exnode config check`.
+//
+// Secrets are never settings themselves: only the names of their files appear.
+
+import Gateway
+
+extension NodeSettings {
+  /// One line per setting in the syntax of the configuration file, with the source of the value as a comment.
+  var effectiveLines: [String] {
+    SettingName.allCases.filter { $0 != .config }.map { name in
+      if let value = sources[name] { return "\(name.rawValue) = \(value.text)  # \(value.origin)" }
+      if let value = defaultValue(of: name) { return "\(name.rawValue) = \(value)  # default" }
+      let isRequired =
+        name == .dataDirectory || name == .adminTokenFile || (name == .id && !id.isReader)
+      return "# \(name.rawValue) is not set"
+        + (isRequired ? ": pass it when starting the node" : "")
+    }
+  }
+
+  /// Returns the value in effect for a setting that was not given; `nil` if it has none.
+  private func defaultValue(of name: SettingName) -> String? {
+    switch name {
+    case .clientListen: clientListen.description
+    case .peerListen: peerListen.description
+    case .adminListen: adminListen.description
+    case .logLevel: logs.level.rawValue
+    case .logFormat: "text"
+    case .slow: String(logs.slowMilliseconds)
+    case .requestWeight: String(EdgeSettings().weightPerMinute)
+    case .rawRequests: String(EdgeSettings().rawRequestsPer5Minutes)
+    case .connectionAttempts: String(limits.connectionAttemptsPer5Minutes)
+    case .connections: String(limits.connectionsPerAddress)
+    case .streamConnections: String(limits.streamConnectionsPerAddress)
+    case .streamMessages: String(limits.streamMessagesPerSecond)
+    case .outcomes: String(outcomesMax)
+    case .addedSyncDelay: String(addedSyncMicroseconds)
+    case .priority: String(priority)
+    case .lowSpace: String(lowSpaceMiB)
+    case .snapshotSpeed: String(snapshotMiBPerSecond)
+    case .clusterState: ClusterState.new.rawValue
+    case .eventDays: String(eventDays)
+    case .historyDays: String(history.days)
+    case .historyArchiveSize: history.archive == nil ? nil : String(history.archivedBytesMin >> 20)
+    case .web: "on"
+    case .webName: web.name
+    case .mailHeloName: mail?.server.heloName
+    default: nil
+    }
+  }
+}

@@ -1,0 +1,13 @@
+// Asks the operator to confirm a change that is probably a mistake.
+
+import Glibc
+
+/// Shows `warning` and waits for "yes" on a terminal. Without a terminal it fails, and the caller needs `--yes`.
+func confirmOrFail(_ warning: String) throws(CtlFailure) {
+  guard Terminal.isThere else {
+    throw CtlFailure("\(warning), so nothing was changed: give --yes if it is meant")
+  }
+  print("\(warning). Is it meant? Type 'yes' to go on: ", terminator: "")
+  fflush(nil)
+  guard readLine() == "yes" else { throw CtlFailure("nothing was changed") }
+}
