@@ -41,12 +41,17 @@ extension AdminContext {
       let id = seen.member.id
       guard let (news, heard) = status.news[id], status.time - heard < Self.newsLife else {
         throw .failure(
-          AdminFailure(409, "node \(id) has to run, or be no member: it must know the new secret"))
+          AdminFailure(
+            409,
+            "node \(id) has not reported which secrets it has: retry if a node was just restarted; "
+              + "otherwise start node \(id), or remove it from the cluster", code: "notReported"))
       }
       guard news.secrets.contains(secret) else {
         throw .failure(
           AdminFailure(
-            409, "node \(id) does not know the new secret: start it with --next-secret-file"))
+            409,
+            "node \(id) does not know the new secret, according to its last report: start it with "
+              + "--next-secret-file, or retry if you just did", code: "secretMissing"))
       }
     }
   }

@@ -24,6 +24,7 @@ struct NodePorts {
   private let addresses: AddressConnections
   /// `nil` without a mail server.
   let letters: Letters?
+  let secretCheck: SecretCheck
 
   /// Binds client, admin and peer port.
   ///
@@ -91,7 +92,8 @@ struct NodePorts {
     try bind("peer", settings.peerListen) { try peers.listen($0) }
     return NodePorts(
       clientServers: clientServers, adminServer: adminServer, admin: admin, peers: peers,
-      client: client, addresses: addresses, letters: letters)
+      client: client, addresses: addresses, letters: letters,
+      secretCheck: SecretCheck(Vault(known), secrets))
   }
 
   /// Takes what can be changed while the ports are open. What was counted stays.
@@ -177,11 +179,7 @@ struct NodePorts {
       return shared.catalog.withLock { $0.directory.secret }
     }
     let name = shared.catalog.withLock { $0.directory.secret }
-    guard name == .first || secrets.names.contains(name) else {
-      throw SettingError(
-        "API keys and logins were moved to another cluster secret, which is in neither "
-          + "--cluster-secret-file nor --next-secret-file")
-    }
+    if let problem = secrets.problem(withCurrent: name) { throw SettingError(problem) }
     return secrets
   }
 

@@ -92,7 +92,7 @@ final class NodeProcess: Sendable {
       shared: shared, loops: loops, feed: feed,
       watch: SpaceWatch(reserve: files.reserve, queues: queues, shared: shared),
       certificate: certificate, mail: (settings.mail, ports.letters),
-      history: (settings.history, archive))
+      history: (settings.history, archive), secretCheck: ports.secretCheck)
     queues.helper.post(.prepareSpare)
     for loop in loops { loop.startSweeping() }
     ports.admin.startTelling()
@@ -180,7 +180,7 @@ struct NodeThreads {
     peers: PeerNetwork,
     queues: NodeQueues, shared: NodeShared, loops: [LoopState], feed: StreamFeed, watch: SpaceWatch,
     certificate: CertificateWatch?, mail: (settings: MailSettings?, letters: Letters?),
-    history: (settings: HistorySettings, archive: ArchiveThreads)
+    history: (settings: HistorySettings, archive: ArchiveThreads), secretCheck: SecretCheck
   ) -> NodeThreads {
     let send: @Sendable ([Outgoing]) -> Void = { peers.send($0) }
     let (model, buffer) = (loaded.model, loaded.buffer)
@@ -190,7 +190,8 @@ struct NodeThreads {
     let disk = DiskThread(store: files.log, queues: queues, shared: shared, send: send)
     let publisher = PublisherThread(
       model: model, state: buffer, queues: queues, shared: shared, loops: loops,
-      streams: StreamPublisher(feed: feed, loops: loops), archive: history.archive)
+      streams: StreamPublisher(feed: feed, loops: loops), archive: history.archive,
+      secretCheck: secretCheck)
     let helper = HelperThread(
       store: files.log, state: files.state, queues: queues, shared: shared, loops: loops)
     let snapshots = SnapshotThread(

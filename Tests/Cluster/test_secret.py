@@ -1,13 +1,14 @@
 """The cluster's secret is changed node by node, under orders and logins, and the old one is taken away."""
 
-import json
+import re
 import secrets
+import shutil
 import signal
 
 import pytest
 from browser import PASSWORD, Browser, customer
-from castle import Cluster, Refused, until
-from test_exctl import exctl, refused
+from castle import Cluster, Refused, exchange, until
+from test_exctl import exctl, ok, refused
 from test_handover import Crowd
 
 
@@ -24,12 +25,14 @@ def restart(cluster, node, **flags):
 
 
 def reseal(cluster):
-    """What has moved. Members tell each other every second which secrets they know."""
-    def tried():
-        code, out, _ = exctl(cluster, "key", "reseal", "-o", "json")
-        return code == 0 and json.loads(out)
+    return ok(cluster, "key", "reseal")
 
-    return until(30, "the members do not know the new secret", tried)
+
+def new_secret(cluster):
+    file = cluster.folder / "new.secret"
+    file.write_text(secrets.token_hex(32))
+    file.chmod(0o600)
+    return file
 
 
 def log_in(cluster, name, node):
@@ -40,9 +43,7 @@ def log_in(cluster, name, node):
 
 
 def test_another_secret_takes_the_place_of_the_first(cluster):
-    new = cluster.folder / "new.secret"
-    new.write_text(secrets.token_hex(32))
-    new.chmod(0o600)
+    new = new_secret(cluster)
     browser = customer(cluster, "ada@example.com")
     made = cluster.customer("trader", USDT=1_000_000)
     with Crowd(cluster) as crowd:
@@ -73,3 +74,46 @@ def test_another_secret_takes_the_place_of_the_first(cluster):
     cluster.start(2)
     assert cluster.processes[2].wait(timeout=30) != 0
     assert "moved to another cluster secret" in cluster.log(2)
+    assert moved["secret"] in cluster.log(2)
+
+
+def test_a_restore_with_the_wrong_secret_is_not_ready_and_names_the_right_one():
+    def start_with_wrong_secret(words):
+        cluster.start(0, **{"--cluster-secret-file": wrong})
+        until(30, lambda: cluster.status(0), lambda: words in (cluster.status(0) or {}).get("reason", ""))
+        assert cluster.metrics(0)["castle_faults"] == 1
+        return exchange(cluster.admin_ports[0], "GET", "/health/ready")[0]
+
+    with Cluster(nodes=1) as cluster:
+        wrong = new_secret(cluster)
+        trader = cluster.customer("trader", USDT=1000)
+        ok(cluster, "snapshot", "save", "--to", str(cluster.folder / "backups"))
+        cluster.kill(0)
+        shutil.rmtree(cluster.folder / "node1")
+        code, _, err = exctl(cluster, "snapshot", "restore", str(cluster.folder / "backups"),
+                             "--data-dir", str(cluster.folder / "node1"), "--id", "1")
+        assert code == 0, err
+        assert start_with_wrong_secret("wrong cluster secret") == 503
+        needed = re.search(r"node 1 is not ready: .* need secret ([0-9a-f]{8})", exctl(cluster, "status")[1])[1]
+
+        # An exchange that went on without its secret stays in service, and still reports the fault.
+        cluster.customer("newcomer")
+        cluster.kill(0, signal.SIGTERM)
+        assert start_with_wrong_secret("missing cluster secret") == 200
+
+        restart(cluster, 0, **{"--next-secret-file": wrong})
+        assert cluster.told(0)["reason"] == ""
+        assert trader.balances()["USDT"][0] == "1000.00000000"
+        restart(cluster, 0)
+        assert reseal(cluster)["secret"] == needed
+
+
+def test_a_wrong_secret_is_found_in_logins_replayed_from_the_log_and_can_be_given_up():
+    with Cluster(nodes=1) as cluster:
+        cluster.admin("POST", "/admin/v1/people", {"name": "ann", "roles": ["admin"]})
+        cluster.kill(0)
+        cluster.start(0, **{"--cluster-secret-file": new_secret(cluster)})
+        cluster.wait_log(0, "wrong cluster secret")
+        assert not cluster.told(0)["ready"]
+        assert reseal(cluster)["lostPersons"] == [1]
+        cluster.wait_ready()

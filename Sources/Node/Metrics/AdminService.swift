@@ -110,7 +110,7 @@ final class AdminService: HTTPService {
 
   /// What the node knows of itself now.
   func status() -> NodeStatus {
-    let replica = shared.status.withLock { $0 }
+    let replica = replicaStatus()
     var status = NodeStatus(replica)
     status.clusterID = facts.clusterID
     status.genesisHash = facts.genesisHash
@@ -138,15 +138,26 @@ final class AdminService: HTTPService {
     return status
   }
 
+  /// Returns the replica's status, with the faults that the node detects outside the replica.
+  func replicaStatus() -> ReplicaStatus {
+    var replica = shared.status.withLock { $0 }
+    if let fault = shared.secretFault.withLock({ $0 }) { replica.faults.append(fault.description) }
+    return replica
+  }
+
   /// Whether this node serves clients, with the present market.
   func isReady(_ replica: ReplicaStatus) -> Bool {
-    replica.ready && obstacle == nil && shared.showsMarket.load(ordering: .relaxed)
+    // In this order: the publisher sets a secret fault before it shows the market.
+    replica.ready && shared.showsMarket.load(ordering: .acquiring) && obstacle == nil
   }
 
   /// Why this node serves nobody, though its replica may be well.
   private var obstacle: String? {
     if stopping.load(ordering: .relaxed) { return "this node is shutting down" }
     if shared.lacksSpace { return "the disk is full: free some space" }
+    if let fault = shared.secretFault.withLock({ $0 }), fault.preventsServing {
+      return fault.description
+    }
     return Restart.isDrained.load(ordering: .relaxed) ? "drained by an operator" : nil
   }
 

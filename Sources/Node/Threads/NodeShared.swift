@@ -26,6 +26,8 @@ final class NodeShared: Sendable {
   let storedIndex: Atomic<UInt64>
   /// This node has caught up: it shows the market. The publisher's, set after what it publishes.
   let showsMarket = Atomic<Bool>(false)
+  /// Set by the publisher while the state needs a cluster secret that this node lacks.
+  let secretFault = Mutex<SecretCheck.Fault?>(nil)
   /// What the disk can still take; all ones before the first look.
   let freeBytes = Atomic<UInt64>(.max)
   let spaceIsLow = Atomic<Bool>(false)

@@ -26,6 +26,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private let loops: [LoopState]
   private let archive: ArchiveThreads
   private var streams: StreamPublisher
+  private var secretCheck: SecretCheck
   /// What is to be done in this order, as soon as there is space.
   private var due = CircularBuffer<PublisherEvent>()
   /// The store has no space: nothing of `due` is done.
@@ -42,7 +43,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   init(
     model: ReadModel, state: StoreBuffer, queues: NodeQueues, shared: NodeShared,
-    loops: [LoopState], streams: StreamPublisher, archive: ArchiveThreads
+    loops: [LoopState], streams: StreamPublisher, archive: ArchiveThreads, secretCheck: SecretCheck
   ) {
     self.model = model
     self.state = state
@@ -51,6 +52,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     self.loops = loops
     self.streams = streams
     self.archive = archive
+    self.secretCheck = secretCheck
   }
 
   /// Runs until `.stop`; everything queued before it is stored first.
@@ -75,6 +77,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       try? wrongRow?.strike(state)
       shared.storedIndex.store(state.writtenIndex, ordering: .releasing)
       if let stored { queues.core.post(.stored(stored)) }
+      if stored != nil, shared.showsMarket.load(ordering: .relaxed) { checkSecret() }
       outgoing.publish(&streams, model)
       let end = stopping ? Int64.max : SystemClock.monotonic() + Self.answering
       answer(until: end, &outgoing)
@@ -122,8 +125,23 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   /// Begins or ends to show the market. What happened before a beginning is no news.
   private func show(_ isShown: Bool, _ updates: inout [MarketUpdate]) {
     updates.removeAll(keepingCapacity: true)
+    if isShown { checkSecret() }
     shared.showsMarket.store(isShown, ordering: .releasing)
     if !isShown { for loop in loops { loop.endStreams() } }
+  }
+
+  /// Runs only once the node has caught up, because earlier entries may use a secret that has since been replaced.
+  private func checkSecret() {
+    let fault: SecretCheck.Fault?
+    do {
+      fault = try secretCheck.update(model)
+    } catch {
+      if let failure = state.failure { Fatal.store(shared.log, failure) }
+      return
+    }
+    guard fault != shared.secretFault.withLock({ $0 }) else { return }
+    shared.secretFault.withLock { $0 = fault }
+    if let fault { shared.log.error("\(fault.description)") }
   }
 
   /// Remembers a query until the batches that came with it are stored. A full backlog refuses, as a full inbox does.

@@ -2,6 +2,8 @@
 
 import ArgumentParser
 import Gateway
+import Glibc
+import Remote
 
 struct KeyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -91,7 +93,8 @@ struct KeyCommand: ParsableCommand {
       var (key, person, moved) = (Int64(0), Int64(0), Int64(0))
       var lost: [String: [JSONValue]] = ["lostKeys": [], "lostPersons": []]
       while true {
-        let part = try client.send(
+        let part = try Self.send(
+          client,
           .post("keys/reseal") {
             $0.field("key", key)
             $0.field("person", person)
@@ -107,6 +110,20 @@ struct KeyCommand: ParsableCommand {
           .init("lostPersons", .array(lost["lostPersons"] ?? [])),
         ])
         return cluster.printing.show(answer) { Self.text(answer) }
+      }
+    }
+
+    /// Members report their secrets once a second, so the reports are missing or outdated just after a restart.
+    private static func send(_ client: AdminClient, _ call: AdminClient.Call) throws -> JSONValue {
+      let deadline = HTTPExchange.now() + 5
+      while true {
+        do throws(CtlFailure) {
+          return try client.send(call)
+        } catch {
+          let awaitsReport = error.refusal == "notReported" || error.refusal == "secretMissing"
+          guard awaitsReport, HTTPExchange.now() < deadline else { throw error }
+          usleep(250_000)
+        }
       }
     }
 
