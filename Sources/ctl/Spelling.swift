@@ -30,7 +30,6 @@ enum Spelling {
   }
 
   private static func names(of command: any ParsableCommand.Type) -> [String] {
-    let own = command.configuration.commandName ?? "\(command)".lowercased()
-    return [own] + command.configuration.aliases
+    [command._commandName] + command.configuration.aliases
   }
 }

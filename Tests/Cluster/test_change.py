@@ -5,7 +5,7 @@ import shutil
 import pytest
 
 from castle import Cluster
-from test_exctl import ok, refused
+from test_exctl import exctl, ok
 from test_handover import Crowd
 
 
@@ -81,5 +81,6 @@ def test_ids_of_the_gone_are_not_given_again(cluster):
     cluster.kill(new)
     shutil.rmtree(cluster.folder / "node4")
     cluster.start(new)
-    assert "id" in refused(cluster, "member", "add", "4", "--wait", "10")
+    code, _, err = exctl(cluster, "member", "add", "4", "--wait", "10")
+    assert code == 1 and "id" in err.splitlines()[-1], err
     assert standings(cluster) == {1: "voter", 2: "voter", 3: "voter"}

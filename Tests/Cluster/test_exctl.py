@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import subprocess
 import tarfile
 from base64 import b64encode
@@ -82,6 +83,35 @@ def test_a_node_is_drained_by_its_id_or_its_address(cluster):
     assert exctl(cluster, "health", "--wait", "30")[0] == DONE
     assert "which node?" in refused(cluster, "node", "drain", code=USAGE)
     assert "no such node: 77" in refused(cluster, "node", "drain", "77")
+
+
+def test_draining_the_last_ready_node_needs_a_confirmation(cluster):
+    own = f"http://127.0.0.1:{cluster.admin_ports[2]}"
+    try:
+        # With one URL, exctl learns of the other nodes from their status reports.
+        for node in ("1", "2"):
+            assert exctl(cluster, "node", "drain", node, urls=own)[0] == DONE
+        for urls in (own, None):
+            said = refused(cluster, "node", "drain", "3", urls=urls)
+            assert "node 3 is the last ready node" in said and "--yes" in said
+        assert cluster.told(2)["ready"]
+        assert ok(cluster, "node", "drain", "3", "--yes")["drained"]
+        assert not cluster.told(2)["ready"]
+    finally:
+        for node in ("1", "2", "3"):
+            ok(cluster, "node", "undrain", node)
+        cluster.wait_ready()
+
+
+def test_errors_name_their_cause(cluster):
+    client = f"http://127.0.0.1:{cluster.client_ports[0]}"
+    for words in (["status"], ["account", "list"], ["asset", "add", "NEW"]):
+        assert f"{client} is not an admin port" in refused(cluster, *words, urls=client)
+    assert "'exctl symbol cancel-only'?" in refused(cluster, "symbol", "cancelonly", "BTCUSDT", code=USAGE)
+    assert "needsTag requires a tagPattern" in refused(cluster, "network", "set", "BTC", "BTC", "needsTag=on")
+    assert "node 77 is not a member" in refused(cluster, "member", "replace", "77", "--with", "78", seconds=20)
+    code, _, err = exctl(cluster, "member", "replace", "3", "--with", "78", "--wait", "4")
+    assert code == FAILED and re.search("node 78 has not been heard from.*retrying for up to", err), err
 
 
 def test_each_node_tells_program_and_behaviour(cluster):

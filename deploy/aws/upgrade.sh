@@ -46,7 +46,8 @@ install="aws s3 cp --only-show-errors s3://$(read_output .upgrade.files)/$file /
   exctl health --wait 120"
 for id in $(printf '%s\n' "${ids[@]}" | grep -vx "$leader") "$leader"; do
   echo "node $id: $file"
-  on_node "$id" "exctl node drain $id"
+  # A single node has no other node to send its customers to.
+  ((${#ids[@]} == 1)) || on_node "$id" "exctl node drain $id"
   balancers "$id" deregister
   on_node "$id" "$install"
   balancers "$id" register

@@ -47,6 +47,10 @@ extension Coordinator {
           "this leader is about to hand over: try again", code: MembershipRefusal(.handingOver).code
         ))
     }
+    // Checked first, because exctl keeps retrying while the new node has not been heard from.
+    if case .replace(let old, _, _, _) = request, consensus.configuration?.member(old) == nil {
+      return answer(.refused(MembershipRefusal(.unknown(old))))
+    }
     if let refusal = versionRejection(to: request) { return answer(refusal) }
     let change: MembershipChange
     switch request {

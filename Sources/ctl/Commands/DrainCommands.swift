@@ -20,14 +20,9 @@ struct NodeOptions: ParsableArguments {
 
   @OptionGroup var cluster: ClusterOptions
 
-  /// Tells the node; returns its id.
-  func send(_ verb: String, _ client: AdminClient) throws -> Int64 {
-    let node = try id.map { Int64(clamping: $0) } ?? only(client)
-    _ = try client.send(.post("nodes/\(node)/\(verb)") { _ in })
-    return node
-  }
-
-  private func only(_ client: AdminClient) throws -> Int64 {
+  /// Returns the given id, or the id of the node at the only admin URL.
+  func resolve(_ client: AdminClient) throws -> Int64 {
+    if let id { return Int64(clamping: id) }
     guard client.urls.count == 1 else {
       throw ValidationError("which node? give its id: exctl status shows them")
     }
@@ -43,14 +38,23 @@ struct NodeDrain: ParsableCommand {
     commandName: "drain", abstract: "Let balancers send a node no more customers.",
     discussion: """
       /health/ready says 503, clients of WebSockets are told to look for another server, and another node leads. The \
-      node still answers who comes, and votes. It lasts until undrain or the node's next start.
+      node still answers who comes, and votes. It lasts until undrain or the node's next start. Draining the \
+      last ready node needs a confirmation.
       """)
   private static let handingOver = 5.0
+  /// Members send a status report every second.
+  private static let reportTimeout = 3.0
+  @Flag(help: "Drain the node even if no other node is ready.") var yes = false
   @OptionGroup var node: NodeOptions
 
   func run() throws {
     let client = try node.cluster.client()
-    let id = try node.send("drain", client)
+    let id = try node.resolve(client)
+    if !yes, try Self.isLastReady(id, client) {
+      try confirmOrFail(
+        "node \(id) is the last ready node, and load balancers would have no node for customers")
+    }
+    _ = try client.send(.post("nodes/\(id)/drain") { _ in })
     let end = HTTPExchange.now() + Self.handingOver
     var leads = true
     while leads, HTTPExchange.now() < end {
@@ -65,6 +69,35 @@ struct NodeDrain: ParsableCommand {
       "node \(id) is drained" + (leads ? "; it still leads, as no other node can" : "")
     }
   }
+
+  /// Returns whether node `id` is ready and no other member is.
+  private static func isLastReady(_ id: Int64, _ client: AdminClient) throws(CtlFailure) -> Bool {
+    let statuses = NodeRound(client).statuses
+    var ready = statuses.filter { $0["ready"] == .bool(true) }.compactMap { $0["id"]?.integer }
+    var known = statuses.compactMap { $0["id"]?.integer }
+    var start: Int64?
+    let deadline = HTTPExchange.now() + reportTimeout
+    // Members without an admin URL are known by their reports. Only new ones count: an older report may predate a
+    // drain that has just returned.
+    while ready.allSatisfy({ $0 == id }), HTTPExchange.now() < deadline {
+      let overview = try client.send(.get("nodes"))
+      let since = start ?? overview["time"]?.integer ?? 0
+      start = since
+      var isComplete = true
+      for member in overview["nodes"]?.elements ?? [] where member["connected"] == .bool(true) {
+        guard let number = member["id"]?.integer, !known.contains(number) else { continue }
+        guard (member["lastSeen"]?.integer ?? 0) > since else {
+          isComplete = false
+          continue
+        }
+        known.append(number)
+        if member["ready"] == .bool(true) { ready.append(number) }
+      }
+      if isComplete { break }
+      usleep(100_000)
+    }
+    return Set(ready) == [id]
+  }
 }
 
 struct NodeUndrain: ParsableCommand {
@@ -73,7 +106,9 @@ struct NodeUndrain: ParsableCommand {
   @OptionGroup var node: NodeOptions
 
   func run() throws {
-    let id = try node.send("undrain", try node.cluster.client())
+    let client = try node.cluster.client()
+    let id = try node.resolve(client)
+    _ = try client.send(.post("nodes/\(id)/undrain") { _ in })
     node.cluster.printing.show(
       .object([.init("id", .number("\(id)")), .init("drained", .bool(false))])
     ) { "node \(id) takes part again" }

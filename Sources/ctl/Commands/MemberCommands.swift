@@ -75,6 +75,9 @@ struct MemberOptions: ParsableArguments {
   ) throws {
     let client = try cluster.client()
     let end = HTTPExchange.now() + wait
+    // Most rejections pass within an election. After that the operator needs to know the reason for the wait.
+    let quietUntil = HTTPExchange.now() + 2
+    var reported: String?
     var answer: JSONValue
     while true {
       do throws(CtlFailure) {
@@ -82,6 +85,12 @@ struct MemberOptions: ParsableArguments {
         break
       } catch {
         guard Self.passes(error), HTTPExchange.now() < end else { throw error }
+        let reason = error.refusal ?? error.description
+        if HTTPExchange.now() > quietUntil, reason != reported {
+          reported = reason
+          let left = (end - HTTPExchange.now()).rounded(.up)
+          complain("exctl: \(error) (retrying for up to \(Int(min(left, 1e9))) s; see --wait)\n")
+        }
         usleep(100_000)
       }
     }

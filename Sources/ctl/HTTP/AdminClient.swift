@@ -164,6 +164,12 @@ struct AdminClient {
 
   private func failure(_ answer: HTTPAnswer, _ url: NodeURL) -> CtlFailure {
     let json = try? JSONValue.parse(answer.body)
+    // Every 404 of the admin port has an "error" field.
+    if answer.status == 404, json?["error"] == nil {
+      return CtlFailure(
+        "\(url) is not an admin port (HTTP status 404); it may be the client port: "
+          + "use the node's admin-listen address (port 7081 by default)")
+    }
     return CtlFailure(
       json?["error"]?.text ?? json?["msg"]?.text ?? "\(url): HTTP status \(answer.status)",
       refusal: json?["code"]?.text, passes: answer.status >= 502)

@@ -78,7 +78,7 @@ spec:
           lifecycle:
             # The services let go of the pod first: its port closes within two seconds of the stop.
             preStop:
-              exec: {command: [sh, -c, "exctl node drain --admin-urls http://127.0.0.1:7081; sleep 15"]}
+              exec: {command: [sh, -c, "exctl node drain --yes --admin-urls http://127.0.0.1:7081; sleep 15"]}
           resources:
             requests: {cpu: "1", memory: 2Gi}
             limits: {memory: 4Gi}
