@@ -10,6 +10,10 @@ def commands(folder):
     """The manual's shell blocks, with programs, folder and ports of this test."""
     text = (ROOT / "docs" / "OPERATOR.md").read_text()
     script = "\n".join(re.findall(r"```sh\n(.*?)```", text, re.S))
+    # The lines with the test wallet need an operator, so only their program is run.
+    wallets = re.findall(r"(\S*wallet\.py) chain", text)
+    assert wallets
+    script += "".join(f"\n{wallet} --help >/dev/null" for wallet in wallets)
     assert "$PWD/.build/release" in script and "data/manual" in script
     script = script.replace("$PWD/.build/release", str(BUILD)).replace("data/manual", str(folder))
     ports = free_ports(30)
