@@ -34,7 +34,7 @@ struct OutputOptions: ParsableArguments {
   /// Prints `value` as JSON, or `table` for people.
   func show(_ value: JSONValue, table: () -> String) {
     Self.hasShown = true
-    print(output == .json ? value.indented() : table())
+    print(output == .json ? value.indented() : table().printable)
   }
 
   /// Prints an object, one member a line in the table form.

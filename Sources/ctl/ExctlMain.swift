@@ -78,6 +78,6 @@ import Glibc
 
 /// Writes a line to standard error.
 func complain(_ line: String) {
-  let bytes = Array(line.utf8)
+  let bytes = Array(line.printable.utf8)
   _ = write(STDERR_FILENO, bytes, bytes.count)
 }

@@ -27,7 +27,7 @@ struct AuditCommand: ParsableCommand {
         last = AuditCommand.number(ofLast: lines) ?? last ?? 0
         let isPlain = cluster.printing.output == .json
         let shown = isPlain ? lines : Self.text(lines)
-        try writeAll(shown, to: STDOUT_FILENO, "standard output")
+        try writeLines(shown)
         guard follow else { return }
         if lines.isEmpty { usleep(EventPages.pause) }
       }
@@ -63,7 +63,7 @@ struct AuditCommand: ParsableCommand {
       while true {
         let lines = try client.answer(.get("audit?after=\(last)&limit=5000")).0.body
         guard let number = AuditCommand.number(ofLast: lines) else { return }
-        try writeAll(lines, to: STDOUT_FILENO, "standard output")
+        try writeLines(lines)
         last = number
       }
     }

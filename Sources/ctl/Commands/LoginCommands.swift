@@ -118,7 +118,7 @@ struct AcceptCommand: ParsableCommand {
       do {
         return try send(client, password, setup: shown["setup"]?.text, code: code)
       } catch let failure as CtlFailure where failure.refusal == "input" {
-        Terminal.write("\(failure)\n")
+        complain("\(failure)\n")
       }
     }
   }

@@ -258,7 +258,7 @@ struct ReportCommand: ParsableCommand {
         next = page.headers["x-castle-next"]
       }
       guard cluster.printing.output == .json else {
-        return try writeAll(table, to: STDOUT_FILENO, "standard output")
+        return try writeLines(table)
       }
       let text = JSONValue.string(String(decoding: table, as: UTF8.self))
       cluster.printing.show(.object([.init("statement", text)]))

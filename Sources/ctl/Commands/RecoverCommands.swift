@@ -102,7 +102,7 @@ struct RecoverCommand: ParsableCommand {
     /// What is to be read before the answer. With `-o json` standard output is for that alone.
     private func say(_ text: String) {
       if printing.output == .json { return complain(text) }
-      print(text, terminator: "")
+      print(text.printable, terminator: "")
       fflush(nil)
     }
 

@@ -27,7 +27,7 @@ struct EventsCommand: ParsableCommand {
       var pages = EventPages(client: client, place: try Self.place(from, client))
       while true {
         let lines = try pages.next()
-        try writeAll(lines, to: STDOUT_FILENO, "standard output")
+        try writeLines(lines)
         if lines.isEmpty {
           if once { return }
           usleep(EventPages.pause)

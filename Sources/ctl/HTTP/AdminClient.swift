@@ -73,7 +73,7 @@ struct AdminClient {
         guard Terminal.isThere else {
           throw CtlFailure("\(error) (--code)", refusal: error.refusal)
         }
-        if error.refusal == "used" { Terminal.write("\(error)\n") }
+        if error.refusal == "used" { complain("\(error)\n") }
         client.code = try Terminal.ask("Code")
       }
     }

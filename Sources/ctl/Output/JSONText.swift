@@ -31,7 +31,7 @@ extension JSONValue {
     case .null: "-"
     case .bool(let flag): flag ? "yes" : "no"
     case .number(let text): text
-    case .string(let text): text.isEmpty ? "-" : text
+    case .string(let text): text.isEmpty ? "-" : text.escapingControls()
     case .array(let values): values.isEmpty ? "-" : values.map(\.cell).joined(separator: ",")
     case .object(let fields): fields.map { "\($0.name)=\($0.value.cell)" }.joined(separator: " ")
     }
@@ -43,6 +43,6 @@ extension JSONValue {
   private static func quoted(_ text: String) -> String {
     var writer = JSONWriter()
     writer.string(text)
-    return String(decoding: writer.bytes, as: UTF8.self)
+    return String(decoding: writer.bytes, as: UTF8.self).escapingControls()
   }
 }
