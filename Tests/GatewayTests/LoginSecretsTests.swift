@@ -108,7 +108,11 @@ import Wire
   @Test(arguments: [
     ("short", "12 characters"), ("aaaaaaaaaaaaaaaa", "different"), ("1qaz2wsx3edc", "everybody"),
     ("QWERTYuiop123", "everybody"), ("Ada.Lovelace-1815", "your name"),
-    (String(repeating: "abcdefgh", count: 40), "256 bytes"),
+    (String(repeating: "abcdefgh", count: 40), "256 bytes"), ("Password123!", "common word"),
+    ("P@ssw0rd2026!", "common word"), ("2026Sunshine!!", "common word"),
+    ("Welcome1Welcome1", "common word"), ("dragondragon7", "common word"),
+    ("$unshine123456789", "common word"), ("123456789012!", "pattern"),
+    ("Bitcoin#2026", "common word"),
   ])
   func `bad passwords are refused in a sentence`(password: String, reason: String) throws {
     let name = try #require(LoginName("ada.lovelace@example.com"))
@@ -118,6 +122,7 @@ import Wire
 
   @Test(arguments: [
     "correct horse, 7 batteries", "пароль из слов", "  blanks count  ", "日本語のパスワードです。",
+    "dragon#8274019365", "830572946158", "Tr0ub4dor&3xyz", "my password is long",
   ])
   func `long ones are taken`(password: String) throws {
     let name = try #require(LoginName("ada@example.com"))

@@ -12,6 +12,8 @@ public enum PasswordRules {
   public static let shortest = (customer: 12, operator: 15)
   public static let bytesMax = 256
   private static let differentMin = 5
+  /// The fewest freely chosen digits and signs that make a common word acceptable.
+  private static let choicesMin = 8
 
   /// What is wrong with it, as a sentence; `nil` if it can be taken.
   public static func objection(
@@ -27,7 +29,43 @@ public enum PasswordRules {
       return "The password must have \(differentMin) different characters or more."
     }
     if let name, contains(plain, name) { return "The password must not contain your name." }
-    return isCommon(plain) ? "This password is known to everybody. Choose another one." : nil
+    if isCommon(Array(plain.utf8)) {
+      return "This password is known to everybody. Choose another one."
+    }
+    guard isPredictable(repeatedUnit(of: Array(plain.utf8))) else { return nil }
+    return
+      "This password is a common word or pattern with few additions. Use several unrelated words."
+  }
+
+  /// Returns whether the text is a common word or password, or nothing, between a few digits and signs.
+  private static func isPredictable(_ text: [UInt8]) -> Bool {
+    let isAddition: (UInt8) -> Bool = { $0 < 0x80 && !(0x61...0x7A).contains($0) }
+    let (leading, trailing) = (
+      text.prefix(while: isAddition).count, text.reversed().prefix(while: isAddition).count
+    )
+    if leading == text.count { return choices(in: text[...]) < choicesMin }
+    // A digit or sign next to the word may also stand for one of its letters.
+    for start in max(0, leading - 2)...leading {
+      for end in (text.count - trailing)...min(text.count, text.count - trailing + 2)
+      where choices(in: text[..<start]) + choices(in: text[end...]) < choicesMin {
+        let word = Array(text[start..<end])
+        if CommonWords.contains(repeatedUnit(of: word)) || isCommon(word) { return true }
+      }
+    }
+    return false
+  }
+
+  /// Counts the characters that neither repeat nor continue the previous one: `123456!!` has two.
+  private static func choices(in text: ArraySlice<UInt8>) -> Int {
+    min(text.count, 1) + zip(text, text.dropFirst()).count { abs(Int($0) - Int($1)) > 1 }
+  }
+
+  /// Returns the shortest text of which `text` is a whole number of repetitions.
+  private static func repeatedUnit(of text: [UInt8]) -> [UInt8] {
+    let length = (1...max(1, text.count)).first {
+      text.count.isMultiple(of: $0) && text.dropFirst($0).elementsEqual(text.dropLast($0))
+    }
+    return Array(text.prefix(length ?? text.count))
   }
 
   /// Of a mail address what stands before the `@` counts; names of three letters are in many words.
@@ -36,8 +74,8 @@ public enum PasswordRules {
     return own.count >= 4 && password.contains(own)
   }
 
-  private static func isCommon(_ password: String) -> Bool {
-    let mark = SHA256.of(password.utf8).prefix(4).reduce(0 as UInt32) { $0 << 8 | UInt32($1) }
+  private static func isCommon(_ password: [UInt8]) -> Bool {
+    let mark = SHA256.of(password).prefix(4).reduce(0 as UInt32) { $0 << 8 | UInt32($1) }
     return common.contains(mark)
   }
 
