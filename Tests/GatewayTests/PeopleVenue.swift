@@ -74,7 +74,7 @@ final class PeopleVenue {
       api.handle(
         request, catalog: venue.model.catalog, secrets: venue.secrets, time: venue.time,
         limiter: &limiter, tries: &tries, isRetry: isRetry))
-    #expect(response.headers.contains { $0 == ("Cache-Control", "no-store") })
+    #expect(HTTPResponse(response).header("Cache-Control") == "no-store")
     browser.take(response)
     return response
   }

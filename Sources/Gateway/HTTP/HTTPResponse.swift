@@ -15,14 +15,16 @@ public struct HTTPResponse: Sendable {
     self.body = body
   }
 
-  /// `answer` with its headers.
+  /// Wraps an API response. All of them forbid caching and type sniffing, so that no private route can be missed.
   public init(_ answer: Response) {
     status = answer.status
     body = answer.body
     headers = []
     // All that an answer to an order has: the array never grows.
-    headers.reserveCapacity(6)
+    headers.reserveCapacity(8)
     headers.append(("Content-Type", answer.type))
+    headers.append(("Cache-Control", "no-store"))
+    headers.append(("X-Content-Type-Options", "nosniff"))
     if let seconds = answer.retryAfter { headers.append(("Retry-After", String(seconds))) }
     if let counts = answer.counts {
       headers.append(("X-MBX-ORDER-COUNT-10S", String(counts.in10Seconds)))

@@ -1,7 +1,7 @@
 // PeopleAPI: `/castle/v1/`, the exchange's own interface for its page: logins, and what belongs to a person.
 //
 // Invariants: API keys do not count here, so a stolen one touches no login; each read looks at the session again after
-// a read index; nothing that is answered is stored by a browser.
+// a read index.
 // Not here: trading, which the page does over `/api/v3` with the same cookie (CallFrame).
 
 import Market
@@ -55,15 +55,6 @@ public struct PeopleAPI: Sendable {
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, time: Int64,
     limiter: inout RateLimiter, tries: inout RateLimiter, isRetry: Bool
   ) -> Action {
-    action(
-      request, catalog, secrets, time, limiter: &limiter, tries: &tries, isRetry: isRetry
-    ).answering(PrivateAnswer.unstored)
-  }
-
-  private func action(
-    _ request: HTTPRequest, _ catalog: Catalog, _ secrets: SecretBox, _ time: Int64,
-    limiter: inout RateLimiter, tries: inout RateLimiter, isRetry: Bool
-  ) -> Action {
     let address = request.address.group
     let route = PeopleRoute(request.method, request.path.dropFirst(Self.prefix.count))
     do throws(APIError) {
@@ -88,16 +79,6 @@ public struct PeopleAPI: Sendable {
     } catch {
       return PeopleSteps.fail(error)
     }
-  }
-}
-
-/// Answers that belong to one person.
-enum PrivateAnswer {
-  /// No browser and no proxy keeps it.
-  static let unstored: @Sendable (Response) -> Response = { response in
-    var response = response
-    response.headers.append(("Cache-Control", "no-store"))
-    return response
   }
 }
 
