@@ -10,6 +10,7 @@ import time
 import pytest
 
 from castle import Cluster, Refused, Unanswered, Worker, until
+from raw_socket import RawSocket, signed
 from test_handover import FUNDS, Crowd
 
 LIMITS = ["--request-weight-per-minute", "10000000"]
@@ -191,6 +192,18 @@ def test_a_leader_that_is_cut_off_steps_down_and_the_others_go_on(cut_cluster):
         cuts.heal()
         cluster.wait_ready()
         until(30, "it serves no more", lambda: witness.reads > before + 5)
+
+
+def test_a_node_that_is_cut_off_closes_private_streams_and_keeps_public_ones(cut_cluster):
+    cluster, cuts = cut_cluster
+    bot, node = cluster.customer("listener"), (cluster.leader() + 1) % 3
+    port = cluster.client_ports[node]
+    with RawSocket(port) as private, RawSocket(port, "/ws/btcusdt@trade") as public:
+        private.ask("userDataStream.subscribe.signature", **signed(bot))
+        assert private.answer()["status"] == 200
+        cuts.cut(node, *(other for other in range(3) if other != node))
+        assert private.end()[0] == 1013
+        assert public.market("LIST_SUBSCRIPTIONS")["result"] == ["btcusdt@trade"]
 
 
 def test_two_followers_that_do_not_hear_each_other_disturb_nobody(cut_cluster):

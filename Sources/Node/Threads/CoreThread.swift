@@ -325,6 +325,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private func showStatus(_ now: Moment) {
     let status = coordinator.status(now)
     shared.setClusterTime(status.clock.time, at: now.monotonic)
+    if status.leader != nil { shared.leaderKnownAt.store(now.monotonic, ordering: .relaxed) }
     if status.faults != lastFaults {
       for fault in status.faults where !lastFaults.contains(fault) {
         shared.log.warning("\(fault)")

@@ -28,6 +28,8 @@ final class NodeShared: Sendable {
   let showsMarket = Atomic<Bool>(false)
   /// Set by the publisher while the state needs a cluster secret that this node lacks.
   let secretFault = Mutex<SecretCheck.Fault?>(nil)
+  /// When this node last knew a leader, on the monotonic clock.
+  let leaderKnownAt = Atomic<Int64>(SystemClock.monotonic())
   /// What the disk can still take; all ones before the first look.
   let freeBytes = Atomic<UInt64>(.max)
   let spaceIsLow = Atomic<Bool>(false)

@@ -47,11 +47,13 @@ public struct UserDataFollowers: Sendable {
     counts[account] = own.units.isEmpty ? nil : own
   }
 
-  /// Renders the events of a run for everybody who listens, in their order.
+  /// Renders the events of a run for everybody who listens, in their order. `revoke` is called at the position of each
+  /// revocation that may concern a listener.
   ///
   /// - Complexity: O(events), plus what is told, however many accounts are listened to.
   public func render(
-    _ events: EventBatch, _ catalog: Catalog, deliver: @escaping (StreamMessage) -> Void
+    _ events: EventBatch, _ catalog: Catalog, deliver: @escaping (StreamMessage) -> Void,
+    revoke: @escaping (Revocation) -> Void = { _ in }
   ) {
     let counts = counts
     var renderer = UserDataRenderer(
@@ -62,6 +64,7 @@ public struct UserDataFollowers: Sendable {
             key: StreamKey(account: message.account, unit: message.unit), payload: message.json,
             number: message.number))
       })
+    renderer.revoke = revoke
     for position in events.entries.indices {
       let entry = events.entries[position]
       renderer.render(index: entry.index, stamp: entry.stamp, events.events(of: position))

@@ -33,8 +33,32 @@ public struct UserDataPermit: Equatable, Sendable {
   public func holds(_ catalog: Catalog, at time: Int64) -> Bool {
     guard time < end, let key = catalog.directory.credential(key), key.isLiving(at: time)
     else { return false }
-    guard case .listenKey = origin else { return true }
-    return end - ListenKey.life > key.listensAfter
+    return !isEnded(by: Revocation(key))
+  }
+
+  /// Returns whether a revocation applies to this permit.
+  public func isEnded(by revocation: Revocation) -> Bool {
+    guard revocation.key == key else { return false }
+    guard let until = revocation.listenKeysUntil else { return true }
+    guard case .listenKey = origin else { return false }
+    return end - ListenKey.life <= until
+  }
+}
+
+/// The end of an API key, of a session, or of some listen keys of an API key.
+public struct Revocation: Equatable, Sendable {
+  let key: KeyID
+  /// If set, only listen keys issued up to this time have ended.
+  let listenKeysUntil: Int64?
+
+  init(session: KeyID) {
+    key = session
+    listenKeysUntil = nil
+  }
+
+  init(_ key: KeyInfo) {
+    self.key = key.id
+    listenKeysUntil = key.revoked ? nil : key.listensAfter
   }
 }
 

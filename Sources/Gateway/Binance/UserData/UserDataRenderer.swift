@@ -29,6 +29,8 @@ public struct UserDataRenderer {
   /// The units in which an account is to be told; empty: it is not.
   private let units: (AccountID) -> [TimeUnit]
   private let deliver: (UserDataMessage) -> Void
+  /// Receives revocations, in log order with the messages.
+  var revoke: (Revocation) -> Void = { _ in }
 
   private var stamp: Int64 = 0
   /// Balances that the running command changed.
@@ -56,6 +58,7 @@ public struct UserDataRenderer {
         var isWanted = false
         event.forEachAccount { if !units($0).isEmpty { isWanted = true } }
         if isWanted { tell(event, number) }
+        if case .people(.sessionEnded(let id)) = event { revoke(Revocation(session: id)) }
       }
       number.ordinal += event.numbers
     }
@@ -84,6 +87,7 @@ public struct UserDataRenderer {
       if match.makerQuantity > 0 {
         report(ExecutionReport(match.maker, .prevented(match, isMaker: true)), number.next)
       }
+    case .keyChanged(let key): revoke(Revocation(key))
     case .listChanged(let list): tell(list, number)
     case .fundsMoved(let funds):
       tell(funds.account, "balanceUpdate", funds.asset, funds.amount, number)

@@ -133,6 +133,21 @@ public struct WebSocketAPISession: Sendable {
     return json.bytes
   }
 
+  /// Ends a logon whose key was revoked or has expired, and returns Binance's notice of that.
+  public mutating func revokeLogon() -> [UInt8] {
+    logon = nil
+    let error = Response.error(.notLoggedOn)
+    var json = JSONWriter(capacity: 160)
+    json.object {
+      $0.key("id")
+      $0.null()
+      $0.field("status", error.status)
+      $0.key("error")
+      $0.raw(error.body)
+    }
+    return json.bytes
+  }
+
   /// What the connection is told before its server ends. `time`: microseconds since 1970.
   public func shutdownNotice(at time: Int64) -> [UInt8] {
     .init("{\"event\":{\"e\":\"serverShutdown\",\"E\":\(unit.print(time))}}".utf8)

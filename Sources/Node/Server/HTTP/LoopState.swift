@@ -205,17 +205,20 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
 
   /// Hands user data to its subscribers on this loop, in one order with the answers: pages of the past tell what is
   /// left out before them. Where too much waits for the loop already, their connections end. Any thread.
-  func deliver(_ messages: [StreamMessage]) {
-    let bytes = messages.reduce(0) { $0 + $1.payload.count }
+  func deliver(_ batch: UserDataBatch) {
+    let bytes = batch.messages.reduce(0) { $0 + $1.payload.count }
     let waiting = userDataBytes.wrappingAdd(bytes, ordering: .relaxed).newValue
     guard waiting <= StreamQueue.bytesMax else {
       userDataBytes.wrappingSubtract(bytes, ordering: .relaxed)
-      let lost = Set(messages.map(\.key))
-      return loop.execute { [self] in self.streams.cut(lost) }
+      let (lost, revocations) = (Set(batch.messages.map(\.key)), batch.revocations)
+      return loop.execute { [self] in
+        self.streams.cut(lost)
+        for (_, revocation) in revocations { self.streams.revoke(revocation) }
+      }
     }
     loop.execute { [self] in
       self.userDataBytes.wrappingSubtract(bytes, ordering: .relaxed)
-      self.streams.deliver(messages)
+      self.streams.deliver(userData: batch)
       self.flushDirty()
     }
   }

@@ -116,7 +116,7 @@ final class StreamHub {
   }
 
   /// Sends each message to its subscribers; their loop flushes each of them once.
-  func deliver(_ messages: [StreamMessage]) {
+  func deliver(_ messages: some Sequence<StreamMessage>) {
     for message in messages {
       guard let all = subscribers[message.key] else { continue }
       let frames = StreamFrames(message)
@@ -126,6 +126,24 @@ final class StreamHub {
         }
       }
       metrics.streams.messages.add(UInt64(all.count))
+    }
+  }
+
+  /// Sends user data, and ends each revoked subscription before any message that follows its revocation in the log.
+  func deliver(userData batch: UserDataBatch) {
+    var sent = 0
+    for (position, revocation) in batch.revocations {
+      deliver(batch.messages[sent..<position])
+      sent = position
+      revoke(revocation)
+    }
+    deliver(batch.messages[sent...])
+  }
+
+  /// Ends the subscriptions that depend on a revoked key or session. O(connections).
+  func revoke(_ revocation: Revocation) {
+    for connection in connections.values {
+      connection.session.users.revoke(revocation, on: connection)
     }
   }
 

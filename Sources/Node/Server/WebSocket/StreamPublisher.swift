@@ -6,6 +6,13 @@ import Gateway
 import Market
 import Schema
 
+/// The user data of an applied batch.
+struct UserDataBatch: Sendable {
+  var messages: [StreamMessage] = []
+  /// In log order, each with the number of messages that precede it.
+  var revocations: [(position: Int, revocation: Revocation)] = []
+}
+
 /// The publisher thread's end of the streams.
 struct StreamPublisher {
   private let feed: StreamFeed
@@ -34,10 +41,12 @@ struct StreamPublisher {
     guard feed.count > 0 else { return }
     takeChanges()
     guard !followers.isEmpty else { return }
-    var messages: [StreamMessage] = []
-    followers.render(events, catalog) { messages.append($0) }
-    guard !messages.isEmpty else { return }
-    for loop in loops { loop.deliver(messages) }
+    var batch = UserDataBatch()
+    followers.render(
+      events, catalog, deliver: { batch.messages.append($0) },
+      revoke: { batch.revocations.append((batch.messages.count, $0)) })
+    guard !batch.messages.isEmpty || !batch.revocations.isEmpty else { return }
+    for loop in loops { loop.deliver(batch) }
   }
 
   private mutating func takeChanges() {

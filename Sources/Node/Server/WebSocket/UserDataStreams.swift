@@ -1,7 +1,8 @@
 // UserDataStreams: the accounts whose events one WebSocket connection gets.
 //
 // Invariants: an account is listened to once; who asks for what is past gets it page by page, and what happens only
-// when those have caught up; a stream that no permit carries any more ends, with a word, on every node.
+// when those have caught up; a stream ends with a notice when its last permit does, and gets no event that follows the
+// revocation in the log.
 // Not here: what is told (Gateway's UserDataRenderer), who may listen (the sessions).
 
 import Gateway
@@ -24,6 +25,10 @@ final class UserDataStreams {
 
   /// Numbers of pages, among those of the session's own requests.
   static let firstPage: UInt64 = 1 << 63
+
+  /// How long subscriptions outlast the leader, in microseconds. With the election timeout and the sweep interval, a
+  /// node that is cut off closes them within 10 s.
+  private static let leaderlessTimeout: Int64 = 7_000_000
 
   private let runner: ActionRunner
   private let shared: NodeShared
@@ -54,6 +59,8 @@ final class UserDataStreams {
     next = number + 1
     // Before the first page is read, so that nothing falls between them.
     guard connection.subscribe(subscription.streamKey) else { return false }
+    // Revocations are published only for subscribed accounts, so one may have been missed since the caller's check.
+    revokeEnded([number], on: connection)
     ask(number, on: connection)
     return true
   }
@@ -96,6 +103,17 @@ final class UserDataStreams {
     }
   }
 
+  /// Takes back the permits that a revocation ends.
+  func revoke(_ revocation: Revocation, on connection: WebSocketConnection) {
+    if !listeners.isEmpty { revoke(on: connection) { $0.isEnded(by: revocation) } }
+  }
+
+  private func revokeEnded(_ some: [Int], on connection: WebSocketConnection) {
+    let catalog = shared.catalog.withLock { $0 }
+    let time = shared.clusterTime
+    revoke(some, on: connection) { !$0.holds(catalog, at: time) }
+  }
+
   /// The text of a live message; `nil` if it is not to be sent: pages tell it, or have told it.
   func text(of message: StreamMessage, on connection: WebSocketConnection) -> [UInt8]? {
     guard let event = message.number,
@@ -108,9 +126,12 @@ final class UserDataStreams {
   /// Ends what is no longer allowed, and asks for pages that a slow client kept waiting.
   func sweep(on connection: WebSocketConnection) {
     if listeners.isEmpty { return }
-    let catalog = shared.catalog.withLock { $0 }
-    let time = shared.clusterTime
-    revoke(on: connection) { !$0.holds(catalog, at: time) }
+    // Without a leader this node cannot learn of revocations.
+    let leaderless = SystemClock.monotonic() - shared.leaderKnownAt.load(ordering: .relaxed)
+    guard leaderless < Self.leaderlessTimeout else {
+      return connection.close(CloseCode.tryAgainLater, "This server is cut off from its cluster")
+    }
+    revokeEnded(numbers, on: connection)
     for number in numbers { ask(number, on: connection) }
   }
 

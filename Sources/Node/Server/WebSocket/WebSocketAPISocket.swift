@@ -11,7 +11,7 @@ import Schema
 final class WebSocketAPISocket: WebSocketSession {
   private var session: WebSocketAPISession
   private let client: ClientService
-  private let users: UserDataStreams
+  let users: UserDataStreams
   /// Where requests are written down: of those that are not answered, by number.
   private var notes: [UInt64: AccessNote] = [:]
 
@@ -29,11 +29,21 @@ final class WebSocketAPISocket: WebSocketSession {
 
   func receive(_ text: [UInt8], on connection: WebSocketConnection) {
     let request = WebSocketRequest(text)
+    // Taken first, so that a request under a revoked logon fails with -2015 and not as one without a key.
+    let sender = session.sender
+    checkLogon(on: connection)
     let number = session.begin(request)
     if connection.loop.requests.isOn { notes[number] = note(request) }
     let reply = ReplySlot(
       connection: connection, number: number, times: connection.loop.metrics.requestTimes)
-    client.handle(request, of: session.sender, reply, on: connection.loop)
+    client.handle(request, of: sender, reply, on: connection.loop)
+  }
+
+  /// Ends the logon if its key is no longer valid. As at Binance, the client learns of it with its next request.
+  private func checkLogon(on connection: WebSocketConnection) {
+    guard let apiKey = session.sender.apiKey, client.key(of: .key(apiKey)) == nil else { return }
+    users.revoke(on: connection) { $0.origin == .logon }
+    connection.send(session.revokeLogon())
   }
 
   /// A line like those of HTTP: the method is the message's, the path that of the connection.
@@ -50,6 +60,8 @@ final class WebSocketAPISocket: WebSocketSession {
 
   func answer(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection) {
     if number >= UserDataStreams.firstPage { return users.take(answer, number, on: connection) }
+    // This node may have applied the revocation only while the request waited for the log.
+    if answer.status == 401 { checkLogon(on: connection) }
     var answer = answer
     if answer.status == 200, let request = session.userData(number) {
       answer = client.answer(request, users, unit: session.sender.unit, on: connection)

@@ -10,6 +10,8 @@ import Schema
 protocol WebSocketSession: AnyObject {
   /// The streams that the connection waits for now.
   var keys: [StreamKey] { get }
+  /// The connection's user data subscriptions.
+  var users: UserDataStreams { get }
   /// True while no further message can be taken.
   var isFull: Bool { get }
   /// True while a request waits for its answer.
@@ -56,7 +58,7 @@ final class StreamFrames {
 /// A connection to the market streams.
 final class MarketStreams: WebSocketSession {
   private var session: StreamSession
-  private let users: UserDataStreams
+  let users: UserDataStreams
   private let client: ClientService
   private let address: ClientAddress
 
