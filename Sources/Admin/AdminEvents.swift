@@ -175,6 +175,8 @@ extension AdminContext {
       // Events are carried far, and whoever has a whole API key may ask for a listen key.
       var shown = key
       shown.apiKey = String(key.apiKey.prefix(8)) + "..."
+      // Only erasure changes a key's terms, and past events must not reveal the erased label and addresses.
+      shown.terms = catalog.directory.key(key.id)?.terms ?? key.terms
       write(shown, to: &w)
     default: return
     }

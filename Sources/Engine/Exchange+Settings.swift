@@ -45,6 +45,9 @@ extension Exchange {
     guard set.version >= settings.behaviour, set.version <= newestBehaviour else {
       throw .levelRefused
     }
+    if !isAt(Behaviour.accountRecovery), set.version >= Behaviour.accountRecovery {
+      eraseKeysOfErasedPersons(&events)
+    }
     var new = settings
     new.behaviour = set.version
     return change(new, &events)

@@ -20,6 +20,12 @@ extension ReadModel {
     }
   }
 
+  /// Returns the number of attempts counted under a subject and the time of the last one; `nil` if there are none.
+  public func attempts(_ subject: ShortHash) throws -> (count: UInt32, last: Int64)? {
+    guard let value = try rows.row(RowKeys.attempt(subject)) else { return nil }
+    return try EngineRows.decodeAttempts(value: value)
+  }
+
   /// The commands that wait for others to agree, oldest first; some may have ended.
   public func proposals() throws -> [Proposal] {
     try rows.collect(prefix: EngineRows.proposalPrefix, EngineRows.decodeProposal)

@@ -96,8 +96,11 @@ def test_a_new_address_waits_for_a_day_and_no_key_can_enter_one(cluster, clock):
 
 def test_a_new_password_holds_money_back_for_a_day(cluster, clock):
     dora = Owner(cluster, "dora", clock)
-    program, password = dora.program(), "another horse, 8 batteries"
+    revoked, password = dora.program(), "another horse, 8 batteries"
     dora.send("POST", "password", {"current": PASSWORD, "new": password, "code": dora.app.code()})
+    with pytest.raises(Refused, match="-2015"):
+        send(revoked, clock, "withdraw/apply", coin="BTC", address=COLD, amount="1")
+    program = dora.program()
     assert 86_000 < dora.send("GET", "me", node=1)["heldUntil"] / 1e6 - clock.time() <= 86_401
     code, sentence = refusal(lambda: dora.withdraw("1", 2))
     assert code == "held" and sentence.endswith(" UTC, because login details were changed.")

@@ -30,6 +30,9 @@ struct NaivePeople {
   /// Lines of the trail.
   var records: UInt64 = 0
   var accounts: [AccountID]
+  var behaviour = Behaviour.people
+  /// The account of each living key that can withdraw.
+  var withdrawalKeys: [AccountID] = []
 
   /// The answer; `nil`: refused, and nothing changed.
   mutating func apply(_ command: Command, _ key: KeyID, _ stamp: Int64) -> Reply? {
@@ -69,7 +72,14 @@ struct NaivePeople {
     }
     if let proof {
       guard let prover else { throw Refused() }
-      try checkProof(proof, persons[prover], stamp)
+      if case .people(.setCredentials(let set)) = command, case .factor = set.change,
+        set.confirmedStep != 0, proof.factor == .password
+      {
+        // The start of the setup consumed the old factor's code.
+        try check(proof.version == persons[prover].version)
+      } else {
+        try checkProof(proof, persons[prover], stamp)
+      }
     }
     let reply = try carryOut(command, key, actor, stamp)
     if let proof, let prover {
@@ -202,6 +212,14 @@ struct NaivePeople {
     persons[at].heldUntil = max(persons[at].heldUntil, stamp + hours * Self.hour)
   }
 
+  /// Each revoked key gets an audit record.
+  private mutating func revokeWithdrawalKeys(_ at: Int) {
+    guard behaviour >= Behaviour.accountRecovery else { return }
+    let account = persons[at].account
+    records += UInt64(withdrawalKeys.count { $0 == account })
+    withdrawalKeys.removeAll { $0 == account }
+  }
+
   // MARK: What is done
 
   private mutating func carryOut(
@@ -221,6 +239,11 @@ struct NaivePeople {
         try check(
           persons[actor].account == create.account && persons[actor].state == .active
             && persons[actor].keysToday <= 10)
+      }
+      if create.permissions.contains(.withdraw) {
+        // The accounts of the set-up can only trade.
+        try check(!accounts.prefix(3).contains(create.account))
+        withdrawalKeys.append(create.account)
       }
       return .key(.admin)
     case .people(let command): return try carryOut(command, key, actor, stamp)
@@ -268,6 +291,9 @@ struct NaivePeople {
       erased.keysToday = persons[at].keysToday
       erased.isWatched = persons[at].isWatched
       persons[at] = erased
+      if behaviour >= Behaviour.accountRecovery {
+        withdrawalKeys.removeAll { $0 == erased.account }
+      }
     case .setPolicy(let new):
       if new.requiresPeople, new != policy {
         try check(able.contains { $0.roles.contains(.admin) } && able.count > Int(new.others))
@@ -340,6 +366,7 @@ struct NaivePeople {
     }
     try checkProof(open.proof, person, stamp)
     use(open.proof, at, stamp)
+    if case .recovery = open.proof.factor { revokeWithdrawalKeys(at) }
     if open.proof.factor != .password, person.factorEnds > stamp { persons[at].factorEnds = 0 }
     tries[open.subject] = nil
     // Those that ran out go now or later; nobody can tell the difference from outside.
@@ -363,7 +390,9 @@ struct NaivePeople {
     try check(actor == nil || actor == at)
     let old = persons[at]
     try check([.active, .pending, .invited].contains(old.state) && set.version == old.version)
+    try check(set.confirmedStep == 0 || behaviour >= Behaviour.accountRecovery)
     persons[at].version += 1
+    defer { persons[at].lastStep = max(persons[at].lastStep, set.confirmedStep) }
     switch set.change {
     case .password(let secrets):
       try check(secrets.verifier != [])
@@ -385,6 +414,7 @@ struct NaivePeople {
         persons[at].state = .active
       } else {
         hold(at, key == .edge ? 72 : 24, stamp)
+        revokeWithdrawalKeys(at)
       }
     case .factor(let secrets):
       try check(old.roles.isEmpty || secrets.factor != [])
@@ -422,6 +452,9 @@ struct NaivePeople {
       }
       if isOwn, state == .closed { try check(isEmpty(old)) }
       persons[at].state = state
+      if state != old.state, state == .locked || old.state == .locked && state == .active {
+        revokeWithdrawalKeys(at)
+      }
       if state == .closed, old.state != .closed {
         persons[at].closedOn = UInt16(stamp / (24 * Self.hour))
       }
@@ -443,6 +476,7 @@ struct NaivePeople {
       try check(!ends || (old.hasFactor && !isOwn))
       persons[at].factorEnds = ends ? stamp + 24 * Self.hour : 0
       if ends { hold(at, 96, stamp) }
+      if persons[at].factorEnds > old.factorEnds { revokeWithdrawalKeys(at) }
     }
   }
 }

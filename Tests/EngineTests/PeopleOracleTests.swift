@@ -54,7 +54,7 @@ struct RandomPeople {
       : Proof(version: version, factor: .recovery(UInt8(random.pick(0...7))))
   }
 
-  private mutating func change(_ person: Person) -> SetCredentials {
+  private mutating func change(_ person: Person, _ stamp: Int64) -> SetCredentials {
     let change: SetCredentials.Change
     switch random.pick(0...5) {
     case 0...1: change = .password(secrets(factor: person.hasFactor || person.isOperator))
@@ -62,8 +62,10 @@ struct RandomPeople {
     case 4: change = .codes(secrets(factor: true))
     default: change = .name(name(), profile: [7], before: [])
     }
-    return SetCredentials(
+    var set = SetCredentials(
       person: person.id, version: random.chance(95) ? person.version : 0, change: change)
+    if random.chance(20) { set.confirmedStep = stamp / 30_000_000 + random.pick(-1...1) }
+    return set
   }
 
   private mutating func change() -> SetPerson.Change {
@@ -101,7 +103,7 @@ struct RandomPeople {
     let target = random.chance(50) ? own : person
     let command: Command
     switch random.pick(0...19) {
-    case 0...3: command = .people(.setCredentials(change(target)))
+    case 0...3: command = .people(.setCredentials(change(target, stamp)))
     case 4...8: command = .people(.setPerson(SetPerson(person: target.id, change: change())))
     case 9: command = .people(.endSessions(EndSessions(person: target.id, which: .allBut(key))))
     case 10: command = .people(.bookAttempt(BookAttempt(session: key)))
@@ -118,7 +120,8 @@ struct RandomPeople {
     default:
       command = .createKey(
         CreateKey(
-          account: target.account, permissions: .trade, apiKey: "k\(random.next())",
+          account: target.account, permissions: random.chance(50) ? .trade : .withdraw,
+          apiKey: "k\(random.next())",
           sealedSecret: []))
     }
     if case .people(.bookAttempt) = command { return (command, .edge) }
@@ -146,9 +149,10 @@ struct RandomPeople {
   private func difference(_ seed: UInt64, _ bug: EngineBug?, steps: Int = 700) throws -> String? {
     var world = World()
     world.begin(World.setUp(accounts: 3))
-    world.run(.setBehaviour(SetBehaviour(version: Behaviour.people)))
+    let behaviour = seed.isMultiple(of: 2) ? Behaviour.people : Behaviour.newest
+    world.run(.setBehaviour(SetBehaviour(version: behaviour)))
     world.exchange.planted = Planted(bug)
-    var naive = NaivePeople(accounts: (0..<3).map(World.account))
+    var naive = NaivePeople(accounts: (0..<3).map(World.account), behaviour: behaviour)
     var commands = RandomPeople(seed: seed)
     var accepted: [String: Int] = [:]
     for step in 0..<steps {

@@ -157,7 +157,6 @@ import Wire
     for _ in 0..<5 {
       #expect(house.send("POST", "keys", #"{"code":"000000"}"#, by: browser).code == "wrong")
     }
-    #expect(house.send("POST", "keys", #"{"code":"000000"}"#, by: browser).code == "login")
     #expect(house.send("GET", "me", by: browser).code == "login")
   }
 

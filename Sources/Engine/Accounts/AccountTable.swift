@@ -156,6 +156,17 @@ struct AccountTable: ~Copyable {
   /// The key's definition, decoded from its row: for what is rare.
   func key(_ id: KeyID) -> KeyInfo? { register.key(id) }
 
+  /// Returns all keys of an account and of its sub-accounts, including revoked ones.
+  func keys(under index: Int32) -> [KeyInfo] {
+    var keys = register.keys(of: id(index))
+    var child = links[Int(index)].newestChild
+    while child >= 0 {
+      keys += register.keys(of: id(child))
+      child = links[Int(child)].sibling
+    }
+    return keys
+  }
+
   /// The value of the key's row.
   func keyRow(_ id: KeyID) -> [UInt8] {
     guard let row = register.row(of: id) else { preconditionFailure("no such key") }

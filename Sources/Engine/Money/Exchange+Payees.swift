@@ -45,6 +45,16 @@ extension Exchange {
     while let entry = money.payees.removeFirst(of: account) { delete(entry, of: account) }
   }
 
+  /// Removes and returns the payees that were not yet usable at `time`.
+  mutating func removePayees(of account: AccountID, usableAfter time: Int64) -> [PayeeEntry] {
+    let recent = money.payees.entries(account).filter { $0.usableFrom > time }
+    for entry in recent {
+      _ = money.payees.remove(entry.number, from: account)
+      delete(entry, of: account)
+    }
+    return recent
+  }
+
   private mutating func delete(_ entry: PayeeEntry, of account: AccountID) {
     stateHash &-= entry.hash
     written.delete(EngineRows.payeeKey(account, entry.number))

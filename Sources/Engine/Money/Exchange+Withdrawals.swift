@@ -148,11 +148,12 @@ extension Exchange {
 
   /// Gives back what nobody has claimed of a person's withdrawals.
   mutating func cancelWithdrawals(
-    of person: Int32, _ stamp: Int64, _ events: inout EventBatch
+    of person: Int32, _ stamp: Int64, _ events: inout EventBatch,
+    where isAffected: (Withdrawal) -> Bool = { _ in true }
   ) {
     let open = withdrawals.all.filter {
       ($0.state == .requested || $0.state == .approved)
-        && accounts.index(of: $0.account).map { accounts.owner($0) } == person
+        && accounts.index(of: $0.account).map { accounts.owner($0) } == person && isAffected($0)
     }
     for var withdrawal in open.sorted(by: { $0.id < $1.id }) {
       guard let index = withdrawals.index(of: withdrawal.id) else { continue }

@@ -29,6 +29,9 @@ struct PayeeTable {
     books[account]?.first { $0.mark == mark }
   }
 
+  /// Returns an account's entries, oldest first.
+  func entries(_ account: AccountID) -> [PayeeEntry] { books[account] ?? [] }
+
   mutating func add(_ entry: PayeeEntry, to account: AccountID) {
     books[account, default: []].append(entry)
   }

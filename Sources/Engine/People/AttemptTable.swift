@@ -19,7 +19,7 @@ struct Attempt: Equatable {
   static let hour: Int64 = 60 * minute
   static let day: Int64 = 1440 * minute
   /// After each five tries.
-  static let triesPerWait: UInt32 = 5
+  static let triesPerWait = BookAttempt.triesPerWait
   static let mailsPerHour: UInt32 = 3
 
   /// From when on another may be compared.
@@ -115,6 +115,14 @@ extension Exchange {
     return .wait(until: 0)
   }
 
+  /// Records when a login name became free. Nodes reject sign-up links issued before that time; the entry is kept for a
+  /// day, as long as such a link lasts.
+  mutating func release(name: ShortHash, _ stamp: Int64) {
+    guard isAt(Behaviour.accountRecovery) else { return }
+    var attempt = Attempt(subject: name.released)
+    count(&attempt, stamp)
+  }
+
   private mutating func count(_ attempt: inout Attempt, _ stamp: Int64) {
     for _ in 0..<2 {
       guard let old = attempts.first,
@@ -152,11 +160,7 @@ extension Exchange {
       try k.keyStart(RowKind.attempt)
       var attempt = Attempt(subject: ShortHash(bits: try k.u128()))
       try k.finish()
-      var v = ByteReader(value)
-      try v.rowVersion()
-      attempt.count = try v.u32()
-      attempt.last = try v.i64()
-      try v.finish()
+      (attempt.count, attempt.last) = try EngineRows.decodeAttempts(value: value)
       guard attempt.count > 0, attempt.last >= 0, attempt.last < .max - 4 * Attempt.day else {
         throw .invalid("attempt row")
       }

@@ -109,6 +109,7 @@ extension Exchange {
     try check(set.secret)
     let old = person
     person.version += 1
+    try use(confirmedStep: set.confirmedStep, &person, stamp)
     var new = set.change
     if case .password(let secrets) = new, person.hasFactor, !person.needsCode(at: stamp),
       !person.isOperator
@@ -153,14 +154,37 @@ extension Exchange {
       person.name = name
       hold(&person, for: 72, stamp)
     }
+    store(new, of: person, at: index, actor, stamp, &events)
+    return .done
+  }
+
+  /// Stores checked credentials, and revokes the access that the old ones gave.
+  private mutating func store(
+    _ new: SetCredentials.Change, of person: Person, at index: Int32, _ actor: Actor,
+    _ stamp: Int64, _ events: inout EventBatch
+  ) {
+    let old = people[index]
     switch new {
     case .password(let secrets), .factor(let secrets), .codes(let secrets): put(secrets, of: index)
     case .name(_, let profile, _): put(profile: profile, of: index)
     }
     change(index, person, &events)
-    if case .codes = new { return .done }
+    if case .codes = new { return }
     endSessions(of: index, but: actor.person == index ? actor.key : .edge, &events)
-    return .done
+    if old.name != person.name { release(name: old.name, stamp) }
+    if case .password = new, old.state != .invited {
+      secureAccount(of: index, after: actor.key == .edge ? .reset : .password, stamp, &events)
+    }
+  }
+
+  /// Marks the code that confirmed a new second factor as used.
+  private func use(
+    confirmedStep step: Int64, _ person: inout Person, _ stamp: Int64
+  ) throws(Rejection) {
+    guard step != 0 else { return }
+    guard isAt(Behaviour.accountRecovery) else { throw .levelRefused }
+    guard step <= stamp / Self.stepLength + 2 else { throw .proofUsed }
+    person.lastStep = max(person.lastStep, step)
   }
 
   private mutating func setPerson(
@@ -217,6 +241,9 @@ extension Exchange {
       endSessions(of: index, but: .edge, &events)
     }
     if person.state.isLocked, !old.state.isLocked { cancelWithdrawals(of: index, stamp, &events) }
+    if let cause = RecoveryCause(from: old, to: person) {
+      secureAccount(of: index, after: cause, stamp, &events)
+    }
     return .done
   }
 
@@ -241,7 +268,9 @@ extension Exchange {
     guard people[index].state == .closed else { throw .personStateRefused }
     guard !isKept(people[index], stamp) else { throw .personKept }
     try checkEmpty(people[index], accountsMax)
+    release(name: people[index].name, stamp)
     erase(index, &events)
+    if isAt(Behaviour.accountRecovery) { eraseKeys(of: index, &events) }
     return .done
   }
 
@@ -250,7 +279,10 @@ extension Exchange {
   package mutating func erase(
     again id: PersonID, stamp: Int64, _ events: inout EventBatch
   ) -> Bool {
-    guard let index = people.index(of: id), people[index].state != .erased else { return false }
+    guard let index = people.index(of: id) else { return false }
+    // At every behaviour version: a restore replays no entry here, and all versions read the resulting rows.
+    let hadKeys = eraseKeys(of: index, &events)
+    guard people[index].state != .erased else { return hadKeys }
     erase(index, &events)
     endSessions(of: index, but: .edge, &events)
     cancelWithdrawals(of: index, stamp, &events)

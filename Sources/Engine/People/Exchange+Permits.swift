@@ -34,7 +34,7 @@ extension Exchange {
     let prover = prover(of: command, actor)
     if let proof {
       guard prover >= 0 else { throw .proofMissing }
-      try check(proof, of: people[prover], stamp)
+      if !command.completesFactorSetup(proof) { try check(proof, of: people[prover], stamp) }
       // A recovery code holds withdrawals back: it cannot be the code of one.
       if case .money(.withdraw) = command, case .recovery = proof.factor { throw .withdrawalsHeld }
     }
@@ -200,6 +200,15 @@ extension KeyID {
 }
 
 extension Command {
+  /// Whether this confirms a second factor whose setup has already consumed the old factor's code. `setCredentials`
+  /// checks the version itself.
+  fileprivate func completesFactorSetup(_ proof: Proof) -> Bool {
+    guard case .people(.setCredentials(let set)) = self, case .factor = set.change else {
+      return false
+    }
+    return set.confirmedStep != 0 && proof == Proof(version: set.version, factor: .password)
+  }
+
   /// Whether there are other recovery codes afterwards.
   fileprivate var renewsCodes: Bool {
     guard case .people(.setCredentials(let set)) = self else { return false }

@@ -50,6 +50,9 @@ extension Exchange {
     endRunOut(stamp, &events)
     use(open.proof, of: index, stamp, &events)
     forget(open.subject)
+    if case .recovery = open.proof.factor {
+      secureAccount(of: index, after: .recoveryCode, stamp, &events)
+    }
     // Its owner has the factor after all.
     if person.factorEnds > stamp, open.proof.factor != .password {
       person = people[index]

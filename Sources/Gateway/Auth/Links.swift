@@ -55,7 +55,7 @@ public struct Link: Hashable, Sendable {
   public var person: PersonID
   /// `Person.version` at which it counts.
   public var version: UInt32
-  /// In microseconds since 1970, whole seconds.
+  /// In microseconds since 1970; whole seconds, except for sign-up links.
   public var end: Int64
   /// From when on it counts.
   public var start: Int64 { end - purpose.life + purpose.wait }
@@ -66,9 +66,11 @@ public struct Link: Hashable, Sendable {
   public init(
     _ purpose: Purpose, for person: Person? = nil, named name: LoginName? = nil, at time: Int64
   ) {
+    // The start of a sign-up link is compared with the time at which its name was last given up.
+    let unit: Int64 = purpose == .signUp ? 1 : 1_000_000
     self.init(
       purpose: purpose, person: person?.id ?? .nobody, version: person?.version ?? 0,
-      end: (time + purpose.life) / 1_000_000 * 1_000_000, name: name?.text ?? "")
+      end: (time + purpose.life) / unit * unit, name: name?.text ?? "")
   }
 
   private init(purpose: Purpose, person: PersonID, version: UInt32, end: Int64, name: String) {

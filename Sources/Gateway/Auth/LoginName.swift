@@ -55,9 +55,14 @@ extension Vault {
 
   /// The person with this name, also where the cluster's secret has changed since it was entered.
   public func person(named name: LoginName, in directory: Directory) -> Person? {
-    for hash in names.all(Array(name.text.utf8)) {
-      if let person = directory.person(named: ShortHash(hash)) { return person }
+    for hash in hashes(of: name) {
+      if let person = directory.person(named: hash) { return person }
     }
     return nil
+  }
+
+  /// Returns the name's hash under each cluster secret that this node has.
+  func hashes(of name: LoginName) -> [ShortHash] {
+    names.all(Array(name.text.utf8)).map { ShortHash($0) }
   }
 }

@@ -21,7 +21,8 @@ extension Letters {
     else { return [] }
     let (profile, device) = (seal.profile(sealed), seal.device(record.note.sealed))
     guard let event = Self.event(record.note, device) else { return [] }
-    var text = "\(event).\n\nWhen: \(CivilTime.text(record.stamp)) UTC\n"
+    var text = "\(event).\n\n\(Self.destination(record.note))"
+    text += "When: \(CivilTime.text(record.stamp)) UTC\n"
     if !device.address.isEmpty {
       text += "From: \(device.address), by \"\(Self.unlinked(device.program))\"\n"
     }
@@ -40,6 +41,15 @@ extension Letters {
         mail.person = person.id
         return mail
       }
+  }
+
+  /// Returns the lines that show where a new payee or a withdrawal sends money, so that the owner can recognise it.
+  private static func destination(_ note: AuditNote) -> String {
+    guard note.action == "payee.add" || note.action == "withdrawal.request" else { return "" }
+    let details = details(of: note)
+    return [("Network", "network"), ("Address", "address"), ("Tag", "tag")].compactMap {
+      title, name in details[name].map { "\(title): \($0)\n" }
+    }.joined()
   }
 
   /// What a program says of itself comes from whoever tries a password: no mail program is to make a link of it.
@@ -128,6 +138,10 @@ extension Letters {
       return details["from"] == nil
         ? nil
         : "The exchange has made a link by which another password can be chosen a day from now"
+    case "key.revoke" where details["cause"] != nil:
+      return "An API key that could withdraw was revoked to protect your account"
+    case "payee.remove" where details["cause"] != nil:
+      return "A recently added withdrawal address was removed to protect your account"
     case "deposit.book", "deposit.credited": return "A deposit of \(sum) was credited"
     case "withdrawal.book", "withdrawal.request": return "A withdrawal of \(sum) was asked for"
     default: return events[note.action]

@@ -46,7 +46,9 @@ extension OperatorDoor {
       if let objection = PasswordRules.objection(to: sent.password, of: name, isOperator: true) {
         throw PeopleError.input(objection)
       }
-      let applicant = Applicant(person: person, secrets: secrets, name: name, place: place)
+      let applicant = Applicant(
+        person: person, secrets: secrets, name: name, place: place,
+        behaviour: try model.settings().behaviour)
       if person.needsCode(at: time) {
         guard let code = sent.code else { throw PeopleError.code }
         return steps.book(BookAttempt(subject: link.subject.ofOperator)) {
@@ -69,6 +71,7 @@ extension OperatorDoor {
     var secrets: PersonSecrets
     var name: LoginName
     var place: VaultPlace
+    var behaviour: UInt32
   }
 
   /// Draws a second factor and shows it.
@@ -97,7 +100,7 @@ extension OperatorDoor {
       factor.version == applicant.person.version, steps.time < factor.end
     else { throw .link }
     guard case .digits(let digits) = sent.code else { throw .code }
-    guard TOTP(secret: factor.secret).step(of: digits, at: steps.time) != nil else {
+    guard let step = TOTP(secret: factor.secret).step(of: digits, at: steps.time) else {
       throw .wrongCode
     }
     var applicant = applicant
@@ -105,20 +108,21 @@ extension OperatorDoor {
     applicant.secrets.factor = vault.people.seal(factor.secret)
     applicant.secrets.codes = codes.hashes
     let proof = Proof(version: applicant.person.version, factor: .password)
-    return choose(sent.password, applicant, proof, steps, codes: codes.texts)
+    return choose(sent.password, applicant, proof, steps, codes: codes.texts, confirmedStep: step)
   }
 
   private func choose(
     _ password: String, _ applicant: Applicant, _ proof: Proof, _ steps: PeopleSteps,
-    codes: [String] = []
+    codes: [String] = [], confirmedStep: Int64 = 0
   ) -> Action {
     let job = PasswordJob.fresh(password, applicant.place)
     return steps.hash(job) { [vault] hash in
       var secrets = applicant.secrets
       secrets.verifier = PasswordVerifier(job, hash: hash, vault).stored
-      let set = SetCredentials(
+      var set = SetCredentials(
         person: applicant.person.id, version: applicant.person.version, change: .password(secrets),
         vault)
+      if applicant.behaviour >= Behaviour.accountRecovery { set.confirmedStep = confirmedStep }
       let command = ProvenCommand(proof: proof, command: .people(.setCredentials(set)))
       return steps.submit(.proven(command), as: .edge) { _, _ in
         .respond(

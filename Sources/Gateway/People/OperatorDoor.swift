@@ -59,7 +59,7 @@ public struct OperatorDoor: Sendable {
         do throws(PeopleError) {
           return then(try flow.proof(code, of: person, secrets, at: time))
         } catch {
-          throw error == .wrong ? PeopleError.wrongCode : error
+          return steps.fail(error == .wrong ? .wrongCode : error, in: login.session.id)
         }
       }
     }

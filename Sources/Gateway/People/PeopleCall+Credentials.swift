@@ -49,12 +49,13 @@ extension PeopleCall {
             return try then(
               try api.flow.proof(sent.code, of: person, secrets, at: time), person, secrets)
           } catch {
-            return PeopleSteps.fail(error)
+            guard error == .wrong || error == .used else { return PeopleSteps.fail(error) }
+            return steps.fail(error, in: visitor.session.id)
           }
         }
         guard needsPassword else { return goOn() }
         return steps.hash(PasswordJob(sent.password ?? "", against: verifier, place)) { hash in
-          verifier.fits(hash, vault) ? goOn() : PeopleSteps.fail(.wrong)
+          verifier.fits(hash, vault) ? goOn() : steps.fail(.wrong, in: visitor.session.id)
         }
       }
     }
@@ -110,22 +111,37 @@ extension PeopleCall {
   func beginFactor(_ visitor: Visitor) throws(PeopleError) -> Action {
     let sent = try PeopleFields.read(request.body, ProofFields.init)
     return try prove(sent, visitor, needsPassword: true) {
-      [self] proof, _, _ throws(PeopleError) in
-      let factor = TOTP.draw()
-      let setup = FactorSetup(
-        session: visitor.session.id, proof: proof, end: time + FactorSetup.life,
-        secret: factor.secret)
-      return read(visitor) { model, person in
-        let login = try profile(of: person, model).login
-        let uri = factor.uri(venue: api.venue, name: login)
-        return .json(capacity: 4096) {
-          $0.object {
-            $0.field("secret", factor.text)
-            $0.field("uri", uri)
-            $0.key("qr")
-            $0.array { json in for row in QRCode(uri)?.rows ?? [] { json.string(row) } }
-            $0.field("setup", setup.text(vault))
-          }
+      [self] proof, person, secrets throws(PeopleError) in
+      steps.look { [self] model in
+        guard try model.settings().behaviour >= Behaviour.accountRecovery else {
+          // Older versions require the code in the command that stores the factor, and consume it there.
+          return showNewFactor(visitor, proof)
+        }
+        let note = AuditNote(subject: person.id, action: "person.factorSetup", details: "")
+        return steps.submit(proven(.people(.note(note)), proof, secrets), as: visitor.session.id) {
+          [self] _, _ in
+          showNewFactor(visitor, Proof(version: proof.version, factor: .password))
+        }
+      }
+    }
+  }
+
+  /// Generates a second factor. `proof` is the one that its confirmation will carry.
+  private func showNewFactor(_ visitor: Visitor, _ proof: Proof) -> Action {
+    let factor = TOTP.draw()
+    let setup = FactorSetup(
+      session: visitor.session.id, proof: proof, end: time + FactorSetup.life, secret: factor.secret
+    )
+    return read(visitor) { [self] model, person in
+      let login = try profile(of: person, model).login
+      let uri = factor.uri(venue: api.venue, name: login)
+      return .json(capacity: 4096) {
+        $0.object {
+          $0.field("secret", factor.text)
+          $0.field("uri", uri)
+          $0.key("qr")
+          $0.array { json in for row in QRCode(uri)?.rows ?? [] { json.string(row) } }
+          $0.field("setup", setup.text(vault))
         }
       }
     }
@@ -141,10 +157,10 @@ extension PeopleCall {
     else { throw .link }
     guard case .digits(let digits) = code else { throw .code }
     return steps.book(BookAttempt(session: visitor.session.id)) { [self] in
-      guard TOTP(secret: setup.secret).step(of: digits, at: time) != nil else {
-        return PeopleSteps.fail(.wrong)
+      guard let step = TOTP(secret: setup.secret).step(of: digits, at: time) else {
+        return steps.fail(.wrong, in: visitor.session.id)
       }
-      return replace(visitor, setup.proof) { secrets, codes in
+      return replace(visitor, setup.proof, confirmedStep: step) { secrets, codes in
         secrets.factor = vault.people.seal(setup.secret)
         secrets.codes = codes.hashes
         return .factor(secrets)
@@ -181,7 +197,7 @@ extension PeopleCall {
 
   /// Stores new recovery codes with what `change` makes of the secrets, and shows them.
   private func replace(
-    _ visitor: Visitor, _ proof: Proof,
+    _ visitor: Visitor, _ proof: Proof, confirmedStep: Int64 = 0,
     _ change: @escaping @Sendable (inout PersonSecrets, RecoveryCodes) -> SetCredentials.Change
   ) -> Action {
     steps.look { [self] model in
@@ -189,8 +205,11 @@ extension PeopleCall {
         throw PeopleError.outdated
       }
       let codes = RecoveryCodes.draw()
-      let set = SetCredentials(
+      var set = SetCredentials(
         person: visitor.person.id, version: proof.version, change: change(&secrets, codes), vault)
+      if try model.settings().behaviour >= Behaviour.accountRecovery {
+        set.confirmedStep = confirmedStep
+      }
       let command = proven(.people(.setCredentials(set)), proof, secrets)
       let answer = Response.json {
         $0.object {

@@ -69,7 +69,7 @@ extension PeopleCall {
     }
     return mail(to: name) { [vault, time] model in
       vault.person(named: name, in: model.catalog.directory) == nil
-        ? letters.signUp(name, at: time) : letters.known(name, at: time)
+        ? letters.signUp(name, at: model.stamp) : letters.known(name, at: time)
     }
   }
 
@@ -96,9 +96,17 @@ extension PeopleCall {
     if let objection = PasswordRules.objection(to: password, of: name) { throw .input(objection) }
     guard let place = api.flow.places.take(isKnown: false) else { throw .busy }
     let state = catalog.directory.policy.signUp == .open ? PersonState.active : .pending
-    return add(name, password, place, state, level: 1) { [self] person in
-      guard let person else { return PeopleSteps.fail(.link) }
-      return enter(person, entry(name, "", nil), .none)
+    return steps.look { [self] model in
+      // A used link must not work again once its account has moved to another address or was erased.
+      for hash in vault.hashes(of: name) {
+        if let released = try model.attempts(hash.released)?.last, link.start <= released {
+          throw PeopleError.link
+        }
+      }
+      return add(name, password, place, state, level: 1) { [self] person in
+        guard let person else { return PeopleSteps.fail(.link) }
+        return enter(person, entry(name, "", nil), .none)
+      }
     }
   }
 

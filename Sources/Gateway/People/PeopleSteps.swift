@@ -73,4 +73,17 @@ public struct PeopleSteps: Sendable {
       return Self.fail(.wait((until - stamp + 999_999) / 1_000_000))
     }
   }
+
+  /// Responds with `error` to a failed attempt within a session, after ending the session if it has no attempts left.
+  func fail(_ error: PeopleError, in session: KeyID) -> Action {
+    let (attempt, failure) = (BookAttempt(session: session), Self.fail(error))
+    return look { model in
+      let count = try model.attempts(attempt.subject)?.count ?? 0
+      guard count >= BookAttempt.triesPerWait else { return failure }
+      // The engine ends a session when an attempt beyond the limit is booked.
+      return submit(
+        .people(.bookAttempt(attempt)), as: .edge, refused: { _ in failure },
+        then: { _, _ in failure })
+    }
+  }
 }

@@ -11,6 +11,8 @@ enum PeopleCodec {
     case bookAttempt = 1
     case addPerson = 2
     case setCredentials = 3
+    /// `setCredentials` followed by its `confirmedStep`.
+    case setConfirmedCredentials = 21
     case openSession = 4
     case useSession = 5
     case endSessions = 6
@@ -36,9 +38,7 @@ enum PeopleCodec {
     case .addPerson(let add):
       w.u8(Kind.addPerson.rawValue)
       encode(add, into: &w)
-    case .setCredentials(let set):
-      w.u8(Kind.setCredentials.rawValue)
-      encode(set, into: &w)
+    case .setCredentials(let set): encode(set, into: &w)
     case .openSession(let open):
       w.u8(Kind.openSession.rawValue)
       encode(open, into: &w)
@@ -104,11 +104,8 @@ enum PeopleCodec {
       book.session = KeyID(try r.u64())
       return .bookAttempt(book)
     case .addPerson: return .addPerson(try addPerson(&r))
-    case .setCredentials:
-      return .setCredentials(
-        SetCredentials(
-          person: PersonID(try r.u64()), version: try r.u32(), secret: SecretName(try r.u32()),
-          change: try credentials(&r)))
+    case .setCredentials, .setConfirmedCredentials:
+      return .setCredentials(try setCredentials(&r, hasStep: kind == .setConfirmedCredentials))
     case .openSession: return .openSession(try openSession(&r))
     case .useSession: return .useSession
     case .endSessions:
@@ -173,6 +170,7 @@ enum PeopleCodec {
   }
 
   private static func encode(_ set: SetCredentials, into w: inout ByteWriter) {
+    w.u8((set.confirmedStep == 0 ? Kind.setCredentials : .setConfirmedCredentials).rawValue)
     w.u64(set.person.value)
     w.u32(set.version)
     w.u32(set.secret.value)
@@ -192,6 +190,19 @@ enum PeopleCodec {
       w.blob16(profile)
       w.blob16(before)
     }
+    if set.confirmedStep != 0 { w.i64(set.confirmedStep) }
+  }
+
+  private static func setCredentials(
+    _ r: inout ByteReader, hasStep: Bool
+  ) throws(WireError) -> SetCredentials {
+    var set = SetCredentials(
+      person: PersonID(try r.u64()), version: try r.u32(), secret: SecretName(try r.u32()),
+      change: try credentials(&r))
+    guard hasStep else { return set }
+    set.confirmedStep = try r.i64()
+    guard set.confirmedStep > 0 else { throw .invalid("confirmed time step") }
+    return set
   }
 
   private static func credentials(

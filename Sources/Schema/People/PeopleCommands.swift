@@ -82,6 +82,9 @@ public struct BookAttempt: Hashable, Sendable {
   /// For codes within a session: it ends after five wrong ones; `.edge`: none.
   public var session: KeyID
 
+  /// The number of failed attempts after which a login has to wait, or a session ends.
+  public static let triesPerWait: UInt32 = 5
+
   /// A try to log in.
   public init(subject: ShortHash) {
     self.subject = subject
@@ -159,6 +162,9 @@ public struct SetCredentials: Hashable, Sendable {
   /// Under which secret of the cluster everything in `change` is.
   public var secret: SecretName
   public var change: Change
+  /// The time step of the code that confirmed a new second factor, so that it cannot be used again; 0: none. Requires
+  /// `Behaviour.accountRecovery`.
+  public var confirmedStep: Int64 = 0
 
   public init(
     person: PersonID, version: UInt32, secret: SecretName = .first, change: Change

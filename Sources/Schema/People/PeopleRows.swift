@@ -1,7 +1,7 @@
 // PeopleRows: persons, sessions and records of the trail as rows.
 //
 // Invariants: decoding never traps; bytes after a value are refused.
-// Not here: when rows are written (Engine/People, Market), tries (Engine alone reads those).
+// Not here: when rows are written (Engine/People, Market).
 
 import Wire
 
@@ -25,6 +25,17 @@ extension EngineRows {
     RowKeys.of(RowKind.profile, id.value)
   }
   public static func sessionKey(_ id: KeyID) -> [UInt8] { RowKeys.of(RowKind.session, id.value) }
+
+  /// Decodes the number of attempts under one subject and the time of the last one.
+  package static func decodeAttempts(
+    value: [UInt8]
+  ) throws(WireError) -> (count: UInt32, last: Int64) {
+    var r = ByteReader(value)
+    try r.rowVersion()
+    let attempts = (count: try r.u32(), last: try r.i64())
+    try r.finish()
+    return attempts
+  }
 
   package static func row(_ person: Person) -> [UInt8] {
     var w = ByteWriter(capacity: 96)

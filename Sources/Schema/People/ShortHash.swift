@@ -33,6 +33,11 @@ public struct ShortHash: Hashable, Comparable, Sendable {
   /// reaches, count under the name itself, so they keep no operator out. Twice it is the name again.
   public var ofOperator: ShortHash { ShortHash(bits: ~bits) }
 
+  /// Of a login name's hash: the attempt subject that records when the name was given up, by renaming or erasure.
+  public var released: ShortHash {
+    ShortHash(SHA256.of("castle released \(high) \(low)".utf8))
+  }
+
   /// For tables.
   package var word: UInt64 { low }
 

@@ -72,7 +72,8 @@ public enum Behaviour {
   /// audit log describes the complete command.
   @inlinable public static var strictApprovals: UInt32 { 7 }
 
-  /// A password change disables withdrawal keys, and account recovery removes recent payees.
+  /// A password change revokes withdrawal keys, account recovery also removes recent payees, erasure revokes all keys,
+  /// and the codes and links of a factor setup or sign-up work once.
   @inlinable public static var accountRecovery: UInt32 { 7 }
 
   /// Hexadecimal transaction ids are normalised, and a reversed deposit holds the account's withdrawals.

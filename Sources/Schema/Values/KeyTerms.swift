@@ -60,6 +60,7 @@ extension Command {
     case .createKey(let create) where create.terms != .plain: Behaviour.publicKeys
     case .setCountdown: Behaviour.countdowns
     case .endListening: Behaviour.endedListenKeys
+    case .people(.setCredentials(let set)) where set.confirmedStep != 0: Behaviour.accountRecovery
     case .people, .money: Behaviour.people
     case .moveWithdrawal(let move) where move.state == .sending: Behaviour.people
     case .proven(let proven): max(Behaviour.people, proven.command.behaviour)

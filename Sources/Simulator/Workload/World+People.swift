@@ -31,8 +31,9 @@ extension World {
       )
     case 2: return (.bookAttempt(BookAttempt(subject: name)), .edge)
     case 3:
+      // Not the password: that would revoke the key with which the client trades.
       return (
-        .setCredentials(SetCredentials(person: person, version: 1, change: .password(secrets))),
+        .setCredentials(SetCredentials(person: person, version: 1, change: .factor(secrets))),
         .edge
       )
     case 4: return (.endSessions(EndSessions(person: person, which: .all)), .admin)

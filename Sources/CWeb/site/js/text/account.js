@@ -110,6 +110,7 @@ export const account = {
       'person.name': 'Name for the login changed',
       'person.password': 'Password changed',
       'person.factor': 'Second factor changed',
+      'person.factorSetup': 'Setup of a second factor started',
       'person.factorEnds': 'Second factor is being taken away',
       'person.codes': 'New recovery codes',
       'person.profile': 'Profile changed',

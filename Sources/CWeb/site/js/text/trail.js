@@ -32,6 +32,7 @@ const DONE = {
   'person.codes': 'New recovery codes',
   'person.erase': 'Person erased',
   'person.factor': 'Second factor',
+  'person.factorSetup': 'Setup of a second factor started',
   'person.hold': 'Withdrawals have to wait',
   'person.level': 'Level of a person',
   'person.name': 'Another login name',

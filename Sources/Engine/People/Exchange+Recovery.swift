@@ -1,0 +1,90 @@
+// Exchange+Recovery: removes the access that a stolen login may have left behind, and the keys of erased persons.
+//
+// Invariant: log entries below `Behaviour.accountRecovery` never change keys or payees here.
+// Not here: ending sessions (Exchange+Sessions), withdrawal holds (Exchange+Permits).
+
+import Schema
+
+/// An event after which an account's login may have been in the wrong hands. Raw values appear in the audit log.
+enum RecoveryCause: String {
+  /// The owner changed the password while logged in.
+  case password
+  /// The password was set through a link.
+  case reset
+  case recoveryCode
+  /// Operators scheduled the removal of the second factor.
+  case lostFactor
+  case lock
+  /// Covers accounts that were locked below `Behaviour.accountRecovery`, and keys issued during a lock.
+  case unlock
+
+  /// Returns the cause that an operator's change of a person implies, if any.
+  init?(from old: Person, to new: Person) {
+    switch (old.state, new.state) {
+    case (.active, .locked), (.pending, .locked): self = .lock
+    case (.locked, .active): self = .unlock
+    case _ where new.factorEnds > old.factorEnds: self = .lostFactor
+    default: return nil
+    }
+  }
+}
+
+extension Exchange {
+  /// A payee is recent until it has been usable for this long: the lifetime of the lock link in its notification email.
+  private static let recentPayeeAge = 7 * Attempt.day
+
+  /// Revokes the person's withdrawal keys. Except after an ordinary password change, also removes recent payees and
+  /// cancels unclaimed withdrawals to them.
+  mutating func secureAccount(
+    of person: Int32, after cause: RecoveryCause, _ stamp: Int64, _ events: inout EventBatch
+  ) {
+    let (id, account) = (people[person].id, people[person].account)
+    guard isAt(Behaviour.accountRecovery), let index = customer(account) else { return }
+    var changes: [(action: String, details: String)] = []
+    for var key in accounts.keys(under: index)
+    where key.permissions.contains(.withdraw) && key.isLiving(at: stamp) {
+      key.revoked = true
+      rewrite(key, &events)
+      changes.append(("key.revoke", "key=\(key.apiKey.prefix(8))..."))
+    }
+    let payees =
+      cause == .password ? [] : removePayees(of: account, usableAfter: stamp - Self.recentPayeeAge)
+    if !payees.isEmpty {
+      changes += payees.map { ("payee.remove", "payee=\($0.number)") }
+      cancelWithdrawals(of: person, stamp, &events) { withdrawal in
+        let mark = PayeeEntry.mark(withdrawal.network, withdrawal.address, withdrawal.tag)
+        return payees.contains { $0.mark == mark }
+      }
+    }
+    for (action, details) in changes {
+      let note = AuditNote(
+        subject: id, action: action, details: "\(details) cause=\(cause.rawValue)")
+      record(note, Actor(key: .edge, acting: .edge), stamp, &events)
+    }
+  }
+
+  /// Revokes all keys of the person's accounts and deletes their labels, IP addresses, public keys and secrets.
+  ///
+  /// - Returns: whether any key changed.
+  @discardableResult
+  mutating func eraseKeys(of person: Int32, _ events: inout EventBatch) -> Bool {
+    guard let account = customer(people[person].account) else { return false }
+    let keys = accounts.keys(under: account).filter {
+      !$0.revoked || $0.terms != .plain || !$0.sealedSecret.isEmpty
+    }
+    for var key in keys {
+      key.revoked = true
+      key.terms = .plain
+      key.sealedSecret = []
+      rewrite(key, &events)
+    }
+    return !keys.isEmpty
+  }
+
+  /// Completes the erasures of earlier behaviour versions. O(persons), once in a cluster's life.
+  mutating func eraseKeysOfErasedPersons(_ events: inout EventBatch) {
+    for index in 0..<Int32(people.count) where people[index].state == .erased {
+      eraseKeys(of: index, &events)
+    }
+  }
+}

@@ -1,0 +1,128 @@
+// RecoveryTests: the access that a stolen login leaves behind ends with a password change, a recovery or an erasure.
+//
+// Not here: restores (EngineTests.ErasureTests), open streams (Tests/Cluster/test_revocation.py).
+
+import Market
+import Schema
+import Testing
+import Wire
+
+@testable import Gateway
+
+struct RecoveryTests {
+  private static let name = "ada@example.com"
+  private static let recent = "bc1qxy2kgdygjrsqtzq2n0yrf2493p83kkfjhx0wlh"
+  private static let newPassword = "another horse, 8 batteries"
+  private static let subAccountKey = String(repeating: "S", count: 64)
+
+  private let money: MoneyHouse
+  private var house: PeopleVenue { money.house }
+  private var venue: Venue { money.venue }
+
+  /// Ada has an old payee, a recent one, a trading key, and withdrawal keys for her account and a sub-account.
+  init() throws {
+    money = try MoneyHouse()
+    _ = try money.enter()
+    money.house.pass(9 * 86_400)
+    try money.login()
+    _ = try money.enter(Self.recent)
+    try money.addPrograms()
+    var sub = CreateAccount(
+      name: "sub", permissions: [.withdraw], limits: .standard, apiKey: Self.subAccountKey,
+      sealedSecret: [])
+    sub.parent = money.account
+    try money.venue.administer(.createAccount(sub))
+  }
+
+  private func upgrade() throws {
+    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.accountRecovery)))
+  }
+
+  private func set(_ change: SetPerson.Change) throws {
+    let person = try house.person(Self.name).id
+    try venue.administer(.people(.setPerson(SetPerson(person: person, change: change))))
+  }
+
+  private var livingKeys: [String] {
+    [MoneyHouse.program, MoneyHouse.trader, Self.subAccountKey].filter {
+      house.directory.key(named: $0)?.revoked == false
+    }
+  }
+
+  private func payees() throws -> [String] { try venue.model.payees(money.account).map(\.address) }
+
+  private func notices() throws -> [Mail] {
+    let letters = Letters(venue: "Castle", site: PeopleVenue.site, vault: house.vault)
+    return try venue.model.records(after: 0, limit: 1000).flatMap {
+      try letters.notices($0, venue.model, at: venue.time)
+    }
+  }
+
+  private func resetPassword() throws {
+    let token = try house.token(.password, Self.name)
+    let body = #"{"token":"\#(token)","password":"\#(Self.newPassword)","code":"\#(money.code())"}"#
+    let response = house.send("POST", "recover/confirm", body, by: TestBrowser())
+    try #require(response.status == 200, "\(response.text)")
+  }
+
+  @Test func `a password change revokes withdrawal keys and keeps payees`() throws {
+    try upgrade()
+    let body =
+      #"{"current":"\#(PeopleVenue.password)","new":"\#(Self.newPassword)","code":"\#(money.code())"}"#
+    #expect(money.send("POST", "password", body).status == 200)
+    #expect(livingKeys == [MoneyHouse.trader])
+    #expect(money.ask("GET", "account/apiRestrictions").status == 401)
+    #expect(try payees() == [MoneyHouse.address, Self.recent])
+  }
+
+  @Test(arguments: ["reset", "recoveryCode", "lostFactor", "lock", "unlock"])
+  func `each kind of recovery also removes recent payees`(cause: String) throws {
+    if cause == "unlock" { try set(.state(.locked)) }
+    try upgrade()
+    switch cause {
+    case "reset": try resetPassword()
+    case "recoveryCode":
+      let body = #"{"password":"\#(PeopleVenue.password)","code":"\#(money.code())"}"#
+      let code = money.send("POST", "factor/codes", body).json["recoveryCodes"]?.elements?.first
+      #expect(house.login(Self.name, code: code?.text, by: money.ada).status == 200)
+      #expect(money.send("GET", "me").status == 200)
+    case "lostFactor": try set(.factorEnds(true))
+    case "lock": try set(.state(.locked))
+    default: try set(.state(.active))
+    }
+    #expect(livingKeys == [MoneyHouse.trader])
+    #expect(try payees() == [MoneyHouse.address])
+    let records = try venue.model.records(after: 0, limit: 1000).filter {
+      $0.note.details.hasSuffix(" cause=\(cause)")
+    }
+    #expect(records.map(\.note.action) == ["key.revoke", "key.revoke", "payee.remove"])
+    #expect(try notices().count { $0.subject.hasSuffix("to protect your account") } == 3)
+  }
+
+  @Test func `a reset cancels unclaimed withdrawals to the removed payees only`() throws {
+    house.pass(86_400)
+    try money.login()
+    try upgrade()
+    let ids = try venue.model.payees(money.account).map { payee in
+      let response = money.withdraw("0.1", to: Int64(payee.number))
+      return try #require(response.json["id"]?.text, "\(response.text)")
+    }
+    try resetPassword()
+    #expect(try ids.map { try venue.model.withdrawal($0)?.state } == [.requested, .cancelled])
+  }
+
+  @Test func `behaviour version 6 keeps keys and payees`() throws {
+    try resetPassword()
+    try set(.state(.locked))
+    #expect(livingKeys.count == 3)
+    #expect(try payees().count == 2)
+  }
+
+  @Test func `the email about a new payee shows its address`() throws {
+    try upgrade()
+    let address = "bc1q9h6tlmm3jq4xg2kdygjrsqtzq2n0yrf2493p83"
+    _ = try money.enter(address)
+    let mail = try #require(try notices().last)
+    #expect(mail.text.contains("Network: BTC\nAddress: \(address)\n"), "\(mail.text)")
+  }
+}
