@@ -47,6 +47,7 @@ import Wire
       ProvenCommand(proof: Proof(version: 3, factor: .password), command: .people(.useSession)),
     ]
     return PeopleTests.everyCommand.map { Command.people($0) }
+      + [Command.money(.clearReversal(id: "d", note: "why"))]
       + MoneyTests.everyCommand.map { Command.money($0) } + proven.map { Command.proven($0) }
   }
 

@@ -43,19 +43,30 @@ struct RandomMoney {
 
   private mutating func address() -> String { "p\(random.pick(1...4))" }
 
+  /// Returns another spelling of a hexadecimal id. Any other id in another case is a different transaction.
+  private mutating func respell(_ id: String) -> String {
+    let plain = String(id.lowercased().trimmingPrefix("0x"))
+    let prefix = plain.hasPrefix("t") ? "" : one(["", "0x", "0X"])
+    return prefix
+      + one([plain, plain.uppercased(), plain.prefix(1).uppercased() + plain.dropFirst()])
+  }
+
   private mutating func report(_ naive: NaiveMoney) -> ReportDeposit {
     let owned = naive.addresses.map(\.address) + ["a9"]
-    if random.chance(70), let old = naive.deposits.last {
+    if random.chance(70), let last = naive.deposits.last {
+      let old = random.chance(70) ? last : one(naive.deposits)
       var again = MoneyTests.report(
-        old.transaction, old.amount, at: old.address,
+        random.chance(30) ? respell(old.transaction) : old.transaction, old.amount, at: old.address,
         seen: random.chance(60) ? old.confirmations + 1 : old.confirmations)
+      if random.chance(5) { again.confirmations = 0 }
       again.isGone = random.chance(10)
       if random.chance(5) { again.amount += 1 }
       return again
     }
     names += 1
     return MoneyTests.report(
-      "t\(names)", random.chance(20) ? random.pick(1...5) : random.pick(10...2_000),
+      "\(one(["t", "ab"]))\(names)",
+      random.chance(20) ? random.pick(1...5) : random.pick(10...2_000),
       at: one(owned), seen: UInt32(random.pick(0...3)))
   }
 
@@ -132,7 +143,10 @@ struct RandomMoney {
         customer.person.value
       )
     case 25...44: return (.money(.reportDeposit(report(naive))), 4)
-    case 45...64:
+    case 45...47:
+      let id = naive.reversals.first { !$0.isCleared }?.id ?? "none"
+      return (.money(.clearReversal(id: id)), 2)
+    case 48...66:
       let pay = pay(naive)
       let person = naive.customers.first { $0.account == pay.account }?.person.value ?? 0
       return (.money(.withdraw(pay)), person)
@@ -182,7 +196,9 @@ struct RandomMoney {
     for step in 0..<steps {
       world.stamp += commands.random.pick(0...1_800) * 1_000_000
       if commands.random.chance(3) { world.stamp += commands.random.pick(0...26) * NaiveMoney.hour }
-      let (command, person) = commands.next(naive, world.stamp)
+      // The upgrade finds the duplicate deposits that version 6 has left.
+      let upgrade = Command.setBehaviour(SetBehaviour(version: Behaviour.custodyChecks))
+      let (command, person) = step == steps / 2 ? (upgrade, 0) : commands.next(naive, world.stamp)
       // Who is locked cannot log in.
       if naive.customers.contains(where: { $0.person.value == person && $0.isLocked }) { continue }
       let session = person == 0 ? .admin : MoneyTests.login(&world, person, scope(person))
@@ -225,6 +241,11 @@ struct RandomMoney {
     for wanted in naive.withdrawals {
       let key = EngineRows.withdrawalKey(wanted.id)
       let found = try EngineRows.decodeWithdrawal(key: key, value: world.rows.row(key) ?? [])
+      if found != wanted { return "\(found), not \(wanted)" }
+    }
+    for wanted in naive.reversals {
+      let key = EngineRows.reversalKey(wanted.id)
+      let found = try EngineRows.decodeReversal(key: key, value: world.rows.row(key) ?? [])
       if found != wanted { return "\(found), not \(wanted)" }
     }
     var deposits: [Deposit] = []

@@ -148,6 +148,8 @@ import Wire
       MoneyCommand.addAddresses(AddAddresses(network: network.name, addresses: ["a1", "a2"])),
       .takeAddress(account, network: network.name),
       .reportDeposit(report("t1", 50, at: "a1", seen: 1)),
+      .reportDeposit(report("t2", 50, at: "a1", seen: 3)),
+      .reportDeposit(report("t2", 50, at: "a1", seen: 0)),
       .reportHolding(asset: World.base, amount: 9),
     ] {
       #expect(world.run(.money(command)).rejection == nil, "\(command)")

@@ -69,7 +69,8 @@ extension NaiveExchange {
   /// By the operator.
   mutating func moveOn(_ move: MoveWithdrawal, _ stamp: Int64) throws(Rejection) -> Reply {
     let moves: [WithdrawalState: [WithdrawalState]] = [
-      .requested: [.approved, .cancelled, .rejected], .approved: [.sent, .failed],
+      .requested: [.approved, .cancelled, .rejected],
+      .approved: settings.behaviour >= 7 ? [.sent, .failed, .rejected] : [.sent, .failed],
       .sent: [.confirmed, .failed],
     ]
     guard var withdrawal = withdrawals[move.id] else { throw .withdrawalUnknown }

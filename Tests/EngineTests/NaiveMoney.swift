@@ -31,7 +31,9 @@ struct NaiveMoney {
   /// All but those that the chain dropped.
   var deposits: [Deposit] = []
   var addresses: [DepositAddress] = []
+  var reversals: [DepositReversal] = []
   var newAddressHours: Int64 = 24
+  var behaviour: UInt32 = 6
 
   init(_ customers: [Customer]) { self.customers = customers }
 
@@ -95,7 +97,13 @@ struct NaiveMoney {
       }
       return .stock(UInt32(addresses.count { $0.account == .operator }))
     case .money(.takeAddress(let account, _)): return try take(account)
-    case .money(.reportDeposit(let report)): return try self.report(report, stamp)
+    case .money(.reportDeposit(let report)):
+      return behaviour >= 7 ? try reportAnySpelling(report, stamp) : try self.report(report, stamp)
+    case .money(.clearReversal(let id, _)):
+      try check(behaviour >= 7, or: .levelRefused)
+      try check(reversals.contains { $0.id == id }, or: .reversalUnknown)
+      for at in reversals.indices where reversals[at].id == id { reversals[at].isCleared = true }
+    case .setBehaviour(let set): behaviour = set.version
     default: throw Refused(reason: .permissionMissing)
     }
     return .done
@@ -109,6 +117,11 @@ struct NaiveMoney {
     case .isWatched(let isWatched): customers[at].isWatched = isWatched
     case .heldUntil(let time): customers[at].heldUntil = time
     case .state(let state):
+      // Both a lock and an unlock remove recent payees.
+      if behaviour >= 7, customers[at].isLocked != (state == .locked) {
+        let account = customers[at].account
+        payees.removeAll { $0.account == account && $0.usableFrom > stamp - 7 * 24 * Self.hour }
+      }
       customers[at].isLocked = state == .locked
       guard state == .locked else { break }
       for place in withdrawals.indices where withdrawals[place].account == customers[at].account {
@@ -187,7 +200,7 @@ struct NaiveMoney {
     new.isCounted = true
     new.needed = sum <= terms.aloneMax ? 0 : sum <= terms.oneMax ? 1 : 2
     let isFirst = !own.contains { $0.state == .confirmed }
-    if owner.isWatched || isFirst, new.needed == 0 { new.needed = 1 }
+    if owner.isWatched || isFirst || isReversed(pay.account), new.needed == 0 { new.needed = 1 }
     if new.needed == 0 { new.state = .approved }
     withdrawals.append(new)
     customers[at].free[pay.asset, default: 0] -= pay.amount
@@ -249,7 +262,8 @@ struct NaiveMoney {
       return .done
     }
     let ways: [WithdrawalState: [WithdrawalState]] = [
-      .requested: [.approved, .cancelled, .rejected], .approved: [.sent, .failed, .cancelled],
+      .requested: [.approved, .cancelled, .rejected],
+      .approved: [.sent, .failed, .cancelled] + (behaviour >= 7 ? [.rejected] : []),
       .sending: [.sent, .failed], .sent: [.confirmed, .failed],
     ]
     try check(ways[old.state, default: []].contains(move.state), or: .withdrawalStateRefused)
@@ -303,8 +317,21 @@ struct NaiveMoney {
     withdrawals[place].updatedAt = stamp
     if customers[try customer(withdrawals[place].account)].isLocked {
       end(place, .cancelled, stamp)
+    } else if isReversed(withdrawals[place].account) {
+      review(place, stamp)
     }
     return answer(withdrawals[place], isRepeated: false)
+  }
+
+  private func isReversed(_ account: AccountID) -> Bool {
+    reversals.contains { $0.account == account && !$0.isCleared }
+  }
+
+  private mutating func review(_ place: Int, _ stamp: Int64) {
+    withdrawals[place].state = .requested
+    withdrawals[place].approvers = []
+    withdrawals[place].needed = max(1, withdrawals[place].needed)
+    withdrawals[place].updatedAt = stamp
   }
 
   // MARK: In
@@ -362,6 +389,60 @@ struct NaiveMoney {
       customers[try customer(owner)].free[new.asset, default: 0] += new.amount
     }
     return .deposit(new)
+  }
+
+  /// The random commands spell a hexadecimal id with `0x`, `0X` or neither, and start every other id with `t` or `T`.
+  private static func plain(_ id: String) -> String {
+    id.lowercased().hasPrefix("t") ? id : String(id.lowercased().trimmingPrefix("0x"))
+  }
+
+  private mutating func reportAnySpelling(
+    _ report: ReportDeposit, _ stamp: Int64
+  ) throws(Refused) -> Reply {
+    let same = deposits.filter { Self.plain($0.transaction) == Self.plain(report.transaction) }
+      .sorted { $0.id < $1.id }
+    let owner = addresses.first { $0.address == report.address }?.account
+    let credited = same.filter { $0.state == .credited }
+    let matches = { (old: Deposit) in old.amount == report.amount && old.account == owner }
+    var ranked = credited.filter { $0.id == report.id && matches($0) }
+    ranked += credited
+    ranked += same.filter { $0.state == .small }
+    ranked += same.filter { $0.id == report.id }
+    guard let known = ranked.first ?? same.first else { return try self.report(report, stamp) }
+    var original = report
+    original.transaction = known.transaction
+    if known.state == .credited { (original.amount, original.isGone) = (known.amount, false) }
+    guard case .deposit(var deposit) = try self.report(original, stamp) else { return .done }
+    deposits.removeAll { $0.state == .pending && $0.id != known.id && same.contains($0) }
+    if known.state != .pending { deposit.transaction = report.transaction }
+    guard known.state == .credited else { return .deposit(deposit) }
+    let isLow = report.confirmations < min(deposit.needed, credited[0].needed)
+    let status: DepositReversal.Status =
+      report.isGone ? .gone : !matches(known) ? .changed : isLow ? .unconfirmed : .confirmed
+    reverse(known, status, as: report.transaction, stamp)
+    return status == .gone || status == .changed ? .done : .deposit(deposit)
+  }
+
+  private mutating func reverse(
+    _ deposit: Deposit, _ status: DepositReversal.Status, as transaction: String, _ stamp: Int64
+  ) {
+    if status != .confirmed, !reversals.contains(where: { $0.id == deposit.id }) {
+      reversals.append(
+        DepositReversal(
+          id: deposit.id, account: deposit.account, asset: deposit.asset, amount: deposit.amount,
+          network: deposit.network, transaction: transaction, output: deposit.output,
+          status: .confirmed, reportedAt: stamp))
+    }
+    guard let at = reversals.firstIndex(where: { $0.id == deposit.id && $0.status != status })
+    else { return }
+    (reversals[at].status, reversals[at].reportedAt) = (status, stamp)
+    if status == .confirmed { return }
+    reversals[at].isCleared = false
+    for (place, old) in withdrawals.enumerated() where old.account == deposit.account {
+      if old.state == .approved || (old.state == .requested && old.approvers != []) {
+        review(place, stamp)
+      }
+    }
   }
 
   private func isCredited(_ deposit: Deposit, _ terms: Network) -> Bool {

@@ -11,6 +11,7 @@
 //   pay ann 1 BTC to a9 tag 7 id w1  withdraws to an address of the book
 //   claim w1      release w1
 //   arrives 1 BTC at a1 as t1 seen 2 deposits that a connector reports; also: tag C10015, gone
+//   clear BTC t1                     clears the reversal of the deposit that was first reported as t1
 //
 // Not here: steps of a withdrawal (ScenarioFunds), persons and proofs (ScenarioPeople).
 
@@ -57,6 +58,11 @@ extension ScenarioVenue {
     case "pay": return try pay(&words)
     case "claim": return try apply(.money(.claim(id: words.word("an id"))))
     case "release": return try apply(.money(.release(id: words.word("an id"))))
+    case "clear":
+      let first = ReportDeposit(
+        network: try words.word("a network"), transaction: try words.word("a transaction"),
+        output: 0, address: "", tag: "", asset: AssetID(0), amount: 0, confirmations: 0)
+      return try apply(.money(.clearReversal(id: first.id)))
     case "arrives": return try arrive(&words)
     default: return nil
     }

@@ -84,7 +84,7 @@ import Wire
       #expect(throws: WireError.self) { try Self.load(versioned) }
     }
     #expect(
-      kinds == Set(0x10...0x1E).union(0x28...0x2C).union(0x31...0x3F),
+      kinds == Set(0x10...0x1E).union([0x24]).union(0x28...0x2C).union(0x31...0x3F),
       "a kind of row is missing from this test")
   }
 

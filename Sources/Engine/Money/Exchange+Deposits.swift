@@ -1,8 +1,8 @@
 // Exchange+Deposits: addresses for deposits, and what the connector sees arrive there.
 //
-// Invariants: a deposit is credited once, and not below its confirmations; what was credited is never taken back; the
-// same report again changes nothing.
-// Not here: deposits that operators book by hand (Exchange+Funds).
+// Invariants: a deposit is credited once in all spellings of its transaction id, and not below its confirmations; a
+// credit is never taken back; repeating a report changes nothing.
+// Not here: deposits that operators book by hand (Exchange+Funds), reversals (Exchange+Reversals).
 
 import Schema
 
@@ -70,7 +70,7 @@ extension Exchange {
   // MARK: Reports
 
   mutating func reportDeposit(
-    _ report: ReportDeposit, _ stamp: Int64, _ events: inout EventBatch
+    _ report: ReportDeposit, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     let texts = [report.transaction, report.address]
     guard texts.allSatisfy({ Self.isPrintable($0, 1...CommandCodec.Limit.address) }),
@@ -80,22 +80,82 @@ extension Exchange {
     let account = try owner(report)
     let id = report.id
     _ = try checkFunds(accounts.id(account), report.asset, report.amount, id)
-    let old = money.deposits[id]
     var deposit = Deposit(
       id: id, account: accounts.id(account), asset: report.asset, amount: report.amount,
       network: report.network, address: report.address, tag: report.tag,
       transaction: report.transaction, output: report.output, confirmations: report.confirmations,
-      needed: UInt32(network.confirmations), state: .pending, seenAt: old?.seenAt ?? 0,
-      updatedAt: old?.updatedAt ?? 0)
-    let record = FundsRecord(
-      account: deposit.account, asset: deposit.asset, amount: deposit.amount)
+      needed: UInt32(network.confirmations), state: .pending, seenAt: 0, updatedAt: 0)
+    guard isAt(Behaviour.custodyChecks) else {
+      return try advance(deposit, network, isGone: report.isGone, stamp, &events)
+    }
+    let key = DepositIndex.key(report.network, report.transaction, report.output)
+    let settled = money.depositIndex.settled(key)
+    let pending = money.depositIndex.pending(key)
+    let reply: Reply
+    if let credit = compareWithCredit(deposit, settled, isGone: report.isGone, stamp) {
+      try track(credit, actor, stamp, &events)
+      (deposit.id, deposit.state) = (credit.id, .credited)
+      reply = credit.status == .gone || credit.status == .changed ? .done : .deposit(deposit)
+    } else {
+      deposit.id = settled?.id ?? pending.first { $0 == id } ?? pending.first ?? id
+      reply = try advance(deposit, network, isGone: report.isGone, stamp, &events)
+    }
+    // Earlier behaviour versions kept a pending deposit for each spelling. The others can never be credited.
+    for other in pending where other != deposit.id {
+      guard let old = money.deposits[other] else { continue }
+      var dropped = old
+      (dropped.state, dropped.updatedAt) = (.gone, stamp)
+      finish(dropped, insteadOf: old, old.record, &events)
+    }
+    return reply
+  }
+
+  /// Returns the credit that a reported deposit refers to, with the status that the report gives it, or `nil` if the
+  /// transaction was not credited in any spelling.
+  private func compareWithCredit(
+    _ deposit: Deposit, _ settled: DepositIndex.Settled?, isGone: Bool, _ stamp: Int64
+  ) -> DepositReversal? {
+    var credit = DepositReversal(
+      id: deposit.id, account: deposit.account, asset: deposit.asset, amount: deposit.amount,
+      network: deposit.network, transaction: deposit.transaction, output: deposit.output,
+      status: .confirmed, reportedAt: stamp)
+    let credited = settled.flatMap { $0.isCredited ? $0 : nil }
+    // An operator may have booked a small deposit by hand, under its id.
+    let booked = [deposit.id, settled?.id].compactMap { $0 }.first {
+      if case .same = funds.find(.deposit, $0, deposit.record) { true } else { false }
+    }
+    if let booked {
+      credit.id = booked
+      // Raising the network's requirement does not reverse earlier credits.
+      let needed = min(deposit.needed, UInt32(credited?.needed ?? 0))
+      if deposit.confirmations < needed { credit.status = .unconfirmed }
+    } else if let credited {
+      (credit.id, credit.account) = (credited.id, credited.account)
+      (credit.asset, credit.amount, credit.status) = (credited.asset, credited.amount, .changed)
+    } else {
+      return nil
+    }
+    if isGone { credit.status = .gone }
+    return credit
+  }
+
+  /// Creates the reported deposit, or moves the one with its id to the next state.
+  private mutating func advance(
+    _ reported: Deposit, _ network: Network, isGone: Bool, _ stamp: Int64,
+    _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    var deposit = reported
+    let (old, record) = (money.deposits[deposit.id], deposit.record)
     if let old {
       guard old.isSame(as: deposit) else { throw .depositDiffers }
-    } else if let state = try ending(of: id, record, isGone: report.isGone) {
+      // The id is derived from the first spelling.
+      deposit.transaction = old.transaction
+      (deposit.seenAt, deposit.updatedAt) = (old.seenAt, old.updatedAt)
+    } else if let state = try ending(of: deposit.id, record, isGone: isGone) {
       deposit.state = state
       return .deposit(deposit)
     }
-    deposit.state = try state(of: deposit, network, isGone: report.isGone)
+    deposit.state = try state(of: deposit, network, isGone: isGone)
     // What was never seen cannot vanish.
     if deposit == old || (old == nil && deposit.state == .gone) { return .deposit(deposit) }
     if deposit.state == .credited { try checkCredit(deposit) }
@@ -166,6 +226,10 @@ extension Exchange {
 }
 
 extension Deposit {
+  fileprivate var record: FundsRecord {
+    FundsRecord(account: account, asset: asset, amount: amount)
+  }
+
   /// Whether another report tells of the same money.
   fileprivate func isSame(as other: Deposit) -> Bool {
     account == other.account && asset == other.asset && amount == other.amount

@@ -37,6 +37,14 @@ extension Exchange {
         withdrawn, of: WithdrawnTable.Name(account: account, asset: asset))
     }
     try loadDeposits(rows)
+    try each(rows, RowKind.reversal) { exchange, key, value, _ throws(WireError) in
+      let reversal = try EngineRows.decodeReversal(key: key, value: value)
+      guard exchange.customer(reversal.account) != nil,
+        exchange.symbols.asset(reversal.asset) != nil
+      else { throw .invalid("reversal row") }
+      let main = exchange.mainAccount(of: reversal.account)
+      exchange.money.reversals.set(reversal, main: main)
+    }
   }
 
   private mutating func loadTerms(_ rows: any RowReader) throws {
@@ -69,11 +77,12 @@ extension Exchange {
       let record = FundsRecord(
         account: deposit.account, asset: deposit.asset, amount: deposit.amount)
       switch deposit.state {
-      case .pending: exchange.money.note(deposit)
+      case .pending: break
       case .credited: exchange.funds.add(.deposit, deposit.id, record)
       case .small: exchange.funds.add(.small, deposit.id, record)
       case .gone: throw .invalid("deposit row")
       }
+      exchange.money.note(deposit)
     }
   }
 }

@@ -13,6 +13,8 @@ struct MoneyTables: ~Copyable {
   var payees = PayeeTable()
   var addresses = AddressTable()
   var withdrawn = WithdrawnTable()
+  var reversals = ReversalTable()
+  private(set) var depositIndex = DepositIndex()
   /// Those that are not credited yet, by id.
   private(set) var deposits: [String: Deposit] = [:]
   /// How many of them each account expects.
@@ -22,8 +24,9 @@ struct MoneyTables: ~Copyable {
 
   func expectsDeposit(_ account: AccountID) -> Bool { expected[account] != nil }
 
-  /// Keeps a deposit for as long as it is pending.
+  /// Indexes a deposit, and keeps all of it while it is pending.
   mutating func note(_ deposit: Deposit) {
+    depositIndex.update(deposit)
     let isPending = deposit.state == .pending
     if let old = deposits[deposit.id] { count(old.account, -1) }
     if isPending { count(deposit.account, 1) }
@@ -46,7 +49,8 @@ extension Exchange {
     case .addAddresses(let add): return try addAddresses(add)
     case .takeAddress(let account, let network):
       return try takeAddress(account, network, actor, stamp, &events)
-    case .reportDeposit(let report): return try reportDeposit(report, stamp, &events)
+    case .reportDeposit(let report): return try reportDeposit(report, actor, stamp, &events)
+    case .clearReversal(let id, let note): return try clearReversal(id, note: note)
     case .reportHolding(let asset, let amount):
       return try reportHolding(Holding(asset: asset, amount: amount, toldAt: stamp), &events)
     case .addPayee(let add): return try addPayee(add, actor, stamp)

@@ -17,7 +17,7 @@ extension Exchange {
       money.addresses.owner(report.network, report.address).map {
         owner(of: $0 == .custody ? DepositTag.account(of: report.tag) ?? $0 : $0)
       } ?? .nobody
-    case .setNetwork, .setAllowances, .addAddresses, .reportHolding: .nobody
+    case .setNetwork, .setAllowances, .addAddresses, .reportHolding, .clearReversal: .nobody
     }
   }
 
@@ -67,8 +67,22 @@ extension Exchange {
         funds(deposit.account, deposit.asset, deposit.amount, deposit.id)
           + " network=\(deposit.network) transaction=\(deposit.transaction)"
       )
+    case .clearReversal(let id, let note):
+      let credit = money.reversals.all[id].map { funds($0.account, $0.asset, $0.amount, id) }
+      return ("deposit.clear", (credit ?? "id=\(id)") + Self.why(note))
     case .takeAddress, .reportHolding: return nil
     }
+  }
+
+  /// Returns the audit record for a reversal's new status. It has no subject, so the customer does not see it.
+  func auditNote(_ reversal: DepositReversal) -> AuditNote {
+    let details =
+      funds(reversal.account, reversal.asset, reversal.amount, reversal.id)
+      + " status=\(reversal.status) network=\(reversal.network) transaction=\(reversal.transaction)"
+    return AuditNote(
+      subject: .nobody,
+      action: reversal.status == .confirmed ? "deposit.reconfirmed" : "deposit.vanished",
+      details: String(details.prefix(AuditNote.detailsMax)))
   }
 
   /// The same of what operators book, and of steps of withdrawals.

@@ -42,6 +42,7 @@ extension Exchange {
     withdrawal.isCounted = true
     withdrawal.needed = reviewers(for: sum, network, person)
     if withdrawal.needed == 0 { withdrawal.state = .approved }
+    if hasOpenReversal(pay.account) { withdrawal.returnToReview() }
     funds.add(.request, pay.id, record)
     add(withdrawal, &events)
     for old in money.withdrawn.forgettable(at: stamp) { count(0, of: old, at: stamp, now: stamp) }
@@ -144,6 +145,7 @@ extension Exchange {
     let isLocked = accounts.index(of: withdrawal.account).map { accounts.isLocked($0) } ?? false
     withdrawal.state = isLocked ? .cancelled : .approved
     withdrawal.connector = .nobody
+    if !isLocked, hasOpenReversal(withdrawal.account) { withdrawal.returnToReview() }
     change(index, withdrawal, stamp, &events)
     report(&events)
     return answer(id, isLocked ? .cancelled : nil, isRepeated: false)

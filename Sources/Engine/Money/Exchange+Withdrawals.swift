@@ -108,7 +108,8 @@ extension Exchange {
     _ next: WithdrawalState, _ withdrawal: Withdrawal, _ actor: Actor
   ) throws(Rejection) {
     guard withdrawal.state.leads(to: next),
-      isAt(Behaviour.people) || next != .cancelled || withdrawal.state == .requested
+      isAt(Behaviour.people) || next != .cancelled || withdrawal.state == .requested,
+      isAt(Behaviour.custodyChecks) || next != .rejected || withdrawal.state == .requested
     else { throw .withdrawalStateRefused }
     let isConnector = try checkConnector(withdrawal, actor)
     // People look at the chain before what was sent comes back.

@@ -87,6 +87,7 @@ enum Permits {
     case .addPayee, .withdraw: Permit(customers: true, customersProve: true)
     case .removePayee: Permit(customers: true)
     case .release: .shared(.treasury)
+    case .clearReversal: .shared([.risk, .treasury])
     }
   }
 

@@ -150,6 +150,8 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case depositDiffers = 194
   /// It was credited, and the chain says now that it is gone, or another one: people decide.
   case depositCredited = 195
+  /// No reversal is recorded for this deposit.
+  case reversalUnknown = 220
   /// Another connector has claimed the withdrawal.
   case claimedByOther = 196
 

@@ -19,6 +19,7 @@ enum MoneyCodec {
     case withdraw = 9
     case claim = 10
     case release = 11
+    case clearReversal = 18
   }
 
   static func encode(_ command: MoneyCommand, into w: inout ByteWriter) {
@@ -58,7 +59,7 @@ enum MoneyCodec {
       w.u64(number)
     case .withdraw(let pay): encode(pay, into: &w)
     case .claim(let id): w.text(id)
-    case .release(let id, let note):
+    case .release(let id, let note), .clearReversal(let id, let note):
       w.text(id)
       w.text(note)
     }
@@ -88,6 +89,9 @@ enum MoneyCodec {
       return .addAddresses(AddAddresses(network: network, addresses: addresses))
     case .takeAddress: return .takeAddress(AccountID(try r.u64()), network: try r.network())
     case .reportDeposit: return .reportDeposit(try reportDeposit(&r))
+    case .clearReversal:
+      return .clearReversal(
+        id: try r.text(limit: CommandCodec.Limit.evidence), note: try r.address())
     case .reportHolding:
       return .reportHolding(asset: AssetID(try r.u32()), amount: try r.i64())
     case .addPayee:
@@ -113,6 +117,7 @@ enum MoneyCodec {
     case .addAddresses: .addAddresses
     case .takeAddress: .takeAddress
     case .reportDeposit: .reportDeposit
+    case .clearReversal: .clearReversal
     case .reportHolding: .reportHolding
     case .addPayee: .addPayee
     case .removePayee: .removePayee

@@ -16,8 +16,12 @@ public enum MoneyCommand: Hashable, Sendable {
   case addAddresses(AddAddresses)
   /// The account's address on a network; the first call takes one from the stock. Answers `Reply.address`.
   case takeAddress(AccountID, network: String)
-  /// Answers `Reply.deposit`.
+  /// Returns `Reply.deposit`, or `Reply.done` if a credited deposit is reported as gone or with other contents, which
+  /// records a `DepositReversal`.
   case reportDeposit(ReportDeposit)
+  /// Clears the `DepositReversal` of a deposit. Requires `Behaviour.custodyChecks`. `note` is the reason for the audit
+  /// log: 0 to 128 printable ASCII characters.
+  case clearReversal(id: String, note: String = "")
   /// What the wallets hold now.
   case reportHolding(asset: AssetID, amount: Int64)
   /// With a proof, never by an API key. Answers `Reply.payee`.
@@ -78,9 +82,13 @@ public struct ReportDeposit: Hashable, Sendable {
     self.isGone = isGone
   }
 
-  /// `Deposit.id`.
+  /// The `Deposit.id` that this report creates. Later reports in another spelling refer to the first one's id.
   public var id: String {
-    Hex.encode(Array(SHA256.of("\(network)\n\(transaction)\n\(output)".utf8).prefix(16)))
+    Hex.encode(Self.hash(network: network, transaction: transaction, output: output).prefix(16))
+  }
+
+  package static func hash(network: String, transaction: String, output: UInt32) -> [UInt8] {
+    SHA256.of("\(network)\n\(transaction)\n\(output)".utf8)
   }
 }
 

@@ -183,6 +183,42 @@ extension EngineRows {
   }
 }
 
+// Reversed deposits.
+extension EngineRows {
+  /// All deposit reversals, including cleared ones, by deposit id.
+  public static let reversalPrefix = RowKeys.of(RowKind.reversal)
+
+  public static func reversalKey(_ id: String) -> [UInt8] { reversalPrefix + id.utf8 }
+
+  package static func row(_ reversal: DepositReversal) -> [UInt8] {
+    value {
+      $0.u64(reversal.account.value)
+      $0.u32(reversal.asset.value)
+      $0.i64(reversal.amount)
+      $0.text(reversal.network)
+      $0.text(reversal.transaction)
+      $0.u32(reversal.output)
+      $0.u8(reversal.status.rawValue)
+      $0.i64(reversal.reportedAt)
+      $0.bool(reversal.isCleared)
+    }
+  }
+
+  public static func decodeReversal(
+    key: [UInt8], value: [UInt8]
+  ) throws(WireError) -> DepositReversal {
+    var k = ByteReader(key)
+    try k.keyStart(RowKind.reversal)
+    let id = try k.rest()
+    return try read(value) { r throws(WireError) in
+      DepositReversal(
+        id: id, account: AccountID(try r.u64()), asset: AssetID(try r.u32()), amount: try r.i64(),
+        network: try r.network(), transaction: try r.address(), output: try r.u32(),
+        status: try r.reversalStatus(), reportedAt: try r.i64(), isCleared: try r.bool())
+    }
+  }
+}
+
 extension EngineRows {
   package static func value(_ body: (inout ByteWriter) -> Void) -> [UInt8] {
     var w = ByteWriter(capacity: 128)
@@ -209,6 +245,13 @@ extension ByteReader {
       throw .invalid("text in a row key")
     }
     return text
+  }
+
+  fileprivate mutating func reversalStatus() throws(WireError) -> DepositReversal.Status {
+    guard let status = DepositReversal.Status(rawValue: try u8()) else {
+      throw .invalid("reversal status")
+    }
+    return status
   }
 
   fileprivate mutating func withdrawn() throws(WireError) -> Withdrawn {

@@ -23,6 +23,7 @@ package enum RowKind {
   package static let engineCounters: UInt8 = 0x1C
   package static let settings: UInt8 = 0x1D
   package static let notice: UInt8 = 0x1E
+  package static let reversal: UInt8 = 0x24
   package static let withdrawal: UInt8 = 0x28
   package static let commission: UInt8 = 0x29
   package static let countdown: UInt8 = 0x2A
@@ -50,7 +51,7 @@ package enum RowKind {
     genesis, asset, symbol, account, key, balance, openOrder, orderCounts, symbolCounters,
     averagePrice, closedID, funds, engineCounters, settings, withdrawal, commission, countdown,
     orderList, person, session, attempt, policy, trail, personSecrets,
-    profile, proposal, network, allowance, payee, deposit, address, withdrawn, holding,
+    profile, proposal, network, allowance, payee, deposit, address, withdrawn, holding, reversal,
     notice, secret, trailDay,
   ]
 }

@@ -76,7 +76,8 @@ public enum Behaviour {
   /// and the codes and links of a factor setup or sign-up work once.
   @inlinable public static var accountRecovery: UInt32 { 7 }
 
-  /// Hexadecimal transaction ids are normalised, and a reversed deposit holds the account's withdrawals.
+  /// Hexadecimal transaction ids are normalised, a reversed deposit stops the automatic approval of the account's
+  /// withdrawals, and an approved withdrawal can be rejected.
   @inlinable public static var custodyChecks: UInt32 { 7 }
 
   /// An order can be replaced atomically, and a cancel-replace reports a rejected new order.

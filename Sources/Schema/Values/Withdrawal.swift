@@ -2,8 +2,9 @@
 // given back once.
 //
 //   requested -> approved [-> sending] -> sent -> confirmed (posted)
-//   requested, approved -> cancelled (by its owner);  requested -> rejected;
+//   requested, approved -> cancelled (by its owner) or rejected (by an operator);
 //   approved, sending, sent -> failed  (all: given back)
+//   approved -> requested  (a deposit of the account was reversed)
 //
 // Raw values are stored: never renumber, only add.
 // Not here: the moves (Exchange+Withdrawals), asking for one (Engine/Money).
@@ -38,6 +39,8 @@ public enum WithdrawalState: UInt8, Sendable, CaseIterable {
       true
     // Below `Behaviour.people` its owner could not.
     case (.approved, .cancelled): true
+    // Requires `Behaviour.custodyChecks`.
+    case (.approved, .rejected): true
     default: false
     }
   }

@@ -1,0 +1,70 @@
+// DepositIndex: finds deposits by network, normalised transaction id and output.
+//
+// A deposit's id depends on the spelling in its first report, so the id alone cannot detect another spelling. The index
+// has no rows and is maintained at every behaviour version, so that it covers deposits from before
+// `Behaviour.custodyChecks`, where one transaction may have several.
+// Invariant: lookups depend only on the set of deposit rows, not on their order, so a node that replayed the log agrees
+// with one that loaded rows. Keys are 64 bits of SHA-256; a collision rejects a deposit and never credits one twice.
+
+import Schema
+import Wire
+
+struct DepositIndex: ~Copyable {
+  /// A deposit in a final state: credited, or below the network's minimum.
+  struct Settled {
+    var hash: ShortHash
+    var account: AccountID
+    var amount: Int64
+    var asset: AssetID
+    /// The confirmations that the network required when it was credited.
+    var needed: UInt16
+    var isCredited: Bool
+
+    /// `Deposit.id`.
+    var id: String {
+      Hex.encode((0..<16).map { UInt8(truncatingIfNeeded: hash.bits >> (120 - 8 * $0)) })
+    }
+  }
+
+  /// Positions in `entries`, by key.
+  private var positions = WordMap()
+  private var entries: [Settled] = []
+  private var pendingIDs: [UInt64: [String]] = [:]
+
+  static func key(_ network: String, _ transaction: String, _ output: UInt32) -> UInt64 {
+    hash(network, TransactionID.normalised(transaction), output).word
+  }
+
+  private static func hash(_ network: String, _ transaction: String, _ output: UInt32) -> ShortHash
+  {
+    ShortHash(ReportDeposit.hash(network: network, transaction: transaction, output: output))
+  }
+
+  /// Returns the settled deposit with this key. Among several, a credited one wins, then the smallest id.
+  func settled(_ key: UInt64) -> Settled? { positions[key].map { entries[Int($0)] } }
+
+  /// Returns the ids of the pending deposits with this key, sorted.
+  func pending(_ key: UInt64) -> [String] { pendingIDs[key] ?? [] }
+
+  /// Adds a deposit, or updates it after a change of state.
+  mutating func update(_ deposit: Deposit) {
+    let key = Self.key(deposit.network, deposit.transaction, deposit.output)
+    var ids = pending(key).filter { $0 != deposit.id }
+    if deposit.state == .pending { ids.append(deposit.id) }
+    pendingIDs[key] = ids.isEmpty ? nil : ids.sorted()
+    guard deposit.state == .credited || deposit.state == .small else { return }
+    let new = Settled(
+      hash: Self.hash(deposit.network, deposit.transaction, deposit.output),
+      account: deposit.account, amount: deposit.amount, asset: deposit.asset,
+      needed: UInt16(clamping: deposit.needed), isCredited: deposit.state == .credited)
+    guard let position = positions[key].map({ Int($0) }) else {
+      positions.set(key, UInt64(entries.count))
+      entries.append(new)
+      return
+    }
+    let old = entries[position]
+    if old.isCredited == new.isCredited ? new.hash < old.hash : new.isCredited {
+      entries[position] = new
+    }
+  }
+}

@@ -1,0 +1,101 @@
+// Exchange+Reversals: records credited deposits that the chain no longer confirms.
+//
+// Invariants: a reversal never changes a balance. While one is open, every withdrawal of the main account and its
+// sub-accounts needs an operator's approval given after the reversal, unless a connector has already claimed it. Only
+// an operator clears a reversal, and repeating the same report does not reopen it.
+// Not here: crediting (Exchange+Deposits).
+
+import Schema
+
+/// The recorded reversals, including cleared ones.
+struct ReversalTable {
+  private(set) var all: [String: DepositReversal] = [:]
+  /// The number of open reversals, by the index of the main account.
+  private var open: [Int32: Int] = [:]
+
+  static let countMax = 100_000
+
+  func isOpen(forMain account: Int32) -> Bool { open[account] != nil }
+
+  mutating func set(_ reversal: DepositReversal, main account: Int32) {
+    var count = open[account] ?? 0
+    if all[reversal.id]?.isCleared == false { count -= 1 }
+    if !reversal.isCleared { count += 1 }
+    open[account] = count == 0 ? nil : count
+    all[reversal.id] = reversal
+  }
+}
+
+extension Exchange {
+  /// Returns whether the account, its main account or a sub-account of that has an open reversal.
+  func hasOpenReversal(_ account: AccountID) -> Bool {
+    money.reversals.isOpen(forMain: mainAccount(of: account))
+  }
+
+  /// Returns the index of the account's parent, or its own if it has none.
+  func mainAccount(of account: AccountID) -> Int32 {
+    guard let index = accounts.index(of: account) else { return -1 }
+    let parent = accounts.links[Int(index)].parent
+    return parent >= 0 ? parent : index
+  }
+
+  /// Records the latest status of a credited deposit, and opens a reversal unless the deposit is confirmed.
+  mutating func track(
+    _ reported: DepositReversal, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
+  ) throws(Rejection) {
+    let old = money.reversals.all[reported.id]
+    guard reported.status != (old?.status ?? .confirmed) else { return }
+    guard old != nil || money.reversals.all.count < ReversalTable.countMax else {
+      throw .depositCredited
+    }
+    var reversal = old ?? reported
+    (reversal.status, reversal.reportedAt) = (reported.status, stamp)
+    if reported.status != .confirmed {
+      reversal.isCleared = false
+      revokeApprovals(of: reversal.account, stamp, &events)
+    }
+    store(reversal)
+    record(auditNote(reversal), actor, stamp, &events)
+  }
+
+  mutating func clearReversal(_ id: String, note: String) throws(Rejection) -> Reply {
+    guard isAt(Behaviour.custodyChecks) else { throw .levelRefused }
+    guard Self.isPrintable(note, 0...CommandCodec.Limit.address) else { throw .invalidDefinition }
+    guard var reversal = money.reversals.all[id] else { throw .reversalUnknown }
+    reversal.isCleared = true
+    store(reversal)
+    return .done
+  }
+
+  private mutating func store(_ reversal: DepositReversal) {
+    let old = money.reversals.all[reversal.id]
+    let main = mainAccount(of: reversal.account)
+    money.reversals.set(reversal, main: main)
+    write(
+      EngineRows.reversalKey(reversal.id), EngineRows.row(reversal),
+      insteadOf: old.map { EngineRows.row($0) })
+  }
+
+  /// Returns unclaimed withdrawals to review, because their approvers did not know of the reversal.
+  private mutating func revokeApprovals(
+    of account: AccountID, _ stamp: Int64, _ events: inout EventBatch
+  ) {
+    let main = mainAccount(of: account)
+    let approved = withdrawals.all.filter {
+      ($0.state == .approved || ($0.state == .requested && !$0.approvers.isEmpty))
+        && mainAccount(of: $0.account) == main
+    }
+    for var withdrawal in approved.sorted(by: { $0.id < $1.id }) {
+      guard let index = withdrawals.index(of: withdrawal.id) else { continue }
+      withdrawal.returnToReview()
+      change(index, withdrawal, stamp, &events)
+    }
+  }
+}
+
+extension Withdrawal {
+  /// Discards all approvals, including an automatic one.
+  mutating func returnToReview() {
+    (state, approvers, needed) = (.requested, [], max(1, needed))
+  }
+}
