@@ -124,9 +124,13 @@ def test_money_that_a_withdrawal_holds_and_gives_back_is_told(cluster):
         cluster.admin("POST", "/admin/v1/withdrawals/request", {
             "account": customer.name, "asset": "USDT", "amount": "20", "fee": "1", "address": "far", "id": "held"})
         cluster.admin("POST", "/admin/v1/withdrawals/reject", {"id": "held"})
-        told = [s.answer() for _ in range(4)]
-    assert [event["e"] for event in told] == ["externalLockUpdate", "outboundAccountPosition"] * 2
-    assert [(event["a"], event["d"]) for event in told[::2]] == [("USDT", "21.00000000"), ("USDT", "-21.00000000")]
+        told = [s.answer() for _ in range(6)]
+    assert [event["e"] for event in told] == ["externalLockUpdate", "balanceUpdate", "outboundAccountPosition"] * 2
+    assert [(event["a"], event["d"]) for event in told[::3]] == [("USDT", "21.00000000"), ("USDT", "-21.00000000")]
+    assert [event["d"] for event in told[1::3]] == ["-21.00000000", "21.00000000"]
+    # A client can resume between the two messages of one event.
+    with RawSocket(cluster.client_ports[0], f"/ws/{listen_key(customer, 0)}?after={told[0]['sequence']}") as s:
+        assert [s.answer() for _ in range(5)] == told[1:]
 
 
 def test_what_was_missed_is_told_once_and_not_at_every_subscription(cluster):

@@ -1,11 +1,12 @@
 """ccxt pro, unchanged: a watched book stays right on any node, and across a failover."""
 
 import asyncio
+import itertools
 
 import ccxt.pro
 
 from test_ccxt import orders_of
-from venue import Loop, live
+from venue import Loop, live, until
 
 
 def connect(venue, customer, node):
@@ -112,6 +113,39 @@ def test_watched_balance_and_own_trades(venue):
         finally:
             await client.close()
     asyncio.run(run())
+
+
+def test_a_held_withdrawal_never_makes_the_free_balance_negative(venue):
+    customer = venue.customer("leaves")
+    seen = []
+
+    def post(path, **body):
+        venue.admin("POST", f"/admin/v1/{path}", body)
+
+    with Loop() as loop:
+        client = connect(venue, customer, 0)
+        handle = client.handle_balance
+
+        # watch_balance can skip a value when messages arrive together, so record the balance after each.
+        def record(connection, message):
+            handle(connection, message)
+            seen.append(client.balance["spot"]["USDT"]["free"])
+
+        client.handle_balance = record
+        loop(client.load_markets())
+        loop(client.authenticate())
+        asyncio.run_coroutine_threadsafe(client.watch_balance(), loop.loop)
+        until(lambda: "spot" in client.balance, "the balance is not watched")
+        funds = {"account": customer.name, "asset": "USDT"}
+        post("deposits", **funds, amount="100", id="leaves-in")
+        for name, steps in (("back", ["reject"]), ("out", ["approve", "sent", "confirm"])):
+            post("withdrawals/request", **funds, amount="79", fee="1", address="far", id=name)
+            for step in steps:
+                post(f"withdrawals/{step}", id=name)
+        post("deposits", **funds, amount="5", id="leaves-last")
+        until(lambda: 25 in seen, lambda: f"the last deposit is missing in {seen}")
+        loop(client.close())
+    assert [free for free, _ in itertools.groupby(seen)] == [100, 20, 100, 20, 25]
 
 
 def test_every_question_of_the_websocket_api(venue):

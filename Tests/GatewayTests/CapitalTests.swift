@@ -46,6 +46,59 @@ import Testing
     #expect(field(money.ask("GET", history, "coin=BTC"), "0", "network") == "BTC")
   }
 
+  private func values(_ name: String, _ path: String, _ parameters: String) throws -> [String] {
+    let answer = money.ask("GET", "capital/" + path, parameters)
+    let entries = try #require(try JSONValue.parse(answer.body).elements, "\(answer.text)")
+    return entries.map { $0[name]?.text ?? "-" }
+  }
+
+  @Test func `the filters of the deposit history combine`() throws {
+    try money.venue.administer(
+      .money(.addAddresses(AddAddresses(network: "BTC", addresses: ["1first"]))))
+    #expect(money.ask("GET", "capital/deposit/address", "coin=BTC&amount=1").status == 200)
+    for (transaction, confirmations) in [("0xAB", 1), ("5Kd3", 2), ("cd", 2)] as [(String, UInt32)]
+    {
+      money.house.pass(1)
+      try money.report(transaction, 5_000, confirmations: confirmations)
+    }
+    let all = ["cd", "5Kd3", "0xAB", "by-hand"]
+    let expected: [String: [String]] = [
+      "txId=ab": ["0xAB"], "txId=0xCD&limit=1": ["cd"], "txId=5Kd3": ["5Kd3"], "txId=5kd3": [],
+      "txId=by-hand&limit=1": ["by-hand"], "txId=ab&status=0&coin=btc": ["0xAB"],
+      "txId=ab&status=1": [], "txId=ab&coin=USDT": [], "txId=ab&offset=1": [],
+      "txId=ab&startTime=\(money.venue.time / 1000)": [], "status=1&offset=1&limit=1": ["5Kd3"],
+      "txId=&includeSource=": all, "includeSource=maybe&idList=x": all,
+    ]
+    for (parameters, found) in expected {
+      #expect(try values("txId", "deposit/hisrec", parameters) == found, "\(parameters)")
+    }
+    #expect(try values("sourceAddress", "deposit/hisrec", "limit=1&includeSource=True") == [""])
+    #expect(try values("sourceAddress", "deposit/hisrec", "limit=1") == ["-"])
+  }
+
+  @Test func `the filters of the withdrawal history combine`() throws {
+    _ = try money.payee()
+    var ids: [String] = []
+    for name in ["a", "b", "c"] {
+      money.house.pass(1)
+      let made = money.apply(Self.apply + "0.1&name=cold&withdrawOrderId=\(name)")
+      ids.append(try #require(field(made, "id")))
+    }
+    let (a, b, c) = (ids[0], ids[1], ids[2])
+    let expected: [String: [String]] = [
+      "idList=\(a),\(c),other": [c, a], "idList=\(a)%2C%20\(b)&offset=1": [a],
+      "idList=": [c, b, a],
+      "idList=%5B%22\(a)%22%5D&limit=1": [a], "idList=\(a)&status=6": [],
+      "withdrawOrderId=a&idList=\(a)&status=2&coin=BTC": [a], "withdrawOrderId=a&idList=\(b)": [],
+      "withdrawOrderId=a&status=6": [], "withdrawOrderId=a&coin=USDT": [],
+      "withdrawOrderId=a&offset=1": [],
+      "withdrawOrderId=a&startTime=\(money.venue.time / 1000)": [],
+    ]
+    for (parameters, found) in expected {
+      #expect(try values("id", "withdraw/history", parameters) == found, "\(parameters)")
+    }
+  }
+
   @Test func `refusals have the numbers that clients know`() throws {
     _ = try money.payee()
     let expected = [

@@ -111,6 +111,25 @@ import Testing
     #expect(told.count(where: { $0["x"]?.text == "NEW" }) == 2)
   }
 
+  @Test func `balanceUpdate follows the free balance through a withdrawal`() throws {
+    let bank = try FundsHistoryTests.Bank()
+    let skipped = bank.venue.runs.count
+    try bank.withdraw("paid", [(.approved, ""), (.sent, ""), (.confirmed, "")])
+    try bank.withdraw("failed", [(.approved, ""), (.failed, "")])
+    try bank.run(.withdraw(Funds(account: bank.alice, asset: bank.btc, amount: 1, id: "paid")))
+    let told = try Self.heard(bank.venue, 1001, skipped: skipped)
+    let position = "outboundAccountPosition -"
+    let lock = ["externalLockUpdate 3.00050000", "balanceUpdate -3.00050000", position]
+    let unlock = "externalLockUpdate -3.00050000"
+    let expected = [
+      lock, [unlock, position], lock, [unlock, "balanceUpdate 3.00050000", position],
+      ["balanceUpdate -0.00000001", position],
+    ]
+    #expect(Self.fields(told, "e", "d") == expected.flatMap { $0 })
+    let numbers = Self.fields(told, "sequence").compactMap { EventMark($0)?.number }
+    #expect(numbers.count == told.count && numbers == Set(numbers).sorted())
+  }
+
   @Test func `what is read again is what was told, with numbers that grow`() throws {
     let venue = try Venue()
     for side in ["SELL", "BUY"] {

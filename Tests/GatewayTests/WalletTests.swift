@@ -32,6 +32,7 @@ import Testing
     #expect(field(one, "0", "asset") == "USDT")
     #expect(try JSONValue.parse(one.body).elements?.count == 1)
     #expect(field(one, "0", "btcValuation") == "0.00000000")
+    #expect(venue.send("POST", path, "asset=").text == venue.send("POST", path).text)
     #expect(venue.send("POST", path, "asset=XYZ").failure.hasPrefix("400 -1130 "))
     #expect(venue.send("POST", "/sapi/v1/asset/get-funding-asset").text == "[]")
   }

@@ -57,6 +57,8 @@ struct FundsList {
   /// Not before and not after.
   var start = Int64.min
   var end = Int64.max
+  /// A further condition that entries must meet.
+  var filter: (FundsEntry) -> Bool = { _ in true }
 
   /// At least `limit`, if there are so many: those of one moment come together.
   func entries(limit: Int) throws -> [FundsEntry] {
@@ -68,8 +70,10 @@ struct FundsList {
     return Array(all.prefix { $0.time >= all[limit - 1].time })
   }
 
-  private func isWanted(_ entry: FundsEntry) -> Bool {
+  /// Returns whether the entry meets all conditions.
+  func isWanted(_ entry: FundsEntry) -> Bool {
     entry.time >= start && entry.time <= end && (asset == nil || entry.asset.id == asset)
+      && filter(entry)
   }
 
   /// What moved the balance; `byHand`: only what an operator booked.

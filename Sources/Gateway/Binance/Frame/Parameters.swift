@@ -52,6 +52,13 @@ public struct Parameters: Sendable {
     return valid
   }
 
+  /// Returns an optional filter without surrounding white space, or `nil` if it is absent or blank. Accepts any value.
+  func filter(_ name: StaticString) -> String? {
+    guard let pair = find(name) else { return nil }
+    let value = PlainText.trimmed(String(decoding: text[pair.value], as: UTF8.self))
+    return value.isEmpty ? nil : value
+  }
+
   /// A word of an enumeration in upper case, `nil` if not sent. Binance takes them in any case.
   public func word(_ name: StaticString) throws(APIError) -> String? {
     try text(name)?.uppercased()

@@ -16,62 +16,78 @@ struct FundsHistory: Sendable {
   private let end: Int64
   private let offset: Int
   private let limit: Int
-  /// What its sender called a withdrawal.
+  /// `withdrawOrderId`.
   private let name: String?
+  /// `idList`; empty selects all.
+  private let ids: Set<String>
+  /// `txId`, normalised.
+  private let transaction: String?
+  private let includesSource: Bool
 
   init(_ parameters: Parameters, _ caller: Caller) throws(APIError) {
     account = caller.account.id
-    coin = try parameters.text("coin")
+    coin = try parameters.word("coin")
     status = try parameters.integer("status")
     start = try parameters.time("startTime") ?? .min
     end = MarketRoutes.inclusive(try parameters.time("endTime")) ?? .max
     offset = Int(try parameters.integer("offset", in: 0...9_000) ?? 0)
     limit = try parameters.limit(standard: 1000)
     name = try parameters.text("withdrawOrderId")
+    // Some clients send the list as a JSON array.
+    let list = parameters.filter("idList")?.split { ", []\"".contains($0) } ?? []
+    ids = Set(list.map { String($0) })
+    transaction = parameters.filter("txId").map { TransactionID.normalised($0) }
+    includesSource = parameters.filter("includeSource")?.lowercased() == "true"
   }
 
   func deposits() -> Draft {
-    answer(deposits: true, status: \.depositStatus) { entry, json in
-      Self.deposit(entry, into: &json)
+    answer(deposits: true) { entry in
+      (status == nil || entry.depositStatus == status)
+        && (transaction == nil || TransactionID.normalised(entry.transaction) == transaction)
+    } write: { entry, json in
+      deposit(entry, into: &json)
     }
   }
 
   func withdrawals() -> Draft {
-    answer(deposits: false, status: \.withdrawalStatus) { [name] entry, json in
+    answer(deposits: false) { entry in
+      (status == nil || entry.withdrawalStatus == status) && (ids.isEmpty || ids.contains(entry.id))
+    } write: { entry, json in
       Self.withdrawal(entry, name, into: &json)
     }
   }
 
   private func answer(
-    deposits: Bool, status of: @escaping @Sendable (FundsEntry) -> Int64,
-    _ write: @escaping @Sendable (FundsEntry, inout JSONWriter) -> Void
+    deposits: Bool, where isWanted: @escaping @Sendable (FundsEntry) -> Bool,
+    write: @escaping @Sendable (FundsEntry, inout JSONWriter) -> Void
   ) -> Draft {
     .read(linearizable: true) { model in
-      let found = try entries(model, deposits: deposits) { status == nil || of($0) == status }
+      let found = try entries(model, deposits: deposits, where: isWanted)
+        .dropFirst(offset).prefix(limit)
       return .json(capacity: 16 + 384 * found.count) {
         $0.array { for entry in found { write(entry, &$0) } }
       }
     }
   }
 
+  /// Returns the entries that pass all filters, before `offset` and `limit` are applied.
   private func entries(
-    _ model: ReadModel, deposits: Bool, where isWanted: (FundsEntry) -> Bool
+    _ model: ReadModel, deposits: Bool, where isWanted: @escaping (FundsEntry) -> Bool
   ) throws -> [FundsEntry] {
-    if let name, !deposits {
-      let known = try model.withdrawal(WithdrawalID.of(account, program: name))
-      return known.flatMap { FundsEntry($0, model.catalog) }.map { [$0] } ?? []
-    }
     var list = FundsList(model: model, account: account, areDeposits: deposits)
     if let coin {
       guard let asset = model.catalog.asset(named: coin) else { return [] }
       list.asset = asset.id
     }
-    (list.start, list.end) = (start, end)
-    let entries = try list.entries(limit: status == nil ? offset + limit : .max)
-    return Array(entries.filter(isWanted).dropFirst(offset).prefix(limit))
+    (list.start, list.end, list.filter) = (start, end, isWanted)
+    guard let name, !deposits else { return try list.entries(limit: offset + limit) }
+    guard let known = try model.withdrawal(WithdrawalID.of(account, program: name)),
+      let entry = FundsEntry(known, model.catalog), list.isWanted(entry)
+    else { return [] }
+    return [entry]
   }
 
-  private static func deposit(_ entry: FundsEntry, into json: inout JSONWriter) {
+  private func deposit(_ entry: FundsEntry, into json: inout JSONWriter) {
     let deposit = entry.deposit
     json.object {
       $0.field("id", entry.id)
@@ -88,6 +104,8 @@ struct FundsHistory: Sendable {
       $0.field("confirmTimes", "\(deposit?.confirmations ?? 1)/\(deposit?.needed ?? 1)")
       $0.field("unlockConfirm", deposit?.needed ?? 1)
       $0.field("walletType", 0)
+      // Connectors do not report the sender.
+      if includesSource { $0.field("sourceAddress", "") }
     }
   }
 

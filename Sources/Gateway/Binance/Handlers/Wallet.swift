@@ -96,11 +96,11 @@ enum Wallet {
       })
   }
 
-  /// The asset that a parameter names in any case, `nil` if not sent. Unknown: -1130.
+  /// The asset that a parameter names in any case, `nil` if absent or blank. Unknown: -1130.
   private static func asset(
     _ name: StaticString, _ parameters: Parameters, _ catalog: Catalog
   ) throws(APIError) -> AssetInfo? {
-    guard let text = try parameters.word(name) else { return nil }
+    guard let text = parameters.filter(name)?.uppercased() else { return nil }
     guard let asset = catalog.asset(named: text) else { throw .invalid(name) }
     return asset
   }

@@ -172,7 +172,7 @@ extension Endpoint {
         .object([
           "id": .text, "amount": .decimal, "coin": .text, "network": .text, "status": .integer(),
           "address": .text, "addressTag": .text, "txId": .text, "confirmTimes": .text,
-          "insertTime": .integer(), "completeTime?": .integer(),
+          "insertTime": .integer(), "completeTime?": .integer(), "sourceAddress?": .text,
         ]))
     case .withdrawHistory:
       .list(

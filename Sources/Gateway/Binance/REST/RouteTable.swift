@@ -186,9 +186,9 @@ private let historyParameters: [StaticString] = [
 private let sapi: [Route] = [
   Route("GET", "/sapi/v1/system/status", .systemStatus),
   Route("GET", "/sapi/v1/capital/config/getall", .allCoins, .userData, weight: 10),
-  Route("GET", "/sapi/v1/margin/allPairs", .marginPairs),
-  Route("GET", "/sapi/v1/margin/isolated/allPairs", .marginPairs, .userData),
-  Route("GET", "/sapi/v1/asset/tradeFee", .tradeFee, .userData),
+  Route("GET", "/sapi/v1/margin/allPairs", .marginPairs, .none, ["symbol"]),
+  Route("GET", "/sapi/v1/margin/isolated/allPairs", .marginPairs, .userData, ["symbol"]),
+  Route("GET", "/sapi/v1/asset/tradeFee", .tradeFee, .userData, ["symbol"]),
   Route("GET", "/sapi/v1/account/apiRestrictions", .apiRestrictions, .userData),
   Route("GET", "/sapi/v1/account/status", .accountStatus, .userData),
   Route("GET", "/sapi/v1/account/apiTradingStatus", .apiTradingStatus, .userData),
@@ -197,25 +197,28 @@ private let sapi: [Route] = [
     "POST", "/sapi/v1/bnbBurn", .setDiscountSwitch, .trade, ["spotBNBBurn", "interestBNBBurn"]),
   Route("GET", "/sapi/v1/spot/delist-schedule", .delistSchedule),
   Route(
-    "GET", "/sapi/v1/capital/deposit/hisrec", .depositHistory, .userData, historyParameters),
+    "GET", "/sapi/v1/capital/deposit/hisrec", .depositHistory, .userData,
+    historyParameters + ["txId", "includeSource"]),
   Route(
     "GET", "/sapi/v1/capital/withdraw/history", .withdrawHistory, .userData,
-    historyParameters + ["withdrawOrderId"]),
+    historyParameters + ["withdrawOrderId", "idList"]),
   Route(
     "GET", "/sapi/v1/capital/deposit/address", .depositAddress, .userData, weight: 10,
-    ["coin", "network"]),
+    ["coin", "network", "amount"]),
   Route(
     "POST", "/sapi/v1/capital/withdraw/apply", .withdraw, .userData, weight: 20,
     [
       "coin", "network", "address", "addressTag", "amount", "withdrawOrderId",
-      "transactionFeeFlag", "walletType",
+      "transactionFeeFlag", "walletType", "name",
     ]),
   Route("GET", "/sapi/v1/capital/withdraw/address/list", .payees, .userData, weight: 10),
   Route("GET", "/sapi/v1/capital/withdraw/quota", .withdrawalQuota, .userData, weight: 10),
   Route(
     "POST", "/sapi/v3/asset/getUserAsset", .userAssets, .userData, weight: 5,
     ["asset", "needBtcValuation"]),
-  Route("POST", "/sapi/v1/asset/get-funding-asset", .fundingAssets, .userData),
+  Route(
+    "POST", "/sapi/v1/asset/get-funding-asset", .fundingAssets, .userData,
+    ["asset", "needBtcValuation"]),
   Route(
     "GET", "/sapi/v1/asset/wallet/balance", .walletBalance, .userData, weight: 60, ["quoteAsset"]),
   Route("GET", "/sapi/v1/asset/assetDetail", .assetDetail, .userData, ["asset"]),

@@ -2,6 +2,7 @@
 //
 // Invariants: the same entry gives an account the same messages with the same numbers on every node, live and when they
 // are read again; a command's reports come first, then one outboundAccountPosition with all balances that it changed.
+// Clients add each balanceUpdate to their free balance, so one is sent exactly when funds enter or leave that.
 // Not here: fields of a report (ExecutionReport), who is subscribed (Node).
 
 import Market
@@ -35,6 +36,11 @@ public struct UserDataRenderer {
   private var stamp: Int64 = 0
   /// Balances that the running command changed.
   private var positions: [Position] = []
+  /// A funds event whose messages depend on the event that follows it.
+  private var deferred: (event: Event, number: EventNumber)?
+  /// One element for each event of this entry that gave the account two messages. Each message needs a number of its
+  /// own, so the account's later numbers in the entry are raised by their count.
+  private var doubled: [AccountID] = []
 
   /// `units`: who wants to be told, and in which units of time.
   public init(
@@ -50,7 +56,9 @@ public struct UserDataRenderer {
   public mutating func render(index: UInt64, stamp: Int64, _ events: some Sequence<Event>) {
     self.stamp = stamp
     var number = EventNumber(index: index, ordinal: 0)
+    doubled.removeAll()
     for event in events {
+      if deferred != nil { endFunds(before: event) }
       if case .balanceChanged(let change) = event {
         note(change, number)
       } else {
@@ -62,12 +70,13 @@ public struct UserDataRenderer {
       }
       number.ordinal += event.numbers
     }
+    endFunds(before: nil)
     endPositions()
   }
 
   // MARK: Events
 
-  private func tell(_ event: Event, _ number: EventNumber) {
+  private mutating func tell(_ event: Event, _ number: EventNumber) {
     switch event {
     case .orderAccepted(let order), .orderTriggered(let order):
       report(ExecutionReport(order, .new), number)
@@ -89,9 +98,7 @@ public struct UserDataRenderer {
       }
     case .keyChanged(let key): revoke(Revocation(key))
     case .listChanged(let list): tell(list, number)
-    case .fundsMoved(let funds):
-      tell(funds.account, "balanceUpdate", funds.asset, funds.amount, number)
-    case .withdrawalChanged(let withdrawal): tell(withdrawal, number)
+    case .fundsMoved, .withdrawalChanged: deferred = (event, number)
     default: return
     }
   }
@@ -127,16 +134,35 @@ public struct UserDataRenderer {
     }
   }
 
-  /// A withdrawal holds money from its request to its end.
-  private func tell(_ withdrawal: Withdrawal, _ number: EventNumber) {
-    let held = withdrawal.amount + withdrawal.fee
-    // Small ones begin approved, and the first of two agreements leaves one requested.
-    let isNew =
-      withdrawal.updatedAt == withdrawal.requestedAt && withdrawal.approvers.isEmpty
-      && withdrawal.state == (withdrawal.needed == 0 ? .approved : .requested)
-    let change = isNew ? held : withdrawal.state.isOpen ? 0 : -held
-    guard change != 0 else { return }
-    tell(withdrawal.account, "externalLockUpdate", withdrawal.asset, change, number)
+  // MARK: Funds
+
+  /// Sends the messages of the deferred event.
+  private mutating func endFunds(before next: Event?) {
+    guard let (event, number) = deferred else { return }
+    deferred = nil
+    switch (event, next) {
+    // A confirmed withdrawal is paid from locked funds.
+    case (.fundsMoved(let funds), .withdrawalChanged(let paid)?)
+    where paid.state == .confirmed && paid.id == funds.id:
+      return
+    case (.fundsMoved(let funds), _):
+      tell(funds.account, "balanceUpdate", funds.asset, funds.amount, number)
+    case (.withdrawalChanged(let ended), _) where !ended.state.isOpen:
+      tell(ended, locking: -ended.amount - ended.fee, number)
+    // Only its request changes a balance while a withdrawal is open.
+    case (.withdrawalChanged(let new), .balanceChanged?):
+      tell(new, locking: new.amount + new.fee, number)
+    default: return
+    }
+  }
+
+  /// Reports that a withdrawal locks `amount`, or unlocks it if negative.
+  private mutating func tell(_ withdrawal: Withdrawal, locking amount: Int64, _ number: EventNumber)
+  {
+    tell(withdrawal.account, "externalLockUpdate", withdrawal.asset, amount, number)
+    guard withdrawal.state != .confirmed else { return }
+    doubled.append(withdrawal.account)
+    tell(withdrawal.account, "balanceUpdate", withdrawal.asset, -amount, number)
   }
 
   private func tell(
@@ -186,6 +212,8 @@ public struct UserDataRenderer {
     _ account: AccountID, _ name: String, _ number: EventNumber,
     _ fields: (inout JSONWriter, TimeUnit) -> Void
   ) {
+    var number = number
+    number.ordinal += UInt32(doubled.count { $0 == account })
     for unit in units(account) {
       var json = JSONWriter(capacity: 768)
       json.object {
