@@ -243,6 +243,7 @@ open_money() {
       confirmations=3 >/dev/null &&
     "$bin/exctl" allowance BTC --level 1 5 >/dev/null && "$bin/exctl" allowance USDT --level 1 100000 >/dev/null &&
     "$wallet" "$folder/chain" deposit BTC 1021 btc-demo-reserve >/dev/null &&
+    "$wallet" "$folder/chain" deposit ETH 20100 eth-demo-reserve >/dev/null &&
     "$wallet" "$folder/chain" deposit USDT 102100000 eth-demo-reserve >/dev/null &&
     (umask 077 && "$bin/exctl" service create wallet --role custody --address 127.0.0.1 -o json |
       text_of token >"$token.new") && mv "$token.new" "$token"

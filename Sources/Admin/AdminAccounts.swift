@@ -93,7 +93,7 @@ extension AdminContext {
   /// `{account, asset, amount, id}` -> the same with `free` afterwards, and `repeated` if the id was booked before.
   func moveFunds(deposit: Bool) throws(AdminRefusal) -> Action {
     let (name, assetName) = try fundsNames()
-    let account = try account(name)
+    let account = try fundsAccount(name)
     let asset = try asset(assetName)
     let funds = try reading { fields throws(AdminFailure) in
       _ = (fields.value("account"), fields.value("asset"))
@@ -136,7 +136,7 @@ extension AdminContext {
 
   /// One account with balances and keys (without secrets).
   func showAccount(_ name: String) throws(AdminRefusal) -> Action {
-    let account = try account(name)
+    let account = try fundsAccount(name)
     return .read(linearizable: true) { model in
       let catalog = model.catalog
       guard let balances = try? model.balances(account.id) else { return Self.unreadable }
@@ -159,7 +159,7 @@ extension AdminContext {
 
   /// `{"transfers": [...]}`: the newest 1000 deposits (above 0) and withdrawals (below 0), ascending.
   func listTransfers(_ name: String) throws(AdminRefusal) -> Action {
-    let account = try account(name)
+    let account = try fundsAccount(name)
     return .read(linearizable: true) { model in
       guard let transfers = try? model.transfers(account.id, limit: Self.transfersMax) else {
         return Self.unreadable

@@ -115,6 +115,8 @@ enum AdminAnswer {
     case .depositDiffers: AdminFailure(409, "other contents were reported of this deposit")
     case .depositCredited:
       AdminFailure(409, "it was credited before, and the chain says something else now: look at it")
+    case .reversalUnknown:
+      AdminFailure(404, "no reversal has this id; 'exctl reversal list' shows the open ones")
     case .claimedByOther: AdminFailure(409, "another connector has claimed the withdrawal")
     case .deadlinePassed: AdminFailure(503, "not executed: its time ran out")
     case .engineFault: AdminFailure(500, "the engine met a fault and undid the command")

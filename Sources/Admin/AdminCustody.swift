@@ -22,8 +22,7 @@ extension AdminContext {
     return .read(linearizable: true) { model in
       do {
         let free = try model.openWithdrawals(.approved)
-        let claimed = try [.sending, .sent].flatMap { try model.openWithdrawals($0, limit: .max) }
-          .filter { $0.connector == connector }
+        let claimed = try model.claimedWithdrawals().filter { $0.connector == connector }
         return AdminAnswer.list("withdrawals", free + claimed, at: model.appliedIndex) {
           Self.write(payment: $0, model.catalog, to: &$1)
         }
@@ -161,7 +160,11 @@ extension AdminContext {
     return submit(
       .money(.reportDeposit(report)), refused: { noteVanished(report, $0) },
       then: { reply, index in
-        guard case .deposit(let deposit) = reply else { return .respond(Self.unreadable) }
+        guard case .deposit(let deposit) = reply else {
+          // The engine recorded a reversal.
+          let conflict = AdminAnswer.error(AdminAnswer.failure(of: .depositCredited))
+          return .respond(AdminAnswer.at(index, conflict))
+        }
         return .respond(
           AdminAnswer.at(
             index,
@@ -177,8 +180,8 @@ extension AdminContext {
       })
   }
 
-  /// Money that was credited, and of which the chain says something else now: nothing is taken back, and people find it
-  /// in the trail, where a refused command leaves nothing by itself.
+  /// Writes an audit record for a contradicted credit if the engine recorded no reversal, which happens below
+  /// `Behaviour.custodyChecks`.
   private func noteVanished(_ report: ReportDeposit, _ rejection: Rejection) -> Action? {
     guard rejection == .depositCredited else { return nil }
     let note = AuditNote(
@@ -206,18 +209,23 @@ extension AdminContext {
 
   // MARK: Holdings
 
-  /// `{"holdings": [{asset, held, owed, short, toldAt}]}`: what the wallets hold, beside what all accounts have.
+  /// `{"holdings": [{asset, held, owed, fees, inFlight, missing, short, reported, toldAt}]}`. Without a wallet report,
+  /// `held` and `toldAt` are 0.
   func listHoldings() throws(AdminRefusal) -> Action {
     .read(linearizable: true) { model in
-      guard let holdings = try? model.holdings() else { return Self.unreadable }
-      return AdminAnswer.list("holdings", holdings, at: model.appliedIndex) {
-        let asset = model.catalog.asset($0.0.asset)
+      guard let reserves = try? model.reserves() else { return Self.unreadable }
+      return AdminAnswer.list("holdings", reserves, at: model.appliedIndex) { reserve, w in
+        let asset = model.catalog.asset(reserve.asset)
         let scale = asset.map { Int($0.scale) } ?? 0
-        $1.field("asset", asset?.name ?? "")
-        $1.field("held", decimal: $0.0.amount, scale: scale)
-        $1.field("owed", decimal: $0.owed, scale: scale)
-        $1.field("short", $0.0.amount < $0.owed)
-        $1.field("toldAt", $0.0.toldAt)
+        w.field("asset", asset?.name ?? "")
+        w.field("held", decimal: reserve.holding?.amount ?? 0, scale: scale)
+        w.field("owed", decimal: reserve.owed, scale: scale)
+        w.field("fees", decimal: reserve.fees, scale: scale)
+        w.field("inFlight", decimal: reserve.inFlight, scale: scale)
+        w.field("missing", decimal: reserve.missing, scale: scale)
+        w.field("short", reserve.missing > 0)
+        w.field("reported", reserve.holding != nil)
+        w.field("toldAt", reserve.holding?.toldAt ?? 0)
       }
     }
   }

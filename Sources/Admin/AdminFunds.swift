@@ -28,7 +28,7 @@ extension AdminContext {
       _ = (fields.value("amount"), fields.value("id"))
       return names
     }
-    let (from, to) = (try account(names.from), try account(names.to))
+    let (from, to) = (try fundsAccount(names.from), try fundsAccount(names.to))
     let asset = try asset(names.asset)
     guard from.id != to.id else {
       throw .failure(AdminFailure(400, "from and to must be two accounts"))
@@ -56,7 +56,7 @@ extension AdminContext {
       for name in ["amount", "fee", "network", "address", "id"] { _ = fields.value(name) }
       return names
     }
-    let account = try account(names.account)
+    let account = try fundsAccount(names.account)
     let asset = try asset(names.asset)
     let request = try reading { fields throws(AdminFailure) in
       _ = (fields.value("account"), fields.value("asset"))
@@ -128,7 +128,7 @@ extension AdminContext {
   /// `?state=requested&account=NAME&id=ID&after=ID&limit=N`. `next` continues where the page ended.
   func listWithdrawals() throws(AdminRefusal) -> Action {
     let name = text("account")
-    let account = name == nil ? nil : try account(name ?? "")
+    let account = name == nil ? nil : try fundsAccount(name ?? "")
     let stateName = text("state")
     let state = WithdrawalState.allCases.first { $0.text == stateName }
     guard stateName == nil || state != nil else {
@@ -144,7 +144,9 @@ extension AdminContext {
           && (account == nil || withdrawal.account == account?.id)
       }
       let found: (withdrawals: [Withdrawal], next: String?)
+      let reversed: Set<AccountID>
       do {
+        reversed = Set(try model.openReversals().map { model.catalog.mainAccount(of: $0.account) })
         if let id {
           let one = try model.withdrawal(id).map { [$0] } ?? []
           found = (one.filter(wanted), nil)
@@ -160,7 +162,10 @@ extension AdminContext {
           w.key("next")
           if let next = found.next { w.string(next) } else { w.null() }
         }
-      ) { Self.write($0, model.catalog, to: &$1) }
+      ) {
+        Self.write($0, model.catalog, to: &$1)
+        $1.field("depositReversed", reversed.contains(model.catalog.mainAccount(of: $0.account)))
+      }
     }
   }
 
@@ -247,7 +252,7 @@ extension AdminContext {
     w.field("id", withdrawal.id)
     w.field("state", withdrawal.state.text)
     w.field("accountId", withdrawal.account.value)
-    w.field("account", catalog.directory.account(withdrawal.account)?.name ?? "")
+    w.field("account", catalog.accountName(withdrawal.account))
     w.field("asset", asset?.name ?? String(withdrawal.asset.value))
     w.field("amount", decimal: withdrawal.amount, scale: scale)
     w.field("fee", decimal: withdrawal.fee, scale: scale)

@@ -16,6 +16,9 @@ extension AdminContext {
     case ("custody", 2, "addresses"): return try method(get: listStock, post: addAddresses)
     case ("custody", 2, "deposits"): return try method(post: reportDeposit)
     case ("custody", 2, "holdings"): return try method(get: listHoldings, post: reportHolding)
+    case ("custody", 2, "reversals"): return try method(get: listReversals)
+    case ("custody", 3, "reversals") where parts[2] == "clear":
+      return try method(post: clearReversal)
     case ("withdrawals", 2, "claim"): return try method(post: claim)
     case ("withdrawals", 2, "release"): return try method(post: release)
     default: return nil

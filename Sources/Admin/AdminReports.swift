@@ -31,7 +31,14 @@ extension AdminContext {
   /// `from` and `to` are in microseconds; without them it is of the last `days` up to now. After 5,000 lines
   /// `X-Castle-Next` is the query that goes on.
   func showStatement(_ name: String) throws(AdminRefusal) -> Action {
-    let account = try account(name).id
+    let account = try fundsAccount(name).id
+    guard account != .fees else {
+      throw .failure(
+        AdminFailure(
+          400,
+          "the fee account has no statement; use 'exctl report fees' and 'exctl account movements 2'"
+        ))
+    }
     let to = min(try number("to", in: 1...Int64.max) ?? time, time)
     let first = max(0, to - (try days()) * Self.day)
     let from = try number("from", in: 0...Int64.max) ?? first

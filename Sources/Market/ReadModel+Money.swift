@@ -161,15 +161,63 @@ extension ReadModel {
   }
 }
 
+/// Compares the wallets' balance of one asset with the sum of all account balances.
+public struct Reserve: Hashable, Sendable {
+  public var asset: AssetID
+  /// The latest wallet report, or `nil` if there has been none.
+  public var holding: Holding?
+  /// The sum of all balances, including the fee account and open withdrawals.
+  public var owed: Int64
+  /// The part of `owed` that belongs to the fee account.
+  public var fees: Int64
+  /// The part of `owed` that may have left the wallets before their report: claimed and sent withdrawals.
+  public var inFlight: Int64
+
+  /// The part of `owed` that neither the wallets nor payments in flight cover.
+  public var missing: Int64 { max(0, owed - inFlight - (holding?.amount ?? 0)) }
+}
+
 // What the venue holds.
 extension ReadModel {
-  /// What the wallets hold of each asset that a connector has told of, and what the venue owes of it.
-  public func holdings() throws -> [(holding: Holding, owed: Int64)] {
-    try rows.collect(prefix: EngineRows.holdingPrefix, EngineRows.decodeHolding).map { holding in
-      let key = EngineRows.balanceKey(account: .custody, asset: holding.asset)
-      let custody = try rows.row(key).map { try EngineRows.decodeBalance(key: key, value: $0) }
-      return (holding, 0 - (custody?.free ?? 0))
+  /// Returns the reserve of every asset that is owed or has a wallet report, in asset order.
+  public func reserves() throws -> [Reserve] {
+    func totals(_ account: AccountID) throws -> [AssetID: Int64] {
+      try balances(account).reduce(into: [:]) { $0[$1.asset] = $1.free + $1.locked }
     }
+    let (custody, fees) = (try totals(.custody), try totals(.fees))
+    let holdings: [AssetID: Holding] =
+      try rows.collect(prefix: EngineRows.holdingPrefix, EngineRows.decodeHolding)
+      .reduce(into: [:]) { $0[$1.asset] = $1 }
+    var inFlight: [AssetID: Int64] = [:]
+    for payment in try claimedWithdrawals() {
+      // An older report still includes the payment, so counting it again would hide a shortfall.
+      guard let holding = holdings[payment.asset], payment.requestedAt <= holding.toldAt else {
+        continue
+      }
+      inFlight[payment.asset, default: 0] += payment.amount
+    }
+    return catalog.assets.map {
+      Reserve(
+        asset: $0.id, holding: holdings[$0.id], owed: 0 - (custody[$0.id] ?? 0),
+        fees: fees[$0.id] ?? 0, inFlight: inFlight[$0.id] ?? 0)
+    }.filter { $0.owed != 0 || $0.holding != nil }
+  }
+
+  /// Returns all withdrawals that are `sending`, then all that are `sent`, each oldest first.
+  public func claimedWithdrawals() throws -> [Withdrawal] {
+    try [.sending, .sent].flatMap { try openWithdrawals($0, limit: .max) }
+  }
+
+  /// Returns the reversal of a deposit, open or cleared.
+  public func reversal(_ id: String) throws -> DepositReversal? {
+    let key = EngineRows.reversalKey(id)
+    return try rows.row(key).map { try EngineRows.decodeReversal(key: key, value: $0) }
+  }
+
+  /// Returns the deposit reversals that no operator has cleared, oldest first.
+  public func openReversals() throws -> [DepositReversal] {
+    try rows.collect(prefix: EngineRows.reversalPrefix, EngineRows.decodeReversal)
+      .filter { !$0.isCleared }.sorted { ($0.reportedAt, $0.id) < ($1.reportedAt, $1.id) }
   }
 
   /// How many unused addresses each network has, in the order of the networks' names; those without any are left out.

@@ -22,7 +22,7 @@ import Glibc
       StatusCommand.self, HealthCommand.self, LeaderCommand.self, MemberCommand.self,
       VerifyCommand.self, AccountCommand.self,
       KeyCommand.self, DepositCommand.self, WithdrawalCommand.self, TransferCommand.self,
-      AssetCommand.self, SettingsCommand.self,
+      ReversalCommand.self, AssetCommand.self, SettingsCommand.self,
       SymbolCommand.self, LogCommand.self, SnapshotCommand.self, RecoverCommand.self,
       GenesisCommand.self, EventsCommand.self, LoginCommand.self, LogoutCommand.self,
       WhoamiCommand.self, AcceptCommand.self, PersonCommand.self, PeoplePolicyCommand.self,

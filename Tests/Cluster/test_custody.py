@@ -295,6 +295,45 @@ def test_wallets_that_hold_less_than_is_owed_raise_an_alarm(venue):
     until(30, missing, lambda: missing() == [0.0] * 3)
 
 
+def test_a_reversed_deposit_survives_a_restart_until_it_is_cleared(venue):
+    cluster, owner = venue.cluster, venue.known("gail", "1")
+    report = {"network": "BTC", "address": venue.address(owner), "asset": "BTC", "amount": "2"}
+
+    def tell(transaction, **more):
+        return venue.wallet.desk.ask("custody/deposits", {**report, "txId": transaction, **more})
+
+    def wait_reversed(count):
+        until(30, f"not {count} reversed", lambda: all(
+            cluster.metrics(node).get("castle_deposits_reversed") == count for node in range(3)))
+
+    def state(withdrawal):
+        return cluster.admin("GET", f"/admin/v1/withdrawals?id={withdrawal}")["withdrawals"][0]["state"]
+
+    deposit = tell("0x" + "aB" * 32, confirmations=2)["id"]
+    early = venue.withdraw(owner, "0.5", "early")
+    assert state(early) == "approved"
+    with pytest.raises(wallets.Refused, match="credited before"):
+        tell("AB" * 32, gone=True)
+    # A clean stop flushes the state store, so this node loads the rows that the others built from the log.
+    cluster.kill(0, signal.SIGTERM)
+    cluster.serve(0)
+    wait_reversed(1)
+    assert tell("ab" * 32, confirmations=3)["id"] == deposit
+    assert [state(early), state(venue.withdraw(owner, "0.5", "late"))] == ["requested"] * 2
+    assert sum(venue.balance(owner.account)) == Decimal("2.999")
+    link = venue.post("people", name="rita", roles=["risk"])["link"]
+    rita = Operator(cluster, "rita", link, clock=venue.clock).login()
+    assert deposit in exctl(venue, rita, "reversal", "list")
+    assert "DEPOSIT REVERSED" in exctl(venue, rita, "withdrawal", "list", "--state", "requested")
+    assert "cleared" in exctl(venue, rita, "reversal", "clear", deposit, "--note", "confirmed again")
+    wait_reversed(0)
+    assert state(venue.withdraw(owner, "0.5", "cleared")) == "approved"
+    for one in cluster.admin("GET", "/admin/v1/withdrawals?state=requested")["withdrawals"]:
+        venue.post("withdrawals/reject", id=one["id"])
+    venue.settle()
+    cluster.check_hashes()
+
+
 def test_the_token_of_a_service_counts_at_its_addresses(venue):
     token = venue.post("services", name="far", role="custody", addresses=["192.0.2.0/24"])["token"]
     with pytest.raises(wallets.Refused, match="other addresses"):

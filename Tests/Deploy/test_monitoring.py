@@ -26,7 +26,7 @@ RULES = yaml.safe_load((FOLDER / "castle.rules.yaml").read_text())
 ALERTS = {rule["alert"]: rule for group in RULES["groups"] for rule in group["rules"]}
 PANELS = [panel for panel in json.loads((FOLDER / "dashboard.json").read_text())["panels"] if "targets" in panel]
 
-# There once a wallets' connector has said what it holds (Tests/Cluster/test_custody.py).
+# Present once an asset is owed or has a wallet report (Tests/Cluster/test_custody.py).
 ONCE_TOLD = {"castle_holdings_missing"}
 # Names of the first release, which stay beside those in seconds.
 IN_MICROSECONDS = {"clock_offset", "log_sync", "snapshot", "time_ahead"}

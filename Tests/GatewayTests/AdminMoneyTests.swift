@@ -146,6 +146,94 @@ import Testing
     }
   }
 
+  @Test func `an asset without a wallet report is not covered`() {
+    let totals = desk.get("custody/holdings")
+    #expect(field(totals, "holdings", "1", "asset") == "USDT", "\(totals.text)")
+    #expect(field(totals, "holdings", "1", "missing") == "2000000.00000000")
+    #expect(field(totals, "holdings", "1", "short") == "true")
+    #expect(field(totals, "holdings", "1", "reported") == "false")
+  }
+
+  @Test func `a payment in flight is no shortfall, and hides none`() throws {
+    let hot = try connector("hot-1")
+    func missing(holding amount: String? = nil) -> String? {
+      desk.venue.time += 1_000_000
+      if let amount {
+        _ = desk.post("custody/holdings", #"{"asset":"BTC","amount":"\#(amount)"}"#, as: hot)
+        desk.venue.time += 1_000_000
+      }
+      return field(desk.get("custody/holdings"), "holdings", "0", "missing")
+    }
+    #expect(missing(holding: "19.5") == "0.50000000")
+    approved("w1")
+    #expect(desk.post("withdrawals/claim", #"{"id":"w1"}"#, as: hot).status == 200)
+    #expect(missing() == "0.50000000", "the report predates the payment")
+    #expect(missing(holding: "19") == "0.00000000")
+    #expect(desk.post("withdrawals/sent", #"{"id":"w1","txId":"f00d"}"#, as: hot).status == 200)
+    approved("w2")
+    #expect(missing(holding: "18.9") == "0.10000000", "fees and unclaimed payments have not left")
+    #expect(desk.post("withdrawals/confirm", #"{"id":"w1"}"#, as: hot).status == 200)
+    #expect(missing(holding: "19") == "0.00000000")
+  }
+
+  @Test func `the fee account can be shown and paid out`() throws {
+    func pay(_ id: String) {
+      for verb in ["approve", "sent", "confirm"] {
+        #expect(desk.post("withdrawals/\(verb)", #"{"id":"\#(id)"}"#).status == 200)
+      }
+    }
+    approved("w1")
+    pay("w1")
+    for name in ["2", "fees"] {
+      #expect(field(desk.get("accounts/\(name)"), "balances", "0", "free") == "0.10000000")
+    }
+    #expect(field(desk.get("custody/holdings"), "holdings", "0", "fees") == "0.10000000")
+    let terms = #""asset":"BTC","amount":"0.03","id":"f1""#
+    #expect(desk.post("withdrawals", #"{"account":2,\#(terms)}"#).status == 200)
+    #expect(desk.post("transfers", #"{"from":"fees","to":"bob",\#(terms)}"#).status == 200)
+    let request = #"{"account":"fees","address":"cold","fee":"0.01",\#(terms)}"#
+    #expect(desk.post("withdrawals/request", request).status == 200)
+    pay("f1")
+    #expect(field(desk.get("withdrawals?account=2"), "withdrawals", "0", "account") == "fees")
+    #expect(field(desk.get("accounts/2"), "balances", "0", "free") == "0.01000000")
+    #expect(field(desk.get("accounts/2/transfers"), "transfers", "0", "amount") == "-0.03000000")
+    let excess = #"{"account":2,"asset":"BTC","amount":"0.02","id":"f2"}"#
+    #expect(desk.post("withdrawals", excess).status == 409)
+    #expect(desk.get("accounts/2/statement").text.contains("report fees"))
+    #expect(desk.post("keys", #"{"account":2}"#).status == 404)
+    #expect(desk.get("accounts/1").status == 404)
+    #expect(desk.post("accounts", #"{"name":"fees"}"#).status == 200)
+    #expect(field(desk.get("accounts/fees"), "accountId") == "1003")
+  }
+
+  @Test func `a reversed deposit is listed until risk or treasury clears it`() throws {
+    let hot = try connector("hot-1")
+    _ = desk.post("custody/addresses", #"{"network":"BTC","addresses":["one"]}"#, as: hot)
+    try desk.venue.administer(.money(.takeAddress(AccountID(1001), network: "BTC")))
+    let id = try #require(field(report(hot, "one", "2", "0xAB"), "id"))
+    let clear = #"{"id":"\#(id)","note":"confirmed again"}"#
+    #expect(desk.post("custody/reversals/clear", clear).status == 404)
+    approved("w1")
+    #expect(field(report(hot, "one", "1", "ab"), "id") == id)
+    let listed = desk.get("custody/reversals")
+    #expect(field(listed, "reversals", "0", "status") == "unconfirmed", "\(listed.text)")
+    #expect(field(listed, "reversals", "0", "account") == "alice")
+    #expect(field(desk.get("custody/withdrawals", as: hot), "withdrawals", "0") == nil)
+    #expect(field(desk.get("withdrawals"), "withdrawals", "0", "depositReversed") == "true")
+    #expect(report(hot, "one", #"0,"gone":true"#, "ab").status == 409)
+    #expect(field(desk.get("custody/reversals"), "reversals", "0", "status") == "gone")
+    let (sue, rosa) = (try desk.enter("sue", "support"), try desk.enter("rosa", "risk"))
+    let path = "custody/reversals/clear"
+    #expect(desk.post(path, clear, as: hot).status == 403)
+    #expect(desk.post(path, clear, as: sue, code: try desk.code(of: "sue")).status == 403)
+    #expect(desk.post(path, clear, as: rosa).status == 401)
+    #expect(desk.post(path, clear, as: rosa, code: try desk.code(of: "rosa")).status == 200)
+    let record = desk.get("audit?last=1").text
+    #expect(record.contains("deposit.clear") && record.contains("confirmed-again"), "\(record)")
+    #expect(field(desk.get("custody/reversals"), "reversals", "0") == nil)
+    #expect(field(desk.get("withdrawals"), "withdrawals", "0", "depositReversed") == "false")
+  }
+
   @Test func `a service's token counts at its addresses only`() throws {
     let near = try connector("near", #","addresses":["1.2.0.0/16","2001:db8::/32"]"#)
     let far = try connector("far", #","addresses":["1.2.3.5"]"#)

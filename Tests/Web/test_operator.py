@@ -154,6 +154,27 @@ def test_withdrawal_is_decided_and_its_text_stays_text(console: Page, demo: tupl
         assert [one["state"] for one in found] == [name], json.dumps(found)
 
 
+def test_money_problems_are_shown_and_resolved(console: Page, demo: tuple[Cluster, Plug]) -> None:
+    def post(path: str, **body):
+        return demo[0].admin("POST", f"/admin/v1/{path}", body)
+
+    expect(console.locator(".summary")).to_contain_text("51,000,000 USDT not covered")
+    post("networks", asset="BTC", network="BTC", deposits=True, sharedAddress="shared", tagPattern="C[0-9]+")
+    report = {"network": "BTC", "txId": "ab12", "address": "shared", "tag": "C10014", "asset": "BTC", "amount": "3"}
+    post("custody/deposits", **report, confirmations=9)
+    post("custody/deposits", **report, confirmations=0)
+    post("withdrawals/request", account="maker", asset="BTC", amount="1", address="risky", id="wd-risky")
+    expect(row(console, "withdrawals", "risky")).to_contain_text("maker (deposit reversed)", timeout=15_000)
+    post("withdrawals/approve", id="wd-risky")
+    console.get_by_role("link", name="Money").click()
+    expect(row(console, "holdings", "USDT")).to_contain_text("No wallet report")
+    for line, verb in ((row(console, "payments", "risky"), "Reject"), (row(console, "reversals", "ab12"), "Clear")):
+        line.get_by_role("button", name=verb).click()
+        console.get_by_role("dialog").get_by_role("button", name=verb).click()
+        expect(line).to_have_count(0)
+    assert demo[0].admin("GET", "/admin/v1/custody/reversals")["reversals"] == []
+
+
 @pytest.mark.parametrize("theme", ["dark", "light"])
 def test_killed_node_costs_no_order(console: Page, demo: tuple[Cluster, Plug], theme: str) -> None:
     cluster, plug = demo

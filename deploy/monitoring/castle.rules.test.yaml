@@ -89,6 +89,7 @@ tests:
       - {series: 'castle_tls_certificate_end_seconds{job="castle", instance="n1"}', values: "7776000+0x60"}
       - {series: 'castle_tls_certificate_refused{job="castle", instance="n1"}', values: "0+0x60"}
       - {series: 'castle_holdings_missing{job="castle", instance="n1", asset="BTC"}', values: "0+0x60"}
+      - {series: 'castle_deposits_reversed{job="castle", instance="n1"}', values: "0+0x60"}
       - {series: 'castle_withdrawals_oldest_seconds{job="castle", instance="n1", state="requested"}', values: "600+0x60"}
       - {series: 'castle_withdrawals_oldest_seconds{job="castle", instance="n1", state="sent"}', values: "7200+0x60"}
       - {series: 'castle_mail_waiting{job="castle", instance="n1"}', values: "0+0x60"}
@@ -97,6 +98,7 @@ tests:
       - {eval_time: 1h, alertname: CastleMailsWait}
       - {eval_time: 1h, alertname: CastleHistoryArchive}
       - {eval_time: 1h, alertname: CastleWalletsShort}
+      - {eval_time: 1h, alertname: CastleDepositReversed}
       - {eval_time: 1h, alertname: CastleWithdrawalsWait}
       - {eval_time: 1h, alertname: CastleNextFailureStopsTrading}
       - {eval_time: 1h, alertname: CastleSlowAnswers}
@@ -212,6 +214,20 @@ tests:
         exp_alerts:
           - exp_labels: {severity: page, job: "castle", asset: "BTC"}
             exp_annotations: {summary: "The wallets hold 0.5 BTC less than customers are owed."}
+
+  - name: CastleDepositReversed
+    interval: 1m
+    input_series:
+      - {series: 'castle_deposits_reversed{job="castle", instance="n1"}', values: "0x4 2x9 0x9"}
+      - {series: 'castle_deposits_reversed{job="castle", instance="n2"}', values: "0x4 2x9 0x9"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: CastleDepositReversed}
+      - eval_time: 6m
+        alertname: CastleDepositReversed
+        exp_alerts:
+          - exp_labels: {severity: page, job: "castle"}
+            exp_annotations: {summary: "Credited deposits that the chain reversed and that need review: 2."}
+      - {eval_time: 17m, alertname: CastleDepositReversed}
 
   - name: CastleWithdrawalsWait
     interval: 15s

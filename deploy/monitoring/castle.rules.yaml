@@ -50,6 +50,12 @@ groups:
         annotations:
           summary: The wallets hold {{ $value }} {{ $labels.asset }} less than customers are owed.
 
+      - alert: CastleDepositReversed
+        expr: max by (job) (castle_deposits_reversed) > 0
+        labels: {severity: page}
+        annotations:
+          summary: "Credited deposits that the chain reversed and that need review: {{ $value }}."
+
       - alert: CastleWithdrawalsWait
         expr: |
           max by (job, state) (castle_withdrawals_oldest_seconds{state="requested"}) > 3600

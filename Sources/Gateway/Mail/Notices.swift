@@ -102,6 +102,10 @@ extension Letters {
         [.risk, .treasury], "A withdrawal waits for a decision",
         "exctl withdrawal list --state requested"
       )
+    case "deposit.vanished":
+      return (
+        [.risk, .treasury], "A credited deposit is no longer confirmed", "exctl reversal list"
+      )
     case "person.add" where record.actor == .admin && details["roles"] != nil:
       return (
         .admin, "Somebody with the admin token has invited an operator",

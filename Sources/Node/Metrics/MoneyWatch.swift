@@ -14,6 +14,9 @@ struct MoneyFigures: Sendable {
   /// By state: how many withdrawals are there, and since when the first of them, in microseconds.
   var waiting: [(state: String, count: Int, since: Int64)] = []
 
+  /// The number of open deposit reversals; `nil` before the first read.
+  var reversals: Int?
+
   private static let states: [(WithdrawalState, String)] = [
     (.requested, "requested"), (.approved, "approved"), (.sending, "sending"), (.sent, "sent"),
   ]
@@ -21,12 +24,13 @@ struct MoneyFigures: Sendable {
   init() {}
 
   init(_ model: ReadModel) throws {
-    missing = try model.holdings().map { holding, owed in
-      let asset = model.catalog.asset(holding.asset)
+    missing = try model.reserves().map { reserve in
+      let asset = model.catalog.asset(reserve.asset)
       let scale = Int(asset?.scale ?? 0)
-      let missing = Decimal.text(max(0, owed - holding.amount), scale: scale, decimals: scale)
+      let missing = Decimal.text(reserve.missing, scale: scale, decimals: scale)
       return (asset?.name ?? "", missing)
     }
+    reversals = try model.openReversals().count
     let open = try model.waitingWithdrawals()
     waiting = Self.states.map { ($1, open[$0]?.count ?? 0, open[$0]?.since ?? 0) }
   }
@@ -37,11 +41,16 @@ struct MoneyFigures: Sendable {
     func add(_ name: String, _ help: String, _ values: [(label: String, value: String)]) {
       guard !values.isEmpty else { return }
       out += "# HELP castle_\(name) \(help)\n# TYPE castle_\(name) gauge\n"
-      for (label, value) in values { out += "castle_\(name){\(label)} \(value)\n" }
+      for (label, value) in values {
+        out += "castle_\(name)\(label.isEmpty ? "" : "{\(label)}") \(value)\n"
+      }
     }
     add(
-      "holdings_missing", "What the wallets hold less than is owed.",
+      "holdings_missing", "Amount owed that neither wallet reports nor payments in flight cover.",
       missing.map { ("asset=\"\($0.asset)\"", $0.amount) })
+    add(
+      "deposits_reversed", "Reversed deposits that no operator has cleared.",
+      reversals.map { [("", "\($0)")] } ?? [])
     add(
       "withdrawals_open", "Withdrawals in this state.",
       waiting.map { ("state=\"\($0.state)\"", "\($0.count)") })

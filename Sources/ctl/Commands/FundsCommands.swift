@@ -6,7 +6,7 @@ import Wire
 
 /// What a deposit and a withdrawal say.
 struct FundsArguments: ParsableArguments {
-  @Argument(help: "Name or id of the account.") var account: String
+  @Argument(help: "Name or id of the account; the fee account is 2.") var account: String
   @Argument(help: "For example USDT.") var asset: String
   @Argument(help: "A decimal number above 0.") var amount: String
   @Option(help: "Names the booking: it is made once, however often it is sent.") var id: String
@@ -133,10 +133,11 @@ struct WithdrawalCommand: ParsableCommand {
         var table = Table(
           "ID", "STATE", "AGREED", "ACCOUNT", "ASSET", "AMOUNT", "FEE", "ADDRESS", "NOTE")
         for item in all {
+          let isAtRisk = item["depositReversed"] == .bool(true)
           table.add(
             item.cell("id"), item.cell("state"), "\(item.cell("agreed"))/\(item.cell("needed"))",
             item.cell("account"), item.cell("asset"), item.cell("amount"), item.cell("fee"),
-            item.cell("address"), item.cell("note"))
+            item.cell("address"), item.cell("note") + (isAtRisk ? "  DEPOSIT REVERSED" : ""))
         }
         return table.text
       }
@@ -174,7 +175,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Reject: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "A requested one ends; what it held is free again.")
+      abstract: "Reject a withdrawal that no connector has claimed, and release its funds.")
     @OptionGroup var step: Step
     func run() throws { try step.send("reject") }
   }

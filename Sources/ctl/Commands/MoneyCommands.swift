@@ -267,16 +267,19 @@ struct ReportCommand: ParsableCommand {
 
   struct Totals: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Set what is owed to all accounts beside what the wallets hold.")
+      abstract: "Compare the sum of all balances with the wallets' reports and payments in flight.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
       try cluster.show(.get("custody/holdings")) { answer in
-        var table = Table("ASSET", "OWED", "HELD", "TOLD", "")
+        var table = Table("ASSET", "OWED", "HELD", "IN FLIGHT", "FEES", "REPORTED", "")
         for item in answer["holdings"]?.elements ?? [] {
+          let isReported = item["reported"] != .bool(false)
+          let problem = isReported ? "LESS THAN OWED" : "NO WALLET REPORT"
           table.add(
-            item.cell("asset"), item.cell("owed"), item.cell("held"), item.time("toldAt"),
-            item["short"] == .bool(true) ? "LESS THAN OWED" : "")
+            item.cell("asset"), item.cell("owed"), isReported ? item.cell("held") : "-",
+            item.cell("inFlight"), item.cell("fees"), isReported ? item.time("toldAt") : "-",
+            item["short"] == .bool(true) ? problem : "")
         }
         return table.text
       }

@@ -18,22 +18,23 @@ const { state } = store;
 /** @typedef {import('./state.js').Person} Person */
 
 /** @param {Withdrawal} one @param {boolean} isYes */
-function decide(one, isYes) {
+export function decide(one, isYes) {
   const say_ = words.withdrawals;
   const amount = `${number(one.amount)} ${one.asset}`;
   const to = [one.network, one.address, one.tag].filter(Boolean).join(', ');
   const reason = choice(say_.reason, say_.reasons);
+  const warning = one.depositReversed ? [el('p', { class: 'sell' }, say_.reversedText)] : [];
   confirm({
     title: `${isYes ? say_.approve : say_.reject} ${one.id}`,
     text: isYes ? say_.approveText(amount, one.account, to) : say_.rejectText(amount, one.account),
     yes: isYes ? say_.approve : say_.reject,
     isBad: !isYes,
-    body: isYes ? [] : [reason.element],
+    body: isYes ? warning : [reason.element],
     change: () =>
       write(
         `withdrawals/${isYes ? 'approve' : 'reject'}`,
         isYes ? { id: one.id } : { id: one.id, note: reason.select.value },
-      ).finally(watch.withdrawals),
+      ).finally(() => Promise.all([watch.withdrawals(), watch.payments()])),
   });
 }
 
@@ -62,7 +63,8 @@ export function withdrawals() {
         update(one) {
           shown = one;
           say(cells[0], span((Date.now() - one.requestedAt / 1000) / 1000));
-          say(cells[1], one.account);
+          say(cells[1], one.depositReversed ? words.withdrawals.reversed(one.account) : one.account);
+          mood(cells[1], { sell: one.depositReversed === true });
           say(cells[2], `${number(one.amount)} ${one.asset}`);
           const agreed = one.agreed ? [words.withdrawals.agreed(one.agreed, one.needed ?? 0)] : [];
           say(cells[3], [one.network, brief(one.address), ...agreed].filter(Boolean).join(', '));

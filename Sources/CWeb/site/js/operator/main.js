@@ -34,7 +34,7 @@ const pages = {
     together.notice(),
     audit(8),
   ),
-  money: page('money', money.holdings(), money.payments(), money.deposits(), money.networks()),
+  money: page('money', money.holdings(), money.reversals(), money.payments(), money.deposits(), money.networks()),
   orders: page('orders', orders.element),
   people: page('people', together.proposals(), decisions.people()),
   audit: page('audit', audit()),

@@ -6,6 +6,7 @@ import { el, mood, say } from '../core/dom.js';
 import { span } from '../core/time.js';
 import { words } from '../text/operator.js';
 import { write } from './api.js';
+import { decide } from './decisions.js';
 import { brief, confirm, field, number, panel, texts } from './parts.js';
 import { store } from './state.js';
 import * as watch from './watch.js';
@@ -16,24 +17,27 @@ const { state } = store;
 /** @typedef {import('./state.js').Deposit} Deposit */
 /** @typedef {import('./state.js').Holding} Holding */
 /** @typedef {import('./state.js').Network} Network */
+/** @typedef {import('./state.js').Reversal} Reversal */
 
 /** @param {number} microseconds */
 const since = (microseconds) => span((Date.now() - microseconds / 1000) / 1000);
 /** @param {Holding} one */
-const spare = (one) => units(one.held) - units(one.owed);
+const spare = (one) => units(one.held) + units(one.inFlight) - units(one.owed);
 
 /** The few facts that somebody wants to see each morning. */
 export function summary() {
   const w = words.money;
-  const lines = [w.held, w.underway, w.coming, w.backup].map((name) => {
+  const lines = [w.held, w.reversed, w.underway, w.coming, w.backup].map((name) => {
     const value = el('dd', {});
     return { value, row: el('div', {}, el('dt', { class: 'soft' }, name), value) };
   });
-  const [held, underway, coming, backup] = lines.map(({ value }) => value);
-  store.on(['holdings', 'payments', 'deposits', 'backups'], () => {
-    const missing = state.holdings.filter((one) => one.short).map((one) => `${text(-spare(one))} ${one.asset}`);
+  const [held, reversed, underway, coming, backup] = lines.map(({ value }) => value);
+  store.on(['holdings', 'reversals', 'payments', 'deposits', 'backups', 'reasons'], () => {
+    const missing = state.holdings.filter((one) => one.short).map((one) => `${number(one.missing)} ${one.asset}`);
     say(held, missing.length ? w.short(missing) : state.holdings.length ? w.enough : w.untold);
     mood(held, { sell: missing.length > 0 });
+    say(reversed, state.reasons.reversals ?? String(state.reversals.length));
+    mood(reversed, { sell: state.reversals.length > 0 });
     say(underway, String(state.payments.length));
     say(coming, String(state.deposits.length));
     say(backup, state.savedAt ? w.ago(Date.now() / 1000 - state.savedAt) : w.noBackup);
@@ -57,19 +61,68 @@ export function holdings() {
     key: (/** @type {Holding} */ one) => one.asset,
     items: () => state.holdings,
     make() {
-      const cells = texts(5);
+      const cells = texts(7);
       return {
         cells,
         update(one) {
-          const more = text(spare(one));
           [
             one.asset,
-            number(one.held),
+            one.reported ? number(one.held) : '–',
+            number(one.inFlight),
             number(one.owed),
-            more,
-            words.money.ago((Date.now() - one.toldAt / 1000) / 1000),
+            number(one.fees),
+            text(spare(one)),
+            one.reported ? words.money.ago((Date.now() - one.toldAt / 1000) / 1000) : words.money.untold,
           ].forEach((value, at) => say(cells[at], value));
-          mood(cells[3], { sell: one.short });
+          mood(cells[5], { sell: one.short });
+        },
+      };
+    },
+  }).element;
+}
+
+/** @param {Reversal} one */
+function clear(one) {
+  const w = words.reversals;
+  const why = field(words.withdrawals.reason, { maxlength: 128 });
+  confirm({
+    title: `${w.clear} ${brief(one.txId)}`,
+    text: w.clearText(`${number(one.amount)} ${one.asset}`, one.account),
+    yes: w.clear,
+    isBad: true,
+    body: [why.element],
+    change: () =>
+      write('custody/reversals/clear', { id: one.id, note: why.input.value.trim() }).finally(watch.reversals),
+  });
+}
+
+export function reversals() {
+  const w = words.reversals;
+  const [time, account, amount, ...rest] = w.columns;
+  return panel({
+    title: w.title,
+    name: 'reversals',
+    columns: [time, account, `${amount}>`, ...rest, ' >'],
+    topics: ['reversals'],
+    none: w.none,
+    key: (/** @type {Reversal} */ one) => one.id,
+    items: () => state.reversals,
+    make() {
+      const cells = texts(5);
+      /** @type {Reversal | undefined} */
+      let shown;
+      return {
+        cells: [...cells, el('button', { class: 'link danger', onclick: () => shown && clear(shown) }, w.clear)],
+        update(one) {
+          shown = one;
+          [
+            since(one.reportedAt),
+            one.account,
+            `${number(one.amount)} ${one.asset}`,
+            `${one.network}, ${brief(one.txId)}`,
+            w.states[one.status] ?? one.status,
+          ].forEach((value, at) => say(cells[at], value));
+          cells[3].title = one.txId;
         },
       };
     },
@@ -108,8 +161,13 @@ export function payments() {
         { class: 'link danger', onclick: () => shown && release(shown) },
         words.payments.release,
       );
+      const reject = el(
+        'button',
+        { class: 'link danger', onclick: () => shown && decide(shown, false) },
+        words.withdrawals.reject,
+      );
       return {
-        cells: [...cells, button],
+        cells: [...cells, el('span', { class: 'actions' }, button, reject)],
         update(one) {
           shown = one;
           say(cells[0], since(one.requestedAt));
@@ -119,6 +177,7 @@ export function payments() {
           cells[3].title = [one.address, one.txId].filter(Boolean).join('\n');
           say(cells[4], words.payments.states[one.state] ?? one.state);
           button.hidden = one.state !== 'sending';
+          reject.hidden = one.state !== 'approved';
         },
       };
     },

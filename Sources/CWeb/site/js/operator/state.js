@@ -14,10 +14,13 @@ import { createStore } from '../core/store.js';
  *   connections: number }} Figures
  * @typedef {{ id: string, state: string, account: string, asset: string, amount: string, fee: string,
  *   network: string, address: string, requestedAt: number, tag?: string, txId?: string, agreed?: number,
- *   needed?: number }} Withdrawal `needed`: how many people it takes
+ *   needed?: number, depositReversed?: boolean }} Withdrawal `needed`: how many people it takes
  * @typedef {{ id: string, account: string, asset: string, amount: string, network: string, txId: string,
  *   confirmations: number, needed: number, seenAt: number }} Deposit
- * @typedef {{ asset: string, held: string, owed: string, short: boolean, toldAt: number }} Holding
+ * @typedef {{ asset: string, held: string, owed: string, fees: string, inFlight: string, missing: string,
+ *   short: boolean, reported: boolean, toldAt: number }} Holding
+ * @typedef {{ id: string, status: string, account: string, asset: string, amount: string, network: string,
+ *   txId: string, reportedAt: number }} Reversal
  * @typedef {{ asset: string, network: string, deposits: boolean, withdrawals: boolean, fee: string, aloneMax: string,
  *   oneMax: string, confirmations: number }} Network
  * @typedef {{ number: number, person: number, action: string, details: string, agreed: number[],
@@ -47,6 +50,7 @@ export const store = createStore({
   payments: /** @type {Withdrawal[]} */ ([]),
   deposits: /** @type {Deposit[]} */ ([]),
   holdings: /** @type {Holding[]} */ ([]),
+  reversals: /** @type {Reversal[]} */ ([]),
   networks: /** @type {Network[]} */ ([]),
   proposals: /** @type {Proposal[]} */ ([]),
   notice: /** @type {Notice | null} */ (null),

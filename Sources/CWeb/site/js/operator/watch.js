@@ -70,6 +70,8 @@ export const deposits = () =>
   keep('deposits', 'deposits', async () => void (state.deposits = (await read('deposits?state=pending')).deposits));
 export const holdings = () =>
   keep('holdings', 'holdings', async () => void (state.holdings = (await read('custody/holdings')).holdings));
+export const reversals = () =>
+  keep('reversals', 'reversals', async () => void (state.reversals = (await read('custody/reversals')).reversals));
 export const networks = () =>
   keep('networks', 'networks', async () => void (state.networks = (await read('networks')).networks));
 export const proposals = () =>
@@ -88,7 +90,7 @@ export const orders = (query) =>
 /** @type {(() => Promise<void>)[]} */
 const SLOW = [
   ...[figures, withdrawals, markets, records, people],
-  ...[payments, deposits, holdings, networks, proposals, notice, backups],
+  ...[payments, deposits, holdings, reversals, networks, proposals, notice, backups],
 ];
 
 /**

@@ -143,6 +143,8 @@ export const words = {
     approve: 'Approve',
     reject: 'Reject',
     agreed: /** @param {number} count @param {number} needed */ (count, needed) => `${count} of ${needed} agreed`,
+    reversed: /** @param {string} account */ (account) => `${account} (deposit reversed)`,
+    reversedText: 'A deposit of this account was reversed. Its balance may include funds that never arrived.',
     reason: 'Reason',
     /** What stands in the trail, and what it means. */
     reasons: {
@@ -159,10 +161,11 @@ export const words = {
 
   money: {
     title: 'Money and backups',
-    held: 'Wallets against what customers own',
-    enough: 'Enough',
-    short: /** @param {string[]} missing */ (missing) => `${list(missing)} missing`,
-    untold: 'No wallet has told',
+    held: 'Reserves',
+    enough: 'Fully covered',
+    short: /** @param {string[]} missing */ (missing) => `${list(missing)} not covered`,
+    untold: 'No wallet report',
+    reversed: 'Reversed deposits',
     underway: 'Payments under way',
     coming: 'Deposits being confirmed',
     backup: 'Newest snapshot saved on this node',
@@ -170,9 +173,23 @@ export const words = {
     ago: /** @param {number} seconds */ (seconds) => `${span(seconds)} ago`,
   },
   holdings: {
-    title: 'What the wallets hold',
-    columns: ['Asset', 'Held', 'Owned by customers', 'More than owned', 'Told'],
-    none: 'No wallet has told what it holds.',
+    title: 'Reserves',
+    columns: ['Asset', 'In wallets', 'In flight', 'Owed', 'Of which fees', 'Surplus', 'Reported'],
+    none: 'No balances and no wallet reports.',
+  },
+  reversals: {
+    title: 'Reversed deposits',
+    columns: ['Since', 'Account', 'Credited', 'Transaction', 'Latest report'],
+    none: 'No reversed deposits.',
+    states: /** @type {Record<string, string>} */ ({
+      gone: 'Dropped by the chain',
+      unconfirmed: 'Lost confirmations',
+      changed: 'Different amount or recipient',
+      confirmed: 'Confirmed again',
+    }),
+    clear: 'Clear',
+    clearText: /** @param {string} amount @param {string} account */ (amount, account) =>
+      `Withdrawals of ${account} can be approved automatically again. This does not take back the ${amount}.`,
   },
   payments: {
     title: 'Payments under way',

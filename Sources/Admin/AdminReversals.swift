@@ -1,0 +1,60 @@
+// AdminReversals: lists and clears credited deposits that the chain no longer confirms.
+//
+// Not here: the connector's reports that open them (AdminCustody).
+
+import Gateway
+import Market
+import Schema
+
+extension AdminContext {
+  /// `{"reversals": [{id, status, accountId, account, asset, amount, network, txId, output, reportedAt}]}`: the open
+  /// reversals, oldest first.
+  func listReversals() throws(AdminRefusal) -> Action {
+    .read(linearizable: true) { model in
+      guard let reversals = try? model.openReversals() else { return Self.unreadable }
+      return AdminAnswer.list("reversals", reversals, at: model.appliedIndex) { reversal, w in
+        let asset = model.catalog.asset(reversal.asset)
+        w.field("id", reversal.id)
+        w.field("status", "\(reversal.status)")
+        w.field("accountId", reversal.account.value)
+        w.field("account", model.catalog.accountName(reversal.account))
+        w.field("asset", asset?.name ?? "")
+        w.field("amount", decimal: reversal.amount, scale: asset.map { Int($0.scale) } ?? 0)
+        w.field("network", reversal.network)
+        w.field("txId", reversal.transaction)
+        w.field("output", reversal.output)
+        w.field("reportedAt", reversal.reportedAt)
+      }
+    }
+  }
+
+  /// `{id, note?}` -> `{id, cleared}`.
+  func clearReversal() throws(AdminRefusal) -> Action {
+    let (id, note) = try reading { fields throws(AdminFailure) in
+      (try Self.evidence(&fields), try Self.reason(&fields))
+    }
+    return .look(
+      then: { model in
+        // No reversal exists below `Behaviour.custodyChecks`, so older nodes never receive the command.
+        do {
+          guard try model.reversal(id) != nil else {
+            return .respond(AdminAnswer.error(AdminAnswer.failure(of: .reversalUnknown)))
+          }
+        } catch {
+          return .respond(Self.unreadable)
+        }
+        return write(.money(.clearReversal(id: id, note: note))) { _, w in
+          w.field("id", id)
+          w.field("cleared", true)
+        }
+      }, failure: Self.unreadable)
+  }
+}
+
+extension Catalog {
+  /// Returns the account's parent, or the account itself if it has none. A reversal affects all accounts that share it.
+  func mainAccount(of account: AccountID) -> AccountID {
+    let parent = directory.account(account)?.parent ?? .operator
+    return parent == .operator ? account : parent
+  }
+}
