@@ -76,7 +76,6 @@ let package = Package(
     .systemLibrary(name: "COpenSSL", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
     .systemLibrary(name: "CArgon2", pkgConfig: "libargon2", providers: [.apt(["libargon2-dev"])]),
     .systemLibrary(name: "CQR", pkgConfig: "libqrencode", providers: [.apt(["libqrencode-dev"])]),
-    .systemLibrary(name: "CLibSSL", pkgConfig: "libssl", providers: [.apt(["libssl-dev"])]),
     .systemLibrary(
       name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
     .target(name: "CMatch"),
@@ -93,7 +92,7 @@ let package = Package(
     room("Match", ["Engine", "CMatch"]),
     room("Replica", ["Raft", "Engine", "Schema", "Wire"]),
     room("Storage", ["Raft", "Wire", "CRocksDB", "CRocksCheck", "CLinux"]),
-    room("Remote", ["Wire", "CLibSSL", "CCurl"]),
+    room("Remote", ["Gateway", "Wire", "CCurl"]),
     room("Gateway", ["Market", "Schema", "Wire", "COpenSSL", "CArgon2", "CQR"]),
     room("Admin", ["Gateway", "Replica", "Raft", "Market", "Schema", "Wire"]),
     room("Simulator", ["Replica", "Storage", "Raft", "Engine", "Schema", "Wire"], singleThreaded),
@@ -126,6 +125,7 @@ let package = Package(
       "Replica",
       ["Replica", "Simulator", "Raft", "Engine", "Schema", "Storage", "Wire", "TestSupport"]),
     tests("Storage", ["Storage", "Raft", "Wire", "TestSupport"]),
+    tests("Remote", ["Remote", "Wire"]),
     tests(
       "Gateway",
       [

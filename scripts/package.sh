@@ -51,7 +51,8 @@ write_control() {
   touch "$scratch/debian/control"
   depends=$(cd "$scratch" && dpkg-shlibdeps -O -l"$1/usr/lib/castle" --ignore-missing-info \
     "$1"/usr/bin/* "$1"/usr/lib/castle/*.so 2>/dev/null)
-  [[ $depends == *librocksdb* ]] || die "the dependencies of the programs are not known: $depends"
+  [[ $depends == *librocksdb* && $depends == *libcurl* ]] ||
+    die "the dependencies of the programs are not known: $depends"
   cat <<END
 Package: castle
 Version: $version
@@ -59,7 +60,7 @@ Architecture: $architecture
 Maintainer: $maintainer
 Installed-Size: $(du -sk --apparent-size "$1" | cut -f1)
 Depends: ${depends#shlibs:Depends=}, adduser
-Recommends: curl, libcurl4, openssl, python3
+Recommends: ca-certificates, curl, openssl, python3
 Suggests: librdkafka1
 Section: net
 Priority: optional

@@ -18,7 +18,7 @@ import Testing
     "Storage": [
       "Raft", "Wire", "CRocksDB", "CRocksCheck", "CLinux", "Glibc", "Synchronization",
     ],
-    "Remote": ["Wire", "CLibSSL", "CCurl", "Glibc", "Synchronization"],
+    "Remote": ["Gateway", "Wire", "CCurl", "Glibc", "Synchronization"],
     "Simulator": ["Replica", "Storage", "Raft", "Engine", "Schema", "Wire", "Glibc"],
     "exsim": ["Simulator", "Glibc"],
     "Gateway": [

@@ -106,8 +106,8 @@ struct HistoryFlags: ParsableArguments {
   var historyDays: String?
   @Option(
     help: """
-      s3://BUCKET/FOLDER, the same for all nodes, to which those files go on. Address and keys of the store come from \
-      AWS_ENDPOINT_URL, AWS_REGION, and AWS_ACCESS_KEY_ID with AWS_SECRET_ACCESS_KEY or AWS_SHARED_CREDENTIALS_FILE.
+      s3://BUCKET/FOLDER, the same for all nodes, to which those files go on. Region, endpoint and credentials \
+      come from the standard AWS settings: AWS_REGION, AWS_ENDPOINT_URL, access keys, a profile or a role.
       """)
   var historyArchive: String?
   @Option(help: "The size in MiB from which a file goes to --history-archive (default 1024).")

@@ -33,7 +33,7 @@ final class ArchiveThreads: Sendable {
   /// When a failure is told again, on the monotonic clock.
   private let nextLine = Atomic<Int64>(0)
 
-  /// - Throws: one clear line if the environment does not name the store and its keys.
+  /// - Throws: if the region, endpoint or credentials of the bucket are missing or invalid.
   init(
     _ settings: HistorySettings, cache: ArchiveCache, queues: NodeQueues, shared: NodeShared,
     loops: [LoopState]
@@ -87,11 +87,12 @@ final class ArchiveThreads: Sendable {
       return tell("a query for old history has ended while it waited for the archive")
     }
     var bucket = place.bucket
-    bucket.patience = Self.fetchPatience
+    bucket.timeoutSeconds = Self.fetchPatience
+    bucket.retry.attemptsMax = min(bucket.retry.attemptsMax, 2)
     let key = place.prefix + block.object
     do {
       if !cache.has(block) {
-        let bytes = try twice { try bucket.read(key, at: block.offset, count: block.length) }
+        let bytes = try bucket.read(key, at: block.offset, count: block.length)
         guard let bytes else { throw BucketFailure("the archive lacks the object \(key)") }
         try cache.keep(block, bytes)
         shared.metrics.archive.fetched.add()
@@ -108,8 +109,8 @@ final class ArchiveThreads: Sendable {
     let key = prefix + object.name
     do {
       // The name is the hash, so what is there already is the same, or damaged and mended by this.
-      _ = try twice { try bucket.put(key, object.bytes) }
-      guard try twice({ try bucket.get(key) }) == object.bytes else {
+      try bucket.put(key, object.bytes)
+      guard try bucket.get(key) == object.bytes else {
         throw BucketFailure("the archive does not give back what it took as \(key)")
       }
       shared.metrics.archive.bytesStored.add(UInt64(object.bytes.count))
@@ -117,13 +118,6 @@ final class ArchiveThreads: Sendable {
     } catch {
       tell("old history stays on the disk: \(error)")
       return false
-    }
-  }
-
-  /// Object stores turn a request down now and then, and take the next one.
-  private func twice<Value>(_ request: () throws -> Value) throws -> Value {
-    do { return try request() } catch let failure as BucketFailure where failure.passes {
-      return try request()
     }
   }
 

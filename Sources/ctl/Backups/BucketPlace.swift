@@ -1,12 +1,17 @@
 // BucketPlace: backups below a folder of a bucket, in S3 or any store that speaks like it.
 //
-// Not here: requests and signatures (S3Bucket, S3Upload), the names of files (BackupPlace).
+// Not here: requests and signatures (S3Bucket, S3MultipartUpload), the names of files (BackupPlace).
 
+import Glibc
 import Remote
-import Wire
 
-/// A folder of a bucket. Endpoint, keys and region come from the environment, as for AWS's own tools.
+/// A folder of a bucket. Endpoint, region and credentials come from the standard AWS settings.
 struct BucketPlace: BackupPlace {
+  /// The most bytes that one request transfers.
+  static let partBytes = 16 << 20
+  /// Lets tests exercise multipart uploads with small files.
+  private static let forcesMultipart = getenv("EXCTL_DRILL_MULTIPART") != nil
+
   let address: String
   private let bucket: S3Bucket
   private let folder: String
@@ -19,29 +24,15 @@ struct BucketPlace: BackupPlace {
     bucket = try reporting(S3Bucket(name: name))
   }
 
-  func requireWritable() throws(CtlFailure) { try bucket.requireWritable(folder + "snapshot") }
+  /// Starts an upload and aborts it, which leaves no object behind.
+  func requireWritable() throws(CtlFailure) {
+    try reporting(S3MultipartUpload(folder + "snapshot", in: bucket)).abort()
+  }
 
   func list(_ prefix: String) throws(CtlFailure) -> [PlaceFile] {
-    var files: [PlaceFile] = []
-    var last = ""
-    while true {
-      // Each page begins after the last name of the one before.
-      var query = [("list-type", "2"), ("prefix", folder + prefix)]
-      if !last.isEmpty { query.append(("start-after", last)) }
-      let answer = try reporting(bucket.send(S3Bucket.Request(method: "GET", query: query)))
-      guard answer.status == 200 else { throw CtlFailure(bucket.failure(answer, "")) }
-      let keys = XMLText.values("Key", in: answer.body)
-      let sizes = XMLText.values("Size", in: answer.body).map { Int($0) ?? 0 }
-      guard keys.count == sizes.count else { throw CtlFailure(bucket.failure(answer, "")) }
-      files += zip(keys, sizes).map { key, bytes in
-        PlaceFile(name: String(key.dropFirst(folder.count)), bytes: bytes)
-      }
-      guard XMLText.values("IsTruncated", in: answer.body) == ["true"], let key = keys.last,
-        key > last
-      else { break }
-      last = key
-    }
-    return files.sorted { $0.name < $1.name }
+    try reporting(bucket.list(prefix: folder + prefix))
+      .map { PlaceFile(name: String($0.key.dropFirst(folder.count)), bytes: $0.bytes) }
+      .sorted { $0.name < $1.name }
   }
 
   func read(_ name: String, at offset: Int, count: Int) throws(CtlFailure) -> [UInt8]? {
@@ -51,13 +42,30 @@ struct BucketPlace: BackupPlace {
   func write(
     _ name: String, _ next: () throws(CtlFailure) -> [UInt8]
   ) throws(CtlFailure) -> Bool {
-    try bucket.putNew(folder + name, next)
+    var (buffer, isAtEnd) = ([UInt8](), false)
+    func fill() throws(CtlFailure) {
+      while !isAtEnd, buffer.count <= Self.partBytes {
+        let chunk = try next()
+        isAtEnd = chunk.isEmpty
+        buffer += chunk
+      }
+    }
+    try fill()
+    if buffer.isEmpty || (isAtEnd && !Self.forcesMultipart) {
+      return try reporting(bucket.put(folder + name, buffer, isNew: true))
+    }
+    var upload = try reporting(S3MultipartUpload(folder + name, in: bucket))
+    var isComplete = false
+    defer { if !isComplete { upload.abort() } }
+    while !buffer.isEmpty {
+      let count = min(buffer.count, Self.partBytes)
+      try reporting(upload.append(Array(buffer[..<count])))
+      buffer.removeFirst(count)
+      try fill()
+    }
+    isComplete = try reporting(upload.complete())
+    return isComplete
   }
 
-  func remove(_ name: String) throws(CtlFailure) {
-    let answer = try reporting(bucket.send(S3Bucket.Request(method: "DELETE", key: folder + name)))
-    guard answer.status / 100 == 2 || answer.status == 404 else {
-      throw CtlFailure(bucket.failure(answer, folder + name))
-    }
-  }
+  func remove(_ name: String) throws(CtlFailure) { try reporting(bucket.delete(folder + name)) }
 }

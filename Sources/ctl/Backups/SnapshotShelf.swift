@@ -6,7 +6,6 @@
 import Dispatch
 import Gateway
 import Glibc
-import Remote
 import Replica
 import Storage
 import Synchronization
@@ -170,7 +169,7 @@ extension SnapshotShelf.Item {
     while offset < file.bytes {
       let piece: [UInt8]?
       do throws(CtlFailure) {
-        let count = min(S3Bucket.partBytes, file.bytes - offset)
+        let count = min(BucketPlace.partBytes, file.bytes - offset)
         piece = try place.read(folder + file.name, at: offset, count: count)
       } catch {
         throw StorageError(DiskPath.join(name, file.name), error.description)

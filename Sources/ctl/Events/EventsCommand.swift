@@ -53,8 +53,8 @@ struct EventsCommand: ParsableCommand {
         Each page is stored before the next one is asked for. The first run begins with the oldest events that are \
         kept. With --follow, nodes, stores and brokers that are down are waited for.
 
-        A bucket (s3://BUCKET/FOLDER) gets an object a page, named by the number after which it begins. Endpoint \
-        (AWS_ENDPOINT_URL), keys and region come from the environment, as for AWS's own tools.
+        A bucket (s3://BUCKET/FOLDER) gets an object a page, named by the number after which it begins. The \
+        standard AWS settings apply: AWS_REGION, AWS_ENDPOINT_URL, access keys, a profile or a role.
 
         A topic (kafka://HOST:PORT,HOST:PORT/TOPIC) gets a message an event, all in partition 0 and in their order, \
         with the symbol or the account as key. It needs librdkafka 1.0 or later.

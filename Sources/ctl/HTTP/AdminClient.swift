@@ -3,6 +3,7 @@
 // Invariants:
 //   * a call that may have been executed is only sent again if executing it twice is harmless
 //   * nothing is changed where the URLs lead to different exchanges
+//   * admin traffic never uses a proxy, whatever the environment says
 // Not here: sockets (HTTPExchange), what an answer means (Commands).
 
 import Gateway
@@ -137,16 +138,19 @@ struct AdminClient {
   private func attempt(
     _ call: Call, at url: NodeURL, connecting: Double = HTTPExchange.connectSecondsMax
   ) -> Result<HTTPAnswer, HTTPTrouble> {
-    var head = "\(call.method) \(call.path) HTTP/1.1\r\nHost: \(url.host):\(url.port)\r\n"
-    if !token.isEmpty { head += "Authorization: Bearer \(token)\r\n" }
-    head += "User-Agent: exctl\r\nConnection: close\r\n"
-    if let code, call.method == "POST" { head += "X-Castle-Code: \(Self.plain(code))\r\n" }
+    var request = HTTPExchange(call.method, url, target: call.path, seconds: seconds)
+    request.connectSeconds = connecting
+    request.caFile = issuers
+    request.headers = [("User-Agent", "exctl")]
+    if !token.isEmpty { request.headers.append(("Authorization", "Bearer \(token)")) }
     if call.method == "POST" {
-      head += "Content-Type: application/json\r\nContent-Length: \(call.body.count)\r\n"
+      if let code { request.headers.append(("X-Castle-Code", Self.plain(code))) }
+      request.headers.append(("Content-Type", "application/json"))
+      request.body = call.body
     }
-    return HTTPExchange.run(
-      url, request: Array(head.utf8) + "\r\n".utf8 + call.body, seconds: seconds,
-      connecting: connecting, issuers: issuers)
+    // On a new connection, a node that is down is known not to have received the change.
+    request.reusesConnection = call.method == "GET"
+    return request.run()
   }
 
   /// Nothing that could end the line of a header.
