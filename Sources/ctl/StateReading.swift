@@ -14,10 +14,13 @@ enum StateReading {
     try StateStore.withReadOnly(path: path) { try contents($0) }
   }
 
-  /// The same of files that are compared with their checksums, with what all accounts have together.
-  static func totals(_ path: String) throws -> (SnapshotContents, [AssetTotal]) {
+  /// The same of files that are compared with their checksums, with the totals of all accounts and the state's time.
+  static func totals(
+    _ path: String
+  ) throws -> (contents: SnapshotContents, totals: [AssetTotal], time: Int64) {
     try StateStore.withReadOnly(path: path, isCompared: true) {
-      (try contents($0), try AssetTotal.read($0))
+      let summary = try StateSummary(recounting: $0)
+      return (SnapshotContents(summary), try AssetTotal.read($0), summary.marker.stamp)
     }
   }
 

@@ -2,7 +2,8 @@
 // and removes what is too old.
 //
 // Invariants: of several runs for one place, one saves (BackupTurn); the newest whole snapshot always stays; snapshots
-// and archived log go together; other exchanges in the place are left alone.
+// and archived log go together; other exchanges in the place are left alone; neither a failed snapshot nor a failed
+// cleanup stops log archiving.
 // Not here: one snapshot's way (SnapshotSaving), the log's (LogArchive), when to begin again (BackupCommand).
 
 import Gateway
@@ -27,6 +28,8 @@ struct BackupKeeper {
   private var archive: LogArchive?
   private var newest: BackupSnapshot?
   private var nextLook = 0
+  /// The last index that the backup is known to cover.
+  private(set) var archivedIndex: UInt64?
 
   init(
     client: AdminClient, patientClient: AdminClient, place: any BackupPlace, every: Int, keep: Int,
@@ -43,12 +46,25 @@ struct BackupKeeper {
   /// Does what is due now; `nil`: no snapshot was.
   mutating func work() throws(CtlFailure) -> SnapshotSaving.Saved? {
     var saved: SnapshotSaving.Saved?
-    if time(nil) >= nextLook { saved = try look(isNeeded: false) }
-    guard var archive else { return saved }
+    do throws(CtlFailure) {
+      if time(nil) >= nextLook { saved = try look(isNeeded: false) }
+    } catch {
+      // The log still extends the previous snapshot. A failure here recurs, and is reported, in a later call.
+      if newest != nil { _ = try? archiveLog() }
+      throw error
+    }
+    guard try archiveLog() == .needsSnapshot else { return saved }
+    saved = try look(isNeeded: true) ?? saved
+    _ = try archiveLog()
+    return saved
+  }
+
+  private mutating func archiveLog() throws(CtlFailure) -> LogArchive.Followed? {
+    guard var archive else { return nil }
     let followed = try archive.follow(client, snapshot: newest?.index ?? 0)
     self.archive = archive
-    guard followed == .needsSnapshot else { return saved }
-    return try look(isNeeded: true) ?? saved
+    if case .upTo(let index) = followed, newest != nil { archivedIndex = index }
+    return followed
   }
 
   /// Looks at the place, saves a snapshot if it is time or `isNeeded`, and removes what is too old.
@@ -59,9 +75,11 @@ struct BackupKeeper {
       throw CtlFailure("the nodes belong to no exchange yet", passes: true)
     }
     if archive?.exchange != exchange { archive = LogArchive(place: place, exchange: exchange) }
+    let previous = newest
     newest = try snapshots(of: exchange).last
     var saved: SnapshotSaving.Saved?
-    if isNeeded || age(newest) >= every {
+    // Another run may already have saved the snapshot that was needed.
+    if (isNeeded && newest == previous) || age(newest) >= every {
       let turn = BackupTurn(place: place, exchange: exchange, after: newest)
       if try turn.take() {
         defer { turn.end() }
@@ -76,7 +94,7 @@ struct BackupKeeper {
         newest = saved?.snapshot ?? present
       }
     }
-    try expire(exchange)
+    cleanUp("remove expired backups") { try expire(exchange) }
     nextLook = time(nil) + min(max(every - age(newest), Self.lookSecondsMin), Self.lookSecondsMax)
     return saved
   }
@@ -102,7 +120,7 @@ struct BackupKeeper {
     let files = try place.list("\(exchange)/snapshot-")
     let whole = BackupSnapshot.whole(files).sorted { $0.time < $1.time }
     let old = whole.dropLast().filter { age($0) > keep }
-    for snapshot in old { try remove(snapshot, files) }
+    let removed = old.filter { remove($0, files) }
     // What a run that was cut off has left. Nobody writes to it any more after a day.
     let all = Set(
       files.compactMap { file in
@@ -110,20 +128,22 @@ struct BackupKeeper {
       })
     for begun in all.subtracting(whole).sorted(by: { $0.time < $1.time })
     where age(begun) > 24 * 3600 {
-      try remove(begun, files)
+      _ = remove(begun, files)
     }
     // A node that lagged may have saved a lower index later.
-    guard !old.isEmpty, let oldest = whole.filter({ !old.contains($0) }).map(\.index).min()
+    guard !removed.isEmpty, let oldest = whole.filter({ !removed.contains($0) }).map(\.index).min()
     else { return }
     try archive?.forget(before: oldest)
   }
 
-  /// The manifest goes first, so that nobody takes the rest for a snapshot.
-  private func remove(_ snapshot: BackupSnapshot, _ files: [PlaceFile]) throws(CtlFailure) {
+  /// Removes a snapshot and returns whether that succeeded. The manifest goes first, so that the remaining files are
+  /// never mistaken for a snapshot.
+  private func remove(_ snapshot: BackupSnapshot, _ files: [PlaceFile]) -> Bool {
     let manifest = "\(snapshot.folder)/\(BackupSnapshot.manifestName)"
-    try place.remove(manifest)
-    for file in files where file.name.hasPrefix(snapshot.folder + "/") && file.name != manifest {
-      try place.remove(file.name)
+    let names = files.map(\.name).filter { $0.hasPrefix(snapshot.folder + "/") }
+    return cleanUp("remove \(snapshot.folder)") {
+      if names.contains(manifest) { try place.remove(manifest) }
+      for name in names where name != manifest { try place.remove(name) }
     }
   }
 }

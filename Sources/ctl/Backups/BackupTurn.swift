@@ -41,6 +41,6 @@ final class BackupTurn {
 
   /// Leaves it to others, also after a failure.
   func end() {
-    if let name { try? place.remove(name) }
+    if let name { cleanUp("remove \(name)") { try place.remove(name) } }
   }
 }

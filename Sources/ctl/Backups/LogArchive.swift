@@ -20,7 +20,7 @@ struct LogArchive {
   enum Followed: Equatable {
     /// Everything up to this index is in the place.
     case upTo(UInt64)
-    /// No node has the entry any more with which the archive would go on: only a new snapshot helps.
+    /// Entries after the newest snapshot are neither archived nor available from a node. Only a new snapshot helps.
     case needsSnapshot
   }
 
@@ -43,6 +43,8 @@ struct LogArchive {
   let exchange: String
   /// The next entry to archive, once it is known.
   private var next: UInt64?
+  /// The first index after the last known gap, or the start of the archive.
+  private var continuousFrom: UInt64 = 0
   /// The files since the last joined one, and what they hold.
   private var pieces: [String] = []
   private var begun: LogPage?
@@ -63,7 +65,8 @@ struct LogArchive {
 
   // MARK: Writing
 
-  /// Archives what was committed since the last file.
+  /// Archives the entries that are committed at the time of the call. Later ones wait for the next call, because a
+  /// busy exchange always has more.
   ///
   /// - Parameter snapshot: the index of the newest snapshot in the place, after which a new archive begins.
   mutating func follow(
@@ -72,8 +75,10 @@ struct LogArchive {
     let now = time(nil)
     if next == nil || now - lookedAt > Self.pause { try look() }
     lookedAt = now
+    let (client, commitIndex) = try Self.source(client)
     var from = next ?? snapshot + 1
-    while true {
+    var progress = ProgressPrinter()
+    while from <= commitIndex {
       let bytes: [UInt8]
       do throws(CtlFailure) {
         bytes = try client.answer(.get("log?from=\(from)")).0.body
@@ -89,46 +94,68 @@ struct LogArchive {
       let name = prefix + Self.digits(page.after.index.value + 1)
       let isNew = try place.write(name, Gzip.compress(page.encoded, effort: 6))
       let kept = isNew ? page : try read(name)
-      try join(kept, name)
+      append(kept, name)
       from = kept.last.index.value + 1
-      next = from
+      progress.update("archived the log up to index \(from - 1) of \(max(commitIndex, from - 1))")
       // The other run is here, too, and goes on.
       if !isNew { break }
     }
-    return .upTo(from - 1)
+    return continuousFrom > snapshot + 1 ? .needsSnapshot : .upTo(max(from - 1, snapshot))
+  }
+
+  /// Returns a client that asks an up-to-date node first, and that node's commit index. A node that is cut off from
+  /// the cluster would report no new entries indefinitely.
+  private static func source(_ client: AdminClient) throws(CtlFailure) -> (AdminClient, UInt64) {
+    var best: (url: NodeURL, index: Int64)?
+    for url in client.urls {
+      guard let status = try? client.ask(.get("status"), at: url).get(),
+        let index = status["commitIndex"]?.integer
+      else { continue }
+      if index > best?.index ?? -1 { best = (url, index) }
+      if status["ready"] == .bool(true) { break }
+    }
+    guard let best else {
+      try NodeRound(client).requireAnswer()
+      throw CtlFailure("no node reported its commit index", passes: true)
+    }
+    return (client.asking([best.url] + client.urls.filter { $0 != best.url }), UInt64(best.index))
   }
 
   /// Learns from the place how far it is.
   private mutating func look() throws(CtlFailure) {
     (pieces, begun, begunBytes) = ([], nil, 0)
     let files = try files()
+    continuousFrom = files.first?.first ?? 0
     let joined = files.compactMap(\.last).max() ?? 0
     next = joined > 0 ? joined + 1 : nil
     for file in files where file.last == nil && file.first > joined {
-      let page = try read(file.name)
-      try join(page, file.name)
-      next = page.last.index.value + 1
+      append(try read(file.name), file.name)
     }
   }
 
   /// Takes a file that was written, and joins it with those before it when they are enough. All runs see the same
   /// files, and join the same ones.
-  private mutating func join(_ page: LogPage, _ name: String) throws(CtlFailure) {
-    if let begun, begun.last != page.after { try join() }
+  private mutating func append(_ page: LogPage, _ name: String) {
+    let first = page.after.index.value + 1
+    if first > next ?? continuousFrom { continuousFrom = first }
+    next = max(next ?? 0, page.last.index.value + 1)
+    if let begun, begun.last != page.after { join() }
     begun?.entries += page.entries
     begun = begun ?? page
     pieces.append(name)
     begunBytes += page.entries.reduce(0) { $0 + $1.payload.count + 32 }
-    if pieces.count >= Self.piecesMax || begunBytes >= Self.joinedBytes { try join() }
+    if pieces.count >= Self.piecesMax || begunBytes >= Self.joinedBytes { join() }
   }
 
-  private mutating func join() throws(CtlFailure) {
+  private mutating func join() {
     defer { (pieces, begun, begunBytes) = ([], nil, 0) }
     guard let begun, pieces.count > 1 else { return }
     let first = begun.after.index.value + 1
     let name = "\(prefix)\(Self.digits(first))-\(Self.digits(begun.last.index.value))"
-    _ = try place.write(name, Gzip.compress(begun.encoded, effort: 6))
-    for piece in pieces { try place.remove(piece) }
+    cleanUp("merge log files into \(name)") { [place, pieces] in
+      _ = try place.write(name, Gzip.compress(begun.encoded, effort: 6))
+      for piece in pieces { try place.remove(piece) }
+    }
   }
 
   /// Removes files that nothing can be restored with: all of their entries are covered by the oldest snapshot, which
@@ -196,6 +223,8 @@ struct LogArchive {
       do throws(CtlFailure) {
         page = try self.page(of: file, after: last)
       } catch {
+        // The file is not needed if the next one also reaches back far enough.
+        if !error.passes, let other = rest.first, other.first <= last.index.value + 1 { continue }
         throw CtlFailure(
           "\(error); index \(last.index) is the last one that can be reached (--to-index \(last.index))",
           passes: error.passes)

@@ -21,7 +21,7 @@ struct Restoration {
   /// As the old exchange had it, before anybody was erased again.
   private var landed: SnapshotContents?
   /// The state's time, in microseconds since 1970; `nil`: nobody looked.
-  private var stamp: Int64?
+  private(set) var stamp: Int64?
   private var erasedAgain: [PersonID] = []
   /// Whether it is known who was erased later.
   private var isErasureKnown = true
@@ -93,7 +93,8 @@ struct Restoration {
     try run(source, place, archive, target, notAfter: toTime)
   }
 
-  private mutating func run(
+  /// Restores `source` and applies the archived log up to `target`, or to its end.
+  mutating func run(
     _ source: BackupSnapshot, _ place: any BackupPlace, _ archive: LogArchive, _ target: UInt64?,
     notAfter toTime: Int64?
   ) throws {

@@ -26,6 +26,8 @@ struct SnapshotSaving {
   private let bytesPerSecond: Double
   private let start = HTTPExchange.now()
   private var bytes = 0
+  private var totalBytes = 0
+  private var progress = ProgressPrinter()
   /// When `meanwhile` was called last.
   private var pausedAt = 0.0
 
@@ -79,6 +81,8 @@ struct SnapshotSaving {
       throw CtlFailure("\(client.urls[0]): the manifest cannot be read (\(error))")
     }
     let snapshot = BackupSnapshot(of: manifest.contents, node: node, time: S3Bucket.now())
+    totalBytes = manifest.bytes
+    complain("exctl: copying the snapshot at index \(snapshot.index) (\(totalBytes) bytes)\n")
     var written: [String] = []
     let place = place
     do throws(CtlFailure) {
@@ -90,7 +94,9 @@ struct SnapshotSaving {
       let name = "\(snapshot.folder)/\(BackupSnapshot.manifestName)"
       guard try place.write(name, encoded) else { throw taken(name) }
     } catch {
-      for name in written { try? place.remove(name) }
+      cleanUp("remove the incomplete \(snapshot.folder)") {
+        for name in written { try place.remove(name) }
+      }
       throw error
     }
     do throws(CtlFailure) {
@@ -120,6 +126,8 @@ struct SnapshotSaving {
       checksum.mix(piece)
       offset += piece.count
       pace(piece.count)
+      let (copied, total) = (bytes, totalBytes)
+      progress.update("copied \(copied) of \(total) bytes of the snapshot")
       if HTTPExchange.now() - pausedAt > Self.meanwhilePause {
         meanwhile()
         pausedAt = HTTPExchange.now()

@@ -108,6 +108,8 @@ extension SnapshotShelf.Item {
     var damages: [String]
     /// What all accounts have together; empty where something is damaged.
     var totals: [AssetTotal]
+    /// The time of the state, in microseconds since 1970.
+    var time: Int64 = 0
   }
 
   /// Compares all files with the manifest, and counts the state anew. What is not on this machine's disk is copied into
@@ -138,26 +140,27 @@ extension SnapshotShelf.Item {
   /// Uses all processors: the state is counted while the files are compared.
   private static func check(_ store: SnapshotStore, _ snapshot: Snapshot) -> Finding {
     let damages = Mutex<[Int: StorageError]>([:])
-    let state = Mutex<(objection: StorageError?, totals: [AssetTotal])>((nil, []))
+    let state = Mutex<(objection: StorageError?, totals: [AssetTotal], time: Int64)>((nil, [], 0))
     let files = snapshot.manifest.files.count
     DispatchQueue.concurrentPerform(iterations: 1 + files) { turn in
       if turn == 0 {
-        var totals: [AssetTotal] = []
+        var (totals, time) = ([AssetTotal](), Int64(0))
         let objection = store.objection(snapshot) { path in
           let found = try StateReading.totals(path)
-          totals = found.1
-          return found.0
+          (totals, time) = (found.totals, found.time)
+          return found.contents
         }
-        state.withLock { [totals] in $0 = (objection, totals) }
+        state.withLock { [totals, time] in $0 = (objection, totals, time) }
       } else if let damage = store.damage(snapshot, file: turn - 1) {
         damages.withLock { $0[turn - 1] = damage }
       }
     }
     // What a damaged file does to the state says nothing more.
     var found = damages.withLock { found in (0..<files).compactMap { found[$0] } }
-    let (objection, totals) = state.withLock { $0 }
+    let (objection, totals, time) = state.withLock { $0 }
     if found.isEmpty, let objection { found = [objection] }
-    return Finding(damages: found.map(\.description), totals: found.isEmpty ? totals : [])
+    return Finding(
+      damages: found.map(\.description), totals: found.isEmpty ? totals : [], time: time)
   }
 
   /// What is missing of a file is found by comparing it.

@@ -10,12 +10,12 @@ private func number(_ value: some BinaryInteger) -> JSONValue { .number(String(v
 
 extension SnapshotSaving.Saved {
   /// - Parameter address: of the place.
-  func json(at address: String) -> JSONValue {
-    .object([
+  func fields(at address: String) -> [JSONValue.Field] {
+    [
       .init("directory", .string(DiskPath.join(address, snapshot.folder))),
       .init("index", number(snapshot.index)), .init("bytes", number(bytes)),
       .init("node", number(snapshot.node)), .init("exchangeId", .string(snapshot.exchange)),
-    ])
+    ]
   }
 }
 
@@ -60,6 +60,19 @@ extension SnapshotShelf.Item {
         total.name, total.text(total.available), total.text(total.held), total.text(total.owed))
     }
     return head + "\n" + table.text
+  }
+}
+
+extension BackupVerification.RestorePoint {
+  var json: JSONValue {
+    .object([
+      .init("exchangeId", .string(exchange)), .init("index", number(index)),
+      .init("time", number(time)), .init("snapshot", .string(snapshot)),
+    ])
+  }
+
+  var text: String {
+    "exchange \(exchange) can be restored up to index \(index), \(CivilTime.text(time)) UTC"
   }
 }
 

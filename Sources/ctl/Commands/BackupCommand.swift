@@ -17,7 +17,8 @@ struct BackupCommand: ParsableCommand {
     that does not lead is asked first. Snapshots older than --keep are removed with the log before them, the newest \
     never.
 
-    Endpoint (AWS_ENDPOINT_URL), keys and region of an object store come from the environment, as for AWS's own tools.
+    For s3://, the standard AWS settings apply: AWS_REGION, AWS_ENDPOINT_URL, access keys, a profile or a role. \
+    Progress and warnings go to standard error.
     """
 
   struct Run: ParsableCommand {
@@ -31,7 +32,9 @@ struct BackupCommand: ParsableCommand {
       var (told, hasWorked) = ("", false)
       while true {
         do throws(CtlFailure) {
-          if let saved = try keeper.work() { plan.tell(saved, cluster.printing) }
+          if let saved = try keeper.work() {
+            plan.report(saved, archivedIndex: keeper.archivedIndex, cluster.printing)
+          }
           (told, hasWorked) = ("", true)
         } catch {
           // What is wrong from the beginning does not pass by itself.
@@ -59,10 +62,8 @@ struct BackupCommand: ParsableCommand {
 
     func run() throws {
       var keeper = try plan.keeper(cluster, every: plan.every.seconds * 9 / 10)
-      if let saved = try keeper.work() { return plan.tell(saved, cluster.printing) }
-      cluster.printing.show(.object([.init("directory", .null)])) {
-        "no snapshot is due: the log is saved, or another run saves it"
-      }
+      let saved = try keeper.work()
+      plan.report(saved, archivedIndex: keeper.archivedIndex, cluster.printing)
     }
   }
 }
@@ -96,10 +97,16 @@ struct BackupPlan: ParsableArguments {
       place: place, every: every, keep: keep.seconds, mibPerSecond: pace.mibPerSecond)
   }
 
-  func tell(_ saved: SnapshotSaving.Saved, _ printing: OutputOptions) {
-    let json = saved.json(at: to)
+  /// Prints the new snapshot, if there is one, and the last index that the backup covers.
+  func report(_ saved: SnapshotSaving.Saved?, archivedIndex: UInt64?, _ printing: OutputOptions) {
+    let index = JSONValue.Field("archivedIndex", archivedIndex.map { .number("\($0)") } ?? .null)
+    let json = JSONValue.object((saved?.fields(at: to) ?? [.init("directory", .null)]) + [index])
     printing.show(json) {
-      "saved \(json.cell("directory")): index \(json.cell("index")), \(json.cell("bytes")) bytes"
+      let snapshot =
+        saved == nil
+        ? "no snapshot is due, or another run is saving it"
+        : "saved \(json.cell("directory")): index \(json.cell("index")), \(json.cell("bytes")) bytes"
+      return snapshot + (archivedIndex.map { "\nthe log is archived up to index \($0)" } ?? "")
     }
     fflush(nil)
   }

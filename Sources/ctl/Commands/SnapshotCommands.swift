@@ -19,8 +19,8 @@ struct SnapshotCommand: ParsableCommand {
       discussion: """
         The first node of the admin URLs that answers makes it. Without --to it stays in that node's data directory.
 
-        A folder and an object store can hold many, of several exchanges. Endpoint (AWS_ENDPOINT_URL), keys and region \
-        of the store come from the environment, as for AWS's own tools.
+        A folder and an object store can hold many, of several exchanges. For s3://, the standard AWS settings \
+        apply: AWS_REGION, AWS_ENDPOINT_URL, access keys, a profile or a role.
         """)
     @Option(
       help: ArgumentHelp(
@@ -37,7 +37,7 @@ struct SnapshotCommand: ParsableCommand {
       try place.requireWritable()
       let saved = try SnapshotSaving.save(
         cluster.client(patience: 3600), to: place, mibPerSecond: pace.mibPerSecond)
-      cluster.printing.show(saved.json(at: to))
+      cluster.printing.show(.object(saved.fields(at: to)))
     }
   }
 
@@ -64,35 +64,33 @@ struct SnapshotCommand: ParsableCommand {
 
   struct Verify: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Compare every file and the state of the snapshots with their manifests.",
+      abstract: "Check that a backup can be restored, and up to which index and time.",
       discussion: """
-        Names each damaged file, and exits with 1 if there is one. Where all are whole, the state hash is counted anew \
-        from the rows, and what all accounts have together is shown: what customers are owed.
+        Checks every file of every snapshot, recomputes each state hash, and prints the amounts owed to customers. \
+        Checks the archived log for corruption and gaps, and replays it on a copy of the newest intact snapshot. Exits \
+        with 1 if it finds a problem.
         """)
     @Argument(help: ArgumentHelp(SnapshotCommand.placeHelp)) var place: String
     @Option(
       help: ArgumentHelp(
-        "Where snapshots of an object store or an archive are laid out for it. Default: $TMPDIR or /var/tmp.",
+        "A folder with space for a temporary copy of one snapshot. Default: $TMPDIR or /var/tmp.",
         valueName: "folder"))
     var scratch: String?
     @OptionGroup var printing: OutputOptions
 
     func run() throws {
-      let shelf = try SnapshotShelf(place)
       let folder = scratch ?? getenv("TMPDIR").map { String(cString: $0) } ?? "/var/tmp"
-      var damages = shelf.ignored
-      var (found, text) = ([JSONValue](), [String]())
-      for item in shelf.items {
-        let finding = try item.check(scratch: folder)
-        found.append(item.json(finding))
-        text.append(item.text(finding))
-        damages += finding.damages
-      }
+      let result = try BackupVerification(place, scratch: folder)
+      let damages = result.problems
       let answer = JSONValue.object([
-        .init("snapshots", .array(found)), .init("damages", .array(damages.map { .string($0) })),
+        .init("snapshots", .array(result.snapshots.map { $0.item.json($0.finding) })),
+        .init("restorable", .array(result.restorePoints.map(\.json))),
+        .init("damages", .array(damages.map { .string($0) })),
       ])
       printing.show(answer) {
-        (text + damages.map { "damage   \($0)" }).joined(separator: "\n")
+        var lines = result.snapshots.map { $0.item.text($0.finding) }
+        lines += damages.map { "damage   \($0)" }
+        return (lines + result.restorePoints.map(\.text)).joined(separator: "\n")
       }
       guard damages.isEmpty else {
         throw CtlFailure(

@@ -1,0 +1,29 @@
+// BackupMessages: progress and warnings of a backup. They go to standard error, so JSON output stays parseable.
+
+import Remote
+
+/// Prints the progress of a long step, at most once every few seconds. A short step prints nothing.
+struct ProgressPrinter {
+  private static let intervalSeconds = 5.0
+
+  private var printedAt = HTTPExchange.now()
+
+  mutating func update(_ text: @autoclosure () -> String) {
+    guard HTTPExchange.now() - printedAt >= Self.intervalSeconds else { return }
+    complain("exctl: \(text())\n")
+    printedAt = HTTPExchange.now()
+  }
+}
+
+/// Runs a cleanup step and returns whether it succeeded. A failure is only a warning: leftover files cost space,
+/// whereas a stopped backup loses data.
+@discardableResult
+func cleanUp(_ purpose: String, _ step: () throws -> Void) -> Bool {
+  do {
+    try step()
+    return true
+  } catch {
+    complain("exctl: warning: cannot \(purpose): \(error)\n")
+    return false
+  }
+}
