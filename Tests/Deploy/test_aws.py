@@ -159,27 +159,6 @@ def run_script(name: str, etc: Path, env: dict[str, str]) -> subprocess.Complete
     return subprocess.run(["unshare", "--mount", "sh", "-c", script], env=env, capture_output=True, text=True)
 
 
-def test_keys_are_replaced_by_new_ones_and_stay_where_there_are_none(tmp_path: Path) -> None:
-    own, aws = tmp_path / "etc" / "castle", tmp_path / "aws"
-    own.mkdir(parents=True)
-    (own / "admin.token").touch()
-    os.chown(own / "admin.token", 999, 999)
-    aws.touch(0o755)
-
-    def renew(answer: str) -> bool:
-        aws.write_text(f"#!/bin/sh\n{answer}\n")
-        return run_script("keys.sh", own.parent, {"PATH": f"{tmp_path}:{os.environ['PATH']}"}).returncode == 0
-
-    for key in ("first", "second"):
-        assert renew(f"echo '{json.dumps({'AccessKeyId': key, 'SecretAccessKey': 'a/b+c', 'SessionToken': 'd=='})}'")
-    assert not renew("exit 253")
-    assert (own / "aws.keys").read_text().splitlines() == [
-        "[default]", "aws_access_key_id = second", "aws_secret_access_key = a/b+c", "aws_session_token = d=="]
-    status = (own / "aws.keys").stat()
-    assert (status.st_uid, status.st_mode & 0o777) == (999, 0o600)
-    assert sorted(file.name for file in own.iterdir()) == ["admin.token", "aws.keys"]
-
-
 class Machine:
     """This machine with another /etc, in which the scripts find what boot.sh leaves there."""
 

@@ -22,6 +22,10 @@ AWS = """#!/bin/sh
 export AWS_ACCESS_KEY_ID=nobody AWS_SECRET_ACCESS_KEY=nothing AWS_SESSION_TOKEN=none AWS_EC2_METADATA_DISABLED=true
 exec /usr/bin/aws --endpoint-url {} "$@"
 """
+ENVIRONMENT = """[Manager]
+DefaultEnvironment=AWS_ENDPOINT_URL={} AWS_EC2_METADATA_DISABLED=true
+DefaultEnvironment=AWS_ACCESS_KEY_ID=nobody AWS_SECRET_ACCESS_KEY=nothing
+"""
 CURL = r"""#!/bin/bash
 set -e
 [[ ${*: -1} == https://*.amazonaws.com/*.deb ]] || exec /usr/bin/curl "$@"
@@ -54,7 +58,7 @@ class Cloud:
         url = self.module.aws.url
         machine.write("/usr/local/bin/aws", AWS.format(url), 0o755)
         machine.write("/usr/local/bin/curl", CURL, 0o755)
-        machine.write("/etc/systemd/system.conf.d/aws.conf", f"[Manager]\nDefaultEnvironment=AWS_ENDPOINT_URL={url}\n")
+        machine.write("/etc/systemd/system.conf.d/aws.conf", ENVIRONMENT.format(url))
         machine.write("/etc/systemd/system/systemd-remount-fs.service.d/fstab.conf", FSTAB)
         machine.write("/srv/user-data", user_data, 0o700)
         machine.start()
@@ -111,18 +115,15 @@ def test_what_the_timers_start_does_its_work(cloud: Cloud) -> None:
 
 
 def check_history(cloud: Cloud, machine: Machine) -> None:
-    """The node knows its bucket, and finds keys for it that the timer wrote."""
+    """The node knows its bucket and its region."""
     bucket = cloud.module.made("aws_s3_bucket")[0]["bucket"]
     machine.shell(f"grep -x 'history-archive = s3://{bucket}/history' /etc/castle/castle.conf")
     process = machine.shell("systemctl show --value --property MainPID castle")
     told = dict(line.split("=", 1) for line in machine.shell(f"tr '\\0' '\\n' </proc/{process}/environ").splitlines())
     assert (told["AWS_ENDPOINT_URL"], told["AWS_REGION"]) == (cloud.module.aws.url, REGION)
-    file = told["AWS_SHARED_CREDENTIALS_FILE"]
-    machine.shell(f"rm {file}")
-    machine.wait(f"nsenter --mount --target {process} runuser -u castle grep 'aws_session_token = none' {file}")
 
 
-def test_a_node_has_keys_for_its_old_history(cloud: Cloud) -> None:
+def test_a_node_is_configured_for_its_old_history(cloud: Cloud) -> None:
     check_history(cloud, cloud.nodes["1"])
 
 

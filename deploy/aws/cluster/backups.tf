@@ -45,3 +45,23 @@ resource "aws_s3_bucket_public_access_block" "backups" {
   ignore_public_acls      = true
   restrict_public_buckets = true
 }
+
+# Reads the backups, for "exctl snapshot restore" and "verify". Users need sts:AssumeRole for it, which nodes lack.
+resource "aws_iam_role" "restore" {
+  name_prefix          = "${var.name}-restore-"
+  max_session_duration = 12 * 3600
+  assume_role_policy = jsonencode({
+    Version = "2012-10-17"
+    Statement = [{
+      Effect    = "Allow"
+      Action    = "sts:AssumeRole"
+      Principal = { AWS = "arn:${data.aws_partition.here.partition}:iam::${data.aws_caller_identity.here.account_id}:root" }
+    }]
+  })
+}
+
+resource "aws_iam_role_policy" "restore" {
+  name   = "castle-restore"
+  role   = aws_iam_role.restore.id
+  policy = templatefile("${path.module}/policies/restore.json", { bucket_arn = aws_s3_bucket.backups.arn })
+}

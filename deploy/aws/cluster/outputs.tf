@@ -32,6 +32,11 @@ output "backups" {
   value       = aws_s3_bucket.backups.bucket
 }
 
+output "restore_role" {
+  description = "The IAM role that may read the backups."
+  value       = aws_iam_role.restore.arn
+}
+
 output "history" {
   description = "The bucket of old orders and trades, where there is one."
   value       = one(aws_s3_bucket.history[*].bucket)

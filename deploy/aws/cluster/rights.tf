@@ -6,6 +6,9 @@ data "aws_partition" "here" {}
 
 locals {
   parameters = "arn:${data.aws_partition.here.partition}:ssm:${data.aws_region.here.region}:${data.aws_caller_identity.here.account_id}:parameter/${var.name}"
+
+  # A node cannot read snapshots. Its deletes only add delete markers: the locked versions stay.
+  backup_policy = jsondecode(templatefile("${path.module}/policies/backup.json", { bucket_arn = aws_s3_bucket.backups.arn }))
 }
 
 resource "aws_iam_role" "node" {
@@ -32,14 +35,9 @@ resource "aws_iam_role_policy" "node" {
       { Effect = "Allow", Action = "ssm:PutParameter", Resource = "${local.parameters}/issuer" },
       { Effect = "Allow", Action = "s3:ListBucket", Resource = aws_s3_bucket.files.arn },
       { Effect = "Allow", Action = "s3:GetObject", Resource = "${aws_s3_bucket.files.arn}/*" },
-      # Of the backups a node reads its log and whose turn it is, but no snapshot.
-      { Effect = "Allow", Action = "s3:ListBucket", Resource = aws_s3_bucket.backups.arn },
-      { Effect = "Allow", Action = "s3:PutObject", Resource = "${aws_s3_bucket.backups.arn}/*" },
-      { Effect = "Allow", Action = "s3:GetObject", Resource = ["${aws_s3_bucket.backups.arn}/*/log-*", "${aws_s3_bucket.backups.arn}/*/turn-*"] },
-      { Effect = "Allow", Action = "s3:DeleteObject", Resource = "${aws_s3_bucket.backups.arn}/*/turn-*" },
       { Effect = "Allow", Action = ["logs:CreateLogStream", "logs:DescribeLogStreams", "logs:PutLogEvents"], Resource = "${aws_cloudwatch_log_group.nodes.arn}:*" },
       { Effect = "Allow", Action = "cloudwatch:PutMetricData", Resource = "*", Condition = { StringEquals = { "cloudwatch:namespace" = "Castle" } } },
-      ], [
+      ], local.backup_policy.Statement, [
       for bucket in aws_s3_bucket.history : { Effect = "Allow", Action = ["s3:GetObject", "s3:PutObject"], Resource = "${bucket.arn}/*" }
     ])
   })

@@ -18,7 +18,7 @@ apt-get update -q
 apt-get install -y -q curl
 dpkg -s amazon-ssm-agent >/dev/null 2>&1 ||
   from_aws "https://s3.$REGION.amazonaws.com/amazon-ssm-$REGION/latest/debian_$architecture/amazon-ssm-agent.deb"
-apt-get install -y -q awscli jq libcurl4 openssl rsyslog
+apt-get install -y -q awscli jq openssl rsyslog
 
 # -- a reader has no volume of its own, and learns its address here
 
@@ -100,12 +100,8 @@ if [[ $SCHEME == https ]]; then
   echo CASTLE_CA=/etc/castle/issuer.pem >>/etc/castle/node.env
   /usr/local/lib/castle/certificate.sh
 fi
-# Not in node.env: the scripts and the shell go on to ask the machine for its keys.
-if [[ -n $HISTORY ]]; then
-  printf '%s\n' "AWS_ENDPOINT_URL=${AWS_ENDPOINT_URL:-https://s3.$REGION.amazonaws.com}" "AWS_REGION=$REGION" \
-    AWS_SHARED_CREDENTIALS_FILE=/etc/castle/aws.keys >/etc/castle/castle.env
-  /usr/local/lib/castle/keys.sh
-fi
+# The node reaches the history bucket with the instance role.
+[[ -z $HISTORY ]] || echo "AWS_REGION=$REGION" >/etc/castle/castle.env
 # For whoever opens a shell.
 sed 's/^/export /' /etc/castle/node.env >/etc/profile.d/castle.sh
 if [[ ! -s /etc/castle/castle.conf ]]; then
@@ -140,7 +136,6 @@ END
 [[ -n $is_reader ]] || timer backup castle "*:0/10"
 timer report castle "minutely"
 timer members root "minutely"
-[[ -z $HISTORY ]] || timer keys root "minutely"
 [[ $SCHEME == http ]] || timer certificate root "weekly"
 systemctl daemon-reload
 for unit in /etc/systemd/system/castle-*.timer; do systemctl enable --now "$(basename "$unit")"; done

@@ -208,6 +208,12 @@ run "old_history_has_a_bucket_that_nodes_add_to_and_read" {
     error_message = "A node may do more or less with old history than add and read it."
   }
   assert {
+    condition = [for rule in jsondecode(aws_iam_role_policy.node.policy).Statement :
+      rule.Sid if strcontains(jsonencode(rule.Resource), ":::backups")
+    ] == jsondecode(file("policies/backup.json")).Statement[*].Sid
+    error_message = "A node's access to the backups differs from the policy that the S3 tests use."
+  }
+  assert {
     condition     = aws_s3_bucket_versioning.history[0].versioning_configuration[0].status == "Enabled" && aws_s3_bucket.history[0].force_destroy != true
     error_message = "Old history can be overwritten, or goes with the module."
   }
