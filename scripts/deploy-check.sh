@@ -9,8 +9,8 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
 . scripts/python.sh
+. scripts/tools.sh
 
-tools=$PWD/.build/tools
 parts=("$@")
 ((${#parts[@]} > 0)) || parts=(monitoring aws kubernetes package)
 test=(.venv/bin/python3 -m pytest -q -rs --tb=short)
@@ -18,12 +18,6 @@ test=(.venv/bin/python3 -m pytest -q -rs --tb=short)
 leave_out() {
   [[ -z ${CI:-} || " ${CASTLE_LEAVE_OUT:-} " == *" $part "* ]] || die "$part: $1 (CASTLE_LEAVE_OUT=$part leaves it out)"
   echo "$part: left out, as $1"
-}
-
-# Installs programs of conda-forge in a folder of their own, where micromamba is there.
-forge() { # forge FOLDER PACKAGE ...
-  command -v micromamba >/dev/null || return
-  micromamba create --yes --quiet --prefix "$tools/$1" --channel conda-forge "${@:2}" >"$tools/$1.log" 2>&1
 }
 
 # Debian's package is unpacked, as installing it would start a server.

@@ -7,8 +7,9 @@ set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
 . scripts/python.sh
+. scripts/tools.sh
 
-suites=(Tidy Wire Raft Engine Storage Replica Market Gateway Simulator)
+suites=(Tidy Wire Raft Engine Storage Remote Replica Market Gateway Simulator)
 parts=("$@")
 ((${#parts[@]} > 0)) || parts=(lint swift sim cluster web releases packages compat deploy)
 failed=()
@@ -63,6 +64,7 @@ for part in "${parts[@]}"; do
     deploy) for name in monitoring aws kubernetes; do suite "$name" scripts/deploy-check.sh "$name"; done ;;
     cluster | releases | packages | compat)
       need_python ${ALL:+Tests/Compat/bots.txt}
+      [[ $part != cluster ]] || need_minio
       # Tests of real clusters mostly wait: two at a time take little more than half as long.
       [[ $part == cluster ]] && side_by_side=(-n 2 --dist loadscope) || side_by_side=()
       suite "$part" .venv/bin/python3 -m pytest -q -x --tb=short "${side_by_side[@]}" "Tests/${part^}"

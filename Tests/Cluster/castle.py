@@ -24,6 +24,25 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 BUILD = pathlib.Path(os.environ.get("CASTLE_BUILD", ROOT / ".build" / "release"))
 
 
+
+def isolate_from_aws():
+    """Keeps the tests and their child processes away from the user's AWS account and from instance metadata.
+
+    Returns the socket that reserves the default endpoint. It does not listen, so connections are refused.
+    """
+    closed = socket.socket()
+    closed.bind(("127.0.0.1", 0))
+    url = f"http://127.0.0.1:{closed.getsockname()[1]}"
+    for name in [name for name in os.environ if name.startswith("AWS_")]:
+        del os.environ[name]
+    os.environ.update(
+        AWS_ENDPOINT_URL=url, AWS_EC2_METADATA_DISABLED="true", AWS_EC2_METADATA_SERVICE_ENDPOINT=url,
+        AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull)
+    return closed
+
+
+CLOSED_ENDPOINT = isolate_from_aws()
+
 # Outside of the ports that Linux gives to outgoing connections: of those, one that is free now can be taken before a
 # node listens on it. No run hands a port out twice, so that a stopped node finds its own again. Two runs side by side
 # (pytest-xdist) keep out of each other's ports, and of those that an `exbench --spawn` of the other one draws from.

@@ -186,6 +186,43 @@ def test_damage_and_gaps_are_named_with_the_last_index_that_can_be_reached(histo
     assert f"entries {first} to " in err and f"--to-index {first - 1})" in err
 
 
+def verify(place, expect):
+    """Returns the last restorable point and the problems."""
+    code, out, err = offline("snapshot", "verify", place, "-o", "json")
+    assert code == expect, out + err
+    report = json.loads(out)
+    point, = report["restorable"]
+    return point, " ".join(report["damages"])
+
+
+def test_verify_reports_the_point_that_a_restore_reaches(history):
+    _, restored = history.restore()
+    point, _ = verify(history.place, DONE)
+    assert (point["index"], point["time"]) == (restored["index"], restored["time"])
+    assert f"can be restored up to index {point['index']}, 20" in offline("snapshot", "verify", history.place)[1]
+
+
+def test_verify_fails_on_a_corrupt_log_or_a_gap_and_the_next_backup_closes_the_gap(history):
+    copy = history.cluster.folder / "verified"
+    shutil.copytree(history.place, copy)
+    victim = logs(copy)[-2]
+    first = int(victim.name.split("-")[1])
+    flip(victim, victim.stat().st_size // 2)
+    for address in (copy, f"{victim.parent}/"):
+        point, problems = verify(address, FAILED)
+        assert point["index"] == first - 1 and victim.name in problems
+    victim.unlink()
+    point, problems = verify(copy, FAILED)
+    assert point["index"] == first - 1 and f"entries {first} to " in problems
+
+    saved = ok(history.cluster, "backup", "once", "--to", str(copy))
+    point, problems = verify(copy, FAILED)
+    assert point["index"] >= saved["index"] > first and f"entries {first} to " in problems
+    # A corrupt file before the new snapshot does not keep that snapshot from being restored.
+    victim.write_bytes(b"corrupt")
+    assert history.restore(place=copy)[1]["index"] == point["index"]
+
+
 def test_a_snapshot_that_is_newer_than_the_point_is_not_taken(history):
     assert "oldest snapshot" in history.restore("--to-index", 1, expect=FAILED)
 

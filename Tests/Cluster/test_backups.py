@@ -12,7 +12,7 @@ import time
 import pytest
 
 from castle import BUILD, Cluster, until
-from test_event_export import REGION, client, object_store
+from object_store import ObjectStore
 from test_exctl import DONE, FAILED, USAGE, exctl, ok
 from test_recover import offline, place
 
@@ -30,12 +30,10 @@ def venue():
 @pytest.fixture(scope="module")
 def bucket():
     """The address of a place in an object store, which the environment leads to."""
-    with object_store() as (url, key, secret), pytest.MonkeyPatch.context() as patch:
-        patch.setenv("AWS_ENDPOINT_URL", url)
-        patch.setenv("AWS_REGION", REGION)
-        patch.setenv("AWS_ACCESS_KEY_ID", key)
-        patch.setenv("AWS_SECRET_ACCESS_KEY", secret)
-        yield client("s3", url, key, secret)
+    with ObjectStore() as store, pytest.MonkeyPatch.context() as patch:
+        for name, value in store.variables().items():
+            patch.setenv(name, value)
+        yield store.client
 
 
 def files(folder):

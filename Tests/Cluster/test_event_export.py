@@ -1,68 +1,24 @@
 """Events are carried into a bucket and into a topic, each from where the last run ended.
 
-The object store is moto's, the brokers are those of librdkafka, all on loopback.
+The object store and librdkafka's mock brokers are on loopback.
 """
 
 import contextlib
 import json
-import os
 import subprocess
-import sys
 import time
 
-import boto3
-
-from castle import BUILD, Cluster, free_ports, until
+from castle import BUILD, Cluster, until
 from kafka import Brokers
+from object_store import ObjectStore
 from test_exctl import exctl
-
-REGION = "eu-central-1"
-
-
-def client(kind, url, key="first", secret="first"):
-    return boto3.client(
-        kind, endpoint_url=url, region_name=REGION, aws_access_key_id=key, aws_secret_access_key=secret)
-
-
-@contextlib.contextmanager
-def object_store(certificate=None, key=None, started=lambda server: None):
-    """The address of a store with a bucket, and a key for it. It checks signatures as soon as that is made. With a
-    certificate it speaks TLS. `started` is given its process."""
-    port, = free_ports(1)
-    url = f"{'https' if certificate else 'http'}://127.0.0.1:{port}"
-    tls = ["--ssl-cert", str(certificate), "--ssl-key", str(key)] if certificate else []
-    server = subprocess.Popen(
-        [sys.executable, "-m", "moto.server", "-H", "127.0.0.1", "-p", str(port), *tls],
-        env={**os.environ, "INITIAL_NO_AUTH_ACTION_COUNT": "4", "AWS_EC2_METADATA_DISABLED": "true"},
-        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-    try:
-        started(server)
-
-        def bucket():
-            with contextlib.suppress(Exception):
-                return client("s3", url).create_bucket(
-                    Bucket="venue", CreateBucketConfiguration={"LocationConstraint": REGION})
-        until(120, "no object store", bucket)
-        people = client("iam", url)
-        people.create_user(UserName="mover")
-        rule = {"Effect": "Allow", "Action": "s3:*", "Resource": "*"}
-        people.put_user_policy(
-            UserName="mover", PolicyName="all",
-            PolicyDocument=json.dumps({"Version": "2012-10-17", "Statement": [rule]}))
-        key = people.create_access_key(UserName="mover")["AccessKey"]
-        yield url, key["AccessKeyId"], key["SecretAccessKey"]
-    finally:
-        server.kill()
-        server.wait()
 
 
 def test_events_go_into_a_bucket_once_also_from_several_runs(monkeypatch, tmp_path):
-    with Cluster(nodes=1) as cluster, object_store() as (url, key, secret):
-        monkeypatch.setenv("AWS_ENDPOINT_URL", url)
-        monkeypatch.setenv("AWS_REGION", REGION)
-        monkeypatch.setenv("AWS_ACCESS_KEY_ID", key)
-        monkeypatch.setenv("AWS_SECRET_ACCESS_KEY", secret)
-        store = client("s3", url, key, secret)
+    with Cluster(nodes=1) as cluster, ObjectStore() as server:
+        for name, value in server.variables().items():
+            monkeypatch.setenv(name, value)
+        store = server.client
 
         def export(to):
             code, _, error = exctl(cluster, "events", "export", "--to", to)

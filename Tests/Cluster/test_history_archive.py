@@ -1,6 +1,6 @@
 """Old orders and trades go on into a bucket: queries still reach them, and trading never waits for it.
 
-The object store is moto's, on loopback, behind TLS.
+The object store is on loopback, behind TLS.
 """
 
 import concurrent.futures
@@ -13,7 +13,7 @@ import subprocess
 import pytest
 
 from castle import Cluster, Refused, until
-from test_event_export import REGION, client, object_store
+from object_store import REGION, ObjectStore
 from test_exctl import DONE, ok
 from test_history import answers, files, past
 from test_recover import offline
@@ -26,11 +26,11 @@ ARCHIVE = ["--history-archive", "s3://venue/history/", "--history-archive-mib", 
 class Store:
     """The bucket, and the file from which nodes read their keys."""
 
-    def __init__(self, server, url, key, secret, folder):
-        self.server, self.key, self.secret = server, key, secret
-        self.client, self.keys = client("s3", url, key, secret), folder / "credentials"
+    def __init__(self, store, folder):
+        self.server, self.key, self.secret = store.process, store.key, store.secret
+        self.client, self.keys = store.client, folder / "credentials"
         self.variables = {
-            "AWS_ENDPOINT_URL": url, "AWS_REGION": REGION, "AWS_SHARED_CREDENTIALS_FILE": str(self.keys),
+            "AWS_ENDPOINT_URL": store.url, "AWS_REGION": REGION, "AWS_SHARED_CREDENTIALS_FILE": str(self.keys),
             "AWS_ACCESS_KEY_ID": "", "AWS_PROFILE": ""}
 
     def write_keys(self, secret):
@@ -59,12 +59,12 @@ class Store:
 @pytest.fixture(scope="module")
 def store(tmp_path_factory):
     folder = tmp_path_factory.mktemp("store")
-    issuer, pair, servers = Issuer(folder), (folder / "store.pem", folder / "store.key"), []
+    issuer, pair = Issuer(folder), (folder / "store.pem", folder / "store.key")
     issuer.issue(*pair)
     with pytest.MonkeyPatch.context() as patch:
         patch.setenv("AWS_CA_BUNDLE", str(issuer.certificate))
-        with object_store(*pair, started=servers.append) as access:
-            yield Store(servers[0], *access, folder)
+        with ObjectStore(*pair) as server:
+            yield Store(server, folder)
 
 
 @pytest.fixture(scope="module")
@@ -218,9 +218,9 @@ def test_while_the_bucket_hangs_nodes_start_trade_and_stop(cluster, traders, sto
     (["--history-archive", "/mnt/old"], "--history-archive: '/mnt/old' is not s3://BUCKET/FOLDER"),
     (["--history-archive", "s3://"], "is not s3://BUCKET/FOLDER"),
     (["--history-archive-mib", "5"], "--history-archive-mib needs --history-archive"),
-    (["--history-archive", " S3://venue "], "--history-archive: set AWS_ENDPOINT_URL")])
+    (["--history-archive", " S3://venue "], "--history-archive: no AWS credentials found")])
 def test_an_archive_that_cannot_work_ends_the_start_with_its_cause(flags, words):
     cluster = Cluster(nodes=1, extra=flags)
-    done = subprocess.run(cluster.arguments(0), env={}, capture_output=True, text=True, timeout=60)
+    done = subprocess.run(cluster.arguments(0), capture_output=True, text=True, timeout=60)
     assert done.returncode == 1 and words in done.stderr.splitlines()[-1], done.stderr
     shutil.rmtree(cluster.folder)

@@ -13,14 +13,9 @@ from castle import BUILD, Cluster, Refused, exchange, until
 from raw_socket import RawSocket, signed
 
 
-def no_aws(home: pathlib.Path) -> dict[str, str]:
-    return {"HOME": str(home), "AWS_EC2_METADATA_DISABLED": "true"}
-
-
 def check(file: pathlib.Path, *flags: str, **variables: str) -> tuple[int, list[str]]:
-    environment = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
     done = subprocess.run([BUILD / "exnode", "config", "check", file, *flags], capture_output=True, text=True,
-                          cwd=file.parent, env={**environment, **no_aws(file.parent), **variables})
+                          cwd=file.parent, env={**os.environ, **variables})
     return done.returncode, done.stdout.replace(f"{file} ", "").splitlines()
 
 
@@ -80,7 +75,7 @@ def high_fee_genesis(**more: bool) -> str:
     ({"data-dir": "/proc/castle/data"}, "cannot use the data directory /proc/castle/data"),
     ({"data-dir": "."}, "is not empty and not a data directory"),
     ({"access-log": "missing/access.log"}, "cannot write the access log"),
-    ({"history-archive": "s3://bucket/folder"}, "AWS_ENDPOINT_URL"),
+    ({"history-archive": "s3://bucket/folder"}, "no AWS credentials found"),
 ])
 def test_the_check_rejects_what_start_up_rejects(tmp_path: pathlib.Path, wrong: dict, words: str) -> None:
     (tmp_path / "token").write_text("x" * 32)
@@ -94,7 +89,7 @@ def test_the_check_rejects_what_start_up_rejects(tmp_path: pathlib.Path, wrong: 
     code, lines = check(file)
     assert code == 1 and words in lines[0], lines
     started = subprocess.run([BUILD / "exnode", "--config", file], cwd=tmp_path, capture_output=True, text=True,
-                             env=no_aws(tmp_path), timeout=20)
+                             timeout=20)
     assert started.returncode == 1 and words in started.stderr, started
     assert sorted(tmp_path.iterdir()) == before
 

@@ -18,8 +18,8 @@ import time
 import pytest
 
 from castle import Cluster, KeptConnection, connection_to, exchange, free_ports, until
+from object_store import ObjectStore, stand_in
 from raw_socket import HANDSHAKE, frame
-from test_event_export import REGION, client, object_store
 from test_exctl import DONE, exctl
 from test_handover import Crowd
 from test_refusals import one_line, run
@@ -42,12 +42,13 @@ class Issuer:
         openssl("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", 30,
                 "-subj", "/CN=issuer", "-keyout", self.key, "-out", self.certificate)
 
-    def issue(self, certificate, key, kind=("ec", "-pkeyopt", "ec_paramgen_curve:P-256"), days=30):
+    def issue(self, certificate, key, kind=("ec", "-pkeyopt", "ec_paramgen_curve:P-256"), days=30,
+              names="IP:127.0.0.1,DNS:localhost"):
         """Writes a pair for 127.0.0.1 over these files, one after the other, as tools that renew do."""
         new = certificate.parent / f"new{next(self.numbers)}"
         request, signed, secret = (new.with_suffix(end) for end in (".csr", ".pem", ".key"))
         openssl("req", "-newkey", *kind, "-nodes", "-subj", "/CN=node", "-addext",
-                "subjectAltName=IP:127.0.0.1,DNS:localhost", "-keyout", secret, "-out", request)
+                f"subjectAltName={names}", "-keyout", secret, "-out", request)
         openssl("x509", "-req", "-in", request, "-CA", self.certificate, "-CAkey", self.key, "-CAcreateserial",
                 "-days", days, "-copy_extensions", "copy", "-out", signed)
         secret.chmod(0o600)
@@ -201,19 +202,29 @@ def test_exctl_over_https(single, issuer, tmp_path):
     assert code != DONE and "empty.pem" in err, err
 
 
+def test_exctl_explains_a_certificate_for_another_name(single, issuer, tmp_path):
+    pair = (tmp_path / "other.pem", tmp_path / "other.key")
+    issuer.issue(*pair, names="DNS:node.example")
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*pair)
+    with stand_in(lambda request: (200, b"[]"), context) as url:
+        code, _, err = exctl(single, "account", "list", "--ca", str(issuer.certificate), urls=url)
+    assert code == 2 and "does not match the name '127.0.0.1'" in err and "reissue" in err, err
+    assert "--ca" not in err
+
+
 def test_events_go_into_a_bucket_over_tls(single, issuer, monkeypatch, tmp_path):
     pair = (tmp_path / "store.pem", tmp_path / "store.key")
     issuer.issue(*pair)
     monkeypatch.setenv("AWS_CA_BUNDLE", str(issuer.certificate))
-    with object_store(*pair) as (url, key, secret):
-        for name, value in [("ENDPOINT_URL", url), ("REGION", REGION), ("ACCESS_KEY_ID", key),
-                            ("SECRET_ACCESS_KEY", secret)]:
-            monkeypatch.setenv(f"AWS_{name}", value)
+    with ObjectStore(*pair) as store:
+        for name, value in store.variables().items():
+            monkeypatch.setenv(name, value)
         urls = f"https://127.0.0.1:{single.admin_ports[0]}"
         code, _, err = exctl(single, "events", "export", "--to", "s3://venue/castle", "--ca",
                              str(issuer.certificate), urls=urls)
         assert code == DONE, err
-        assert client("s3", url, key, secret).list_objects_v2(Bucket="venue")["KeyCount"] >= 2
+        assert len(store.keys("venue")) >= 2
 
 
 # -- certificates

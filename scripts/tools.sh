@@ -1,0 +1,16 @@
+# tools.sh: installs the programs that tests need into .build/tools. Sourced after common.sh.
+
+tools=$PWD/.build/tools
+
+# Installs programs of conda-forge in a folder of their own, where micromamba is there.
+forge() { # forge FOLDER PACKAGE ...
+  command -v micromamba >/dev/null || return
+  mkdir -p "$tools"
+  micromamba create --yes --quiet --prefix "$tools/$1" --channel conda-forge "${@:2}" >"$tools/$1.log" 2>&1
+}
+
+# Installs MinIO for the S3 tests. Without it they run against moto (Tests/Cluster/object_store.py).
+need_minio() {
+  [[ -x $tools/minio/bin/minio && -x $tools/minio/bin/mc ]] || forge minio minio-server minio-client ||
+    echo "MinIO cannot be installed (it needs micromamba and conda-forge): the S3 tests use moto instead"
+}
