@@ -1,19 +1,20 @@
-// BootFile: how old this data directory is, which processes have used it, and what the peers said last of theirs.
+// BootFile: stores the data directory's age, its boot history and the latest boot reported by each
+// peer.
 //
-//   DIR/lives   two slots of 8 KiB with equal contents: version u16, sequence u64, history, count u16 of boots of
-//               peers, a checksum
+//   DIR/lives   two identical 8 KiB slots: version u16, sequence u64, history, peer boot count
+//               u16, peer boots, checksum
 //
 // Invariants:
-//   * it is overwritten in place, one slot after the other, each synced, and the only good one last: any number of
-//     crashes leaves one whole, and a full disk does not stand in the way of a start
-//   * an age is durable before anybody hears it
-// Not here: what the numbers mean (DirectoryBoot).
+//   * the slots are overwritten in place and synced one at a time, the known good slot last, so
+//     repeated crashes leave one slot intact and a full disk cannot prevent startup
+//   * an age is durable before it is reported to a peer
+// Not here: the meaning of ages and boots (DirectoryBoot).
 
 import Raft
 import Synchronization
 import Wire
 
-/// The file. Safe to use from several threads.
+/// The boot history file of a data directory. Thread-safe.
 public final class BootFile: Sendable {
   static let name = "lives"
   private static let slotBytes = 8 << 10
@@ -27,20 +28,21 @@ public final class BootFile: Sendable {
 
   private let file: any DiskFile
   private let contents: Mutex<Contents>
-  /// The slot that is written first: never the one that was read, the other may be torn.
+  /// The slot to write first. It is never the slot loaded at startup, because the other one may be
+  /// torn.
   private let first: Int
-  /// What was found damaged, in one line.
+  /// Describes the corruption found on opening, if any.
   public let note: StorageError?
 
-  /// With the start of this process.
+  /// The boot history, including the boot of this process.
   public var history: DirectoryHistory { contents.withLock { $0.history } }
-  /// What the peers said last, as it was kept.
+  /// The latest stored boot of each peer.
   public var peers: [DirectoryBoot] { contents.withLock { $0.peers } }
 
-  /// Opens the file of `directory`, for a process that has drawn `nonce`.
+  /// Opens the boot file of `directory`. `nonce` is the random number that identifies this boot.
   ///
-  /// If neither slot can be read the age begins anew (`note`): peers that remember refuse the node then, and it has to
-  /// be replaced.
+  /// If both slots are unreadable, the age restarts from zero and `note` is set. Peers that
+  /// remember the old age then reject the node, and it must be replaced.
   public static func open(
     _ directory: DataDirectory, nonce: UInt64
   ) throws(StorageError) -> BootFile {
@@ -55,7 +57,7 @@ public final class BootFile: Sendable {
       try disk.replace(path, with: [UInt8](repeating: 0, count: 2 * slotBytes))
     }
     let file = try disk.open(path, writable: true)
-    // A slot that the device cannot read is damaged like any other, and may be whole again once it is written.
+    // Treat a read error as a corrupt slot. Rewriting the slot may repair it.
     let slots = (0..<2).map { try? file.read(at: $0 * slotBytes, count: slotBytes) }
     let read = slots.map { $0.flatMap(decode) }
     let best = (read[0]?.sequence ?? 0) > (read[1]?.sequence ?? 0) ? 0 : 1
@@ -69,7 +71,8 @@ public final class BootFile: Sendable {
     return BootFile(file, contents, first: 1 - best, note)
   }
 
-  /// What the file of a stopped node says, as it is; empty if it says nothing.
+  /// Reads a stopped node's boot file without changing it. Returns empty contents if the file is
+  /// missing or unreadable.
   static func read(disk: any Disk, directory: String) throws(StorageError) -> Contents {
     let path = DiskPath.join(directory, name)
     guard try disk.exists(path) else { return Contents() }
@@ -85,17 +88,17 @@ public final class BootFile: Sendable {
     self.note = note
   }
 
-  /// Counts the start of this process; durable on return. Before that nobody may hear of it: one that comes no further
-  /// was none.
+  /// Durably records this boot. Do not report the boot to peers before this returns: if the process
+  /// dies first, the boot never happened.
   public func begin() throws(StorageError) { try write { _ in } }
 
-  /// Counts on. Returns the new age, which is durable.
+  /// Durably increments the age and returns the new value.
   public func grow() throws(StorageError) -> UInt64 {
     try write { $0.history.grow(to: $0.history.age + 1) }
     return history.age
   }
 
-  /// Keeps what the peers said; durable on return. Of more than fit the last ones.
+  /// Durably stores the peers' boots. Keeps only the last ones if there are too many.
   public func keep(_ peers: [DirectoryBoot]) throws(StorageError) {
     try write { $0.peers = Array(peers.suffix(DirectoryBoot.rememberedMax)) }
   }
@@ -123,7 +126,7 @@ public final class BootFile: Sendable {
     return writer.bytes
   }
 
-  /// `nil` if the slot is blank or damaged.
+  /// Decodes a slot. Returns `nil` if it is blank or corrupt.
   static func decode(_ bytes: [UInt8]) -> Contents? {
     do throws(WireError) {
       var reader = ByteReader(bytes)

@@ -1,31 +1,31 @@
-// ClusterRecovery+Ages: which of the stopped nodes were put back to an older copy, and what they would do if they were
-// started.
+// ClusterRecovery+Ages: detects stopped nodes whose data directory was rolled back, and predicts
+// whether the nodes would form a quorum if started.
 //
-// Such a node stays outside, whatever its log holds: it has forgotten what it acknowledged. So directories that look
-// like a quorum may be none.
+// A rolled-back node may have lost acknowledged entries, so it cannot rejoin whatever its log
+// contains. Directories that look like a quorum may therefore not be one.
 //
-// Not here: what an age is (Raft/DirectoryBoot), the refusals of nodes that run (Replica).
+// Not here: the definition of an age (Raft/DirectoryBoot), rejection by running nodes (Replica).
 
 import Raft
 
 extension ClusterRecovery {
-  /// What a stopped node knows of its own past and of its peers'.
+  /// A stopped node's own boot history and the peer boots that it remembers.
   struct Memory {
     let member: Member
     var history: DirectoryHistory
     let peers: [DirectoryBoot]
 
-    /// As the next process will find it.
+    /// Loads the history as it would be after the node's next start.
     init(_ directory: DataDirectory) throws(StorageError) {
       let kept = try BootFile.read(disk: directory.disk, directory: directory.path)
       member = Member(id: directory.node, incarnation: directory.incarnation)
       history = kept.history
       peers = kept.peers
-      // Any number but those of the processes before it.
+      // Any nonce will do, as long as no earlier boot used it.
       history.start(nonce: 1)
     }
 
-    /// Whether something was heard of the other that its directory does not know.
+    /// Returns whether this node remembers a boot of `other` that `other` has no record of.
     func contradicts(_ other: Memory) -> Bool {
       peers.contains {
         $0.node == other.member.id && $0.incarnation == other.member.incarnation
@@ -34,7 +34,7 @@ extension ClusterRecovery {
     }
   }
 
-  /// Those that would find out that they are older copies, and stay outside.
+  /// The nodes that would discover on startup that they were rolled back, and could not rejoin.
   public var outdated: [NodeID] {
     let all = candidates.map(\.memory)
     return all.filter { node in
@@ -43,8 +43,8 @@ extension ClusterRecovery {
     }.map(\.member.id)
   }
 
-  /// Whether the old cluster would go on without loss if these nodes were started: enough voters with whole logs would
-  /// let each other in.
+  /// Whether starting these nodes would resume the old cluster without data loss. This requires a
+  /// majority of voters that have intact logs and would accept each other.
   public var isQuorum: Bool {
     guard let configuration else { return false }
     let outdated = outdated

@@ -1,57 +1,63 @@
-// ClusterRecovery: begins a cluster anew from what one stopped node holds, when a quorum is lost for good.
+// ClusterRecovery: recovers a new cluster from one stopped node's data after the quorum is
+// permanently lost.
 //
-// The new log is written beside the old one; replacing the identity file is the one step from the old cluster to the
-// new. The node's incarnation is drawn anew, and the new configuration names it alone and has a lineage of its own. So
-// members of the old cluster refuse the node, and the node refuses them: a handshake compares both. The new one gives
-// way while the old one still runs (Replica/Membership/Coordinator+Origin).
+// The new log is written next to the old one, and replacing the identity file switches clusters
+// atomically. The node gets a new incarnation. The new configuration lists only this node and has a
+// new lineage. The handshake compares both values, so this node and the old cluster's members
+// reject each other. The new cluster yields if the old one is still running
+// (Replica/Membership/Coordinator+Origin).
 //
 // Invariants:
-//   * until the identity is replaced nothing that the old node needs has changed
-//   * the old log stays where it was
-//   * the new log begins after the stored state and names no member of the old cluster: whoever joins replays none of
-//     its configurations, because the new one cannot follow them (Configuration.maySucceed)
-//   * a lineage is greater than that of the cluster before, which tells the two apart by age
-// Not here: asking the operator (exctl), whether starting the nodes would do (ClusterRecovery+Ages).
+//   * nothing that the old node needs changes until the identity is replaced
+//   * the old log stays in place
+//   * the new log starts after the stored state and lists no member of the old cluster, so a
+//     joining node never replays an old configuration, which the new one could not follow
+//     (Configuration.maySucceed)
+//   * the new lineage is greater than the old one, which shows which cluster is newer
+// Not here: prompting the operator (exctl), checking whether a restart would be enough
+// (ClusterRecovery+Ages).
 
 import Raft
 import Wire
 
-/// Stopped data directories of one cluster, locked, and what could be begun from them.
+/// The locked data directories of a cluster's stopped nodes, and the cluster that can be recovered
+/// from them.
 public struct ClusterRecovery {
-  /// What one directory holds.
+  /// The contents of one data directory.
   public struct Candidate: Sendable {
     public let directory: DataDirectory
     public let log: RecoveredLog
-    /// The newest configuration that this log or this state holds; `nil` if neither does.
+    /// The newest configuration in the log or the state store, if there is one.
     public let configuration: Configuration?
-    /// The last entry that the state store covers; zero if it was not looked at or cannot be used.
+    /// The last entry applied to the state store. Zero if the store was not read or is unusable.
     public let applied: EntryID
-    /// Why the state store cannot be used.
+    /// The reason the state store is unusable, if it is.
     public let stateDamage: StorageError?
     let store: LogStore
     let memory: Memory
 
-    /// Whether the log goes on from the stored state. A damaged one may end before it, or be an earlier state of itself
-    /// that holds another entry there.
+    /// Whether the log continues from the stored state. A corrupt log may end earlier, or may have
+    /// reverted to older contents with a different entry at that index.
     var continuesState: Bool { applied == .zero || log.term(at: applied.index) == applied.term }
 
-    /// The last entry whose effect is here.
+    /// The last entry that survives in the log or the state store.
     public var last: EntryID { continuesState ? log.last : applied }
   }
 
-  /// In the order of the paths.
+  /// One candidate per path, in the order given.
   public let candidates: [Candidate]
-  /// The position of the one with the highest last entry, among those whose state can be used.
+  /// The index of the candidate with the highest last entry, among those with a usable state store.
   public let chosen: Int
 
-  /// How far above every known term the new one lies: elections that nobody saw do not reach it.
+  /// The gap between the highest known term and the new term. It is large enough to exceed any
+  /// elections that these directories did not record.
   public static let termStep: UInt64 = 1000
 
-  /// Locks and reads the directories. Changes nothing that a start of the node would not change.
+  /// Locks and reads the directories. Makes no changes beyond those of a normal node start.
   ///
-  /// - Parameter describe: reads the state store in a directory; `nil`: the stores are not looked at.
-  /// - Throws: one clear line: no data directory, in use, not of one cluster, given twice, or none
-  ///   whose state can be used.
+  /// - Parameter describe: reads the state store in a directory. Pass `nil` to skip the stores.
+  /// - Throws: `StorageError` if a path is not a data directory, is in use, belongs to another
+  ///   cluster or duplicates a node, or if no directory has a usable state store.
   public static func survey(
     _ paths: [String], disk: any Disk = LinuxDisk(),
     describe: ((String) throws -> SnapshotContents)? = nil
@@ -109,7 +115,7 @@ public struct ClusterRecovery {
     } catch {
       damage = StorageError(directory.statePath, "the state store cannot be used (\(error))")
     }
-    // As a start does: damage that the state covers takes nothing from the end of the log.
+    // As at startup, discard corruption that the state store covers. The log's tail is unaffected.
     if let state { log = try store.forgive(below: state.applied) ?? log }
     var configuration = try lastConfiguration(log, store)
     if let state {
@@ -128,19 +134,19 @@ public struct ClusterRecovery {
       memory: try Memory(directory))
   }
 
-  /// The directory that the new cluster begins with.
+  /// The directory from which the new cluster is recovered.
   public var source: Candidate { candidates[chosen] }
 
-  /// The newest configuration that any of the logs holds.
+  /// The newest configuration in any of the directories.
   public var configuration: Configuration? {
     candidates.filter { $0.configuration != nil }.max { $0.last < $1.last }?.configuration
   }
 
-  /// The last entry that is kept.
+  /// The last entry that the new cluster keeps.
   public var keptUpTo: EntryID { source.last }
 
-  /// The highest index that is known to have been committed, or held once by a log that is damaged now; what lies
-  /// between `keptUpTo` and it is lost. There may be more that only missing nodes know of.
+  /// The highest index known to have been committed, or to have been in a log that is now corrupt.
+  /// Entries after `keptUpTo` and up to this index are lost. Missing nodes may hold more.
   public var knownUpTo: LogIndex {
     var known = keptUpTo.index
     for log in candidates.map(\.log) {
@@ -150,16 +156,17 @@ public struct ClusterRecovery {
     return known
   }
 
-  /// The term that the new cluster begins in.
+  /// The first term of the new cluster.
   public var newTerm: Term {
     let terms = candidates.flatMap { [$0.log.hardState.term, $0.last.term] }
     return Term((terms.max() ?? .zero).value + Self.termStep)
   }
 
-  /// Begins the new cluster in the chosen directory, with this node as its only voter.
+  /// Creates the new cluster in the chosen directory, with that node as the only voter.
   ///
-  /// - Parameter drawn: at random; the new incarnation and lineage come of it.
-  /// - Throws: `StorageError`; called again, it starts over, and the old node is as it was until it has returned.
+  /// - Parameter drawn: a random number from which the new incarnation and lineage are derived.
+  /// - Throws: `StorageError`. A retry starts over, and the old node's data is unchanged until the
+  ///   switch completes.
   public func begin(
     incarnation drawn: UInt64, options: LogOptions = LogOptions()
   ) throws(StorageError) {
@@ -169,10 +176,10 @@ public struct ClusterRecovery {
     let known = configuration.map { $0.voters + $0.outgoing + $0.learners } ?? []
     let address = known.first { $0.id == directory.node }?.address ?? ""
     let member = Member(id: directory.node, incarnation: incarnation, address: address)
-    // What damage took from the log below the stored state is not missed.
+    // The stored state makes up for any earlier entries that the log lost to corruption.
     let log = source.continuesState ? source.log : nil
     let base = max(source.applied, log?.base ?? .zero)
-    // All of this state was read, and the new cluster has no other.
+    // Clear the corruption marker: the whole store was just verified, and there is no other copy.
     if source.applied != .zero {
       try StateStore.forgetDamage(directory.statePath, directory.disk)
     }
@@ -198,18 +205,18 @@ public struct ClusterRecovery {
   }
 }
 
-/// Writes the first log of a cluster that begins with one node, and makes it the node's.
+/// Writes the initial log of a single-node cluster and switches the node to it.
 enum NewLog {
-  /// The number of an exchange that is begun from one with this configuration: drawn at random, and greater than its.
+  /// Derives a new lineage from a random number. The result is greater than the lineage of `old`.
   static func lineage(after old: Configuration?, _ drawn: UInt64) -> UInt64 {
     let parent = old?.lineage ?? 0
     return drawn > parent || parent == .max ? drawn : parent + 1 + drawn % (.max - parent)
   }
 
   /// - Parameters:
-  ///   - base: the entry before the first one of the new log.
-  ///   - log: its entries after `base` are taken over, but for what configurations say: each names `member` alone.
-  ///     `nil`: none.
+  ///   - base: the entry that precedes the new log.
+  ///   - log: the log whose entries after `base` are copied, or `nil` to copy none. Configuration
+  ///     entries are rewritten to list only `member`.
   static func write(
     _ directory: DataDirectory, member: Member, term: Term, base: EntryID,
     from log: RecoveredLog?, store source: LogStore?, options: LogOptions
@@ -220,7 +227,7 @@ enum NewLog {
       genesisHash: directory.genesisHash, node: directory.node,
       incarnation: member.incarnation)
     let path = DiskPath.join(directory.path, DataDirectory.logName(epoch))
-    // Left over from an attempt that did not get to the end.
+    // Remove the leftovers of an interrupted attempt.
     try disk.removeTree(path)
     let store = try LogStore.open(
       disk: disk, directory: path, identity: identity, options: options

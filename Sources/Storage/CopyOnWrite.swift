@@ -1,18 +1,19 @@
-// CopyOnWrite: file systems that write nothing in place. A full one refuses to overwrite, too, and the log's segments,
-// which take their space in advance, have none after all.
+// CopyOnWrite: detects copy-on-write file systems. When one is full, even overwrites fail, so
+// preallocating log segments does not guarantee space.
 //
-// Not here: what a node does where there is no space (Node).
+// Not here: how a node handles a full disk (Node).
 
 import CLinux
 
-/// Tells such file systems.
+/// Detects copy-on-write file systems.
 public enum CopyOnWrite {
-  /// The name of the one under `path`; `nil` if it writes in place, or nobody knows.
+  /// Returns the name of the copy-on-write file system at `path`, or `nil` if the file system
+  /// writes in place or is unknown.
   public static func name(at path: String) -> String? {
     name(magic: Int(cl_file_system(path)))
   }
 
-  /// By the number that the system has for it (statfs(2)).
+  /// Looks up a file system by its statfs(2) magic number.
   static func name(magic: Int) -> String? {
     switch magic {
     case 0x9123_683E: "btrfs"

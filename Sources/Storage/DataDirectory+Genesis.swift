@@ -1,30 +1,32 @@
-// DataDirectory+Genesis: what a node's directory knows of the founding of its cluster, and how an empty one changes
-// over to the cluster that it turns out to belong to.
+// DataDirectory+Genesis: stores the cluster's genesis, and moves an empty node to the cluster that
+// it turns out to belong to.
 //
-//   DIR/genesis  what the cluster was founded with; empty: this node joined one. A directory that an earlier program
-//                made has none
-//   DIR/joins    the cluster to change over to at the next start: its genesis hash, then what belongs into DIR/genesis
+//   DIR/genesis  the cluster's genesis; empty if this node joined an existing cluster, and missing
+//                if an older version created the directory
+//   DIR/joins    the cluster to switch to at the next start: its genesis hash, followed by the new
+//                contents of DIR/genesis
 //
 // Invariants:
-//   * the genesis is durable before the identity that carries its hash: whoever may found can do so after any crash
-//   * only a log in which nothing was ever written is given up
-// Not here: what a genesis means (Admin/Genesis), who decides that the node belongs elsewhere (Node).
+//   * the genesis is durable before the identity that holds its hash, so an initial member can
+//     still bootstrap after a crash
+//   * a log is discarded only if nothing was ever written to it
+// Not here: the meaning of a genesis (Admin/Genesis), deciding to switch clusters (Node).
 
 import Raft
 import Wire
 
-/// What a data directory says of its cluster.
+/// The genesis information stored in a data directory.
 public struct Founding: Equatable, Sendable {
-  /// The cluster's name among its nodes: 32 bytes.
+  /// The 32-byte hash that identifies the cluster.
   public var genesisHash: [UInt8]
-  /// Empty in a node that joined; `nil` if an earlier program made the directory.
+  /// Empty if the node joined an existing cluster. `nil` if an older version created the directory.
   public var genesis: [UInt8]?
 }
 
 extension DataDirectory {
-  /// The node whose directory lies at `path`; `nil` if it is new.
+  /// Returns the node that owns the directory at `path`, or `nil` if the directory is new.
   ///
-  /// - Throws: `StorageError` as `open`.
+  /// - Throws: the same errors as `open`.
   public static func node(
     at path: String, disk: any Disk = LinuxDisk()
   ) throws(StorageError) -> NodeID? {
@@ -36,9 +38,10 @@ extension DataDirectory {
   private static let joinsName = "joins"
   private static let genesisBytesMax = 4 << 20
 
-  /// What the directory at `path` says, after a change to another cluster that was asked for; `nil` if it is new.
+  /// Completes any pending cluster switch and returns the directory's genesis information, or `nil`
+  /// if the directory is new.
   ///
-  /// - Throws: `StorageError` as `open`.
+  /// - Throws: the same errors as `open`.
   public static func founding(
     at path: String, disk: any Disk = LinuxDisk()
   ) throws(StorageError) -> Founding? {
@@ -56,22 +59,25 @@ extension DataDirectory {
     return Founding(genesisHash: stored.identity.genesisHash, genesis: genesis)
   }
 
-  /// Lets the next start change over to the cluster with that genesis hash, if the log is as empty as it is now.
+  /// Schedules a switch to the cluster with this genesis hash. The switch happens at the next
+  /// start, provided that the log is still empty.
   ///
-  /// - Parameter genesis: what the cluster begins with, if this node may found it; else empty.
+  /// - Parameter genesis: the cluster's genesis if this node may bootstrap it, otherwise empty.
   public func join(genesisHash: [UInt8], genesis: [UInt8] = []) throws(StorageError) {
     precondition(genesisHash.count == LogIdentity.genesisHashBytes, "a genesis hash has 32 bytes")
     try disk.replace(DiskPath.join(path, Self.joinsName), with: genesisHash + genesis)
   }
 
-  /// Every step can be repeated: a crash leaves the old directory, or one with the new identity and an empty log.
+  /// Switches clusters. Every step is idempotent: a crash leaves either the old directory or the
+  /// new identity with an empty log.
   private func changeOver(to cluster: [UInt8]) throws(StorageError) {
     let hash = Array(cluster.prefix(LogIdentity.genesisHashBytes))
     if hash.count == LogIdentity.genesisHashBytes, try isLogUnused() {
       let marker = DiskPath.join(path, Self.logMarkerName)
       if try disk.exists(marker) { try disk.remove(marker) }
       try disk.syncDirectory(path)
-      // A segment that came back after a power cut would belong to the old cluster.
+      // Make the removals durable: a segment that reappeared after a power loss would belong to the
+      // old cluster.
       if try disk.exists(logPath) {
         for name in try disk.list(logPath) { try disk.remove(DiskPath.join(logPath, name)) }
         try disk.syncDirectory(logPath)
@@ -85,7 +91,7 @@ extension DataDirectory {
     try disk.syncDirectory(path)
   }
 
-  /// Whether this node never voted, and never took an entry.
+  /// Returns whether this node has never voted or stored an entry.
   private func isLogUnused() throws(StorageError) -> Bool {
     guard try disk.exists(DiskPath.join(path, Self.logMarkerName)) else { return true }
     let log = try openLog().1

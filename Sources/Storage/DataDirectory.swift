@@ -1,29 +1,30 @@
-// DataDirectory: what belongs to one node on disk: its lock, its identity, its log and its state store.
+// DataDirectory: one node's files on disk: its lock, identity, log and state store.
 //
 //   DIR/lock         held by the running process (flock)
 //   DIR/identity     version, node id, incarnation, genesis hash, checksum; written once
-//   DIR/log-created  marks that a log was made here, so that a lost one is noticed
-//   DIR/log/         LogStore; DIR/log-<epoch>/ after a recovery that began a new cluster
-//   DIR/state/       StateStore as made at first boot; DIR/state-<number>/ one that was installed later
-//   DIR/CURRENT      which of them is in use (StatePointer); missing: DIR/state
-//   DIR/incoming     the snapshot that is being fetched, if any
+//   DIR/log-created  marks that a log was created, so that a missing log is detected
+//   DIR/log/         LogStore; DIR/log-<epoch>/ after recovery as a new cluster
+//   DIR/state/       the StateStore created at first boot; DIR/state-<number>/ for later ones
+//   DIR/CURRENT      names the store in use (StatePointer); DIR/state if missing
+//   DIR/incoming     describes the snapshot being fetched, if any
 //   DIR/snapshots/   SnapshotStore
 //   DIR/reserve      SpaceReserve
 //   DIR/lives        BootFile
-//   DIR/genesis      what the cluster was founded with (Founding)
+//   DIR/genesis      the cluster's genesis (DataDirectory+Genesis)
 //
 // Invariants:
-//   * stores that neither CURRENT nor incoming names are removed at the next start; none while CURRENT cannot be used
-//   * one process at a time
+//   * startup removes state stores that neither CURRENT nor incoming refers to, unless CURRENT is
+//     unusable
+//   * only one process uses the directory at a time
 //   * a directory never changes its node, incarnation or genesis
-//   * a directory that holds anything but has no readable identity is refused, never taken over
-// Not here: the formats of the log and of the state store.
+//   * a non-empty directory without a readable identity is rejected, never reused
+// Not here: the formats of the log and the state store.
 
 import Glibc
 import Raft
 import Wire
 
-/// An opened, locked data directory. The lock is held as long as a copy of this value exists.
+/// An open, locked data directory. The lock is held while any copy of this value exists.
 public struct DataDirectory: Sendable {
   /// The version of the identity file.
   public static let formatVersion: UInt16 = 2
@@ -33,22 +34,23 @@ public struct DataDirectory: Sendable {
 
   public let path: String
   public let node: NodeID
-  /// Drawn when the directory was made; tells a node that lost its disk from one that kept it.
+  /// A random number generated with the directory. It distinguishes a node that lost its disk from
+  /// one that kept it.
   public let incarnation: UInt64
   public let genesisHash: [UInt8]
-  /// How often a cluster was begun anew from this directory (`ClusterRecovery`).
+  /// The number of times a new cluster was recovered from this directory (`ClusterRecovery`).
   public let epoch: UInt32
-  /// The directory was made by this call.
+  /// Whether `open` created the directory.
   public let isNew: Bool
   /// The directory of the state store.
   public let statePath: String
-  /// What the snapshot covered that the state store was installed from; zero if it was not. The log may end before it:
-  /// then it is reset to the store (`LogStore.reset`).
+  /// The last entry of the snapshot from which the state store was installed, or zero if there was
+  /// none. If the log ends before this entry, it is reset to the store (`LogStore.reset`).
   public let installed: EntryID
-  /// Why it cannot be told which state store is in use, or why that one is gone; `statePath` means nothing then. The
-  /// log is none the worse for it.
+  /// Set if the current state store is missing or cannot be identified. `statePath` is then
+  /// meaningless, but the log is unaffected.
   public let stateDamage: StorageError?
-  /// What was found damaged and could be done without: one line each.
+  /// Non-fatal corruption found while opening the directory.
   public let notes: [StorageError]
   static let snapshotsName = "snapshots"
   static let logMarkerName = "log-created"
@@ -61,18 +63,20 @@ public struct DataDirectory: Sendable {
   static func logName(_ epoch: UInt32) -> String { epoch == 0 ? "log" : "log-\(epoch)" }
   /// The directory of the snapshots.
   public var snapshotsPath: String { DiskPath.join(path, Self.snapshotsName) }
-  /// What binds the log to this directory.
+  /// The identity that binds the log to this directory.
   public var logIdentity: LogIdentity {
     LogIdentity(genesisHash: genesisHash, node: node, incarnation: incarnation)
   }
 
-  /// Opens the directory of `node`, making it if there is none.
+  /// Opens the data directory of `node`, creating it if necessary.
   ///
   /// - Parameters:
   ///   - genesisHash: 32 bytes.
-  ///   - randomIncarnation: becomes the incarnation if the directory is new.
-  ///   - genesis: kept in a new directory: what the cluster is founded with, or nothing if this node joins one.
-  /// - Throws: one clear line: not readable, in use, of another node or cluster, or damaged.
+  ///   - randomIncarnation: the incarnation to use if the directory is new.
+  ///   - genesis: the genesis to store if the directory is new. Empty if this node joins an
+  ///     existing cluster.
+  /// - Throws: `StorageError` if the directory is unreadable, in use or corrupt, or belongs to
+  ///   another node or cluster.
   public static func open(
     path: String, node: NodeID, genesisHash: [UInt8], randomIncarnation: UInt64,
     genesis: [UInt8]? = nil, disk: any Disk = LinuxDisk()
@@ -90,7 +94,8 @@ public struct DataDirectory: Sendable {
       try writeIdentity(path, wanted, epoch: 0, disk)
     }
     let (pointer, damage) = findState(path, disk)
-    // The pointer may be in the cache only, if the sync after its renaming failed: then the old store still counts.
+    // If the sync after renaming the pointer failed, the new pointer is only in the page cache.
+    // Make it durable before removing the old store.
     try disk.syncDirectory(path)
     let directory = DataDirectory(
       path: path, identity: stored ?? (wanted, 0), isNew: stored == nil, pointer: pointer,
@@ -102,7 +107,7 @@ public struct DataDirectory: Sendable {
     return directory
   }
 
-  /// Opens an existing directory as it is, for tools on a stopped node. Makes and changes nothing but the lock.
+  /// Opens an existing directory for offline tools. Creates and modifies nothing but the lock file.
   public static func openExisting(
     path: String, disk: any Disk = LinuxDisk()
   ) throws(StorageError) -> DataDirectory {
@@ -119,14 +124,16 @@ public struct DataDirectory: Sendable {
       disk: disk, lock: lock)
   }
 
-  /// The reserve of this directory, to be given to the log's options and checked from time to time.
+  /// Returns this directory's space reserve. Pass it in the log's options and check it
+  /// periodically.
   public func spaceReserve(bytes: Int = 64 << 20, lowBytes: Int = 256 << 20) -> SpaceReserve {
     SpaceReserve(
       disk: disk, path: DiskPath.join(path, "reserve"), bytes: bytes, lowBytes: lowBytes)
   }
 
-  /// Points the directory to a new, empty state store, for a node whose store is damaged or differs from its peers'.
-  /// The next start uses it, and must fetch a snapshot if the log does not reach back to the first entry.
+  /// Switches to a new, empty state store because the current one is corrupt or has diverged. The
+  /// switch takes effect at the next start, which must fetch a snapshot unless the log goes back to
+  /// the first entry.
   public func startFreshState() throws(StorageError) {
     let name = try StatePointer.freshName(path, disk)
     try disk.makeDirectory(DiskPath.join(path, name))
@@ -134,8 +141,8 @@ public struct DataDirectory: Sendable {
     try StatePointer(name: name, installed: .zero).write(path, disk)
   }
 
-  /// Opens the log of this directory. A log that was here before and is gone is an error, not an empty log: a node
-  /// that forgot its votes must not vote.
+  /// Opens the log. If a log once existed and is now missing, throws instead of creating an empty
+  /// one: a node that has forgotten its votes must not vote.
   public func openLog(
     options: LogOptions = LogOptions()
   ) throws(StorageError) -> (LogStore, RecoveredLog) {
@@ -174,8 +181,9 @@ public struct DataDirectory: Sendable {
     self.lock = lock
   }
 
-  /// Which state store is in use, or why none can be used. Without a pointer it is the first one; if that is gone and
-  /// another is there, the pointer was lost.
+  /// Returns the current state store, or the reason it is unusable. Without a pointer file the
+  /// initial store is current. If that store is missing but a later one exists, the pointer was
+  /// lost.
   private static func findState(
     _ path: String, _ disk: any Disk
   ) -> (StatePointer, damage: StorageError?) {
@@ -197,7 +205,7 @@ public struct DataDirectory: Sendable {
     }
   }
 
-  /// Removes state stores that nothing names any more, and the note of a download that was swapped in.
+  /// Removes unreferenced state stores, and the `incoming` file of an already installed snapshot.
   private static func removeUnused(
     _ path: String, _ pointer: StatePointer, _ disk: any Disk
   ) throws(StorageError) -> [StorageError] {
@@ -245,7 +253,7 @@ public struct DataDirectory: Sendable {
   ) throws(StorageError) -> (identity: LogIdentity, epoch: UInt32)? {
     let names = try disk.list(path)
     guard names.contains("identity") else {
-      // What a crash left before the identity was written.
+      // A crash before the identity was written can leave these files.
       let own = ["lock", "identity.tmp", genesisName, genesisName + ".tmp"]
       let foreign = names.filter { !own.contains($0) }
       guard foreign.isEmpty else {
@@ -269,7 +277,7 @@ public struct DataDirectory: Sendable {
     try disk.replace(DiskPath.join(path, "identity"), with: encode(identity, epoch: epoch))
   }
 
-  /// The directory becomes another one, with the log of that epoch. This value stays as it was.
+  /// Writes a new identity and log epoch to disk. Does not update this value.
   func replaceIdentity(_ identity: LogIdentity, epoch: UInt32) throws(StorageError) {
     try Self.writeIdentity(path, identity, epoch: epoch, disk)
   }
@@ -286,7 +294,7 @@ public struct DataDirectory: Sendable {
     return writer.bytes
   }
 
-  /// Version 1 has no epoch.
+  /// Decodes an identity file. Version 1 has no epoch, which then defaults to 0.
   static func decode(
     _ bytes: [UInt8]
   ) throws(WireError) -> (identity: LogIdentity, epoch: UInt32) {

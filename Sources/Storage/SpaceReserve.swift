@@ -1,19 +1,21 @@
-// SpaceReserve: a file that takes disk space only to give it back when the log finds the disk full.
+// SpaceReserve: a ballast file that holds disk space in reserve and releases it when the log finds
+// the disk full.
 //
 // Invariants:
-//   * the reserve is given back only when the log could not go on without it
-//   * it is taken again only when much more is free than it needs, so that it never makes the disk full itself
-//   * low and not low lie apart: a value in between changes nothing
-// Not here: what low space leads to (Replica), when it is looked at (Node).
+//   * the reserve is released only when the log cannot continue without it
+//   * it is recreated only when free space far exceeds its size, so it never fills the disk itself
+//   * the low-space flag has hysteresis: it does not change between the two thresholds
+// Not here: the response to low space (Replica), when to check (Node).
 
 import Synchronization
 
-/// How full the disk is.
+/// The result of a disk space check.
 public struct SpaceReport: Equatable, Sendable {
   public var freeBytes: Int
-  /// Writes should be refused: space is low, or was and is not plentiful again, or the reserve is in use.
+  /// Whether writes should be rejected, because space is low, has not yet recovered, or the reserve
+  /// has been released.
   public var isLow: Bool
-  /// The reserve is there to be given back.
+  /// Whether the reserve file exists and can be released.
   public var isHeld: Bool
 
   public init(freeBytes: Int, isLow: Bool, isHeld: Bool) {
@@ -23,25 +25,25 @@ public struct SpaceReport: Equatable, Sendable {
   }
 }
 
-/// The reserve of one data directory. Safe to use from several threads.
+/// The space reserve of one data directory. Thread-safe.
 public final class SpaceReserve: Sendable {
   private struct State {
     var isHeld = false
     var isLow = false
-    /// It was given back, so space is low until it is taken again.
+    /// Set after a release. Space counts as low until the reserve is recreated.
     var wasReleased = false
   }
 
   public let path: String
   public let bytes: Int
-  /// Below this many free bytes space is low.
+  /// Space is low when fewer than this many bytes are free.
   public let lowBytes: Int
   private let disk: any Disk
   private let state = Mutex(State())
 
   /// - Parameters:
   ///   - bytes: the size of the reserve.
-  ///   - lowBytes: below this many free bytes space is low; a quarter more ends that.
+  ///   - lowBytes: the low-space threshold. The condition clears at 25% above it.
   public init(
     disk: any Disk = LinuxDisk(), path: String, bytes: Int = 64 << 20, lowBytes: Int = 256 << 20
   ) {
@@ -54,10 +56,11 @@ public final class SpaceReserve: Sendable {
 
   private var directory: String { DiskPath.parent(of: path) ?? "." }
 
-  /// Looks at the disk, and takes the reserve if there is plenty of space (four times its size). Call it
-  /// at start and from time to time.
+  /// Checks free space, and creates the reserve if at least four times its size is free. Call this
+  /// at startup and then periodically.
   ///
-  /// - Throws: `StorageError` if the disk cannot be looked at. A reserve that cannot be taken is not an error.
+  /// - Throws: `StorageError` if the disk cannot be queried. Failing to create the reserve is not
+  ///   an error.
   @discardableResult
   public func check() throws(StorageError) -> SpaceReport {
     try state.withLock { (state) throws(StorageError) in
@@ -77,7 +80,7 @@ public final class SpaceReserve: Sendable {
     }
   }
 
-  /// Gives the space back, for the log. Returns `false` if there was none to give.
+  /// Frees the reserved space for the log. Returns `false` if no space was freed.
   public func release() -> Bool {
     state.withLock { state in
       guard state.isHeld else { return false }

@@ -1,31 +1,32 @@
-// StorageBug: deliberate faults of this room, for proving that the tests can fail.
+// StorageBug: bugs that can be injected into this module to prove that the tests detect them.
 //
-// A test plants one in its disk: all that this room does goes through a disk.
-// Not here: how they are planted (Planted), which test must catch which (Tests/StorageTests/MutantTests).
+// A test injects a bug through its Disk, because all of this module's operations use one.
+// Not here: the injection mechanism (Planted), which test must catch each bug
+// (Tests/StorageTests/MutantTests).
 
 import Wire
 
-/// Faults that tests plant. Never set outside tests and the simulator.
+/// Injectable storage bugs. Only tests and the simulator may enable them.
 public enum StorageBug: String, CaseIterable, Sendable {
   /// A log write returns before its sync.
   case ackBeforeSync
-  /// A group does not carry the new term and vote.
+  /// A group omits the new term and vote.
   case hardStateNotInGroup
-  /// Damage of any kind is taken for a write that was never finished.
+  /// All corruption is treated as a torn write.
   case damageTakenForTorn
-  /// A segment is used without having been filled with zeros and synced.
+  /// A segment is used without being zeroed and synced first.
   case spareNotZeroed
   /// The pointer to the state store is swapped before its files are durable.
   case pointerBeforeFiles
-  /// The checksum of an arriving file is not compared.
+  /// The checksum of a received snapshot file is not verified.
   case checksumNotChecked
   /// A snapshot's manifest is written before its files are durable.
   case snapshotNotSynced
-  /// A repaired log does not remember what it may have held.
+  /// A repaired log does not record the entries that it may have lost.
   case claimForgotten
 }
 
 extension Disk {
-  /// Real disks have none.
+  /// Real disks never have an injected bug.
   public var planted: Planted<StorageBug> { Planted() }
 }

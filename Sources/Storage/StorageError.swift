@@ -1,19 +1,20 @@
-// StorageError: why files could not be used. One sentence with the path and the system's own words.
+// StorageError: a file error with its path and the operating system's message.
 //
-// Invariant: the description is one line, fit to be the last line of a process.
-// Not here: what to do about it (a write or sync error ends the process; the caller does that).
+// Invariant: the description is a single line, suitable as a fatal error message.
+// Not here: handling errors (the caller stops the process after a write or sync error).
 
 import Glibc
 
-/// Why storage failed.
+/// An error from the storage layer.
 public struct StorageError: Error, Equatable, Sendable, CustomStringConvertible {
-  /// The file or directory concerned.
+  /// The affected file or directory.
   public let path: String
-  /// What could not be done, or what is wrong with the file.
+  /// The operation that failed, or the problem with the file.
   public let message: String
-  /// The system's error number; 0 if the system reported none.
+  /// The `errno` value, or 0 if there is none.
   public let code: Int32
-  /// The block of an archive without which a read could not go on. Nothing is wrong then.
+  /// The archive block that must be fetched before the read can succeed. This does not indicate a
+  /// fault.
   public private(set) var missing: ArchiveBlock?
 
   public init(_ path: String, _ message: String, code: Int32 = 0) {
@@ -27,21 +28,21 @@ public struct StorageError: Error, Equatable, Sendable, CustomStringConvertible 
     self.missing = missing
   }
 
-  /// An error of RocksDB, which says only in its text what the system said.
+  /// Wraps a RocksDB error. RocksDB reports the underlying system error only as text.
   init(_ path: String, _ message: String, rocksDB text: String) {
     let isFull = text.contains("No space left")
     let code = isFull ? ENOSPC : text.contains("Disk quota exceeded") ? EDQUOT : 0
     self.init(path, "\(message): \(text)", code: code)
   }
 
-  /// There is no space left (or no quota). Reads go on; writing may work again later.
+  /// Whether disk space or quota is exhausted. Reads still work, and writes may succeed later.
   public var isFull: Bool { code == ENOSPC || code == EDQUOT }
 
-  /// RocksDB goes on by itself once there is space. After an exceeded quota it takes nothing more until it is opened
-  /// anew.
+  /// Whether RocksDB resumes by itself once there is space. After a quota error it rejects writes
+  /// until it is reopened.
   public var passesWithSpace: Bool { code == ENOSPC }
 
-  /// RocksDB found stored bytes damaged, or the device does not read them. What could not be written is no damage.
+  /// Whether RocksDB found corrupt data or hit a device read error. Write failures do not count.
   public var isDamage: Bool {
     message.contains("Corruption")
       || message.contains("While pread") && message.contains("Input/output error")

@@ -1,73 +1,76 @@
-// Disk: the only door from the log and the data directory to files. Real (LinuxDisk) and simulated (tests).
+// Disk: the file system interface used by the log and the data directory. It has a real
+// implementation (LinuxDisk) and simulated ones for tests.
 //
-// Invariants that every implementation keeps:
-//   * written bytes survive a crash only after `sync()` of that file returned
-//   * created, renamed and removed names survive a crash only after `syncDirectory` of their directory returned
-//   * after a failed `sync()` nothing is known about the bytes written since the last good one
-// Not here: formats, retries, policy. RocksDB has its own door.
+// Invariants of every implementation:
+//   * written bytes are durable only after `sync()` on that file returns
+//   * creations, renames and removals are durable only after `syncDirectory` on the parent returns
+//   * after a failed `sync()`, all bytes written since the last successful one are undefined
+// Not here: formats, retries, policy. RocksDB does its own I/O.
 
 import Wire
 
-/// A file system, as far as Castle needs one. All calls block. Safe to call from several threads.
+/// The file system operations that Castle needs. All calls block and are thread-safe.
 public protocol Disk: AnyObject, Sendable {
-  /// The deliberate fault that a test planted in what uses this disk.
+  /// The bug that a test has injected into the code that uses this disk.
   var planted: Planted<StorageBug> { get }
 
-  /// Makes a directory (mode 0700) and its missing parents; one that exists is fine.
+  /// Creates a directory (mode 0700) and any missing parents. Succeeds if it already exists.
   func makeDirectory(_ path: String) throws(StorageError)
 
-  /// Makes a new, empty file (mode 0600) for reading and writing. Fails if the name is taken.
+  /// Creates an empty file (mode 0600) for reading and writing. Fails if the file exists.
   func create(_ path: String) throws(StorageError) -> any DiskFile
 
-  /// Makes a new file (as `create`) of `count` bytes, a multiple of 4096, that holds zeros; they are durable on
-  /// return. In the background of other files' syncs, so it should be gentle on them.
+  /// Creates a file of `count` zero bytes and syncs it. `count` must be a multiple of 4096. This
+  /// runs in the background, so implementations should avoid delaying syncs of other files.
   func createZeroed(_ path: String, count: Int) throws(StorageError) -> any DiskFile
 
-  /// Opens a file that exists.
+  /// Opens an existing file.
   func open(_ path: String, writable: Bool) throws(StorageError) -> any DiskFile
 
-  /// Whether there is a file or directory of this name.
+  /// Returns whether a file or directory exists at `path`.
   func exists(_ path: String) throws(StorageError) -> Bool
 
-  /// The names in a directory, sorted, without `.` and `..`.
+  /// Returns the sorted names in a directory, excluding `.` and `..`.
   func list(_ directory: String) throws(StorageError) -> [String]
 
-  /// Removes a file's name.
+  /// Unlinks a file.
   func remove(_ path: String) throws(StorageError)
 
-  /// As `remove`, and gives the space back piece by piece if this was the last name: seconds for a file of a GiB. A
-  /// file system that discards freed blocks (mount option `discard`) does it at its next journal commit, and until
-  /// then every sync waits, also those of other files.
+  /// Unlinks a file and, if that was its last link, frees its space gradually (seconds per GiB). A
+  /// file system mounted with `discard` trims freed blocks at its next journal commit, so freeing a
+  /// large file at once would stall syncs of all files.
   func removeGently(_ path: String) throws(StorageError)
 
   /// Renames a file within its directory, replacing the target.
   func rename(_ path: String, to target: String) throws(StorageError)
 
-  /// Gives a file a second name, in any directory of the same disk. Fails if the name is taken.
+  /// Creates a hard link anywhere on the same disk. Fails if `target` exists.
   func link(_ path: String, to target: String) throws(StorageError)
 
   /// Removes an empty directory.
   func removeDirectory(_ path: String) throws(StorageError)
 
-  /// Makes the names of a directory durable.
+  /// Makes a directory's entries durable.
   func syncDirectory(_ path: String) throws(StorageError)
 
-  /// How many bytes new files in this directory can take now. Only a hint: others use the same disk.
+  /// Returns the bytes available to new files in a directory. This is only a hint, because other
+  /// processes share the disk.
   func freeBytes(_ directory: String) throws(StorageError) -> Int
 
-  /// Takes the exclusive lock of a file (made if missing); `nil` if another process or handle holds it.
-  /// The lock is released when the returned object goes away, or with the process.
+  /// Acquires an exclusive lock on a file, creating the file if necessary. Returns `nil` if another
+  /// process or handle holds the lock. The lock is released when the returned object is deallocated
+  /// or the process exits.
   func lock(_ path: String) throws(StorageError) -> (any DiskLock)?
 }
 
 extension Disk {
-  /// Without an answer of its own a disk counts as boundless: what does not fit fails when it is written.
+  /// By default a disk reports unlimited space, and a write that does not fit fails.
   public func freeBytes(_ directory: String) throws(StorageError) -> Int { .max }
 
-  /// At once.
+  /// By default the file is removed at once.
   public func removeGently(_ path: String) throws(StorageError) { try remove(path) }
 
-  /// By writing pieces, and one sync.
+  /// By default the file is allocated and then synced once.
   public func createZeroed(
     _ path: String, count: Int
   ) throws(StorageError) -> any DiskFile {
@@ -77,7 +80,7 @@ extension Disk {
     return file
   }
 
-  /// A disk without second names makes a copy, which is not durable before it is synced.
+  /// By default the file is copied. The copy is not durable until it is synced.
   public func link(_ path: String, to target: String) throws(StorageError) {
     let source = try open(path, writable: false)
     let copy = try create(target)
@@ -90,14 +93,15 @@ extension Disk {
     }
   }
 
-  /// A disk that keeps no directories has nothing to remove.
+  /// By default this does nothing, which suits disks that do not model directories.
   public func removeDirectory(_ path: String) throws(StorageError) {}
 }
 
 extension Disk {
-  /// Removes a directory and the files in it; one that is not there is fine. Not durable before its parent is synced.
+  /// Removes a directory and its files, if it exists. The removal is not durable until the parent
+  /// is synced.
   ///
-  /// - Parameter gently: as `removeGently` does it, for while customers are served.
+  /// - Parameter gently: use `removeGently`, as a node must while it is serving requests.
   public func removeTree(_ directory: String, gently: Bool = false) throws(StorageError) {
     guard try exists(directory) else { return }
     for name in try list(directory) {
@@ -107,7 +111,8 @@ extension Disk {
     try removeDirectory(directory)
   }
 
-  /// Writes a small file whole, durably, in place of what has that name: a crash leaves the old or the new one.
+  /// Atomically and durably replaces a small file. A crash leaves either the old or the new
+  /// contents.
   func replace(_ path: String, with bytes: [UInt8]) throws(StorageError) {
     let temporary = path + ".tmp"
     if try exists(temporary) { try remove(temporary) }
@@ -119,49 +124,51 @@ extension Disk {
   }
 }
 
-/// An open file. Closed when the last reference goes away.
+/// An open file. It is closed when the last reference is released.
 public protocol DiskFile: AnyObject, Sendable {
   var path: String { get }
 
-  /// The size in bytes.
+  /// Returns the size in bytes.
   func size() throws(StorageError) -> Int
 
-  /// Up to `count` bytes from `offset`; fewer only at the end of the file.
+  /// Reads `count` bytes at `offset`. Returns fewer only at the end of the file.
   func read(at offset: Int, count: Int) throws(StorageError) -> [UInt8]
 
   /// Writes all bytes at `offset`, growing the file if needed.
   func write(_ bytes: [UInt8], at offset: Int) throws(StorageError)
 
-  /// Takes disk space for the first `count` bytes, so that writing them later cannot find the disk full. The file is
-  /// that long then, and reads as zeros where it was not written.
+  /// Preallocates the first `count` bytes, so that writing them cannot fail for lack of space.
+  /// Extends the file to that length. Unwritten bytes read as zeros.
   func allocate(_ count: Int) throws(StorageError)
 
-  /// Hints that these bytes should go to the device soon, so that a later `sync` of a large file is no burst in front
-  /// of other files' syncs. Promises nothing; without it the disk decides.
+  /// Starts writeback of a range, so that a later `sync` of a large file does not cause an I/O
+  /// burst that delays other syncs. This is only a hint and guarantees nothing.
   func beginWriteOut(at offset: Int, count: Int)
 
-  /// Makes all bytes written so far durable (fdatasync). After an error, never call it again: it could lie.
+  /// Makes all bytes written so far durable (fdatasync). Never retry after an error: the retry can
+  /// report success although data was lost.
   func sync() throws(StorageError)
 
-  /// Drops synced bytes from the cache, so that the next read shows what the device holds. After a failed sync a
-  /// cache can show bytes that never reached the device.
+  /// Evicts synced bytes from the page cache, so that the next read comes from the device. After a
+  /// failed sync, the cache can hold bytes that never reached the device.
   func forgetCached() throws(StorageError)
 
-  /// The same file for reading what the device holds, from multiples of 4096 bytes on: to check a large file without a
-  /// trace in the cache. What was written and not synced may be missing.
+  /// Returns a handle that reads directly from the device, for verifying a large file without
+  /// polluting the page cache. Offsets must be multiples of 4096. Unsynced writes may not be
+  /// visible.
   func onDevice() throws(StorageError) -> any DiskFile
 }
 
 extension DiskFile {
   public func beginWriteOut(at offset: Int, count: Int) {}
 
-  /// Through the cache, which forgets what it has.
+  /// By default this evicts the cached bytes and returns the same handle.
   public func onDevice() throws(StorageError) -> any DiskFile {
     try forgetCached()
     return self
   }
 
-  /// By writing zeros after what is there.
+  /// By default this appends zeros.
   public func allocate(_ count: Int) throws(StorageError) {
     var offset = try size()
     while offset < count {

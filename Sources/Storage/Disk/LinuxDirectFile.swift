@@ -1,20 +1,20 @@
-// LinuxDirectFile: a file read past the cache (O_DIRECT).
+// LinuxDirectFile: reads a file with direct I/O (O_DIRECT).
 //
-// A large file that is only checked must neither push out of the cache what customers read, nor be believed for what
-// the cache shows of it.
+// Verifying a large file must not evict hot data from the page cache, and must check the bytes on
+// the device rather than a cached copy.
 // Not here: writing.
 
 import CLinux
 import Glibc
 
-/// Shows what the device holds. Used by one thread at a time.
+/// A read-only file that bypasses the page cache. Use it from one thread at a time.
 final class LinuxDirectFile: DiskFile, @unchecked Sendable {  // see above
   private static let block = 4096
-  /// The most that is read at once.
+  /// The maximum size of one read.
   private static let bufferBytes = 1 << 20
 
   let path: String
-  /// `pread`, but in tests.
+  /// The read function: `pread`, except in tests.
   typealias Source = @Sendable (Int32, UnsafeMutableRawPointer?, Int, off_t) -> Int
 
   private let descriptor: Int32
@@ -22,7 +22,7 @@ final class LinuxDirectFile: DiskFile, @unchecked Sendable {  // see above
   private let buffer = UnsafeMutableRawBufferPointer.allocate(
     byteCount: bufferBytes, alignment: block)
 
-  /// `nil` where the file system does not read past its cache.
+  /// Returns `nil` if the file system does not support direct I/O.
   init?(
     _ path: String, reopening open: Int32, source: @escaping Source = { pread($0, $1, $2, $3) }
   ) {
@@ -30,7 +30,7 @@ final class LinuxDirectFile: DiskFile, @unchecked Sendable {  // see above
     self.source = source
     descriptor = cl_reopen_direct(open)
     if descriptor < 0 { return nil }
-    // Some open the file and then refuse to read it.
+    // Some file systems accept O_DIRECT on open but then fail the read.
     if source(descriptor, buffer.baseAddress, Self.block, 0) < 0, errno == EINVAL { return nil }
   }
 
@@ -61,7 +61,7 @@ final class LinuxDirectFile: DiskFile, @unchecked Sendable {  // see above
         throw StorageError(path, "cannot read at offset \(offset + bytes.count)", code: errno)
       }
       bytes.append(contentsOf: buffer[..<min(got, wanted)])
-      // Whole blocks, but fewer than wanted, are no end.
+      // A short read of complete blocks does not indicate the end of the file.
       if got == 0 || got % Self.block != 0 { break }
     }
     return bytes

@@ -1,12 +1,12 @@
-// LinuxDisk: the real file system.
+// LinuxDisk: implements Disk with Linux system calls.
 //
-// Invariant: no call returns success unless the system call did; short reads and writes are continued.
-// Not here: retries of a failed sync (there are none, anywhere).
+// Invariant: a call succeeds only if its system calls did; short reads and writes are continued.
+// Not here: retrying a failed sync, which Castle never does.
 
 import CLinux
 import Glibc
 
-/// The file system of this machine.
+/// The local file system.
 public final class LinuxDisk: Disk {
   public init() {}
 
@@ -20,7 +20,7 @@ public final class LinuxDisk: Disk {
       throw StorageError(path, "cannot make this directory", code: errno)
     }
     guard isMade else { return try requireDirectory(path) }
-    // What is made durable in it later is only there if its own name is.
+    // Files in the new directory survive a crash only if the directory's own entry is durable.
     try syncDirectory(DiskPath.parent(of: path) ?? ".")
   }
 
@@ -30,9 +30,9 @@ public final class LinuxDisk: Disk {
     return LinuxFile(path, descriptor)
   }
 
-  /// Takes the space first, so that a full disk is found before anything is written. The zeros go past the cache
-  /// where the file system can do that: written through it, they reach the device all at once at the sync, in front
-  /// of the log's own. One sync ends it, not one for each piece: every sync commits the file system's journal.
+  /// Allocates the space first, to detect a full disk before writing. Writes the zeros with direct
+  /// I/O where possible, because buffered zeros would all reach the device at the sync and delay
+  /// the log's syncs. Syncs only once, because every sync commits the file system's journal.
   public func createZeroed(
     _ path: String, count: Int
   ) throws(StorageError) -> any DiskFile {
@@ -50,7 +50,7 @@ public final class LinuxDisk: Disk {
     return file
   }
 
-  /// Returns `false` if the file system does not write past its cache; then the file holds what it held.
+  /// Zeroes the file with direct I/O. Returns `false` if that is unsupported or fails.
   private func zeroedDirectly(_ path: String, _ count: Int) -> Bool {
     let descriptor = cl_open_direct(path)
     guard descriptor >= 0 else { return false }
@@ -106,8 +106,8 @@ public final class LinuxDisk: Disk {
     guard unlink(path) == 0 else { throw StorageError(path, "cannot remove", code: errno) }
   }
 
-  /// Bytes freed at once, and the pause after them in microseconds: 256 MiB/s. A log sync beside it takes as long as
-  /// ever then; beside the removal of 900 MiB at once it took 50 ms.
+  /// The bytes freed per step and the pause between steps in microseconds, which give 256 MiB/s. At
+  /// this rate log syncs are unaffected, whereas freeing 900 MiB at once delays them by 50 ms.
   private static let freedAtOnce = 16 << 20
   private static let freePause = 62_500
 
@@ -117,7 +117,7 @@ public final class LinuxDisk: Disk {
     defer { close(descriptor) }
     try remove(path)
     var status = stat()
-    // A file that has another name, such as one that a snapshot shares with the state store, lives on.
+    // Do not truncate a file that still has a link, such as one shared with a snapshot.
     guard fstat(descriptor, &status) == 0, status.st_nlink == 0 else { return }
     var size = Int(status.st_size)
     while size > 0 {
@@ -193,9 +193,9 @@ extension Int {
   }
 }
 
-/// Path arithmetic, without touching a disk.
+/// Path manipulation that does not access the disk.
 public enum DiskPath {
-  /// The directory that holds `path`; `nil` for the root and for a relative name without a slash.
+  /// Returns the parent directory, or `nil` for the root and for a relative name without a slash.
   public static func parent(of path: String) -> String? {
     var end = path.endIndex
     while end > path.startIndex, path[path.index(before: end)] == "/" {
@@ -205,7 +205,6 @@ public enum DiskPath {
     return slash == path.startIndex ? (end == path.startIndex ? nil : "/") : String(path[..<slash])
   }
 
-  /// `name` inside `directory`.
   public static func join(_ directory: String, _ name: String) -> String {
     directory.hasSuffix("/") ? directory + name : directory + "/" + name
   }
@@ -270,7 +269,7 @@ private final class LinuxFile: DiskFile {
   }
 
   func beginWriteOut(at offset: Int, count: Int) {
-    // An error of the device is told by the sync that follows.
+    // The next sync reports any device error.
     _ = cl_begin_write_out(descriptor, Int64(offset), Int64(count))
   }
 

@@ -1,25 +1,26 @@
-// ArchiveBlock: old rows as an archive has them, and the entries of the index that stays on the disk.
+// ArchiveBlock: the format of archived rows, and of the index entries that stay on local disk.
 //
-//   object  blocks, one after another; its name is its SHA-256
-//   block   gzip of: version u8, then for each row its key (u16 and bytes) and its value (u32 and bytes)
-//   entry   a row of the index file under its own key: 0 and its value; or 1, the block of rows that come right before
-//           it (object, offset u32, length u32, CRC32C u32), the first of their keys (u16 and bytes), the CRC32C of
-//           each key if they go by name (u32 and so many u32), and its value
+//   object  concatenated blocks; named after its SHA-256
+//   block   gzip of: version u8, then each row's key (u16 and bytes) and value (u32 and bytes)
+//   entry   a row of the index file, under its original key. Either 0 and the row's value, or:
+//           1, the block that holds the preceding rows (object, offset u32, length u32, CRC32C
+//           u32), their first key (u16 and bytes), the CRC32C of each key if the rows are looked
+//           up by name (count u32, then u32 each), and the row's value
 //
-// Invariant: bytes are taken for a block only if they have the checksum that the index names.
-// Not here: which rows make a block (ArchiveWriter), where objects are (Node).
+// Invariant: a fetched block is accepted only if it matches the checksum in the index.
+// Not here: grouping rows into blocks (ArchiveWriter), where objects are stored (Node).
 
 import Wire
 
-/// Where in an archive some rows are.
+/// The location of a block of rows in the archive.
 public struct ArchiveBlock: Hashable, Sendable {
   private static let version: UInt8 = 1
-  /// Far more than a block's rows take.
+  /// The limit on a block's uncompressed size, far above any real block.
   private static let bytesMax = 16 << 20
 
   /// The SHA-256 of the object.
   var hash: [UInt8]
-  /// Of its bytes in the object.
+  /// The block's byte offset within the object.
   public let offset: Int
   public let length: Int
   let checksum: UInt32
@@ -37,7 +38,7 @@ public struct ArchiveBlock: Hashable, Sendable {
     return Gzip.compress(writer.bytes, effort: 6)
   }
 
-  /// The rows in bytes that were fetched for it.
+  /// Verifies and decodes the fetched bytes of this block.
   func rows(in bytes: [UInt8]) throws(WireError) -> [HistoryRow] {
     guard bytes.count == length, CRC32C.of(bytes) == checksum,
       let plain = Gzip.expand(bytes, bytesMax: Self.bytesMax)
@@ -52,20 +53,20 @@ public struct ArchiveBlock: Hashable, Sendable {
   }
 }
 
-/// A row that stays on the disk, and the rows before it that do not.
+/// A row kept on local disk, with a reference to the archived rows that precede it.
 struct IndexEntry {
-  /// Rows with keys from `first` up to that of the entry.
+  /// The archived rows, whose keys run from `first` up to the entry's key.
   struct Gap {
     var block: ArchiveBlock
     var first: [UInt8]
-    /// The CRC32C of each key; none unless they go by name.
+    /// The CRC32C of each key. Empty unless the rows are looked up by name.
     var names: [UInt32]
   }
 
   var row: HistoryRow
   var gap: Gap?
 
-  /// What the index has under the row's key.
+  /// The value stored in the index under the row's key.
   var encoded: [UInt8] {
     var writer = ByteWriter(capacity: row.value.count + 1)
     writer.bool(gap != nil)

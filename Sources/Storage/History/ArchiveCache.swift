@@ -1,17 +1,18 @@
-// ArchiveCache: the blocks of an archive that were fetched last. Reads look here, and never wait for the archive.
+// ArchiveCache: caches recently fetched archive blocks. Reads use this cache and never wait for the
+// archive.
 //
-// Invariant: it holds whole blocks within a bound of bytes; those that were read longest ago go first.
-// Not here: fetching (Node), what a block is (ArchiveBlock).
+// Invariant: it holds complete blocks up to a byte limit, and evicts the least recently used first.
+// Not here: fetching (Node), the block format (ArchiveBlock).
 
 import Synchronization
 import Wire
 
-/// Rows from an archive, in memory. Used by any thread.
+/// An in-memory LRU cache of archived rows. Thread-safe.
 public final class ArchiveCache: Sendable {
   private struct Kept {
     let rows: [HistoryRow]
     let bytes: Int
-    /// When it was read last, by the count of all reads.
+    /// The value of the read counter at the block's last use.
     var used: Int
   }
 
@@ -21,7 +22,7 @@ public final class ArchiveCache: Sendable {
     var reads = 0
   }
 
-  /// What the two arrays of a row take beside their contents.
+  /// The memory overhead of a row's two arrays.
   private static let rowBytes = 96
 
   private let bytesMax: Int
@@ -29,12 +30,12 @@ public final class ArchiveCache: Sendable {
 
   init(bytesMax: Int) { self.bytesMax = bytesMax }
 
-  /// Whether reads find the block.
+  /// Returns whether the block is cached.
   public func has(_ block: ArchiveBlock) -> Bool { rows(of: block) != nil }
 
-  /// Takes the bytes that were fetched for a block.
+  /// Verifies a fetched block and adds it to the cache.
   ///
-  /// - Throws: `StorageError` if they are not those that were written.
+  /// - Throws: `StorageError` if the bytes are corrupt.
   public func keep(_ block: ArchiveBlock, _ fetched: [UInt8]) throws(StorageError) {
     let rows: [HistoryRow]
     do throws(WireError) { rows = try block.rows(in: fetched) } catch {

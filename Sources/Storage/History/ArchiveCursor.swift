@@ -1,28 +1,29 @@
-// ArchiveCursor: a place in the rows of an archived history file: those of its index, and those of blocks between them.
+// ArchiveCursor: iterates over an archived history file, interleaving the rows in its index with
+// the archived blocks between them.
 //
-// Invariant: a block is asked for only when one of its rows may be the next one that the reader gets. So a query that
-// younger rows answer does not need the archive.
-// Not here: the order of several files (HistoryWalk), fetching a block (Node).
+// Invariant: a block is requested only when it may contain the reader's next row, so a query that
+// newer rows satisfy does not need the archive.
+// Not here: merging several files (HistoryWalk), fetching a block (Node).
 
 import Wire
 
-/// A place in one archived file.
+/// A cursor over one archived file.
 final class ArchiveCursor: HistoryRows {
   private enum Piece {
     case rows(ArraySlice<HistoryRow>)
-    /// Its keys are below `end`.
+    /// An archived block whose keys are all below `end`.
     case gap(IndexEntry.Gap, end: [UInt8])
   }
 
   private let path: String
   private let entries: HistoryCursor
-  /// `nil`: blocks are left out.
+  /// If `nil`, archived blocks are skipped.
   private let cache: ArchiveCache?
   private let isReverse: Bool
-  /// What is left of the range.
+  /// The remaining key range.
   private var from: [UInt8]
   private var upTo: [UInt8]
-  /// What is left of the entry that was read last, the next piece last.
+  /// The unread parts of the current index entry, as a stack with the next part on top.
   private var pieces: [Piece] = []
   private var failure: StorageError?
   private(set) var key: [UInt8] = []
@@ -31,7 +32,7 @@ final class ArchiveCursor: HistoryRows {
     path = file.path
     entries = HistoryCursor(file)
     (self.cache, self.from, self.upTo, isReverse) = (cache, from, upTo, reverse)
-    // An entry beyond the range may have a block that begins within it.
+    // An entry past the end of the range may refer to a block that starts inside it.
     entries.seek(from: reverse ? upTo : from, upTo: [0xFF], reverse: false)
     if reverse {
       if let entry = entry(), let gap = entry.gap { pieces = [.gap(gap, end: entry.row.key)] }
@@ -66,7 +67,7 @@ final class ArchiveCursor: HistoryRows {
     try entries.check()
   }
 
-  /// Goes on to the next piece that has something within the range, and notes where that begins.
+  /// Advances to the next part that overlaps the range, and sets `key` to its start.
   private func settle() {
     key = []
     while !pieces.isEmpty || readEntry() {
@@ -94,11 +95,11 @@ final class ArchiveCursor: HistoryRows {
   private func mayHaveRows(_ gap: IndexEntry.Gap, _ end: [UInt8]) -> Bool {
     guard cache != nil, isBelowEnd(from), isBelowEnd(gap.first), from.lexicographicallyPrecedes(end)
     else { return false }
-    // Whoever looks for an order that was never placed gets that answer without the archive.
+    // Use the key checksums to answer a lookup of a nonexistent order without fetching the block.
     return gap.names.isEmpty || upTo != from + [0] || gap.names.contains(CRC32C.of(from))
   }
 
-  /// Makes pieces of the next entry; `false` at the end of the range.
+  /// Loads the next index entry into `pieces`. Returns `false` at the end of the range.
   private func readEntry() -> Bool {
     guard let entry = entry(), isReverse || isBelowEnd(entry.gap?.first ?? entry.row.key) else {
       return false
@@ -109,10 +110,10 @@ final class ArchiveCursor: HistoryRows {
     return true
   }
 
-  /// The entry at the place in the index; `nil` at its end, and after a failure.
+  /// Returns the current index entry, or `nil` at the end of the index or after an error.
   private func entry() -> IndexEntry? {
     do {
-      // Another seek would make the index forget it.
+      // Check now, because the next seek clears the iterator's error.
       try check()
       return entries.key.isEmpty ? nil : try IndexEntry(key: entries.key, encoded: entries.value)
     } catch {

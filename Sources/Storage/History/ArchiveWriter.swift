@@ -1,33 +1,37 @@
-// ArchiveWriter: makes objects for an archive of a history file, and the index that takes the file's place.
+// ArchiveWriter: converts a history file into archive objects and a local index that replaces the
+// file.
 //
 // Invariants:
-//   * the index is shown only after the caller has stored all objects; until then the file is as it was
-//   * the same file gives the same objects, so whoever begins it again writes no others
-//   * a block has rows of one series, and the row after them stays in the index, so the last one of each series does
-// Not here: the bytes of both (ArchiveBlock), storing objects (Node), what a series is (Market).
+//   * the index becomes visible only after the caller has stored every object; until then the file
+//     is unchanged
+//   * a file always produces the same objects, so a retry leaves no orphans
+//   * a block holds rows of one series, and the row that follows it stays in the index, so the last
+//     row of each series is always local
+// Not here: the formats (ArchiveBlock), storing objects (Node), the definition of a series
+// (Market).
 
 import Wire
 
-/// What an archive is to keep under a name, for ever.
+/// An object to store permanently in the archive.
 public struct ArchiveObject: Sendable {
-  /// The SHA-256 of the bytes, in hexadecimal digits.
+  /// The SHA-256 of the bytes, in hexadecimal.
   public let name: String
   public let bytes: [UInt8]
 }
 
-/// A history file on its way into an archive.
+/// Archives one history file incrementally.
 public final class ArchiveWriter {
-  /// What the caller has to do next.
+  /// The caller's next action.
   public enum Step {
     case goOn
-    /// To be durable in the archive before the next step.
+    /// Store this object durably in the archive before the next step.
     case store(ArchiveObject)
     case done
   }
 
   private static let rowsAtOnce = 2000
 
-  /// Of the history file.
+  /// The size of the history file.
   public let fileBytes: Int
   private let files: HistoryFiles
   private let moves: ClosedRange<UInt32>
@@ -35,10 +39,10 @@ public final class ArchiveWriter {
   private let seriesOf: ([UInt8]) -> RowSeries?
   private let index: TableWriter
   private var isRead = false
-  /// The rows that the next block is made of.
+  /// The rows collected for the next block.
   private var run: (series: RowSeries?, rows: [HistoryRow], bytes: Int) = (nil, [], 0)
   private var object: [UInt8] = []
-  /// Entries that wait for the name of the object, and their bytes.
+  /// The index entries that are waiting for the object's hash, and their total size.
   private var waiting: (entries: [IndexEntry], bytes: Int) = ([], 0)
 
   init(
@@ -50,7 +54,7 @@ public final class ArchiveWriter {
     index = try TableWriter(files.temporary(file.moves), cache: files.cache)
   }
 
-  /// Goes on for some milliseconds.
+  /// Performs a few milliseconds of work.
   public func step() throws(StorageError) -> Step {
     if isRead {
       try index.finish()
@@ -78,7 +82,7 @@ public final class ArchiveWriter {
   private func endRun() {
     let (series, rows, bytes) = run
     run = (nil, [], 0)
-    // A few rows take hardly more than the entry for their block, and are not worth a request.
+    // Keep a short run in the index: archiving it would save little space and cost a request.
     guard let series, let last = rows.last, rows.count > 1,
       bytes >= files.options.archiveBlockBytes / 64
     else {
@@ -96,7 +100,8 @@ public final class ArchiveWriter {
     object += packed
   }
 
-  /// Writes the entries that wait into the index; `nil` if none of them has a block.
+  /// Writes the waiting entries to the index. Returns their object, or `nil` if they have no
+  /// blocks.
   private func endObject() throws(StorageError) -> ArchiveObject? {
     let (hash, bytes, entries) = (SHA256.of(object), object, waiting.entries)
     (object, waiting) = ([], ([], 0))

@@ -1,7 +1,8 @@
-// HistoryCopy: writes a history file, a few rows at a time, so that whoever does it can do other things in between.
+// HistoryCopy: writes a history file in small steps, so that the caller can do other work in
+// between.
 //
-// Invariant: what is not finished is no part of any read, and the next start removes it.
-// Not here: which files there are (HistoryFiles), which rows they get (StateStore+History).
+// Invariant: reads never see an unfinished file, and the next start removes it.
+// Not here: the set of files (HistoryFiles), selecting the rows (StateStore+History).
 
 import CRocksDB
 import Wire
@@ -14,18 +15,18 @@ public final class HistoryCopy {
   private let keep: () throws(StorageError) -> Void
   private let bytesMax: Int
   private let writer: TableWriter
-  /// How many rows it has got.
+  /// The number of rows written so far.
   public private(set) var count = 0
-  /// What its rows take before they are compressed.
+  /// The uncompressed size of those rows.
   private var bytes = 0
-  /// It ends before the rows did: the rest is for another file.
+  /// Whether the file reached its size limit. Any remaining rows go into another file.
   public private(set) var isFull = false
-  /// The finished file, from where `take` goes on.
+  /// The position of `take` in the finished file.
   private var written: HistoryWalk?
 
   /// - Parameters:
-  ///   - keep: makes durable where the rows are from, before anybody sees the file.
-  ///   - next: the next rows, in the order of their keys; `nil` at the end.
+  ///   - keep: makes the source of the rows durable. Called before the file becomes visible.
+  ///   - next: returns the next rows in key order, or `nil` at the end.
   init(
     _ files: HistoryFiles, moves: ClosedRange<UInt32>, bytesMax: Int = .max,
     keep: @escaping () throws(StorageError) -> Void = {},
@@ -39,7 +40,7 @@ public final class HistoryCopy {
     writer = try TableWriter(files.temporary(moves), cache: files.cache)
   }
 
-  /// Writes the next rows. After the last ones the file is durable, and part of all reads.
+  /// Writes the next rows. After the last step, the file is durable and visible to all reads.
   ///
   /// - Returns: whether there is more to do.
   public func step() throws -> Bool {
@@ -52,7 +53,7 @@ public final class HistoryCopy {
       isFull = bytes >= bytesMax
       return true
     }
-    // RocksDB takes a file without rows for a mistake.
+    // RocksDB cannot finish an empty table file.
     guard count > 0 else { return false }
     try writer.finish()
     try keep()
@@ -60,14 +61,14 @@ public final class HistoryCopy {
     return false
   }
 
-  /// Once it is finished: the next rows that it has, at most `limit`; none at the end. Whoever writes the store deletes
-  /// those that are still the same there.
+  /// Returns up to `limit` more rows from the finished file, or none at the end. The store's writer
+  /// then deletes those rows from the store, unless they have changed.
   public func take(_ limit: Int) throws(StorageError) -> [RowChange] {
     try written?.next(limit).map { RowChange(key: $0.key, value: $0.value) } ?? []
   }
 }
 
-/// Writes one table file, and removes it again unless it is finished and has got another name.
+/// Writes one table file. Deletes it on deallocation unless it has been renamed.
 final class TableWriter {
   let path: String
   private let settings: OpaquePointer

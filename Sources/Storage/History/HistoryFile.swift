@@ -1,7 +1,8 @@
-// HistoryFile: one table file with rows that a state store has given up, and a place in it.
+// HistoryFile: one table file of rows moved out of the state store, and a cursor over it.
 //
-// Invariant: it never changes once it has its name, and can be read for as long as somebody holds it.
-// Not here: which files there are (HistoryFiles), writing them (HistoryCopy).
+// Invariant: once it has its final name the file is immutable, and it stays readable while
+// referenced.
+// Not here: the set of files (HistoryFiles), writing them (HistoryCopy).
 
 import CRocksCheck
 import CRocksDB
@@ -9,14 +10,14 @@ import Glibc
 import Wire
 
 /// Sorted, compressed and checksummed rows.
-final class HistoryFile: @unchecked Sendable {  // RocksDB locks for itself
+final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
   let path: String
-  /// The moves out of the store whose rows it has.
+  /// The sequence numbers of the moves out of the store that produced this file's rows.
   let moves: ClosedRange<UInt32>
-  /// It is only the index of its rows, most of which are in an archive (ArchiveBlock).
+  /// Whether the file is only an index, with most of its rows in the archive (`ArchiveBlock`).
   let isArchived: Bool
   let bytes: Int
-  /// The first bytes of its keys.
+  /// The distinct first bytes of the file's keys.
   private(set) var prefixes: Set<UInt8> = []
   fileprivate let file: OpaquePointer
 
@@ -45,7 +46,7 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB locks for itself
 
   deinit { cr_file_close(file) }
 
-  /// Reads every block.
+  /// Verifies the checksum of every block.
   func check() throws(StorageError) {
     guard let failure = cr_file_check(file) else { return }
     throw Self.error(path, "not all of it is whole", failure)
@@ -60,13 +61,13 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB locks for itself
   }
 }
 
-/// A place in one file.
+/// A cursor over one history file.
 final class HistoryCursor: HistoryRows {
   private let file: HistoryFile
   private let rows: OpaquePointer
   private var end: [UInt8] = []
   private var isReverse = false
-  /// Empty where there are no more rows.
+  /// The current key. Empty when no rows remain.
   private(set) var key: [UInt8] = []
 
   init(_ file: HistoryFile) {
@@ -76,7 +77,7 @@ final class HistoryCursor: HistoryRows {
 
   deinit { rocksdb_iter_destroy(rows) }
 
-  /// Goes to the first row with `from <= key < upTo`, or to the last one.
+  /// Seeks to the first row with `from <= key < upTo`, or to the last such row if `reverse` is set.
   func seek(from: [UInt8], upTo: [UInt8], reverse: Bool) {
     isReverse = reverse
     end = reverse ? from : upTo

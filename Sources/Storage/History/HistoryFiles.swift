@@ -1,33 +1,35 @@
-// HistoryFiles: where rows go that a state store has given up, since they are old and never change any more: table
-// files beside the store, which its reads go on to show.
+// HistoryFiles: manages the table files that hold old, immutable rows moved out of the state store.
+// Reads of the store include these files.
 //
-//   history-<first>-<last>.sst   the moves whose rows it has, 8 hexadecimal digits each
-//   history-<first>-<last>.idx   the index of such a file, whose rows went on into an archive
+//   history-<first>-<last>.sst   the rows of moves <first> to <last> (8 hexadecimal digits each)
+//   history-<first>-<last>.idx   the index of such a file, after its rows were archived
 //
 // Invariants:
-//   * a row leaves the store only after the file that has it is durable, and may stand in several places then: the
-//     store's counts, then the newest file's. So a crash at any moment loses nothing and doubles nothing
-//   * only rows that nobody deletes are moved: they would come back
-//   * neighbours with as many moves are joined unless that makes a file too large, so there are few
-//   * files go into an archive from the oldest on, and are not joined afterwards
-//   * numbers of moves have no gaps: a file that is gone is missed
-//   * a file lives for as long as somebody reads it, also when another one has taken its place
-// Not here: writing them (HistoryCopy, ArchiveWriter), which rows are old (Market), when they are moved (Node).
+//   * a row leaves the store only after its file is durable. While several copies exist, the
+//     store's copy wins, then the newest file's. A crash therefore never loses or duplicates a row
+//   * only rows that are never deleted are moved, because a deleted row would reappear
+//   * adjacent files with the same number of moves are merged unless the result would be too large,
+//     which keeps the file count low
+//   * files are archived oldest first, and archived files are never merged
+//   * move numbers are contiguous, so a missing file is detected
+//   * a replaced file is kept until its last reader has finished
+// Not here: writing files (HistoryCopy, ArchiveWriter), which rows are old (Market), when to move
+// them (Node).
 
 import CRocksDB
 import Synchronization
 import Wire
 
-/// The history files of one store. Read by any thread, changed by one.
-final class HistoryFiles: @unchecked Sendable {  // the cache locks for itself
+/// The history files of one store. Any thread may read them, but only one may change them.
+final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   private struct Files {
-    /// The newest last.
+    /// Ordered from oldest to newest.
     var inUse: [HistoryFile] = []
-    /// Their rows are in joined files.
+    /// Superseded files that may still have readers.
     var replaced: [HistoryFile] = []
   }
 
-  /// Of its own: who looks at the past does not slow down the present.
+  /// A separate block cache, so that history queries do not evict the live store's blocks.
   let cache = RocksSettings.makeCache(bytes: 8 << 20)
   let archive: ArchiveCache
   let options: StateStoreOptions
@@ -35,7 +37,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache locks for itself
   private let files: Mutex<Files>
   private let disk = LinuxDisk()
 
-  /// Opens what is beside the store. `isReadOnly`: removes nothing.
+  /// Opens the history files in `directory`. Removes leftover files unless `isReadOnly` is set.
   init(
     _ directory: String, options: StateStoreOptions = StateStoreOptions(), isReadOnly: Bool
   ) throws(StorageError) {
@@ -54,7 +56,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache locks for itself
     var found = Files()
     for name in named.sorted(by: { $0.moves.lowerBound < $1.moves.lowerBound }) {
       let (path, moves) = (DiskPath.join(directory, name.text), name.moves)
-      // A crash came between joining or archiving files and removing them.
+      // A crash after merging or archiving can leave the source files behind.
       if named.contains(where: { $0.replaces(name) }) {
         if !isReadOnly { try disk.remove(path) }
       } else {
@@ -73,7 +75,8 @@ final class HistoryFiles: @unchecked Sendable {  // the cache locks for itself
 
   // MARK: Reading
 
-  /// A walk over the rows in a range; `nil` if no file has any of their kind. `isLocal`: without those in an archive.
+  /// Returns an iterator over a key range, or `nil` if no file has keys with a matching prefix.
+  /// `isLocal` skips archived rows.
   func walk(from: [UInt8], upTo: [UInt8], reverse: Bool, isLocal: Bool = false) -> HistoryWalk? {
     guard let low = from.first, let high = upTo.first, low <= high else { return nil }
     let found = files.withLock { $0.inUse }.filter { !$0.prefixes.isDisjoint(with: low...high) }
@@ -86,9 +89,9 @@ final class HistoryFiles: @unchecked Sendable {  // the cache locks for itself
     try walk(from: key, upTo: key + [0], reverse: false)?.next(1).first?.value
   }
 
-  /// Reads the blocks of the rows from `start` on, until these amount to `bytes`.
+  /// Reads about `bytes` of rows from `start`, which verifies their blocks.
   ///
-  /// - Returns: where to go on; `nil` at the end.
+  /// - Returns: the key to resume from, or `nil` at the end.
   func read(from start: [UInt8], bytes: Int) throws(StorageError) -> [UInt8]? {
     let rows = walk(from: start.isEmpty ? [0] : start, upTo: [0xFF], reverse: false, isLocal: true)
     var left = bytes
@@ -100,15 +103,15 @@ final class HistoryFiles: @unchecked Sendable {  // the cache locks for itself
     return nil
   }
 
-  /// Their size on disk.
+  /// The total size of the files on disk.
   var bytes: Int { files.withLock { $0.inUse.reduce(0) { $0 + $1.bytes } } }
 
-  /// Reads every block of all files.
+  /// Verifies every block of every file.
   func check() throws(StorageError) {
     for file in files.withLock({ $0.inUse }) { try file.check() }
   }
 
-  /// Gives all files names in another directory too. None is joined meanwhile.
+  /// Hard-links every file into another directory. No merge may run concurrently.
   func link(to directory: String) throws(StorageError) {
     for file in files.withLock({ $0.inUse }) {
       try disk.link(
@@ -121,7 +124,8 @@ final class HistoryFiles: @unchecked Sendable {  // the cache locks for itself
   /// The number of the next move.
   var nextMove: UInt32 { (files.withLock { $0.inUse.last?.moves.upperBound } ?? 0) + 1 }
 
-  /// The newest two, the newer one first, if they hold as many moves and make no file that is too large.
+  /// The two newest files, newest first, if they can be merged: they hold the same number of moves
+  /// and are not too large together. Otherwise empty.
   var alike: [HistoryFile] {
     let newest = files.withLock { $0.inUse }.suffix(2)
     guard newest.count == 2, newest.first?.moves.count == newest.last?.moves.count,
@@ -131,13 +135,15 @@ final class HistoryFiles: @unchecked Sendable {  // the cache locks for itself
     return newest.reversed()
   }
 
-  /// The oldest file that is not archived, if it or a newer one has so many bytes.
+  /// Returns the oldest unarchived file, provided that some unarchived file has at least
+  /// `bytesMin`.
   func nextToArchive(bytesMin: Int) -> HistoryFile? {
     let local = files.withLock { $0.inUse }.filter { !$0.isArchived }
     return local.contains { $0.bytes >= bytesMin } ? local.first : nil
   }
 
-  /// Gives a finished file its name, and shows it in place of those that it has the rows of.
+  /// Renames a finished file to its final name and publishes it in place of the files it
+  /// supersedes.
   func take(
     _ temporary: String, moves: ClosedRange<UInt32>, isArchived: Bool = false
   ) throws(StorageError) -> HistoryFile {
@@ -154,7 +160,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache locks for itself
     return file
   }
 
-  /// Removes replaced files that nobody reads any more.
+  /// Removes superseded files that have no readers left.
   func removeReplaced() throws(StorageError) {
     let unread = files.withLock { files in
       var paths: [String] = []
@@ -197,7 +203,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache locks for itself
         + (isArchived ? ".idx" : ".sst")
     }
 
-    /// Whether this file was made of the other one.
+    /// Returns whether this file supersedes `other`.
     func replaces(_ other: Name) -> Bool {
       moves == other.moves ? isArchived && !other.isArchived : moves.contains(other.moves)
     }

@@ -1,34 +1,36 @@
-// HistoryWalk: the rows of several history files in one order.
+// HistoryWalk: merges the rows of several history files in key order.
 //
-// Invariant: of rows with the same key the newest file's counts.
-// Not here: places in one file (HistoryFile, ArchiveCursor), the store's own rows (StateStore+History).
+// Invariant: if several files contain a key, the newest file wins.
+// Not here: single-file cursors (HistoryFile, ArchiveCursor), the store's own rows
+// (StateStore+History).
 
 import Wire
 
 typealias HistoryRow = (key: [UInt8], value: [UInt8])
 
-/// A place in the rows of one file.
+/// A cursor over the rows of one file.
 protocol HistoryRows: AnyObject {
-  /// No row that is left comes before it. Empty where none is left.
+  /// A bound on the next key: no remaining row precedes it. Empty when no rows remain.
   var key: [UInt8] { get }
 
-  /// The row at `key`; `nil` if that was only a bound, and is a closer one now.
+  /// Returns the row at `key`. If `key` was only a bound, tightens it and returns `nil`.
   func row() throws(StorageError) -> HistoryRow?
 
-  /// Passes over a row with this key. No row that is left comes before it.
+  /// Skips the row with this key, if there is one. No remaining row may precede `key`.
   func skip(_ key: [UInt8])
 
-  /// A damaged block looks like the end of the rows.
+  /// Throws any pending read error. Without this check, a corrupt block looks like the end of the
+  /// rows.
   func check() throws(StorageError)
 }
 
-/// A place in several files.
+/// A merging iterator over several history files.
 struct HistoryWalk {
-  /// The newest file's first.
+  /// One cursor per file, newest first.
   private let cursors: [any HistoryRows]
   private let isReverse: Bool
 
-  /// - Parameter archive: `nil` leaves out the rows that are in an archive.
+  /// - Parameter archive: pass `nil` to skip archived rows.
   init(
     _ newestFirst: [HistoryFile], archive: ArchiveCache? = nil, from: [UInt8] = [0],
     upTo: [UInt8] = [0xFF], reverse: Bool = false
@@ -44,9 +46,9 @@ struct HistoryWalk {
     }
   }
 
-  /// The next row before `key`, or the next one of all.
+  /// Returns the next row. If `key` is given, returns the row only if it precedes `key`.
   ///
-  /// - Throws: `StorageError` with the block that has to be fetched first.
+  /// - Throws: `StorageError` that identifies an archive block to fetch first.
   func next(before key: [UInt8]? = nil) throws(StorageError) -> HistoryRow? {
     while true {
       var first: (any HistoryRows)?
@@ -60,7 +62,7 @@ struct HistoryWalk {
     }
   }
 
-  /// The next rows, at most `limit`; none at the end.
+  /// Returns up to `limit` more rows, or none at the end.
   func next(_ limit: Int) throws(StorageError) -> [HistoryRow] {
     var rows: [HistoryRow] = []
     while rows.count < limit, let row = try next() { rows.append(row) }
@@ -68,7 +70,7 @@ struct HistoryWalk {
     return rows
   }
 
-  /// Passes over rows with this key.
+  /// Skips this key in every file.
   func skip(_ key: [UInt8]) { for cursor in cursors { cursor.skip(key) } }
 
   func check() throws(StorageError) { for cursor in cursors { try cursor.check() } }

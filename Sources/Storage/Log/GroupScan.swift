@@ -1,14 +1,14 @@
-// GroupScan: reads the group at a block of a segment, or says why there is none.
+// GroupScan: reads the group that starts at a given block, or classifies why it cannot be read.
 //
-// The rule that settles everything: each sync writes one group, bytes are written once, and every 512-byte sector of a
-// written block is non-zero. So a group is torn only if it is the last thing in the segment and one of its sectors is
-// still all zero; any other flaw is damage, because the group was whole once.
+// Each sync writes one group, each byte is written once, and no 512-byte sector of a written block
+// is all zeros. A group is therefore a torn write only if it is last in the segment and has an
+// all-zero sector. Any other defect is corruption, because the group was once complete.
 // Not here: segments and their order (LogScanner).
 
 import Raft
 import Wire
 
-/// What the next group must look like; `nil` where nothing is known yet.
+/// The expected header fields of the next group. A `nil` field is not checked.
 struct GroupExpectation {
   var kind: BlockHeader.Kind
   var sequence: UInt64?
@@ -16,7 +16,7 @@ struct GroupExpectation {
   var identity: UInt32?
 }
 
-/// A group as read.
+/// A decoded group.
 struct ScannedGroup {
   var header: BlockHeader
   var blocks: Range<Int>
@@ -25,14 +25,14 @@ struct ScannedGroup {
 }
 
 enum GroupScan {
-  /// Nothing was written from here on.
+  /// Nothing was written at or after this block.
   case end
   case group(ScannedGroup)
-  /// A group that was never completely written. The hard state in its readable headers, if any.
+  /// A partially written group, with the hard state from any readable header.
   case torn(HardState?)
   case damage(block: Int, reason: String)
 
-  /// Reads the group at `block`; nothing at or after block `limit` belongs to the log.
+  /// Reads the group at `block`. Blocks from `limit` onwards are not part of the log.
   static func next(
     _ image: SegmentImage, at block: Int, limit: Int, _ expected: GroupExpectation
   ) -> GroupScan {
@@ -91,7 +91,7 @@ enum GroupScan {
     return nil
   }
 
-  /// The group at `block` is not whole: was it never finished, or damaged later?
+  /// Decides whether the invalid group at `block` is a torn write or corruption.
   private static func unfinished(
     _ image: SegmentImage, at block: Int, limit: Int, _ expected: GroupExpectation
   ) -> GroupScan {
@@ -118,7 +118,7 @@ enum GroupScan {
         survivor = header.hardState
       }
     }
-    // Without any readable header there is no sign that a group ever was complete: judge its first block.
+    // Without a readable header the group's length is unknown, so examine only its first block.
     let range = block..<block + Int(count ?? 1)
     if count != nil, let more = image.firstWritten(from: range.upperBound), more < limit {
       return .damage(

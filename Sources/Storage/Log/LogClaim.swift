@@ -1,19 +1,20 @@
-// LogClaim: what a damaged log may have held, remembered until its peers have given it back.
+// LogClaim: records what a corrupt log may have lost, until peers have restored it.
 //
-// A node that acknowledged an entry and lost it must not vote as if it never had it. So the claim is part of the log:
-// in the head of every segment and, as a flag, in every block, from the repair until `LogStore.clearSuspect`.
-// Not here: what a claim means for votes (Raft).
+// A node that acknowledged an entry and then lost it must not vote as if it never had it. The claim
+// is therefore stored in the log from the repair until `LogStore.clearSuspect`: in full in every
+// segment head, and as a flag in every block.
+// Not here: how a claim affects voting (Raft).
 
 import Raft
 import Wire
 
-/// Everything that damage took from a log.
+/// The entries and vote that a log may have lost to corruption.
 public struct LogClaim: Hashable, Sendable {
   public static let none = LogClaim(suspect: nil, voteUnreadable: false)
 
-  /// `nil`: no entry is missing.
+  /// The extent of the lost entries, or `nil` if none are missing.
   public var suspect: Suspect?
-  /// The newest term and vote may be missing.
+  /// Whether the latest term and vote may be missing.
   public var voteUnreadable: Bool
 
   public init(suspect: Suspect?, voteUnreadable: Bool) {
@@ -21,7 +22,7 @@ public struct LogClaim: Hashable, Sendable {
     self.voteUnreadable = voteUnreadable
   }
 
-  /// The claim of a log that carried `earlier` when it was damaged again.
+  /// Combines this claim with an `earlier` one, for a log that was corrupted again.
   func joined(_ earlier: LogClaim) -> LogClaim {
     var joined = LogClaim(
       suspect: suspect, voteUnreadable: voteUnreadable || earlier.voteUnreadable)
@@ -63,21 +64,21 @@ public struct LogClaim: Hashable, Sendable {
   }
 }
 
-/// Reads what is left after a damage: up to where the log reached, and the newest term and vote.
+/// Reads the blocks after a corruption to find the log's former end and its latest term and vote.
 ///
-/// The end is known only if the last block that was ever written has a readable header of the newest group; any later
-/// block that says nothing could have been a newer one.
+/// The end is known only if the last written block has a readable header from the newest group. A
+/// later unreadable block could have belonged to a newer group.
 struct ClaimReader {
   private(set) var newest: BlockHeader?
-  /// The segment that holds it.
+  /// The segment that contains `newest`.
   private(set) var newestSegment: UInt64 = 0
-  /// The last written block so far has a readable header.
+  /// Whether the last written block seen so far has a readable header.
   private var endIsReadable = true
   private var endSequence: UInt64 = 0
-  /// Readable headers among the blocks of the newest group.
+  /// The numbers of the newest group's blocks that have a readable header.
   private var seen: Set<UInt32> = []
 
-  /// Takes the blocks of a file from `block` to `limit`. Files come in the order of their numbers.
+  /// Examines a file's blocks from `block` up to `limit`. Pass files in segment order.
   mutating func read(_ image: SegmentImage, from block: Int, limit: Int, identity: UInt32?) {
     var wrote = false
     for position in block..<max(block, min(limit, image.blocks)) {
@@ -94,11 +95,11 @@ struct ClaimReader {
         seen.insert(header.number)
       }
     }
-    // A file that lost its end may have lost the end of the log.
+    // A truncated file may have lost the end of the log.
     if wrote || block == 0, image.fileBytes > 0, image.isShort { endIsReadable = false }
   }
 
-  /// What the log may have held, if `last` is where its readable part ends.
+  /// Returns the claim for a log whose readable part ends at `last`.
   func claim(after last: EntryID) -> LogClaim {
     guard let newest else {
       return LogClaim(

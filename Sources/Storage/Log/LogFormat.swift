@@ -1,31 +1,37 @@
-// LogFormat: the bytes of the log. Version 2; logs of version 1 are read and continued.
+// LogFormat: the on-disk format of the log, version 2. Version 1 logs can be read and appended to.
 //
-// A log is a directory of segment files, `<number, 16 hexadecimal digits>.segment`. A segment is a row of 4 KiB blocks,
-// all zero when made. Groups of blocks are written one after the other, each group with one sync, each byte once.
+// A log is a directory of segment files named `<number, 16 hexadecimal digits>.segment`. A segment
+// is a sequence of 4 KiB blocks, initially all zeros. Groups of blocks are appended with one sync
+// per group, and no byte is written twice.
 //
-//   block   = header (84 bytes) body (3922 bytes, in pieces) trailer (the header again)
-//   body    = the first 512-byte sector after the header, then sectors 1 to 6 without their first byte (a mark that is
-//             never zero), then the last sector before the trailer. So no sector of a written block is all zero,
-//             and a sector that never reached the disk can be told from one that was damaged later.
-//   group   = 1 or more blocks with equal headers but for block number, body checksum and header checksum; the bodies,
-//             joined, hold `payloadBytes` of records and then zeros
-//   records = truncation: kind u8 = 1, term u64, index u64 of the entry that becomes the last one
+//   block   = header (84 bytes) body (3922 bytes, in parts) trailer (a copy of the header)
+//   body    = the rest of the first 512-byte sector, then sectors 1 to 6 without their first byte
+//             (a non-zero marker), then the last sector up to the trailer. No sector of a written
+//             block is all zeros, which distinguishes an unwritten sector from a corrupt one.
+//   group   = 1 or more blocks whose headers differ only in block number and checksums; the bodies,
+//             concatenated, hold `payloadBytes` of records followed by zeros
+//   records = truncation: kind u8 = 1, term u64, index u64 of the new last entry
 //             entry:      kind u8 = 2, entry kind u8, term u64, index u64, length u32, payload
-//             head:       kind u8 = 3, segment u64, blocks in the file u32, previous segment u64 (0: none), blocks
-//                         used in it u32, genesis hash 32 bytes, node u64, incarnation u64; only in a head group
-//             reset:      kind u8 = 4, term u64, index u64: the log is empty, and begins after this entry (version 2)
-//             claim:      kind u8 = 5, flags u8 (1 vote unreadable, 2 up to an entry, 4 unknown end), term u64, index
-//                         u64: what damage took; in every head group while it holds, and where it changes (version 2)
-//             repair:     kind u8 = 6; only in a head group: segments between the previous one and this are not part
-//                         of the log, nor is what follows the used blocks of the previous one, nor are entries
-//                         after the one that this group's blocks name as the last (version 2)
-//   chain   = CRC32C of the header checksums of all blocks of a group; the next group carries it as `previous`
+//             head:       kind u8 = 3, segment u64, blocks in the file u32, previous segment u64
+//                         (0: none), blocks used in it u32, genesis hash 32 bytes, node u64,
+//                         incarnation u64; only in a head group
+//             reset:      kind u8 = 4, term u64, index u64; empties the log, which then starts
+//                         after this entry (version 2)
+//             claim:      kind u8 = 5, flags u8 (1 vote unreadable, 2 up to an entry, 4 unknown
+//                         end), term u64, index u64; describes data lost to corruption. Written
+//                         when it changes, and in every head group while it is active (version 2)
+//             repair:     kind u8 = 6; only in a head group. Excludes from the log any segments
+//                         between the previous one and this one, anything after the previous
+//                         segment's used blocks, and entries after this group's `last` (version 2)
+//   chain   = CRC32C of a group's header checksums; the next group stores it as `previous`
 //
-// Every segment starts with a head group of two blocks, synced before the next group. Every block carries term, vote
-// and commit; a group that changes term or vote has at least two blocks. All integers are big-endian.
+// Every segment starts with a two-block head group, which is synced before the next group. Every
+// block carries the term, vote and commit index. A group that changes the term or vote has at least
+// two blocks. All integers are big-endian.
 //
-// A change of anything above needs a new version; `LogFormatTests` holds the layout against a stored text.
-// Not here: reading files, deciding what damage means (LogScanner).
+// Any change to this format needs a new version. `LogFormatTests` compares the layout with a golden
+// file.
+// Not here: reading files, interpreting corruption (LogScanner).
 
 import Raft
 import Wire
@@ -37,15 +43,15 @@ enum LogFormat {
   static let blockBytes = 4096
   static let sectorBytes = 512
   static let headerBytes = 84
-  /// First byte of sectors 1 to 6. Several bits are set, so that one flipped bit does not make it zero.
+  /// The first byte of sectors 1 to 6. It has several bits set, so one bit flip cannot zero it.
   static let sectorMark: UInt8 = 0xA7
   static let headBlocks = 2
-  /// The largest group that `LogStore` writes, in blocks (4 MiB): bounds its buffers.
+  /// The maximum blocks in a group (4 MiB), which bounds the buffers of `LogStore`.
   static let groupBlocksMax = 1024
-  /// What an entry record takes besides its payload.
+  /// The size of an entry record, excluding its payload.
   static let entryRecordBytes = 22
 
-  /// Where in a block its body is, in order.
+  /// The byte ranges of a block that make up its body, in order.
   static let bodyRanges: [Range<Int>] = (0..<blockBytes / sectorBytes).map { sector in
     let start = sector * sectorBytes
     let end = start + sectorBytes
@@ -67,12 +73,12 @@ enum LogFormat {
     Hex.encode(number) + ".segment"
   }
 
-  /// The number in a segment's name; `nil` for other names.
+  /// Parses the number from a segment file name. Returns `nil` for other names.
   static func segmentNumber(_ name: String) -> UInt64? {
     name.hasSuffix(".segment") ? Hex.number(name.dropLast(8)) : nil
   }
 
-  /// The checksum that binds a block to its owner.
+  /// Returns the checksum that binds a block to its node and cluster.
   static func checksum(of identity: LogIdentity) -> UInt32 {
     var writer = ByteWriter(capacity: 48)
     writer.raw(identity.genesisHash)
@@ -81,13 +87,13 @@ enum LogFormat {
     return CRC32C.of(writer.bytes)
   }
 
-  /// How many blocks a payload needs.
+  /// Returns the number of blocks that a payload needs.
   static func blocks(for payloadBytes: Int) -> Int {
     max(1, (payloadBytes + bodyBytes - 1) / bodyBytes)
   }
 }
 
-/// What stands at the start and at the end of every block.
+/// The header at the start of every block, repeated as its trailer.
 struct BlockHeader: Equatable, Sendable {
   enum Kind: UInt8, Sendable {
     case head = 1
@@ -96,23 +102,24 @@ struct BlockHeader: Equatable, Sendable {
 
   /// Set in `flags` if the group changes term or vote.
   static let changesVote: UInt8 = 1
-  /// Set in `flags` while a claim holds: whoever cannot read the claim itself knows that there is one.
+  /// Set in `flags` while a claim is active, so the claim is detected even if its record is
+  /// unreadable.
   static let holdsClaim: UInt8 = 2
 
   var kind: Kind
   var flags: UInt8
-  /// Counts groups from 1, heads too.
+  /// The group's sequence number, starting at 1. Head groups count too.
   var sequence: UInt64
-  /// The block's place in its group, from 0, and how many blocks the group has.
+  /// The block's zero-based position in its group, and the number of blocks in the group.
   var number: UInt32
   var count: UInt32
-  /// Bytes of records in the whole group.
+  /// The total size of the group's records.
   var payloadBytes: UInt32
   var identity: UInt32
   /// The last entry of the log after this group.
   var last: EntryID
   var hardState: HardState
-  /// The chain value of the group before this one; 0 for the first.
+  /// The chain value of the previous group, or 0 for the first group.
   var previous: UInt32
   var bodyChecksum: UInt32
   var version = LogFormat.version
@@ -139,7 +146,7 @@ struct BlockHeader: Equatable, Sendable {
     return writer.bytes
   }
 
-  /// Reads a header and checks its checksum.
+  /// Decodes a header and verifies its checksum.
   static func decode(_ bytes: [UInt8], at offset: Int) throws(WireError) -> BlockHeader {
     let end = offset + LogFormat.headerBytes
     var reader = ByteReader(bytes, in: offset..<end)
@@ -170,7 +177,7 @@ struct BlockHeader: Equatable, Sendable {
       previous: previous, bodyChecksum: bodyChecksum, version: version)
   }
 
-  /// The same header for another block of the group: equal for all blocks of one group.
+  /// The header with its per-block fields cleared. It is equal for all blocks of a group.
   var ofGroup: BlockHeader {
     var copy = self
     copy.number = 0

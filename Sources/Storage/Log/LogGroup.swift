@@ -1,45 +1,47 @@
-// LogGroup: groups to blocks and back, records to bytes and back.
+// LogGroup: encodes and decodes groups of blocks and the records in them.
 //
-// Invariant: decode(encode(x)) == x, and nothing that encode did not make is decoded without an error, up to CRC32C.
-// Not here: where groups are in files.
+// Invariant: decode(encode(x)) == x, and any other input fails to decode, barring a CRC32C
+// collision.
+// Not here: the location of groups in files.
 
 import Raft
 import Wire
 
-/// One thing that a group says.
+/// One record in a group.
 enum LogRecord: Equatable, Sendable {
-  /// This entry is the last one now.
+  /// Removes all entries after this one.
   case truncate(EntryID)
   case entry(Entry)
   case head(SegmentHead)
-  /// The log is empty, and begins after this entry.
+  /// Empties the log, which then starts after this entry.
   case reset(EntryID)
-  /// What the log may have held, from here on.
+  /// Replaces the log's claim.
   case claim(LogClaim)
-  /// This segment takes the place of the ones between its previous one and itself.
+  /// Marks this segment as superseding all segments between `previousSegment` and itself.
   case repair
 }
 
-/// What a segment says about itself in its first group.
+/// The metadata in a segment's first group.
 struct SegmentHead: Equatable, Sendable {
   var segment: UInt64
-  /// The size of the file in blocks, so that a shortened file is noticed.
+  /// The file size in blocks, used to detect truncation.
   var blocks: UInt32
-  /// The segment before it, 0 if there is none, and how many of its blocks hold whole groups. What follows those
-  /// blocks is the rest of a group that was never completely written.
+  /// The previous segment (0 if none) and the number of its blocks that hold complete groups. Any
+  /// data after those blocks is a torn write.
   var previousSegment: UInt64
   var previousBlocks: UInt32
   var identity: LogIdentity
 }
 
-/// A group as bytes, ready to be written, and its chain value.
+/// An encoded group, ready to write, and its chain value.
 struct EncodedGroup {
   var bytes: [UInt8]
   var chain: UInt32
 }
 
 enum LogGroup {
-  /// Lays a payload out in blocks. `header` gives all fields but number, count, payload size and checksums.
+  /// Splits a payload into blocks. `header` supplies every field except the block number, block
+  /// count, payload size and checksums.
   ///
   /// - Complexity: O(n), one copy and two passes.
   static func encode(
@@ -66,7 +68,7 @@ enum LogGroup {
     return EncodedGroup(bytes: bytes, chain: CRC32C.of(checksums.bytes))
   }
 
-  /// The checksum of what is between header and trailer of a block.
+  /// Returns the checksum of the bytes between a block's header and trailer.
   static func bodyChecksum(_ bytes: [UInt8], block: Int) -> UInt32 {
     let start = block * LogFormat.blockBytes
     let end = start + LogFormat.blockBytes
@@ -74,12 +76,12 @@ enum LogGroup {
       bytes, in: start + LogFormat.headerBytes..<end - LogFormat.headerBytes)
   }
 
-  /// The chain value of a group, from the headers of its blocks.
+  /// Computes a group's chain value from its block headers.
   static func chain(_ headers: [BlockHeader]) -> UInt32 {
     CRC32C.of(headers.flatMap { $0.encoded().suffix(4) })
   }
 
-  /// The payload of a group whose blocks were checked.
+  /// Extracts the payload from a group's verified blocks.
   static func payload(_ bytes: [UInt8], blocks: Range<Int>, payloadBytes: Int) -> [UInt8] {
     var payload: [UInt8] = []
     payload.reserveCapacity(blocks.count * LogFormat.bodyBytes)
@@ -141,7 +143,7 @@ extension LogRecord {
     }
   }
 
-  /// All records of a payload.
+  /// Decodes all records in a payload.
   static func decodeAll(_ payload: [UInt8]) throws(WireError) -> [LogRecord] {
     var reader = ByteReader(payload)
     var records: [LogRecord] = []

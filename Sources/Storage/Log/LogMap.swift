@@ -1,12 +1,13 @@
-// LogMap: which entry is in which group of which segment, and which term each entry has. In memory, one span a group.
+// LogMap: the in-memory index from log entries to their groups and terms, with one span per group.
 //
-// Invariants: spans are consecutive, from the first entry to `last`; term runs cover base+1 to last; base <= last.
-// Not here: files.
+// Invariants: spans are contiguous from the first entry to `last`; term runs cover base+1 to last;
+// base <= last.
+// Not here: file access.
 
 import Raft
 import Wire
 
-/// Where a group is.
+/// The location of a group on disk.
 struct GroupLocation: Equatable, Sendable {
   var segment: UInt64
   var block: Int
@@ -36,7 +37,7 @@ struct LogMap: Sendable {
     last = base
   }
 
-  /// Makes `id` the last entry. Below `base` only `id` is known from then on.
+  /// Makes `id` the last entry. If `id` is below `base`, it also becomes the new base.
   mutating func truncate(after id: EntryID) {
     while let span = spans.last, span.last > id.index {
       if span.first > id.index {
@@ -50,7 +51,7 @@ struct LogMap: Sendable {
     if id.index < base.index { base = id }
   }
 
-  /// Adds the next entry. Returns `false`, changing nothing, if it does not follow.
+  /// Appends an entry. Returns `false` and changes nothing if it does not follow `last`.
   mutating func append(_ id: EntryID, at location: GroupLocation) -> Bool {
     guard id.index == last.index.next, id.term >= last.term, id.term > .zero else { return false }
     if let span = spans.last, span.location == location, span.last == last.index {
@@ -63,7 +64,7 @@ struct LogMap: Sendable {
     return true
   }
 
-  /// The term of an entry from base to last.
+  /// Returns the term of an entry from `base` to `last`, or `nil` outside that range.
   ///
   /// - Complexity: O(log n) in the number of term changes.
   func term(at index: LogIndex) -> Term? {
@@ -79,7 +80,8 @@ struct LogMap: Sendable {
     return runs[low].term
   }
 
-  /// The last entry, at or before `bound`, of a term that is not above its; `base` if there is none after that.
+  /// Returns the last entry whose index and term do not exceed those of `bound`, or `base` if there
+  /// is none.
   func lastEntry(within bound: EntryID) -> EntryID {
     var end = min(last.index, bound.index)
     for run in runs.reversed() where run.first <= end {
@@ -89,14 +91,14 @@ struct LogMap: Sendable {
     return base
   }
 
-  /// The span that holds an entry, as a position in `spans`.
+  /// Returns the position in `spans` of the span that contains an entry.
   func span(holding index: LogIndex) -> Int? {
     let found = spans.partitionPoint { $0.last < index }
     guard found < spans.count, spans[found].first <= index else { return nil }
     return found
   }
 
-  /// Forgets the entries in segments below `number`.
+  /// Drops the entries stored in segments below `number`.
   mutating func removeSegments(below number: UInt64) {
     let kept = spans.firstIndex { $0.location.segment >= number } ?? spans.count
     guard kept > 0 else { return }

@@ -1,19 +1,20 @@
-// LogPage: committed entries of the log on their way out of a node, and as archives keep them.
+// LogPage: the format in which committed log entries are exported from a node and archived.
 //
-// Bytes (big-endian), version 1: magic u64, version u16, genesis hash (32 bytes), exchange u64, the entry before the
-// first (term u64, index u64), the entries as the log itself has them (LogGroup), then a checksum u128 of all that.
+// Version 1, big-endian: magic u64, version u16, genesis hash (32 bytes), exchange u64, the
+// preceding entry (term u64, index u64), the entries as log records (LogGroup), and a u128 checksum
+// of all the above.
 //
-// Invariants: the entries follow each other without a gap; decode(encode(x)) == x; nothing damaged is decoded.
-// Not here: which entries are committed (Replica), where pages are kept (exctl).
+// Invariants: entries are contiguous; decode(encode(x)) == x; corrupt input fails to decode.
+// Not here: which entries are committed (Replica), where pages are stored (exctl).
 
 import Raft
 import Wire
 
-/// Some entries of an exchange's log, in order.
+/// A contiguous range of entries from an exchange's log.
 public struct LogPage: Hashable, Sendable {
-  /// Names the cluster (`LogIdentity.genesisHash`).
+  /// Identifies the cluster (`LogIdentity.genesisHash`).
   public var genesisHash: [UInt8]
-  /// Tells the exchanges of one genesis apart (`Configuration.lineage`): each has a log of its own.
+  /// The lineage (`Configuration.lineage`). Exchanges that share a genesis each have their own log.
   public var exchange: UInt64
   /// The entry before the first one.
   public var after: EntryID
@@ -22,9 +23,10 @@ public struct LogPage: Hashable, Sendable {
   private static let magic: UInt64 = 0x6361_7374_6C65_6C67
   private static let formatVersion: UInt16 = 1
   private static let checksumBytes = 16
-  /// The most bytes of an encoded page: what `LogStore.read` gives for `payloadBytes`, and one entry more.
+  /// The maximum size of an encoded page. It allows for a `LogStore.read` of `payloadBytes` plus
+  /// one more entry.
   public static let bytesMax = 16 << 20
-  /// How much one page is to hold.
+  /// The target payload size of a page.
   public static let payloadBytes = 4 << 20
 
   /// - Precondition: the entries follow `after`.
@@ -37,7 +39,7 @@ public struct LogPage: Hashable, Sendable {
     self.entries = entries
   }
 
-  /// The last entry, or the one before the page if that is empty.
+  /// The last entry, or `after` if the page is empty.
   public var last: EntryID { entries.last?.id ?? after }
 
   private static func follow(_ after: EntryID, _ entries: [Entry]) -> Bool {

@@ -1,14 +1,15 @@
-// LogScanner: reads all segments in order and rebuilds the map, the hard state and the verdict on the tail.
+// LogScanner: reads all segments in order to rebuild the map and the hard state, and classifies the
+// log's tail.
 //
 // Invariants:
-//   * reads only; whatever it finds, no file changes
-//   * entries after the first damage are never reported, nor such before it that were replaced as far as what follows
-//     it tells
-// Not here: opening for writes (LogStore), the look of single groups (GroupScan).
+//   * the scan never modifies a file
+//   * it never reports entries after the first corruption, or earlier entries that later data shows
+//     were replaced
+// Not here: opening for writes (LogStore), parsing a single group (GroupScan).
 
 import Raft
 
-/// What a scan found.
+/// The result of a scan.
 struct ScannedLog {
   /// A segment with a readable head.
   struct Segment {
@@ -16,37 +17,39 @@ struct ScannedLog {
     var head: SegmentHead
     var header: BlockHeader
     var chain: UInt32
-    /// What its head says was lost before it.
+    /// The claim stored in the segment's head.
     var claim: LogClaim
-    /// It takes the place of the segments between its previous one and itself.
+    /// Whether the segment supersedes all segments between its `previousSegment` and itself.
     var isRepair: Bool
     var report: LogReport.Segment
   }
 
   var segments: [Segment] = []
-  /// Segments that were made and never used, and such whose head was never completely written.
+  /// Segments that were created but never used (`blank`) or have a partially written head (`torn`).
   var blank: [UInt64] = []
   var torn: [UInt64] = []
   /// Segments that a repair replaced.
   var superseded: [UInt64] = []
-  /// How many of `segments` are whole, or whole up to `nextBlock` (the last of them).
+  /// The number of leading `segments` that are intact. The last may be intact only up to
+  /// `nextBlock`.
   var intact = 0
   var map = LogMap(base: .zero)
   var hardState = HardState()
-  /// The hard state of the last whole group; `hardState` may hold a newer vote from a torn one.
+  /// The hard state of the last complete group. `hardState` may hold a newer vote from a torn
+  /// group.
   var storedState = HardState()
   /// The last group's sequence and chain value.
   var sequence: UInt64 = 0
   var chain: UInt32 = 0
-  /// The first block of the last segment that was never written.
+  /// The first unwritten block of the last segment.
   var nextBlock = 0
   var tail = Tail.empty
   var damage: LogDamage?
-  /// What damage took, now or before.
+  /// The data lost to corruption, whether found by this scan or recorded by an earlier repair.
   var claim = LogClaim.none
-  /// The highest sequence that any readable group has.
+  /// The highest sequence number of any readable group.
   var newestSequence: UInt64 = 0
-  /// The numbers of all files, in order.
+  /// The numbers of all segment files, in order.
   var numbers: [UInt64] = []
 }
 
@@ -55,18 +58,20 @@ struct LogScanner {
   let directory: String
   var log = ScannedLog()
   private var leaps = false
-  /// Files with a damaged head: nothing from the first of them on is used.
+  /// Files with a corrupt head. The scan stops at the first of them.
   private var damagedHeads: [(number: UInt64, damage: LogDamage)] = []
-  /// How many segments come before it.
+  /// The number of segments before the first corrupt head.
   private var usable = 0
 
-  /// Reads the log in `directory`.
+  /// Scans the log in `directory`.
   ///
   /// - Parameters:
-  ///   - first: segments below this number are left out, as if they had been removed.
-  ///   - leaps: damage in the first segment is passed over; the log then begins after the next whole group.
-  /// - Throws: if the directory or a file's size cannot be read; damaged contents are a result, not an error.
-  /// - Complexity: O(bytes of the log), holding one segment at a time.
+  ///   - first: segments below this number are ignored, as if they had been removed.
+  ///   - leaps: skip corruption in the first segment, and start the log after the next intact
+  ///     group.
+  /// - Throws: if the directory or a file's size cannot be read. Corruption is reported in the
+  ///   result.
+  /// - Complexity: O(bytes of the log), with one segment in memory at a time.
   static func scan(
     disk: any Disk, directory: String, from first: UInt64 = 0, leaps: Bool = false
   ) throws(StorageError) -> ScannedLog {
@@ -107,8 +112,8 @@ struct LogScanner {
     if log.hardState.commit > log.map.last.index { log.hardState.commit = log.map.last.index }
   }
 
-  /// Sorts a file into segments, blank ones and torn ones, by its head. Returns `false` if that takes the whole file
-  /// and `image` is only its start.
+  /// Classifies a file by its head as a valid, blank, torn or corrupt segment. Returns `false` if
+  /// that requires the entire file and `image` holds only its start.
   private mutating func readHead(_ image: SegmentImage) -> Bool {
     let number = image.number
     let isWhole = image.bytes.count >= image.fileBytes
@@ -157,7 +162,7 @@ struct LogScanner {
     return .none
   }
 
-  /// Leaves out what a repair replaced. A later repair can replace an earlier one.
+  /// Excludes the segments that a repair superseded. A later repair can supersede an earlier one.
   private mutating func dropSuperseded() {
     var floor = UInt64.max
     for segment in log.segments.reversed() where segment.number < floor && segment.isRepair {
@@ -175,12 +180,12 @@ struct LogScanner {
     }
   }
 
-  /// Reads after the damage what the log may have held.
+  /// Reads past the corruption to determine what the log may have lost.
   private mutating func assess() throws(StorageError) {
     var reader = ClaimReader()
     let identity = log.segments.first?.header.identity
     let first = log.intact > 0 ? log.segments[log.intact - 1].number : 0
-    // A head that was never finished was never followed by anything.
+    // Nothing is ever written after a torn head, so those files can be skipped.
     let skipped = Set(log.superseded + log.torn)
     for number in log.numbers where number >= first && !skipped.contains(number) {
       let image = try SegmentImage.load(disk, directory: directory, number: number)
@@ -196,8 +201,8 @@ struct LogScanner {
       log.newestSequence = max(log.newestSequence, newest.sequence)
       adopt(newest.hardState)
       if newest.flags & BlockHeader.holdsClaim != 0 {
-        // A claim begins in the head of a segment, and heads repeat it: the claim of the newest group is that of its
-        // own segment's head, and not one that stood before the damage and may have ended since.
+        // A claim starts in a segment head and every later head repeats it. Use the claim in the
+        // newest group's own segment: one from before the corruption may have been cleared since.
         let head = log.segments.first { $0.number == reader.newestSegment }
         let claim = head?.claim ?? .none
         found = found.joined(
@@ -209,8 +214,8 @@ struct LogScanner {
     log.claim = found
   }
 
-  /// What is left may have been replaced by what is damaged. Terms never decrease along a log: an entry of a later term
-  /// than that of the log's last one was replaced, and so was one after it.
+  /// Drops surviving entries that the corrupt part had replaced. Terms never decrease along a log,
+  /// so any entry with a higher term or index than the log's true last entry was replaced.
   private mutating func dropReplaced(_ last: EntryID) {
     let kept = log.map.lastEntry(within: last)
     if kept != log.map.last { log.map.truncate(after: kept) }
@@ -220,7 +225,7 @@ struct LogScanner {
     let segment = log.segments[position]
     let image = try SegmentImage.load(disk, directory: directory, number: segment.number)
     guard begin(image, segment, isFirst: position == 0) else { return }
-    // Its head is whole.
+    // The segment's head is intact.
     log.intact = position + 1
     log.nextBlock = LogFormat.headBlocks
     let isLast = position == usable - 1
@@ -269,9 +274,9 @@ struct LogScanner {
     if isLast, log.tail == .clean, untouched { log.tail = .empty }
   }
 
-  /// Moves `block` after the next whole group after `bad`, and begins the log there. Returns `false` if there is none,
-  /// if it is an older one in a wrong place, or if it says that damage took something before: what cannot be told any
-  /// more.
+  /// Restarts the log after the first intact group that follows `bad`, and advances `block` past
+  /// that group. Returns `false` if there is no such group, if it is an older, misplaced group, or
+  /// if it carries a claim, whose details can no longer be read.
   private mutating func leap(
     _ image: SegmentImage, _ block: inout Int, _ bad: Int, _ limit: Int
   ) -> Bool {
@@ -296,7 +301,7 @@ struct LogScanner {
     return false
   }
 
-  /// Checks that a segment follows what was read so far, and takes its head.
+  /// Checks that a segment continues the log read so far, and applies its head.
   private mutating func begin(
     _ image: SegmentImage, _ segment: ScannedLog.Segment, isFirst: Bool
   ) -> Bool {
@@ -330,7 +335,7 @@ struct LogScanner {
     return true
   }
 
-  /// Takes a group's records into the map.
+  /// Applies a group's records to the map. Returns `false` if they do not continue the log.
   private mutating func replay(_ group: ScannedGroup, in segment: UInt64) -> Bool {
     let location = GroupLocation(
       segment: segment, block: group.blocks.lowerBound, blocks: group.blocks.count)
@@ -358,8 +363,8 @@ struct LogScanner {
     return true
   }
 
-  /// A torn group may name a term and vote that were being stored. Nobody was told of them, and keeping them is safe:
-  /// so one of the two copies of a vote is enough to keep it.
+  /// Adopts the term and vote from a torn group. They were never sent to a peer, so keeping them is
+  /// safe. As a result, either of a vote's two copies is enough to preserve it.
   private mutating func adopt(_ survivor: HardState?) {
     guard let survivor, survivor.term >= log.hardState.term else { return }
     if survivor.term > log.hardState.term || log.hardState.vote == nil {
@@ -368,7 +373,7 @@ struct LogScanner {
     }
   }
 
-  /// A file that some head names as the one before it must have a head itself.
+  /// Checks that every file that a head lists as its predecessor has a head of its own.
   private mutating func checkLeftovers() {
     guard log.damage == nil, let last = log.segments.last else { return }
     let named = Set(log.segments.map(\.head.previousSegment))
@@ -385,7 +390,7 @@ struct LogScanner {
     for case .entry in group.records { log.segments[position].report.entries += 1 }
   }
 
-  /// Keeps the first damage.
+  /// Records a corruption, unless an earlier one is already recorded.
   private mutating func damaged(_ image: SegmentImage, _ block: Int, _ reason: String) {
     guard log.damage == nil else { return }
     log.damage = LogDamage(

@@ -1,33 +1,34 @@
-// LogStore+Forgiving: damage in an old part of the log is not missed where the durable state covers that part: the
-// log then begins after it, as after a compaction, and claims nothing.
+// LogStore+Forgiving: discards a corrupt log prefix that the durable state already covers. The log
+// then starts after that prefix, as after a compaction, and needs no claim.
 //
 // Invariants:
-//   * what stays is what the undamaged log held from some group on: whole groups, chained to the end
-//   * nothing newer than its end can be read anywhere in the log
-//   * it begins after an entry of the durable state, and still holds the last one of that state: so all that goes is in
-//     the state
-// Not here: damage after the state, which leaves a claim (LogStore.repair, LogClaim).
+//   * the remainder is a suffix of the original log: intact groups, chained to the end
+//   * no readable group anywhere in the log is newer than the remainder's end
+//   * the remainder starts after an entry of the durable state and still includes that state's last
+//     entry, so the state covers everything discarded
+// Not here: corruption beyond the state, which leaves a claim (LogStore.repair, LogClaim).
 
 import Raft
 
-/// What is left of a log whose damage is forgiven.
+/// The part of a log that remains after its corrupt prefix is discarded.
 struct LogRest: Sendable {
   var found: ScannedLog
-  /// `nil`: all segments of it are whole. Else the first one is not: what it holds after this entry is written anew.
+  /// `nil` if all remaining segments are intact. Otherwise the first is corrupt, and the entries
+  /// after this one must be rewritten.
   var applied: EntryID?
 }
 
 extension LogStore {
-  /// The directory in which `repair` writes a log anew. What a crash leaves there is worth nothing.
+  /// The scratch directory in which `repair` rewrites a log. Safe to delete after a crash.
   static let workName = "rewritten"
 
-  /// Looks past the damage in a suspect log, if the state store beside it covers everything up to there. No file
-  /// changes; `repair` then removes what lies before the new beginning. To be called before it.
+  /// Skips the corrupt prefix of a suspect log if the state store covers it. Changes no files: call
+  /// `repair` afterwards to remove the prefix.
   ///
-  /// - Parameter applied: the last entry that the state store durably covers.
-  /// - Returns: what the log holds now, without a claim for this damage. `nil` if the damage reaches beyond the state,
-  ///   or if there is none; then nothing has changed.
-  /// - Complexity: O(bytes of the log after the damage).
+  /// - Parameter applied: the last entry that is durable in the state store.
+  /// - Returns: the remaining log, with no claim for this corruption. Returns `nil` and changes
+  ///   nothing if the log is intact or the corruption extends beyond the state.
+  /// - Complexity: O(bytes of the log after the corruption).
   public func forgive(below applied: EntryID) throws(StorageError) -> RecoveredLog? {
     guard let plan = writer.withLock({ $0.repair }), plan.rest == nil,
       let rest = try rest(after: plan.damaged, applied), rest.found.ends(with: plan.sequence)
@@ -37,7 +38,8 @@ extension LogStore {
     return recovered(tail: .clean)
   }
 
-  /// The whole segments after the damage if the state reaches to them, or else what follows the damage in its segment.
+  /// Returns the intact segments after the corruption if the state reaches them. Otherwise returns
+  /// the log from just after the corruption within its segment.
   private func rest(after damage: UInt64, _ applied: EntryID) throws(StorageError) -> LogRest? {
     var damaged = damage
     var next: UInt64? = damage
@@ -63,7 +65,7 @@ extension LogStore {
       disk: disk, directory: directory, from: first, leaps: leaps)
   }
 
-  /// Makes the forgiven log the one that the next start finds.
+  /// Removes the corrupt prefix on disk, so that the next start finds only `rest`.
   func begin(with rest: LogRest) throws(StorageError) {
     var found = rest.found
     if let applied = rest.applied {
@@ -74,7 +76,7 @@ extension LogStore {
     guard let first = found.segments.first?.number else {
       preconditionFailure("a log has a segment")
     }
-    // One durable removal after the other, so that a crash leaves no hole.
+    // Sync after each removal, so that a crash cannot leave a gap.
     for name in try disk.list(directory) {
       guard let number = LogFormat.segmentNumber(name), number < first else { continue }
       try disk.remove(path(number))
@@ -83,8 +85,8 @@ extension LogStore {
     try tidy(found)
   }
 
-  /// Writes the entries after `applied` into one new segment, which takes the place of all others. It is made in a
-  /// directory of its own: giving it its name is the one step from the damaged log to this one.
+  /// Rewrites the entries after `applied` into one new segment that supersedes all others. The
+  /// segment is built in a scratch directory and then renamed, which makes the switch atomic.
   private func rewrite(_ found: ScannedLog, after applied: EntryID) throws(StorageError) -> UInt64 {
     var options = LogOptions(segmentBytes: found.bytes(after: applied))
     options.reserve = self.options.reserve
@@ -100,7 +102,7 @@ extension LogStore {
       writer.last = applied
       writer.hardState = found.hardState
     }
-    // What damage took before, after what is forgiven now, is still missing.
+    // Keep any earlier claim: the entries that it covers are still missing.
     if found.claim != .none, !disk.planted.has(.claimForgotten) {
       copy.writer.withLock { $0.claim = found.claim }
     }
@@ -124,20 +126,22 @@ extension LogStore {
 extension ScannedLog {
   fileprivate func holds(_ id: EntryID) -> Bool { map.term(at: id.index) == id.term }
 
-  /// The first segment that begins after an entry up to `id` that is still held. One that was replaced later would be
-  /// taken for a committed one when the record of that is damaged.
+  /// Returns the first segment whose base entry is at or before `id` and is still in the log. A
+  /// base that was later replaced is unsafe: if the truncation record were corrupted, it would be
+  /// mistaken for a committed entry.
   fileprivate func beginning(below id: EntryID) -> UInt64? {
     segments.first { $0.header.last.index <= id.index && holds($0.header.last) }?.number
   }
 
-  /// Whether no group that can be read anywhere is newer than the end: one that went to a wrong place would be, and may
-  /// be what was damaged. A torn one was never told of.
+  /// Returns whether the log ends with the newest readable group. A newer group elsewhere is a
+  /// misdirected write and may be the very data that was lost. A torn last group is allowed,
+  /// because it was never acknowledged.
   fileprivate func ends(with newest: UInt64) -> Bool {
     sequence + (tail == .torn ? 1 : 0) >= newest
   }
 
-  /// The size of a segment with room for everything after an entry. Groups are joined in it, so that few blocks are not
-  /// full.
+  /// Returns a segment size that fits all entries after `id`. Rewriting merges groups, so few
+  /// blocks are partly filled.
   fileprivate func bytes(after id: EntryID) -> Int {
     let blocks = map.spans.reduce(0) { $0 + ($1.last > id.index ? $1.location.blocks : 0) }
     return (blocks + blocks / 128 + 16) * LogFormat.blockBytes

@@ -1,18 +1,21 @@
-// LogStore+Opening: opening a log, and verifying one without opening it.
+// LogStore+Opening: opens a log, or verifies one offline.
 //
-// Invariant: before anything read from a log is believed, it was synced and read again from the device. After a kill
-// the cache can hold bytes that were never synced; after a failed sync it can hold bytes that will never be.
+// Invariant: on opening, data is trusted only after it has been synced and reread from the device.
+// After a process is killed, the page cache can hold unsynced bytes. After a failed sync, it can
+// hold bytes that will never reach the device.
 // Not here: reading segments (LogScanner).
 
 import Raft
 import Wire
 
 extension LogStore {
-  /// Opens the log in `directory`, making an empty one if there is none. One process at a time (DataDirectory locks).
+  /// Opens the log in `directory`, creating an empty one if necessary. Only one process may open
+  /// it; `DataDirectory` holds the lock.
   ///
-  /// With a `.suspect` tail the store refuses writes and no file is changed: print the text, then call `repair`.
+  /// If the tail is `.suspect`, no file is changed and the store rejects writes. Log the reason,
+  /// then call `repair`.
   ///
-  /// - Throws: `StorageError` if the directory cannot be used, or if the log belongs to another identity.
+  /// - Throws: `StorageError` if the directory is unusable or the log has another identity.
   public static func open(
     disk: any Disk, directory: String, identity: LogIdentity, options: LogOptions = LogOptions()
   ) throws(StorageError) -> (LogStore, RecoveredLog) {
@@ -31,9 +34,10 @@ extension LogStore {
     return (store, store.recovered(tail: found.tail))
   }
 
-  /// Reads and checks a whole log, changing nothing. For a stopped node.
+  /// Verifies the entire log of a stopped node without modifying it.
   ///
-  /// - Throws: `StorageError` if the directory or a file cannot be opened. Damage is in the report.
+  /// - Throws: `StorageError` if the directory or a file cannot be opened. Corruption is listed in
+  ///   the report.
   public static func verify(
     disk: any Disk, directory: String
   ) throws(StorageError) -> LogReport {
@@ -54,7 +58,7 @@ extension LogStore {
       tail: found.tail, damages: damages)
   }
 
-  /// Whether a directory holds no segment with anything in it.
+  /// Returns whether the directory is missing or has only blank segments.
   static func isMissing(disk: any Disk, directory: String) throws(StorageError) -> Bool {
     guard try disk.exists(directory) else { return true }
     for name in try disk.list(directory) {
@@ -66,7 +70,7 @@ extension LogStore {
     return true
   }
 
-  /// Every damaged block by itself, in all files, up to where the next segment says that data ends.
+  /// Returns every corrupt block in every file, ignoring blocks past a segment's recorded end.
   private static func sweep(
     _ disk: any Disk, _ directory: String, _ found: ScannedLog
   ) throws(StorageError) -> [LogDamage] {
@@ -85,7 +89,7 @@ extension LogStore {
     return damages
   }
 
-  /// Makes what is there durable, and forgets what was only cached.
+  /// Removes temporary files, syncs every segment and evicts it from the page cache.
   private func settle() throws(StorageError) {
     try disk.removeTree(DiskPath.join(directory, Self.workName))
     for name in try disk.list(directory) {
@@ -108,7 +112,7 @@ extension LogStore {
         + "\(identity.incarnation), genesis \(Hex.encode(identity.genesisHash))")
   }
 
-  /// Takes what the scan found.
+  /// Initialises the index and the writer from a scan.
   func adopt(_ found: ScannedLog) throws(StorageError) {
     var segments: [Index.Segment] = []
     let intact = found.segments.prefix(found.intact)
@@ -150,13 +154,13 @@ extension LogStore {
     spares.withLock { $0.nextNumber = (found.numbers.last ?? 0) + 1 }
   }
 
-  /// The segment that a damage is in.
+  /// Returns the number of the segment that contains `damage`.
   func number(of damage: LogDamage, _ found: ScannedLog) -> UInt64? {
     found.numbers.first { path($0) == damage.file }
   }
 
-  /// The segments that are not part of the log once it is repaired: those after the damage, and a file that is damaged
-  /// as a whole.
+  /// Returns the segments that a repair drops from the log: those after the corruption, and any
+  /// file that is entirely unusable.
   private func aside(_ found: ScannedLog, _ damage: LogDamage) -> [UInt64] {
     let kept = found.segments.prefix(found.intact).map(\.number)
     return found.numbers.filter { number in
@@ -168,7 +172,7 @@ extension LogStore {
 
   private static let asideSuffix = ".damaged"
 
-  /// Gives segments that are not part of the log another name, durably. Some may be gone.
+  /// Durably renames dropped segments to `.damaged` files. Skips any that no longer exist.
   func putAside(_ numbers: [UInt64]) throws(StorageError) {
     var isChanged = false
     for number in numbers where try disk.exists(path(number)) {
@@ -179,14 +183,15 @@ extension LogStore {
     if isChanged { try disk.syncDirectory(directory) }
   }
 
-  /// Removes the segments that are not part of the log. Nothing in them is missed once no claim is left.
+  /// Deletes the `.damaged` files. They are not needed once the claim is cleared.
   func removeAside() throws(StorageError) {
     let names = try disk.list(directory).filter { $0.hasSuffix(Self.asideSuffix) }
     for name in names { try disk.remove(DiskPath.join(directory, name)) }
     if !names.isEmpty { try disk.syncDirectory(directory) }
   }
 
-  /// Keeps one blank segment as the spare; removes other blank ones, and such whose head was never completely written.
+  /// Keeps one blank segment as the spare, and removes other blank segments and any with a torn
+  /// head.
   func tidy(_ found: ScannedLog) throws(StorageError) {
     try putAside(found.superseded)
     if found.claim == .none { try removeAside() }

@@ -1,26 +1,27 @@
-// LogStore+Scrub: reads cold segments again, a little at a time, to find damage while peers can still help.
+// LogStore+Scrub: rereads closed segments incrementally, to find corruption while peers can still
+// supply the data.
 //
-// Invariant: reads only. Blocks that are not part of the log (after the used blocks of a segment) do not count.
-// Not here: when to take a step and what to do about damage (Node).
+// Invariant: scrubbing never writes, and it ignores blocks past a segment's used length.
+// Not here: scheduling the scrub and handling corruption (Node).
 
 import Raft
 
-/// Where a scrub is. A value of the caller; a new one starts at the beginning.
+/// The position of a log scrub, owned by the caller. A new cursor starts at the beginning.
 public struct ScrubCursor: Equatable, Sendable {
   var segment: UInt64 = 0
   var block = 0
-  /// How often everything was read.
+  /// The number of completed passes over the log.
   public internal(set) var rounds = 0
 
   public init() {}
 }
 
 extension LogStore {
-  /// Reads the next `bytes` of all segments but the present one from the device, and checks every block. May be called
-  /// from any thread.
+  /// Reads the next `bytes` of the closed segments from the device and verifies each block.
+  /// Thread-safe.
   ///
-  /// - Returns: what is damaged. A damaged segment is never repaired in place: compact the log beyond it, or restart
-  ///   the node, which then repairs the log from its peers.
+  /// - Returns: the corrupt blocks. A segment is never repaired in place: compact the log past it,
+  ///   or restart the node so that it repairs the log from its peers.
   public func scrub(_ cursor: inout ScrubCursor, bytes: Int) -> [LogDamage] {
     precondition(bytes > 0, "a step reads something")
     let wanted = max(1, bytes / LogFormat.blockBytes)
@@ -52,7 +53,7 @@ extension LogStore {
       damages.append(
         LogDamage(file: file.path, offset: block * LogFormat.blockBytes, reason: reason))
     }
-    // What cannot be dropped from the cache is read from there: the next round tells.
+    // If eviction fails, this pass reads cached data and the next pass tries again.
     try? file.forgetCached()
     var before: BlockHeader?
     for block in blocks {
@@ -76,7 +77,7 @@ extension LogStore {
     return damages
   }
 
-  /// Why a block that is whole does not belong here.
+  /// Returns the reason an intact block does not belong at this position, or `nil` if it does.
   private func misplaced(_ header: BlockHeader, _ before: BlockHeader?) -> String? {
     guard header.identity == identityChecksum else {
       return "the block belongs to another node or cluster"

@@ -1,18 +1,18 @@
-// LogStore+Writing: from log writes to groups on disk.
+// LogStore+Writing: batches log writes into groups and makes them durable.
 //
 // Invariants:
 //   * a group is published in the index only after its sync
-//   * hard state is never stored later than the entries written with it or after it
+//   * hard state is durable no later than the entries written with or after it
 // Not here: opening (LogStore+Opening), layout (LogGroup).
 
 import Raft
 import Wire
 
-/// A group being put together.
+/// A group under construction.
 private struct PendingGroup {
   var payload = ByteWriter(capacity: 16 << 10)
   var changes: [Change] = []
-  /// The live entries of this group, in order.
+  /// The entries in this group that have not been truncated, in order.
   var entries: [EntryID] = []
   var last: EntryID
 
@@ -53,13 +53,14 @@ private struct PendingGroup {
 }
 
 extension LogStore {
-  /// Writes everything as one group with one sync (several if it is above 4 MiB or a segment), in order. All of it is
-  /// durable on return. `afterDurable` is the caller's business. A hard state that differs from the stored one only
-  /// in its commit index is a hint and waits for the next group.
+  /// Durably appends the writes, in order, as one group with one sync. Uses several groups if they
+  /// exceed 4 MiB or a segment. The caller handles `afterDurable`. A change to the commit index
+  /// alone is only a hint and is deferred to the next group.
   ///
-  /// - Throws: `StorageError`, after which nothing of it counts as written and every later write fails, with one
-  ///   exception: if the disk is full (`isFull`) and `hasFailed` is false, nothing was begun, and the same writes can
-  ///   be tried again. Entries that do not follow the log are a broken invariant and trap.
+  /// - Precondition: the entries continue the log.
+  /// - Throws: `StorageError`. None of the writes then count as durable, and all later writes fail.
+  ///   The exception is a full disk (`isFull`) with `hasFailed` false: nothing was written, and the
+  ///   same writes can be retried.
   public func write(_ writes: [LogWrite]) throws(StorageError) {
     try requireRoom(for: writes)
     try guarded { (writer) throws(StorageError) in
@@ -86,12 +87,13 @@ extension LogStore {
     }
   }
 
-  /// Makes the log begin after `base`, the last entry that the state store covers. Entries after it stay if the log
-  /// holds that entry; otherwise all go. Term and vote stay; the term is raised to that of `base`. For the start of a
-  /// node whose state store was installed from a snapshot, before anything else is written.
+  /// Aligns the log with a state store whose last entry is `base`. If the log contains that entry
+  /// it is unchanged; otherwise it is emptied and starts after `base`. The term and vote are kept
+  /// unless `base` has a higher term. Call this at startup after a snapshot install, before any
+  /// other write.
   ///
-  /// - Returns: what the log holds now.
-  /// - Throws: `StorageError` if the log begins after `base`: the entries between are nowhere.
+  /// - Returns: the resulting log.
+  /// - Throws: `StorageError` if the log starts after `base`, which would leave a gap.
   @discardableResult
   public func reset(to base: EntryID) throws(StorageError) -> RecoveredLog {
     let (first, isHeld) = index.withLock {
@@ -115,7 +117,7 @@ extension LogStore {
       group.reset(to: base)
       try store(&group, &writer)
     }
-    // The old segments can go once a new one begins after the reset; on a full disk they wait.
+    // Roll to a new segment so that the old ones can be compacted. On a full disk this can wait.
     do throws(StorageError) {
       try prepareSpare()
       try guarded { (writer) throws(StorageError) in try roll(&writer) }
@@ -125,26 +127,28 @@ extension LogStore {
     return recovered(tail: .clean)
   }
 
-  /// Fits a repaired log to the state store beside it, whose last entry is `applied`. What damage took from the log
-  /// below the state is not missed, and what is left may be an earlier log with other entries: unless the log holds
-  /// that entry, it begins after it. A log from which nothing was taken is left as it is.
+  /// Aligns a repaired log with a state store whose last entry is `applied`. If the log does not
+  /// contain that entry, it is reset to start after it: the state covers the lost entries, and the
+  /// surviving ones may be stale. A log that lost no entries is unchanged.
   ///
-  /// - Returns: what the log holds now.
-  /// - Throws: as `reset`.
+  /// - Returns: the resulting log.
+  /// - Throws: the same errors as `reset`.
   public func fit(to applied: EntryID) throws(StorageError) -> RecoveredLog {
     let log = recovered(tail: .clean)
     guard log.suspect != nil, log.term(at: applied.index) != applied.term else { return log }
     return try reset(to: applied)
   }
 
-  /// Makes the intact part of a suspect log writable, and remembers durably what the log may have held. Nothing is
-  /// written over: the damaged rest stays after the used blocks of its segment, later segments are kept aside as
-  /// `.damaged` files until `clearSuspect`. Of a log whose damage was forgiven (`forgive`) the part before that goes,
-  /// and nothing is claimed. Does nothing on a log that is not suspect.
+  /// Makes the intact part of a suspect log writable, and durably records a claim for the lost
+  /// part. Does nothing if the log is not suspect.
   ///
-  /// - Returns: what the log holds now; its `claim` stands until `clearSuspect`.
-  /// - Throws: `StorageError`; open the log again then. Where the disk is full, a repair without `forgive` may need
-  ///   less.
+  /// Nothing is overwritten. The corrupt data stays after its segment's used blocks, and later
+  /// segments are kept as `.damaged` files until `clearSuspect`. After `forgive`, this instead
+  /// removes the corrupt prefix and records no claim.
+  ///
+  /// - Returns: the resulting log. Its `claim` stays active until `clearSuspect`.
+  /// - Throws: `StorageError`, after which the log must be reopened. On a full disk, a repair
+  ///   without `forgive` may need less space.
   @discardableResult
   public func repair() throws(StorageError) -> RecoveredLog {
     if writer.withLock({ $0.repair != nil && $0.repair?.rest == nil }) { try requireSpare() }
@@ -166,15 +170,15 @@ extension LogStore {
     }
     try guarded { (writer) throws(StorageError) in
       writer.sequence = plan.sequence
-      // One sync of the new head is the step from the damaged log to the repaired one.
+      // Syncing the new head atomically switches from the corrupt log to the repaired one.
       try roll(&writer, isRepair: true)
       try putAside(plan.aside)
     }
     return recovered(tail: .clean)
   }
 
-  /// The log is whole again, or its claim is void (`Output.suspectCleared`): the claim ends, durably, and the
-  /// segments that the repair kept aside go.
+  /// Durably clears the claim and deletes the `.damaged` files. Call this once the lost entries are
+  /// restored or the claim is void (`Output.suspectCleared`).
   public func clearSuspect() throws(StorageError) {
     if writer.withLock({ $0.claim != .none }) { try requireRoom(for: []) }
     try guarded { (writer) throws(StorageError) in
@@ -187,7 +191,7 @@ extension LogStore {
     }
   }
 
-  /// What the log holds now.
+  /// Returns a view of the log's current contents.
   func recovered(tail: Tail) -> RecoveredLog {
     let (state, claim) = writer.withLock { ($0.hardState, $0.claim) }
     let (base, last) = bounds
@@ -195,15 +199,15 @@ extension LogStore {
       hardState: state, base: base, last: last, tail: tail, claim: claim, store: self)
   }
 
-  /// Makes sure of the next segment before anything is written, so that no group is half written when the disk is
-  /// full. The reserve is given back if the log cannot go on without it.
+  /// Creates the next segment in advance if the writes may need it, so that a full disk never
+  /// leaves a partial group. Releases the space reserve if necessary.
   private func requireRoom(for writes: [LogWrite]) throws(StorageError) {
     var bytes = LogFormat.bodyBytes
     for write in writes {
       bytes += LogFormat.entryRecordBytes
       for entry in write.entries { bytes += entry.payload.count + LogFormat.entryRecordBytes }
     }
-    // Each group of at most 4 MiB can end in a block that is not full.
+    // Each group (at most 4 MiB) can end in a partly filled block.
     let blocks = LogFormat.blocks(for: bytes) + bytes / (1 << 20) + 2
     let isThere = writer.withLock { writer in
       writer.failure != nil || !writer.mustRoll && writer.nextBlock + blocks <= writer.segmentBlocks
@@ -212,7 +216,7 @@ extension LogStore {
     try requireSpare()
   }
 
-  /// Makes the next segment if it is not there. The reserve is given back if there is no room for it otherwise.
+  /// Creates the spare segment if there is none, releasing the space reserve if the disk is full.
   func requireSpare() throws(StorageError) {
     guard needsSpare else { return }
     do {
@@ -223,7 +227,7 @@ extension LogStore {
     }
   }
 
-  /// The id of the entry that becomes the last one.
+  /// Returns the ID of the entry at `position`, which a truncation is about to make the last entry.
   private func id(at position: LogIndex, _ group: PendingGroup) -> EntryID {
     if let entry = group.entries.last(where: { $0.index == position }) { return entry }
     guard let term = term(at: position) else {
@@ -232,7 +236,7 @@ extension LogStore {
     return EntryID(term: term, index: position)
   }
 
-  /// Stores the group first if `bytes` more would make it too large.
+  /// Flushes the group if adding `bytes` would exceed its size limit.
   private func makeRoom(
     for bytes: Int, _ group: inout PendingGroup, _ writer: inout Writer
   ) throws(StorageError) {
@@ -267,7 +271,7 @@ extension LogStore {
     group = PendingGroup(after: group.last)
   }
 
-  /// Goes on in a new segment.
+  /// Switches to a new segment.
   func roll(_ writer: inout Writer, isRepair: Bool = false) throws(StorageError) {
     let spare = try takeSpare()
     precondition(spare.number > writer.segment, "segment numbers grow")
@@ -285,7 +289,7 @@ extension LogStore {
     let header = header(.head, writer, flags: 0)
     let encoded = LogGroup.encode(
       payload.bytes, header: header, blocksMin: LogFormat.headBlocks)
-    // Its own sync: a torn head must be told from a torn group after a whole head.
+    // Sync the head separately, so that recovery can distinguish a torn head from a torn group.
     try persist(encoded.bytes, spare.file, at: 0)
     writer.file = spare.file
     writer.segment = spare.number
@@ -304,7 +308,7 @@ extension LogStore {
   private func header(
     _ kind: BlockHeader.Kind, _ writer: Writer, flags: UInt8
   ) -> BlockHeader {
-    // The commit index never names an entry that is not durable.
+    // The stored commit index must never exceed the last durable entry.
     var state = writer.hardState
     if state.commit > writer.last.index { state.commit = writer.last.index }
     if kind == .group, disk.planted.has(.hardStateNotInGroup) { state = writer.storedState }

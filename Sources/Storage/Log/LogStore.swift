@@ -1,13 +1,13 @@
-// LogStore: the Raft log of one node in segment files. One thread writes; any thread may read.
+// LogStore: one node's Raft log, stored in segment files. One thread writes; any thread may read.
 //
 // Invariants:
-//   * on return of `write` all of it is durable; after any write or sync error every later write fails
-//   * each byte of a segment is written once after it was zeroed; segments are never used again
-//   * the index shows only what is durable
+//   * data is durable when `write` returns; after a write or sync error, all later writes fail
+//   * each byte of a zeroed segment is written once, and segments are never reused
+//   * the index contains only durable entries
 //   * a suspect log is never written to
-// Locks, always taken in this order: writer, spares, index. No lock but the writer's is held during a sync.
-// Not here: the format (LogFormat), what damage means (LogScanner, GroupScan), what the entries mean, how far the log
-// may be removed by `compact` (Replica/Snapshots/LogRetention).
+// Lock order: writer, spares, index. Only the writer lock is held while log data is synced.
+// Not here: the format (LogFormat), interpreting corruption (LogScanner, GroupScan), the meaning of
+// entries, how far the log may be compacted (Replica/Snapshots/LogRetention).
 
 import Glibc
 import Raft
@@ -16,35 +16,35 @@ import Wire
 
 /// A durable, append-only log.
 public final class LogStore: Sendable {
-  /// Where the next group goes.
+  /// The write position and the state needed to append the next group.
   struct Writer {
     var file: (any DiskFile)?
     var segment: UInt64 = 0
     var segmentBlocks = 0
     var nextBlock = 0
-    /// The tail was torn: its blocks are used, so go on in a new segment.
+    /// Set after a torn tail. Its blocks cannot be rewritten, so writing resumes in a new segment.
     var mustRoll = false
-    /// Of the last group written.
+    /// The sequence number of the last group written.
     var sequence: UInt64 = 0
     var chain: UInt32 = 0
     var last = EntryID.zero
-    /// The newest hard state, and the one that the last group carries.
+    /// The latest hard state, and the hard state stored in the last group.
     var hardState = HardState()
     var storedState = HardState()
-    /// What damage took and is not given back yet.
+    /// The data lost to corruption that peers have not yet restored.
     var claim = LogClaim.none
-    /// Until `repair` is called: which segments are not part of the log, and where its sequence goes on.
+    /// The pending repair of a suspect log, until `repair` is called.
     var repair: Repair?
     var failure: StorageError?
   }
 
-  /// What `repair` has to do.
+  /// The plan for `repair`: the segments to drop and the sequence number to continue from.
   struct Repair {
-    /// The segment that the first damage is in.
+    /// The segment that contains the first corruption.
     var damaged: UInt64
     var aside: [UInt64] = []
     var sequence: UInt64 = 0
-    /// The damage was forgiven: the log begins with this.
+    /// The remaining log, if only a corrupt prefix is to be discarded.
     var rest: LogRest?
   }
 
@@ -68,9 +68,10 @@ public final class LogStore: Sendable {
     struct Segment {
       var number: UInt64
       var file: any DiskFile
-      /// Blocks that belong to the log; not known (0) for the present segment.
+      /// The number of blocks that belong to the log. Zero for the active segment.
       var blocksUsed: Int
-      /// The last entry when it was begun: the log's base, once nothing before it is left.
+      /// The last entry when the segment was started. It becomes the log's base once all earlier
+      /// segments are compacted.
       var begins: EntryID
     }
   }
@@ -100,29 +101,30 @@ public final class LogStore: Sendable {
     self.options = options
   }
 
-  /// Syncs of log data since the log was opened.
+  /// The number of log data syncs since the log was opened.
   public var syncCount: Int { syncs.load(ordering: .relaxed) }
 
-  /// Bytes written to segments since the log was opened, without the zeros of new ones.
+  /// The bytes written to segments since the log was opened, excluding the zeroing of new segments.
   public var bytesWritten: Int { written.load(ordering: .relaxed) }
 
-  /// The next segment switch would have to make a segment first: time to call `prepareSpare()`.
+  /// Whether no spare segment is ready. If so, call `prepareSpare()` before the next segment
+  /// switch.
   public var needsSpare: Bool { !hasSpare.load(ordering: .relaxed) }
 
-  /// A write failed: nothing can be written until the node has started again.
+  /// Whether a write has failed. The log then rejects all writes until the node restarts.
   public var hasFailed: Bool { writer.withLock { $0.failure != nil } }
 
-  /// Bytes of blocks that can be written for sure, whatever becomes of the disk: the rest of the present
-  /// segment, and the next one if it is ready.
+  /// The preallocated bytes that can be written even if the disk fills up: the rest of the active
+  /// segment, plus the spare if it is ready.
   public var roomBytes: Int {
     let rest = writer.withLock { $0.mustRoll ? 0 : max(0, $0.segmentBlocks - $0.nextBlock) }
     let ready = spares.withLock { $0.ready.map { $0.blocks - LogFormat.headBlocks } ?? 0 }
     return (rest + ready) * LogFormat.blockBytes
   }
 
-  /// The state store durably holds everything up to `position`: the index that was noted before a flush that has
-  /// returned, or that was read from a finished checkpoint. `compact` never goes beyond it. May be called from any
-  /// thread.
+  /// Records that the state store is durable up to `position`, which `compact` never goes beyond.
+  /// Pass the applied index from before a completed flush, or from a finished checkpoint.
+  /// Thread-safe.
   public func stateIsDurable(upTo position: LogIndex) {
     stateIndex.max(position.value, ordering: .acquiringAndReleasing)
   }
@@ -132,15 +134,15 @@ public final class LogStore: Sendable {
     index.withLock { ($0.map.base, $0.map.last) }
   }
 
-  /// The term of an entry from base to last; `nil` outside.
+  /// Returns the term of an entry from the base to the last entry, or `nil` outside that range.
   public func term(at position: LogIndex) -> Term? { index.withLock { $0.map.term(at: position) } }
 
-  /// Reads durable entries after `position`: at least one if there is one, then more until their payloads reach
-  /// `bytesMax`. May be called from any thread.
+  /// Reads durable entries after `position` until their size reaches `bytesMax`. Returns at least
+  /// one entry if any exists. Thread-safe.
   ///
-  /// - Returns: the id of the entry at `position`, and the entries.
-  /// - Throws: `StorageError` if `position` was compacted away or is above the end, or if the files are damaged
-  ///   or unreadable.
+  /// - Returns: the ID of the entry at `position`, and the entries that follow it.
+  /// - Throws: `StorageError` if `position` was compacted or is past the end, or if the files are
+  ///   corrupt or unreadable.
   public func read(
     after position: LogIndex, bytesMax: Int
   ) throws(StorageError) -> (after: EntryID, entries: [Entry]) {
@@ -165,12 +167,15 @@ public final class LogStore: Sendable {
     return (after ?? .zero, entries)
   }
 
-  /// Removes whole segments whose entries all lie at or below `position`, after the durable state (`stateIsDurable`)
-  /// and after the trailing window of the options, except the last segment, and such that the log then begins after an
-  /// entry of that state. Called by the writing thread. Each removal waits for the disk, and no write happens
-  /// meanwhile: after a follower's long absence thousands are due, so take few at a time.
+  /// Removes old segments whose entries are all at or below `position`, covered by the durable
+  /// state (`stateIsDurable`) and outside the trailing window. Keeps the active segment, and
+  /// ensures that the new base is an entry of the durable state.
   ///
-  /// - Returns: whether more could be removed.
+  /// Call this from the writing thread. Each removal waits for the disk and blocks writes.
+  /// Thousands of segments can be due after a follower's long absence, so remove only a few per
+  /// call.
+  ///
+  /// - Returns: whether more segments can be removed.
   @discardableResult
   public func compact(
     upTo position: LogIndex, segmentsMax: Int = .max
@@ -189,7 +194,7 @@ public final class LogStore: Sendable {
         }
         return numbers
       }
-      // One durable removal after the other: a crash must not leave a hole.
+      // Sync after each removal, so that a crash cannot leave a gap.
       for number in removable {
         try disk.remove(path(number))
         try disk.syncDirectory(directory)
@@ -198,7 +203,7 @@ public final class LogStore: Sendable {
     return isMore
   }
 
-  /// The oldest segments that nothing needs, about `segmentsMax` of them, and whether there are more.
+  /// Returns about `segmentsMax` of the oldest removable segments, and whether more remain.
   private func unneeded(
     _ index: Index, upTo position: LogIndex, _ writer: Writer, _ segmentsMax: Int
   ) -> (numbers: [UInt64], isMore: Bool) {
@@ -217,25 +222,27 @@ public final class LogStore: Sendable {
     return (Array(numbers.prefix(sound)), false)
   }
 
-  /// Whether the log may begin after this entry. One that was replaced later, or may be, would be taken for a committed
-  /// one when the record of its replacement is damaged.
+  /// Returns whether an entry is safe to use as the log's base. An entry that was or may yet be
+  /// replaced is not: if the truncation record were corrupted, it would be mistaken for a committed
+  /// entry.
   private func isSoundBase(_ id: EntryID, _ index: Index, _ position: LogIndex) -> Bool {
     id.index <= position && index.map.term(at: id.index) == id.term
   }
 
-  /// The last entry before the trailing window.
+  /// Returns the last index before the trailing window.
   private func windowStart(_ map: LogMap) -> LogIndex {
     let last = map.last.index.value
     return LogIndex(last - min(last, UInt64(options.trailingEntries)))
   }
 
-  /// Makes the next segment ahead of time, if there is none ready. May be called from a helper thread. If the disk is
-  /// full nothing is lost: the log goes on in its present segment, and the next call tries again.
+  /// Preallocates the next segment unless one is ready. May be called from a background thread. A
+  /// full disk is not fatal: the log continues in the active segment, and the next call retries.
   public func prepareSpare() throws(StorageError) {
     do {
       try spares.withLock { (spares) throws(StorageError) in
         if spares.ready == nil { spares.ready = try makeSegment(&spares) }
-        // Within the lock: the disk thread may take it at once, and must not be told later that it is there.
+        // Set the flag under the lock. Otherwise the disk thread could take the spare first, and
+        // the flag would then be stale.
         hasSpare.store(true, ordering: .relaxed)
       }
     } catch {
@@ -246,7 +253,7 @@ public final class LogStore: Sendable {
 
   // MARK: For the extensions in LogStore+Writing and LogStore+Opening
 
-  /// Runs a change; its first error makes every later change fail.
+  /// Runs a mutation under the writer lock. After one error, all later mutations fail.
   func guarded(
     _ body: (inout Writer) throws(StorageError) -> Void
   ) throws(StorageError) {
@@ -261,7 +268,7 @@ public final class LogStore: Sendable {
     }
   }
 
-  /// The ready segment, or one made now.
+  /// Returns the spare segment, creating one if none is ready.
   func takeSpare() throws(StorageError) -> Spare {
     try spares.withLock { (spares) throws(StorageError) in
       hasSpare.store(false, ordering: .relaxed)
@@ -271,7 +278,8 @@ public final class LogStore: Sendable {
     }
   }
 
-  /// Takes an unused segment of an earlier start as the next one, unless there is one.
+  /// Reuses a blank segment from an earlier run as the spare. Returns `false` if there already is
+  /// one.
   func keepSpare(_ spare: Spare) -> Bool {
     spares.withLock { spares in
       guard spares.ready == nil else { return false }
@@ -281,7 +289,7 @@ public final class LogStore: Sendable {
     }
   }
 
-  /// Writes and syncs; the only place where log data reaches the disk.
+  /// Writes and syncs. All log data reaches the disk through this function.
   func persist(_ bytes: [UInt8], _ file: any DiskFile, at block: Int) throws(StorageError) {
     try file.write(bytes, at: block * LogFormat.blockBytes)
     if !disk.planted.has(.ackBeforeSync) { try file.sync() }
@@ -294,13 +302,13 @@ public final class LogStore: Sendable {
     DiskPath.join(directory, LogFormat.segmentName(number))
   }
 
-  /// Makes a segment full of zeros under another name, then gives it its own.
+  /// Creates a zero-filled segment under a temporary name and then renames it.
   private func makeSegment(_ spares: inout Spares) throws(StorageError) -> Spare {
     let number = spares.nextNumber
     let target = path(number)
     let temporary = target + ".tmp"
     if try disk.exists(temporary) { try disk.remove(temporary) }
-    // Trying would take what is left from the state store, and give it back only after the attempt has failed.
+    // Check first: a doomed attempt would use up the state store's remaining space until it failed.
     guard try disk.freeBytes(directory) >= options.segmentBytes else {
       throw StorageError(target, "cannot make the next log segment", code: ENOSPC)
     }
@@ -345,7 +353,7 @@ public final class LogStore: Sendable {
     return wanted
   }
 
-  /// The entries of a span, read and checked again.
+  /// Reads and verifies the entries of a span.
   private func load(
     _ span: LogMap.Span, _ file: any DiskFile
   ) throws(StorageError) -> [Entry] {
@@ -357,14 +365,14 @@ public final class LogStore: Sendable {
     guard case .group(let group) = scan, group.blocks.count == span.location.blocks else {
       throw StorageError(file.path, "offset \(offset): the group here is damaged")
     }
-    // Within a group a later entry replaces an earlier one of the same index.
+    // Within a group, a later entry replaces an earlier one with the same index.
     var entries: [Entry] = []
     for case .entry(let entry) in group.records {
       while let last = entries.last, last.index >= entry.index { entries.removeLast() }
       entries.append(entry)
     }
     entries.removeAll { $0.index < span.first || $0.index > span.last }
-    // A group of this log that was written to a wrong place is whole, and holds other entries.
+    // A misdirected write can leave a valid group of this log here that holds other entries.
     guard entries.first?.index == span.first, entries.last?.index == span.last else {
       throw StorageError(file.path, "offset \(offset): another group stands here")
     }

@@ -1,7 +1,7 @@
-// RecoveredLog: what a log held when it was opened.
+// RecoveredLog: a view of a log as it was when opened.
 //
-// Invariant: a view of that moment's bounds; entries are read from the files when asked for, so memory stays bounded.
-// Not here: how it was found (LogScanner).
+// Invariant: only the bounds are captured; entries are read on demand, so memory use is bounded.
+// Not here: scanning the log (LogScanner).
 
 import Raft
 
@@ -13,22 +13,22 @@ public struct RecoveredLog: Sendable {
   /// The last entry; equals `base` if there is none.
   public let last: EntryID
   public let tail: Tail
-  /// What damage took from this log and is not given back yet, found now or remembered.
+  /// The data lost to corruption and not yet restored, whether found now or recorded earlier.
   public let claim: LogClaim
   let store: LogStore
 
-  /// The log once held entries that it does not hold now: found damaged now, or remembered from a repair.
+  /// Set if the log has lost entries, whether that was found now or recorded by an earlier repair.
   public var suspect: Suspect? { claim.suspect }
-  /// The newest term and vote may be missing from `hardState`.
+  /// Whether the latest term and vote may be missing from `hardState`.
   public var voteUnreadable: Bool { claim.voteUnreadable }
 
-  /// The index of the first entry; above `last.index` if there is none.
+  /// The index of the first entry. Greater than `last.index` if the log is empty.
   public var first: LogIndex { base.index.next }
 
-  /// The entries after `index`, up to the last one, all at once. Valid until the log is compacted or truncated.
+  /// Returns all entries after `index`. Valid until the log is compacted or truncated.
   ///
-  /// - Throws: `StorageError` if a file cannot be read, or if entries after `index` were compacted away.
-  /// - Complexity: O(n); holds all of them in memory (`LogStore.read` reads in pieces).
+  /// - Throws: `StorageError` if a file is unreadable or entries after `index` were compacted.
+  /// - Complexity: O(n) time and memory. Use `LogStore.read` to read in chunks.
   public func entries(after index: LogIndex) throws(StorageError) -> [Entry] {
     var entries: [Entry] = []
     var position = index
@@ -41,6 +41,6 @@ public struct RecoveredLog: Sendable {
     return entries
   }
 
-  /// The term of an entry from `base` to `last`; `nil` outside.
+  /// Returns the term of an entry from `base` to `last`, or `nil` outside that range.
   public func term(at index: LogIndex) -> Term? { store.term(at: index) }
 }

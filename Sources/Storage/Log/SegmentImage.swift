@@ -1,12 +1,12 @@
-// SegmentImage: one segment file in memory, and what its blocks look like.
+// SegmentImage: an in-memory copy of a segment file, with per-block validation.
 //
-// Invariant: a block that could not be read never counts as blank or whole.
-// Not here: what a missing or damaged group means for the log (LogScanner).
+// Invariant: an unreadable block never counts as blank or intact.
+// Not here: interpreting a missing or corrupt group (LogScanner).
 
 import Glibc
 import Raft
 
-/// What one block looks like by itself.
+/// The condition of a single block, regardless of its neighbours.
 enum BlockState: Equatable {
   case blank
   case whole(BlockHeader)
@@ -17,13 +17,13 @@ enum BlockState: Equatable {
 struct SegmentImage {
   let number: UInt64
   let path: String
-  /// The file, padded with zeros to whole blocks.
+  /// The file's contents, zero-padded to a multiple of the block size.
   let bytes: [UInt8]
   private let unreadable: Set<Int>
-  /// The size of the file, read whole or not.
+  /// The size of the file, even if only part of it was read.
   let fileBytes: Int
 
-  /// Blocks that were read already.
+  /// Wraps blocks that have already been read.
   init(number: UInt64, path: String, bytes: [UInt8], unreadable: Set<Int> = [], fileBytes: Int = 0)
   {
     precondition(bytes.count % LogFormat.blockBytes == 0, "whole blocks")
@@ -36,7 +36,7 @@ struct SegmentImage {
 
   var blocks: Int { bytes.count / LogFormat.blockBytes }
 
-  /// Reads a file, or its first `limit` blocks. Blocks with read errors are marked, not thrown.
+  /// Reads a file, or its first `limit` blocks. Marks unreadable blocks instead of throwing.
   static func load(
     _ disk: any Disk, directory: String, number: UInt64, limit: Int = Int.max
   ) throws(StorageError) -> SegmentImage {
@@ -66,7 +66,7 @@ struct SegmentImage {
       number: number, path: path, bytes: bytes, unreadable: unreadable, fileBytes: size)
   }
 
-  /// What a block looks like: blank, whole, or damaged (and how).
+  /// Classifies a block as blank, intact or corrupt.
   func state(_ block: Int) -> BlockState {
     if unreadable.contains(block) { return .damaged("the block cannot be read") }
     let start = block * LogFormat.blockBytes
@@ -92,7 +92,7 @@ struct SegmentImage {
     return .whole(header)
   }
 
-  /// The headers that can be read in a damaged or whole block: at its start, at its end, or both.
+  /// Returns whichever of a block's header and trailer can be decoded, even if its body is corrupt.
   func headers(_ block: Int) -> [BlockHeader] {
     guard !unreadable.contains(block) else { return [] }
     let start = block * LogFormat.blockBytes
@@ -100,17 +100,18 @@ struct SegmentImage {
     return [start, trailer].compactMap { try? BlockHeader.decode(bytes, at: $0) }
   }
 
-  /// Whether nothing was ever written from a block on. An unreadable block counts as written.
+  /// Returns whether all blocks from `block` onwards are blank. An unreadable block counts as
+  /// written.
   func isBlank(from block: Int) -> Bool {
     unreadable.allSatisfy { $0 < block } && isBlank(block * LogFormat.blockBytes..<bytes.count)
   }
 
-  /// The first block from `block` on that is not blank.
+  /// Returns the first non-blank block at or after `block`.
   func firstWritten(from block: Int) -> Int? {
     (block..<max(block, blocks)).first { state($0) != .blank }
   }
 
-  /// Whether a sector of these blocks is all zero, which a write that finished never leaves behind.
+  /// Returns whether these blocks contain an all-zero sector, which a completed write never leaves.
   func hasBlankSector(_ range: Range<Int>) -> Bool {
     let sectors = LogFormat.blockBytes / LogFormat.sectorBytes
     return (range.lowerBound * sectors..<range.upperBound * sectors).contains { sector in
@@ -119,7 +120,7 @@ struct SegmentImage {
     }
   }
 
-  /// The file is shorter than its head says, or not made of whole blocks.
+  /// Whether the file is shorter than its head records, or ends in a partial block.
   var isShort: Bool {
     if fileBytes % LogFormat.blockBytes != 0 { return true }
     guard blocks > 0, case .whole(let header) = state(0), header.kind == .head,
@@ -130,7 +131,7 @@ struct SegmentImage {
     return fileBytes < Int(head.blocks) * LogFormat.blockBytes
   }
 
-  /// The first unreadable block from `block` on.
+  /// Returns the first unreadable block at or after `block`.
   func firstUnreadable(from block: Int) -> Int? {
     unreadable.filter { $0 >= block }.min()
   }

@@ -1,52 +1,56 @@
-// SnapshotInstall: takes a snapshot into a fresh directory, file by file, and swaps the node over to it.
+// SnapshotInstall: receives a snapshot file by file into a new directory, then switches the node to
+// it.
 //
 // Invariants:
-//   * the running store is never touched; until the pointer is swapped a crash leaves the old one
-//   * a file gets its name only when its bytes are durable and its checksum is that of the manifest
-//   * the pointer is swapped only when all files and their names are durable and the caller's check agreed
-//   * once the pointer may name the new files, whatever failed, they are not removed
-//   * it can be continued after a crash: whole files are kept, and the begun one goes on where it ended
-//   * it leaves the log and the state store room: what does not fit is not begun, and gives back what it took
-// Not here: where the pieces come from and how fast (Replica, Node); the reset of the log (LogStore.reset, at the next
-// start, which finds the new store through the pointer).
+//   * the live store is never modified; a crash before the pointer swap leaves it in use
+//   * a file gets its final name only after it is durable and matches the manifest's checksum
+//   * the pointer is swapped only after all files and directory entries are durable and the
+//     caller's check has passed
+//   * once the pointer may refer to the new files, no failure removes them
+//   * an install resumes after a crash: complete files are kept and a partial file is continued
+//   * space is left for the log and the state store: an install that does not fit is abandoned and
+//     its files are removed
+// Not here: fetching and throttling chunks (Replica, Node); resetting the log (LogStore.reset, at
+// the next start, which finds the new store through the pointer).
 
 import Glibc
 import Raft
 import Wire
 
-/// One snapshot on its way into a data directory. Used by one thread.
+/// A snapshot install in progress. Not thread-safe.
 public final class SnapshotInstall {
-  /// The next bytes that are wanted.
+  /// A chunk of a snapshot file to request.
   public struct Piece: Hashable, Sendable {
-    /// The file's place in the manifest.
+    /// The file's index in the manifest.
     public var file: Int
     public var offset: Int
     public var count: Int
   }
 
-  /// What became of a piece.
+  /// The result of receiving a chunk.
   public enum Received: Equatable, Sendable {
-    /// It was not the next one: late, repeated or of another file. Nothing changed.
+    /// The chunk was late, duplicated or otherwise out of order. Nothing changed.
     case ignored
     case taken
-    /// It was the last one of its file, which is whole.
+    /// The chunk completed its file, and the checksum matches.
     case fileDone
-    /// It was the last one of its file, whose checksum is wrong: the file starts over.
+    /// The chunk completed its file, but the checksum is wrong. The file must be fetched again.
     case fileWrong(StorageError)
   }
 
-  /// The most bytes of one piece.
+  /// The maximum size of a chunk.
   public static let pieceBytesMax = 1 << 20
 
-  /// What stays free of the disk when all of it is here: a log or a store that finds the disk full ends the node.
+  /// The space that must remain free after the install, because a full disk stops the node.
   static let roomBytes = 64 << 20
 
   public let manifest: SnapshotManifest
-  /// Where the files go: the state store's directory, once it is swapped in.
+  /// The destination directory, which becomes the state store's directory after the swap.
   public let path: String
-  /// The next start uses the new store, or may: an error after that leaves only to start again.
+  /// Whether the next start will or may use the new store. After that point, the only way to
+  /// recover from an error is to restart.
   public private(set) var isSwapped = false
-  /// Bytes that were not fetched, because files that are here already have them.
+  /// The bytes that did not need fetching because identical local files were reused.
   public private(set) var bytesReused = 0
   private let directory: String
   private let name: String
@@ -54,11 +58,12 @@ public final class SnapshotInstall {
   private var isDone: [Bool]
   private var begun: (file: Int, handle: any DiskFile, bytes: Int)?
 
-  /// Begins to install a snapshot, or goes on where an earlier install of the same one ended. Files with equal contents
-  /// in the present store, in this node's snapshots and in an abandoned download are taken from there (hard links).
+  /// Starts installing a snapshot, or resumes an interrupted install of the same snapshot.
+  /// Hard-links identical files from the live store, local snapshots and any abandoned download.
   ///
-  /// - Throws: `StorageError`; if the disk has no room for the rest (`isFull`), nothing is left of what was fetched.
-  /// - Complexity: O(bytes of the files that are here).
+  /// - Throws: `StorageError`. If the remainder does not fit on the disk (`isFull`), the partial
+  ///   download is removed.
+  /// - Complexity: O(bytes of the local files).
   public init(_ data: DataDirectory, manifest: SnapshotManifest) throws(StorageError) {
     guard manifest.contents.genesisHash == data.genesisHash else {
       throw StorageError(
@@ -70,7 +75,7 @@ public final class SnapshotInstall {
     disk = data.disk
     directory = data.path
     isDone = manifest.files.map { _ in false }
-    // A damaged note of an earlier download is as good as none: its files are only candidates.
+    // Ignore a corrupt `incoming` file: the earlier download only offers files for reuse.
     let earlier = try? IncomingSnapshot.read(data.path, data.disk)
     let present = data.statePath
     if let earlier, earlier.manifest == manifest,
@@ -100,17 +105,17 @@ public final class SnapshotInstall {
     }
   }
 
-  /// Bytes that are still to come.
+  /// The number of bytes still to fetch.
   public var bytesMissing: Int {
     let open = manifest.files.indices.filter { !isDone[$0] }
     return open.reduce(0) { $0 + manifest.files[$1].bytes } - (begun?.bytes ?? 0)
   }
 
-  /// Every file is here and whole.
+  /// Whether every file has been received and verified.
   public var isComplete: Bool { isDone.allSatisfy { $0 } }
 
-  /// The next pieces to ask for, in order; empty when every file is here. Asking for several at once hides the way
-  /// there and back; they must be received in this order.
+  /// Returns the next chunks to request, or none if the snapshot is complete. Requesting several at
+  /// once hides the round-trip latency, but they must be received in this order.
   public func wanted(pieces: Int = 1, bytes: Int = pieceBytesMax) throws(StorageError) -> [Piece] {
     precondition(bytes > 0 && bytes <= Self.pieceBytesMax, "the size of a piece")
     var result: [Piece] = []
@@ -127,10 +132,11 @@ public final class SnapshotInstall {
     return result
   }
 
-  /// Takes a piece. Pieces that are not the next one of their file are ignored.
+  /// Writes a chunk. Ignores it unless it is the next chunk of its file.
   ///
-  /// - Throws: `StorageError` if it cannot be written: the install cannot go on, the running store is untouched. On a
-  ///   full disk nothing is left of what was fetched: the node needs the room more.
+  /// - Throws: `StorageError` if the write fails. The install cannot continue, but the live store
+  ///   is unaffected. On a full disk the partial download is removed, because the node needs the
+  ///   space.
   public func receive(
     file: Int, offset: Int, bytes: [UInt8]
   ) throws(StorageError) -> Received {
@@ -160,11 +166,11 @@ public final class SnapshotInstall {
     return try complete(file, current.handle)
   }
 
-  /// Checks the whole snapshot with `read`, which says what the files hold (and recomputes the state hash), and swaps
-  /// the node's pointer to it. From then on the next start uses it; the present store stays until then.
+  /// Verifies the snapshot and swaps the state pointer to it. `read` must describe the files and
+  /// recompute the state hash. The current store stays in use until the next start.
   ///
-  /// - Throws: `StorageError` if files are missing, or if the contents are not what the manifest says; nothing is
-  ///   swapped then. Also if the disk fails: `isSwapped` tells whether before or after.
+  /// - Throws: `StorageError` without swapping if files are missing or the contents do not match
+  ///   the manifest. After a disk error, check `isSwapped`.
   public func finishFiles(_ read: (String) throws -> SnapshotContents) throws(StorageError) {
     guard isComplete else {
       throw StorageError(path, "the snapshot is not complete: \(bytesMissing) bytes are missing")
@@ -190,16 +196,16 @@ public final class SnapshotInstall {
     try disk.syncDirectory(directory)
   }
 
-  /// `finishFiles` for a store in RocksDB: `read` gets the rows of the new store, opened for reading.
+  /// Calls `finishFiles` for a RocksDB store, passing `read` a read-only view of the new store.
   public func finish(
     reading read: (any RowReader) throws -> SnapshotContents
   ) throws(StorageError) {
     try finishFiles { path in try StateStore.withReadOnly(path: path, read) }
   }
 
-  /// Gives it up and removes what was fetched.
+  /// Abandons the install and removes the downloaded files.
   ///
-  /// - Throws: `StorageError`, also if `isSwapped`.
+  /// - Throws: `StorageError` on a disk error, or if `isSwapped` is set.
   public func discard() throws(StorageError) {
     guard !isSwapped else { throw StorageError(path, "is this node's state store now") }
     begun = nil
@@ -214,7 +220,7 @@ public final class SnapshotInstall {
       try StatePointer(name: name, installed: manifest.contents.applied).write(directory, disk)
       isSwapped = true
     } catch {
-      // The pointer may have its name already, and only the sync after that have failed.
+      // The rename may have succeeded and only the following sync failed.
       let named = try? StatePointer.read(directory, disk).name
       isSwapped = named == nil || named == name
       throw error
@@ -231,7 +237,8 @@ public final class SnapshotInstall {
     return size < manifest.files[file].bytes ? size : 0
   }
 
-  /// What a crash left of the file may not have the bytes that were received: its checksum tells at the end.
+  /// Opens or resumes a partial file. A crash may have corrupted it; the final checksum detects
+  /// that.
   private func begin(_ file: Int) throws(StorageError) {
     let kept = try begunBytes(file)
     if kept > 0 {
@@ -258,7 +265,8 @@ public final class SnapshotInstall {
     return .fileDone
   }
 
-  /// Keeps the whole files of an earlier attempt. A name can outlive a crash without all of its bytes, so all are read.
+  /// Keeps the complete files of an earlier attempt. Each is verified again, because a file name
+  /// can survive a crash without all of its data.
   private func keepWhole() throws(StorageError) {
     for (i, file) in manifest.files.enumerated() where try disk.exists(finalPath(i)) {
       let handle = try disk.open(finalPath(i), writable: true)
@@ -276,13 +284,14 @@ public final class SnapshotInstall {
     return try SnapshotStore.inspect(disk: disk, directory: snapshots).snapshots.map(\.directory)
   }
 
-  /// Table files never change once they have their name, so one with the same size and checksum is the same.
+  /// Hard-links local table files that match the manifest. Table files are immutable, so the same
+  /// size and checksum mean the same file.
   private func reuse(_ sources: [String]) throws(StorageError) {
     var candidates: [Int: [String]] = [:]
     for source in sources where try disk.exists(source) {
       for name in try disk.list(source) where StateStore.isTable(name) {
         let candidate = DiskPath.join(source, name)
-        // The running store removes files at any time: what is gone is no candidate.
+        // The live store can delete files at any time, so skip any that have disappeared.
         guard let size = try? disk.open(candidate, writable: false).size() else { continue }
         candidates[size, default: []].append(candidate)
       }
@@ -291,7 +300,7 @@ public final class SnapshotInstall {
     where !isDone[i] && StateStore.isTable(file.name) {
       for candidate in candidates[file.bytes] ?? [] {
         guard let handle = try? disk.open(candidate, writable: true) else { continue }
-        // The cache may still show what the device has lost.
+        // Verify on the device: the page cache may still hold data that the device has lost.
         try handle.sync()
         guard let found = try? FileChecksum.of(try handle.onDevice()),
           found == (file.bytes, file.checksum)

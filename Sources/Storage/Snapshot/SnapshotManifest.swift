@@ -1,21 +1,23 @@
-// SnapshotManifest: what a snapshot is: the log position it stands for, and its files with their checksums.
+// SnapshotManifest: describes a snapshot: its log position, and its files with their checksums.
 //
-// Bytes (big-endian), version 1: magic u64, version u16, index u64, term u64, state hash u128, genesis hash (u16 and
-// bytes), behaviour version u32, configuration (u16 and bytes; empty: none), file count u32, then for each file its
-// name (u16 and bytes), size u64 and checksum u128, then a CRC32C of all that.
+// Version 1, big-endian: magic u64, version u16, index u64, term u64, state hash u128, genesis hash
+// (u16 and bytes), behaviour version u32, configuration (u16 and bytes; empty if none), file count
+// u32, then each file's name (u16 and bytes), size u64 and checksum u128, and a CRC32C of all the
+// above.
 //
-// Invariants: names are plain (no path), unique and sorted; decode(encode(x)) == x; nothing damaged is decoded.
-// Not here: making and reading snapshots (SnapshotStore), installing them (SnapshotInstall).
+// Invariants: file names are unique, sorted and have no path; decode(encode(x)) == x; corrupt input
+// fails to decode.
+// Not here: creating and reading snapshots (SnapshotStore), installing them (SnapshotInstall).
 
 import Raft
 import Wire
 
-/// What the rows of a snapshot say about themselves: read from the finished checkpoint, never from the running store,
-/// so that it cannot disagree with the data.
+/// The metadata of a snapshot's state. It is read from the finished checkpoint, never from the live
+/// store, so it always matches the data.
 public struct SnapshotContents: Hashable, Sendable {
   /// The last entry applied in the snapshot's rows.
   public var applied: EntryID
-  /// The configuration applied last; `nil` if none was.
+  /// The last applied configuration, if any.
   public var configuration: Configuration?
   /// The hash of all logical rows at `applied`.
   public var stateHash: UInt128
@@ -35,7 +37,7 @@ public struct SnapshotContents: Hashable, Sendable {
   }
 }
 
-/// The list of a snapshot's files, and what they hold.
+/// The list of a snapshot's files, and the metadata of the state in them.
 public struct SnapshotManifest: Hashable, Sendable {
   /// One file.
   public struct File: Hashable, Sendable {
@@ -53,17 +55,18 @@ public struct SnapshotManifest: Hashable, Sendable {
 
   static let magic: UInt64 = 0x4341_5354_4C45_534E  // "CASTLESN"
   static let formatVersion: UInt16 = 1
-  /// The most files that a snapshot may have.
+  /// The maximum number of files in a snapshot.
   public static let filesMax = 1 << 16
-  /// The most bytes that its files may have together.
+  /// The maximum total size of a snapshot's files.
   static let fileBytesMax = 1 << 56
-  /// The most bytes that an encoded manifest may have.
+  /// The maximum size of an encoded manifest.
   public static let bytesMax = 16 << 20
 
   public var contents: SnapshotContents
   public private(set) var files: [File]
 
-  /// - Throws: `WireError.invalid` if a name is not plain or not unique, or if no disk holds so many bytes.
+  /// - Throws: `WireError.invalid` if a file name is invalid or duplicated, or if the total size is
+  ///   implausible.
   public init(contents: SnapshotContents, files: [File]) throws(WireError) {
     self.contents = contents
     self.files = files.sorted { $0.name < $1.name }
@@ -80,10 +83,10 @@ public struct SnapshotManifest: Hashable, Sendable {
     }
   }
 
-  /// All bytes of all files.
+  /// The total size of all files.
   public var bytes: Int { files.reduce(0) { $0 + $1.bytes } }
 
-  /// Tells snapshots apart: a hash of everything in the manifest.
+  /// A hash of the entire manifest, which identifies the snapshot.
   public var id: UInt128 { FileChecksum.of(encoded) }
 
   public var encoded: [UInt8] {
@@ -137,7 +140,7 @@ public struct SnapshotManifest: Hashable, Sendable {
       files: files)
   }
 
-  /// Why rows in `path` that hold `found` are not those of this manifest; `nil` if they are.
+  /// Returns an error if `found`, the contents read from `path`, does not match this manifest.
   func objection(to found: SnapshotContents, _ path: String) -> StorageError? {
     guard found != contents else { return nil }
     func words(_ contents: SnapshotContents) -> String {
@@ -154,20 +157,20 @@ public struct SnapshotManifest: Hashable, Sendable {
   }
 }
 
-/// The checksum of a file: 128 bits over pieces of 1 MiB. Finds damage and tells files apart; no defence against
-/// forgery.
+/// A 128-bit file checksum, computed over 1 MiB chunks. It detects corruption and identifies files,
+/// but is not cryptographically secure.
 public struct FileChecksum {
   public static let pieceBytes = 1 << 20
   private var state = RowHash.State()
 
   public init() {}
 
-  /// Mixes the next piece in: all but the last have `pieceBytes`.
+  /// Adds the next chunk. Every chunk except the last must be `pieceBytes` long.
   public mutating func mix(_ piece: [UInt8]) { state.mix(piece) }
 
   public var value: UInt128 { state.finish() }
 
-  /// The checksum of bytes in memory.
+  /// Returns the checksum of an in-memory buffer.
   public static func of(_ bytes: [UInt8]) -> UInt128 {
     var checksum = FileChecksum()
     var offset = 0
@@ -179,9 +182,9 @@ public struct FileChecksum {
     return checksum.value
   }
 
-  /// The size and checksum of a file.
+  /// Returns the size and checksum of a file.
   ///
-  /// - Complexity: O(n), holding one piece at a time.
+  /// - Complexity: O(n), with one chunk in memory at a time.
   static func of(
     _ file: any DiskFile
   ) throws(StorageError) -> (bytes: Int, checksum: UInt128) {

@@ -1,21 +1,24 @@
-// SnapshotRestore: a new data directory from a snapshot: an exchange of one node, which is not the one that it was
-// saved in.
+// SnapshotRestore: restores a snapshot into a new data directory, as a single-node exchange with a
+// new lineage.
 //
-// Invariant: until the identity is replaced at the end, a start finds a directory without state, not half of one.
-// Not here: making the snapshot.
+// Invariant: until the identity is replaced in the last step, a starting node finds a directory
+// with no state, never a partial state.
+// Not here: creating the snapshot.
 
 import Raft
 
-/// Makes a data directory out of a snapshot; not for a directory that a cluster still knows.
+/// Creates a data directory from a snapshot. Do not use it on a directory that is still a cluster
+/// member.
 public enum SnapshotRestore {
-  /// Copies a snapshot into a new data directory, checking every file, and begins a log after it
-  /// in which `node` is the only voter.
+  /// Copies a snapshot into a new data directory, verifying every file, and starts a log after it
+  /// with `node` as the only voter.
   ///
   /// - Parameters:
-  ///   - drawn: at random; the new incarnation and lineage come of it.
-  ///   - describe: reads the copied files, and counts the state hash anew.
-  /// - Returns: what the snapshot holds, and the lineage of the new exchange.
-  /// - Throws: one clear line: no or a damaged snapshot, rows that do not add up, or a directory that is in use.
+  ///   - drawn: a random number from which the new incarnation and lineage are derived.
+  ///   - describe: reads the copied files and recomputes the state hash.
+  /// - Returns: the snapshot's contents and the lineage of the new exchange.
+  /// - Throws: `StorageError` if the snapshot is missing or corrupt, its rows do not match the
+  ///   state hash, or the directory is in use.
   @discardableResult
   public static func restore(
     from snapshot: String, to path: String, node: NodeID, incarnation drawn: UInt64,
@@ -38,11 +41,11 @@ public enum SnapshotRestore {
     }
   }
 
-  /// The same from wherever a snapshot's files are.
+  /// Restores a snapshot whose files come from an arbitrary source.
   ///
   /// - Parameters:
-  ///   - advance: takes the restored state in a directory further, and says where it stands then.
-  ///   - read: gives bytes of the file of that name, from an offset on.
+  ///   - advance: rolls the restored state forward and returns its new contents.
+  ///   - read: returns bytes of the named file, starting at an offset.
   @discardableResult
   public static func restore(
     _ manifest: SnapshotManifest, to path: String, node: NodeID, incarnation drawn: UInt64,
@@ -59,7 +62,8 @@ public enum SnapshotRestore {
       throw StorageError(path, "is in use by a node already; restore into a new directory")
     }
     let install = try SnapshotInstall(data, manifest: manifest)
-    // What an earlier attempt left of a file may be spoiled: then it is taken once more from its beginning.
+    // An earlier attempt may have left a corrupt partial file, so retry each file once from the
+    // start.
     var wrong: Set<Int> = []
     while let piece = try install.wanted().first {
       let file = manifest.files[piece.file].name
@@ -72,7 +76,8 @@ public enum SnapshotRestore {
           file, "is damaged (checksum): restore another snapshot into a new directory")
       }
     }
-    // Every byte may be the one that was written, and still hold what a wrong node wrote.
+    // Matching checksums are not enough: the node that took the snapshot may have had a wrong
+    // state.
     try install.finishFiles(describe)
     var contents = manifest.contents
     do {

@@ -1,13 +1,15 @@
-// SnapshotStore: the finished checkpoints of one node, each a directory of files with a manifest.
+// SnapshotStore: manages a node's snapshots. Each is a directory of checkpoint files with a
+// manifest.
 //
-//   DIR/snapshots/<number, 16 hexadecimal digits>/   files of a checkpoint, and `manifest`, which is written last
+//   DIR/snapshots/<number, 16 hexadecimal digits>/   checkpoint files and `manifest`, written last
 //
 // Invariants:
-//   * a directory without a manifest is unfinished: never listed, removed when the store is opened, and so is
-//     `<number>.tmp`, in which RocksDB begins a checkpoint
-//   * when a manifest is durable, so are all the files that it names
-//   * a snapshot whose manifest cannot be read is not listed, and `ignored` says why
-// Not here: when to make one and how many to keep (Replica, Node); what the rows mean (closures of the caller).
+//   * a directory without a manifest is unfinished: it is never listed, and is removed when the
+//     store is opened. The same applies to `<number>.tmp`, where RocksDB builds a checkpoint
+//   * once a manifest is durable, so are all the files that it lists
+//   * a snapshot with an unreadable manifest is not listed, and `ignored` gives the reason
+// Not here: snapshot scheduling and retention (Replica, Node); interpreting rows (the caller's
+// closures).
 
 import Raft
 import Synchronization
@@ -15,17 +17,17 @@ import Wire
 
 /// A finished snapshot.
 public struct Snapshot: Hashable, Sendable {
-  /// Where its files are.
+  /// The directory that contains the snapshot's files.
   public let directory: String
-  /// Names it among the snapshots of its node.
+  /// Identifies the snapshot on this node.
   public let number: UInt64
   public let manifest: SnapshotManifest
 
-  /// The last entry that its rows cover.
+  /// The last entry applied to the snapshot's state.
   public var applied: EntryID { manifest.contents.applied }
 }
 
-/// The snapshots in one directory. Safe to use from several threads; one makes at a time.
+/// The snapshots in one directory. Thread-safe, but only one snapshot can be created at a time.
 public final class SnapshotStore: Sendable {
   static let manifestName = "manifest"
 
@@ -34,7 +36,7 @@ public final class SnapshotStore: Sendable {
     var ignored: [StorageError] = []
     var nextNumber: UInt64 = 1
     var isMaking = false
-    /// Where the scrub is.
+    /// The position of the scrub.
     var scrubbed: (number: UInt64, file: Int) = (0, 0)
   }
 
@@ -47,9 +49,10 @@ public final class SnapshotStore: Sendable {
     self.directory = directory
   }
 
-  /// Opens the snapshots in `directory`, making it if there is none, and removes unfinished ones.
+  /// Opens the snapshot directory, creating it if necessary, and removes unfinished snapshots.
   ///
-  /// - Throws: `StorageError` if the directory cannot be used. A damaged manifest is not an error (`ignored`).
+  /// - Throws: `StorageError` if the directory is unusable. A corrupt manifest is reported in
+  ///   `ignored` instead.
   public static func open(
     disk: any Disk = LinuxDisk(), directory: String
   ) throws(StorageError) -> SnapshotStore {
@@ -59,7 +62,7 @@ public final class SnapshotStore: Sendable {
     return store
   }
 
-  /// Looks at the snapshots in `directory`, or at the one that it is, without changing anything.
+  /// Opens a directory of snapshots, or a single snapshot's directory, without modifying anything.
   public static func inspect(
     disk: any Disk = LinuxDisk(), directory: String
   ) throws(StorageError) -> SnapshotStore {
@@ -75,19 +78,19 @@ public final class SnapshotStore: Sendable {
     return store
   }
 
-  /// All snapshots, the newest first.
+  /// All snapshots, newest first.
   public var snapshots: [Snapshot] { state.withLock { $0.snapshots } }
 
-  /// The newest snapshot.
   public var latest: Snapshot? { state.withLock { $0.snapshots.first } }
 
-  /// Why directories were left out: one line each, with the file.
+  /// One error for each snapshot that is not listed, with the offending file.
   public var ignored: [StorageError] { state.withLock { $0.ignored } }
 
-  /// Makes a snapshot of a running store: a checkpoint (hard links), which is read once as a whole, then its
-  /// description, then its checksums. Writes to the store go on meanwhile. Call it from a helper thread.
+  /// Takes a snapshot of a live store: creates a hard-linked checkpoint, verifies it, describes it
+  /// and checksums its files. Writes to the store can continue. Call this from a background thread.
   ///
-  /// - Throws: `StorageError`; damage that is found in the files is the store's own (`StateStore.damage`).
+  /// - Throws: `StorageError`. The files are shared with the store, so any corruption is also
+  ///   recorded in `StateStore.damage`.
   public func make(
     of store: StateStore, describe: (any RowReader) throws -> SnapshotContents
   ) throws(StorageError) -> Snapshot {
@@ -103,10 +106,10 @@ public final class SnapshotStore: Sendable {
     }
   }
 
-  /// Makes a snapshot: `checkpoint` makes the files in a directory that does not exist yet, `describe` reads from them
-  /// what they hold.
+  /// Takes a snapshot. `checkpoint` creates the files in a new directory, and `describe` reads
+  /// their contents.
   ///
-  /// - Throws: `StorageError`; nothing is left then but what the next `open` removes.
+  /// - Throws: `StorageError`. The next `open` removes any leftover files.
   public func make(
     checkpoint: (String) throws(StorageError) -> Void,
     describe: (String) throws -> SnapshotContents
@@ -131,13 +134,13 @@ public final class SnapshotStore: Sendable {
     }
   }
 
-  /// Removes all snapshots but the newest `count` and those that are `inUse`, and those that are ignored because they
-  /// are damaged; with 0 really all. Reads of a removed one fail.
+  /// Removes corrupt snapshots, and all others except the newest `count` and those `inUse`. A
+  /// `count` of 0 also removes unreadable ones. Reads from a removed snapshot fail.
   public func removeOld(keeping count: Int, inUse: [EntryID] = []) throws(StorageError) {
     precondition(count >= 0, "a count")
     let removed = state.withLock { state -> [String] in
       let old = state.snapshots.dropFirst(count).filter { !inUse.contains($0.applied) }
-      // What could not be read, for an error of the system, may be whole.
+      // A snapshot that was unreadable because of a system error may still be intact.
       let damaged = state.ignored.filter { count == 0 || $0.code == 0 }
       let ignored = damaged.compactMap { DiskPath.parent(of: $0.path) }
       state.snapshots.removeAll { old.contains($0) }
@@ -148,9 +151,8 @@ public final class SnapshotStore: Sendable {
     if !removed.isEmpty { try disk.syncDirectory(directory) }
   }
 
-  /// A piece of a file of a snapshot, for sending it: up to `count` bytes, fewer only at its end.
-  ///
-  /// - Throws: `StorageError` if there is no such file, or it cannot be read.
+  /// Reads a chunk of a snapshot file for transfer. Returns fewer than `count` bytes only at the
+  /// end.
   public func read(
     _ snapshot: Snapshot, file: Int, at offset: Int, count: Int
   ) throws(StorageError) -> [UInt8] {
@@ -161,14 +163,14 @@ public final class SnapshotStore: Sendable {
     return try disk.open(path, writable: false).read(at: offset, count: count)
   }
 
-  /// Whether reading a file takes too long for anybody who waits: a history file of more than 64 MiB. The live store
-  /// has the same one, and reads it little by little.
+  /// Returns whether a file takes too long to verify while a caller waits, which means a history
+  /// file over 64 MiB. The live store shares the file and scrubs it incrementally.
   public func isLarge(_ snapshot: Snapshot, file: Int) -> Bool {
     let file = snapshot.manifest.files[file]
     return file.bytes > 64 << 20 && file.name.contains("history-")
   }
 
-  /// Compares one file with the manifest. `nil`: it is whole.
+  /// Verifies one file against the manifest. Returns `nil` if it is intact.
   public func damage(_ snapshot: Snapshot, file: Int) -> StorageError? {
     do throws(StorageError) {
       return try difference(snapshot, file: file)
@@ -177,9 +179,9 @@ public final class SnapshotStore: Sendable {
     }
   }
 
-  /// How one file differs from what the manifest says.
+  /// Returns how a file differs from the manifest, or `nil` if it matches.
   ///
-  /// - Throws: `StorageError` if it cannot be read, which may pass.
+  /// - Throws: `StorageError` if the file cannot be read, which may be temporary.
   private func difference(
     _ snapshot: Snapshot, file: Int
   ) throws(StorageError) -> StorageError? {
@@ -196,11 +198,12 @@ public final class SnapshotStore: Sendable {
     return nil
   }
 
-  /// Checks the next file of the snapshots, one at a time, round and round, but no large one. A snapshot with a damaged
-  /// file is not listed any more (`ignored`).
+  /// Verifies the next snapshot file in round-robin order, skipping large files. A snapshot with a
+  /// corrupt file is unlisted and reported in `ignored`.
   ///
-  /// - Returns: the damage, if there is any.
-  /// - Throws: `StorageError` if the file cannot be read. Its snapshot stays, and the next round tries again.
+  /// - Returns: the corruption, if any.
+  /// - Throws: `StorageError` if the file cannot be read. The snapshot stays listed, and the next
+  ///   pass retries.
   /// - Complexity: O(bytes of one file).
   public func scrub() throws(StorageError) -> StorageError? {
     let next = state.withLock { state -> (Snapshot, Int)? in
@@ -221,7 +224,7 @@ public final class SnapshotStore: Sendable {
       return nil
     }
     return state.withLock { state in
-      // It may have been removed while it was read.
+      // The snapshot may have been removed during the read.
       guard state.snapshots.contains(snapshot) else { return nil }
       state.snapshots.removeAll { $0 == snapshot }
       state.ignored.append(damage)
@@ -229,16 +232,16 @@ public final class SnapshotStore: Sendable {
     }
   }
 
-  /// Every damaged file of a snapshot.
+  /// Returns an error for each corrupt file in a snapshot.
   ///
   /// - Complexity: O(bytes of the snapshot).
   public func verify(_ snapshot: Snapshot) -> [StorageError] {
     snapshot.manifest.files.indices.compactMap { damage(snapshot, file: $0) }
   }
 
-  /// What the rows of a snapshot are not that its manifest says; `nil`: nothing.
+  /// Returns an error if a snapshot's rows do not match its manifest.
   ///
-  /// - Parameter describe: reads the files in a directory, and counts the state hash anew.
+  /// - Parameter describe: reads the files in a directory and recomputes the state hash.
   public func objection(
     _ snapshot: Snapshot, describe: (String) throws -> SnapshotContents
   ) -> StorageError? {
@@ -252,7 +255,8 @@ public final class SnapshotStore: Sendable {
 
   static func name(_ number: UInt64) -> String { Hex.encode(number) }
 
-  /// Files that RocksDB writes whenever it opens a directory, and that hold no state.
+  /// Returns `false` for the manifest and for the lock and log files that RocksDB creates on
+  /// opening.
   static func isState(_ name: String) -> Bool {
     name != "LOCK" && name != manifestName && name != manifestName + ".tmp"
       && !name.hasPrefix("LOG")
@@ -281,7 +285,7 @@ public final class SnapshotStore: Sendable {
     }
   }
 
-  /// Syncs and sums up every file.
+  /// Syncs and checksums every state file, and removes all other files.
   private func survey(_ path: String) throws(StorageError) -> [SnapshotManifest.File] {
     var files: [SnapshotManifest.File] = []
     for name in try disk.list(path) {
@@ -337,7 +341,7 @@ public final class SnapshotStore: Sendable {
 
   /// Reads a manifest from a file.
   ///
-  /// - Throws: `StorageError`, naming the file, if it cannot be read or is damaged.
+  /// - Throws: `StorageError` with the file's path if it is unreadable or corrupt.
   public static func readManifest(
     _ path: String, _ disk: any Disk = LinuxDisk()
   ) throws(StorageError) -> SnapshotManifest {
@@ -350,7 +354,7 @@ public final class SnapshotStore: Sendable {
     }
   }
 
-  /// The manifest goes first and durably, so that no half-removed snapshot is ever listed.
+  /// Durably removes the manifest first, so that a partly removed snapshot is never listed.
   private func removeFiles(_ path: String) throws(StorageError) {
     let manifest = DiskPath.join(path, Self.manifestName)
     if try disk.exists(manifest) {

@@ -1,15 +1,18 @@
-// StatePointer: the small files that say which state store is in use, and which one is being fetched.
+// StatePointer: the small files that identify the current state store and the one being fetched.
 //
-//   DIR/CURRENT    magic u64, version u16, directory name (u16 and bytes), installed index u64 and term u64, CRC32C u32
-//   DIR/incoming   magic u64, version u16, directory name (u16 and bytes), manifest (u32 and bytes), CRC32C u32
+//   DIR/CURRENT    magic u64, version u16, directory name (u16 and bytes), installed index u64 and
+//                  term u64, CRC32C u32
+//   DIR/incoming   magic u64, version u16, directory name (u16 and bytes), manifest (u32 and
+//                  bytes), CRC32C u32
 //
-// Invariant: both are replaced whole by a rename; without CURRENT the store is DIR/state, as made at first boot.
-// Not here: who swaps them (SnapshotInstall, DataDirectory).
+// Invariant: both files are replaced atomically by rename; without CURRENT, the store is the
+// initial DIR/state.
+// Not here: deciding when to replace them (SnapshotInstall, DataDirectory).
 
 import Raft
 import Wire
 
-/// Which state store is in use.
+/// Identifies the state store in use.
 struct StatePointer: Equatable {
   static let fileName = "CURRENT"
   static let magic: UInt64 = 0x4341_5354_4C45_5054  // "CASTLEPT"
@@ -18,7 +21,7 @@ struct StatePointer: Equatable {
 
   /// The store's directory inside the data directory.
   var name: String
-  /// What the snapshot covered that the store was installed from; zero for one that began empty.
+  /// The last entry of the snapshot from which the store was installed. Zero if it started empty.
   var installed: EntryID
 
   var encoded: [UInt8] {
@@ -48,7 +51,7 @@ struct StatePointer: Equatable {
     guard StatePointer.number(name) != nil else { throw .invalid("directory name") }
   }
 
-  /// The pointer of a data directory.
+  /// Reads a data directory's pointer. Returns `initial` if there is no pointer file.
   static func read(_ directory: String, _ disk: any Disk) throws(StorageError) -> StatePointer {
     let path = DiskPath.join(directory, fileName)
     guard try disk.exists(path) else { return initial }
@@ -64,21 +67,21 @@ struct StatePointer: Equatable {
     try disk.replace(DiskPath.join(directory, Self.fileName), with: encoded)
   }
 
-  /// The number of a state directory: 0 for the first one; `nil` for other names.
+  /// Parses the number of a state directory (0 for the initial one). Returns `nil` for other names.
   static func number(_ name: String) -> UInt64? {
     if name == "state" { return 0 }
     guard name.hasPrefix("state-") else { return nil }
     return Hex.number(String(name.dropFirst(6)))
   }
 
-  /// A name that no state directory has.
+  /// Returns an unused name for a state directory.
   static func freshName(_ directory: String, _ disk: any Disk) throws(StorageError) -> String {
     let last = try disk.list(directory).compactMap { number($0) }.max() ?? 0
     return "state-" + Hex.encode(last + 1)
   }
 }
 
-/// Which snapshot is being fetched, and into which directory.
+/// The snapshot being fetched and its destination directory.
 struct IncomingSnapshot {
   static let fileName = "incoming"
   static let magic: UInt64 = 0x4341_5354_4C45_494E  // "CASTLEIN"
@@ -113,7 +116,7 @@ struct IncomingSnapshot {
     manifest = try SnapshotManifest(decoding: encoded)
   }
 
-  /// `nil` if nothing is being fetched.
+  /// Returns `nil` if no snapshot is being fetched.
   static func read(
     _ directory: String, _ disk: any Disk
   ) throws(StorageError) -> IncomingSnapshot? {

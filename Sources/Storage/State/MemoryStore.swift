@@ -1,12 +1,14 @@
-// MemoryStore: rows in memory, sorted by key: the model of StateStore for tests and the simulator.
+// MemoryStore: a sorted in-memory row store that stands in for StateStore in tests and the
+// simulator.
 //
-// Invariants: rows are sorted by key in unsigned byte order, over all chunks; no chunk is empty or above the limit.
-// Not here: durability. `StateStoreTests` checks that both stores answer alike.
+// Invariants: rows are sorted by key in unsigned byte order across all chunks; no chunk is empty or
+// over the size limit.
+// Not here: durability. `StateStoreTests` checks that both stores return the same results.
 
 import Glibc
 import Wire
 
-/// A row store without files, with the semantics of `StateStore`.
+/// An in-memory row store with the semantics of `StateStore`.
 public final class MemoryStore: RowReader {
   private struct Row {
     var key: [UInt8]
@@ -18,12 +20,12 @@ public final class MemoryStore: RowReader {
 
   public init() {}
 
-  /// How many rows there are.
+  /// The number of rows.
   public private(set) var count = 0
 
-  /// Applies a batch: all changes, in order.
+  /// Applies all changes in a batch, in order.
   ///
-  /// - Complexity: O(log n) a change.
+  /// - Complexity: O(log n) per change.
   public func write(_ batch: RowBatch) {
     for change in batch.changes {
       if let value = change.value {
@@ -34,7 +36,7 @@ public final class MemoryStore: RowReader {
     }
   }
 
-  /// An independent copy, as a checkpoint is one.
+  /// Returns an independent copy, the equivalent of a checkpoint.
   public func copy() -> MemoryStore {
     let other = MemoryStore()
     other.chunks = chunks
@@ -103,7 +105,8 @@ public final class MemoryStore: RowReader {
     if chunks[position.chunk].isEmpty { chunks.remove(at: position.chunk) }
   }
 
-  /// Where `key` is, or where it would be put: the last chunk that starts at or below it (or the first one).
+  /// Returns the position or insertion point of `key`. The chunk is the last one that starts at or
+  /// below `key`, or else the first.
   private func find(_ key: [UInt8]) -> (chunk: Int, slot: Int, found: Bool) {
     guard !chunks.isEmpty else { return (0, 0, false) }
     var low = 0
@@ -123,7 +126,7 @@ public final class MemoryStore: RowReader {
     return (chunk, low, found)
   }
 
-  /// Below, at or above 0 as `a` sorts before, equals or sorts after `b`.
+  /// Compares like `memcmp`: negative if `a` sorts first, zero if equal, positive otherwise.
   private static func order(_ a: [UInt8], _ b: [UInt8]) -> Int {
     let common = a.withUnsafeBytes { p in
       b.withUnsafeBytes { q in

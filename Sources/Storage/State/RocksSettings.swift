@@ -1,4 +1,4 @@
-// RocksSettings: the RocksDB options of the state store, and why.
+// RocksSettings: the state store's RocksDB options, with the reasons for them.
 //
 // Not here: sizes (StateStoreOptions).
 
@@ -6,21 +6,22 @@ import CRocksCheck
 import CRocksDB
 
 enum RocksSettings {
-  /// ChecksumType::kXXH3 of rocksdb/table.h, which the C header does not name.
+  /// `ChecksumType::kXXH3` from rocksdb/table.h. The C header has no constant for it.
   private static let xxHash3: CChar = 4
 
-  /// A cache of blocks; the caller destroys it.
+  /// Creates a block cache. The caller must destroy it.
   static func makeCache(bytes: Int) -> OpaquePointer {
     let options: OpaquePointer = rocksdb_lru_cache_options_create()
     defer { rocksdb_lru_cache_options_destroy(options) }
     rocksdb_lru_cache_options_set_capacity(options, bytes)
-    // By itself RocksDB makes shards of 512 KiB. The filter of a file with many small rows is larger than that, and
-    // would be read from the disk again for each row that somebody asks for.
+    // By default RocksDB uses shards as small as 512 KiB. The Bloom filter of a file with many
+    // small rows would not fit, and would be reread from disk on every lookup.
     rocksdb_lru_cache_options_set_num_shard_bits(options, 1)
     return rocksdb_cache_create_lru_opts(options)
   }
 
-  /// Options to open a database with; the caller destroys them. `cache` must outlive the database.
+  /// Creates the options for opening a database. The caller must destroy them. `cache` must outlive
+  /// the database.
   static func make(_ options: StateStoreOptions, cache: OpaquePointer) -> OpaquePointer {
     let settings: OpaquePointer = rocksdb_options_create()
     rocksdb_options_set_create_if_missing(settings, 1)
@@ -28,17 +29,17 @@ enum RocksSettings {
     setMemory(settings, options)
     setLevels(settings)
     setTables(settings, cache: cache)
-    // Two cores are shared with the order path: one flush and one compaction at a time.
+    // Background work shares two cores with the order path, so allow one flush and one compaction.
     rocksdb_options_set_max_background_jobs(settings, 2)
     rocksdb_options_set_bytes_per_sync(settings, 1 << 20)
-    // Each call says by itself what went wrong in it, or before it.
+    // Disable RocksDB's info log. Calls return their own errors and earlier background errors.
     cr_no_notes(UnsafeMutableRawPointer(settings))
     rocksdb_options_set_stats_dump_period_sec(settings, 0)
     rocksdb_options_set_stats_persist_period_sec(settings, 0)
     return settings
   }
 
-  /// Options of history files, which are written once and hardly read: they are to be small.
+  /// Creates the options for history files. These are written once and rarely read, so favour size.
   static func makeForHistory(cache: OpaquePointer) -> OpaquePointer {
     let settings: OpaquePointer = rocksdb_options_create()
     cr_no_notes(UnsafeMutableRawPointer(settings))
@@ -50,7 +51,7 @@ enum RocksSettings {
     rocksdb_block_based_options_set_checksum(table, xxHash3)
     rocksdb_block_based_options_set_format_version(table, 5)
     rocksdb_block_based_options_set_block_size(table, 32 << 10)
-    // Only the part of the index that is asked for takes memory, however large a file is.
+    // With a partitioned index, only the partitions in use take memory, however large the file is.
     rocksdb_block_based_options_set_index_type(
       table, Int32(rocksdb_block_based_table_index_type_two_level_index_search))
     rocksdb_options_set_block_based_table_factory(settings, table)
@@ -62,7 +63,7 @@ enum RocksSettings {
     rocksdb_options_set_max_write_buffer_number(settings, Int32(options.writeBuffers))
     rocksdb_options_set_max_open_files(settings, Int32(options.openFilesMax))
     rocksdb_options_set_table_cache_numshardbits(settings, 2)
-    // Only one thread writes: the concurrent memtable path would only cost.
+    // There is only one writer, so concurrent memtable writes would be pure overhead.
     rocksdb_options_set_allow_concurrent_memtable_write(settings, 0)
   }
 

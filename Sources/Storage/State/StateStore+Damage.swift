@@ -1,26 +1,28 @@
-// StateStore+Damage: finds damaged blocks in the table files of a state store, and remembers that there are some.
+// StateStore+Damage: detects corrupt blocks in the state store's table files and records the
+// corruption on disk.
 //
-// RocksDB checks a block whenever it reads it. One of old history may be read by nobody until a compaction comes to
-// it; then the store refuses all writes, at every start anew, and its files have gone to other nodes meanwhile. So a
-// copy is read as a whole before anybody relies on it, and a live store little by little.
+// RocksDB verifies a block only when reading it, and old history may go unread until a compaction
+// reaches it. The store then rejects all writes, even after a restart, and its files may already
+// have been sent to other nodes. Copies are therefore verified in full before use, and the live
+// store is scrubbed incrementally.
 //
 // Invariants:
-//   * a store in which RocksDB found damage is not opened again before all of it was read and found whole: its contents
-//     come from a peer, or from the log
-//   * where that is whole and damage is found again, before a running node has read everything, it is not asked again:
-//     what reading does not show would end the node at every start
-// Not here: what a node does about it (Node), files of snapshots (SnapshotStore.scrub).
+//   * a store in which RocksDB found corruption is reopened only if it passes a full verification;
+//     otherwise the state is rebuilt from a peer or from the log
+//   * if it passes, but corruption recurs before a running node completes a scrub, it gets no
+//     second chance: a fault that verification misses would otherwise crash the node at every start
+// Not here: the node's response to corruption (Node), snapshot files (SnapshotStore.scrub).
 
 import CRocksCheck
 import CRocksDB
 import Glibc
 
-/// Where the scrub of a state store is. A value of the caller; a new one starts at the beginning.
+/// The position of a state store scrub, owned by the caller. A new cursor starts at the beginning.
 public struct StoreCursor: Equatable, Sendable {
   fileprivate var next: [UInt8] = []
-  /// The store's own rows were read, and the history's come.
+  /// Whether the scrub has finished the store's own rows and moved on to the history files.
   fileprivate var isInHistory = false
-  /// How often everything was read.
+  /// The number of completed passes.
   public private(set) var rounds = 0
 
   public init() {}
@@ -36,29 +38,32 @@ public struct StoreCursor: Equatable, Sendable {
 }
 
 extension StateStore {
-  /// The file in a store's directory that says what was found.
+  /// The marker file in the store's directory that describes the corruption found.
   static let damageName = "damaged"
-  /// The name of that file once everything was read and found whole, until a running node has read it, too.
+  /// The marker's name after the store passes a full verification. It is removed once a running
+  /// node completes a scrub.
   static let misreadName = "misread"
 
-  /// The first damage that RocksDB found since the store was opened. The next `open` reads all of it.
+  /// The first corruption that RocksDB reported since the store was opened. If set, the next `open`
+  /// verifies the entire store.
   public var damage: StorageError? { found.withLock { $0 } }
 
-  /// Remembers, beyond the process, an error that tells of damage. Others are nothing to remember.
+  /// Records a corruption error on disk, so that it survives a restart. Ignores other errors.
   func note(_ error: StorageError) {
     guard !isReadOnly, error.isDamage else { return }
     found.withLock { found in
       guard found == nil else { return }
       found = error
-      // A disk without room for this note leaves the damage to be found again.
+      // If the disk is too full for the marker, the corruption will simply be detected again.
       try? LinuxDisk().replace(
         DiskPath.join(path, Self.damageName), with: Array(error.description.utf8))
     }
   }
 
-  /// Refuses a store in which damage was found, unless it was misread: it may be the only copy.
+  /// Throws if the store is marked corrupt, unless verification shows that the error was transient.
+  /// The store gets this chance because it may be the only copy.
   ///
-  /// - Complexity: O(bytes of the store) if damage was found in it, else O(1).
+  /// - Complexity: O(bytes of the store) if it is marked corrupt, otherwise O(1).
   static func requireSound(_ path: String) throws(StorageError) {
     let disk = LinuxDisk()
     let note = DiskPath.join(path, damageName)
@@ -73,7 +78,8 @@ extension StateStore {
     try disk.syncDirectory(path)
   }
 
-  /// Forgets that damage was found in a store that was read as a whole since (`withReadOnly`).
+  /// Removes the corruption markers from a store that has since been fully verified
+  /// (`withReadOnly`).
   static func forgetDamage(_ path: String, _ disk: any Disk) throws(StorageError) {
     for name in [damageName, misreadName] {
       let note = DiskPath.join(path, name)
@@ -83,8 +89,8 @@ extension StateStore {
     }
   }
 
-  /// Reads the next rows, of about `bytes` bytes, from the device. May be called from any thread; damage is in `damage`
-  /// then.
+  /// Reads and verifies about `bytes` more of the rows from the device. Any corruption is recorded
+  /// in `damage`. Thread-safe.
   public func scrub(_ cursor: inout StoreCursor, bytes: Int) throws(StorageError) {
     precondition(bytes > 0, "a step reads something")
     if cursor.isAtStart { Self.forgetCached(path) }
@@ -93,14 +99,14 @@ extension StateStore {
       to: cursor.isInHistory
         ? try noting { () throws(StorageError) in try history.read(from: next, bytes: bytes) }
         : try readBlocks(from: next, bytes: bytes))
-    // A note that stays makes the next misread count as damage, no more.
+    // Failing to remove the marker only makes the next transient error count as corruption.
     guard cursor.isAtStart else { return }
     found.withLock { found in
       if found == nil { try? Self.forgetDamage(path, LinuxDisk()) }
     }
   }
 
-  /// Reads all blocks of a store that nobody writes.
+  /// Verifies every block of a store that has no writer.
   static func checkBlocks(_ path: String) throws(StorageError) {
     if let trouble = cr_check(path) {
       defer { free(trouble) }
@@ -109,9 +115,9 @@ extension StateStore {
     try HistoryFiles(path, isReadOnly: true).check()
   }
 
-  /// Reads the blocks that hold the rows from `start` on, until these amount to `bytes`.
+  /// Reads about `bytes` of rows from `start`, which verifies their blocks.
   ///
-  /// - Returns: where to go on; `nil` at the end.
+  /// - Returns: the key to resume from, or `nil` at the end.
   private func readBlocks(from start: [UInt8], bytes: Int) throws(StorageError) -> [UInt8]? {
     let options: OpaquePointer = rocksdb_readoptions_create()
     defer { rocksdb_readoptions_destroy(options) }
@@ -126,7 +132,7 @@ extension StateStore {
       left -= count
       let key = rocksdb_iter_key(iterator, &count)
       left -= count
-      // The next key after this one.
+      // Appending a zero byte gives the smallest key after this one.
       if left <= 0 { return [UInt8](UnsafeRawBufferPointer(start: key, count: count)) + [0] }
       rocksdb_iter_next(iterator)
     }
@@ -134,12 +140,12 @@ extension StateStore {
     return nil
   }
 
-  /// Lets the next reads show what the device holds. What cannot be dropped is read from the cache: a later round
-  /// tells.
+  /// Evicts the table files from the page cache, so that the next reads come from the device. If
+  /// eviction fails, a later pass tries again.
   static func forgetCached(_ path: String) {
     let disk = LinuxDisk()
     for name in (try? disk.list(path)) ?? [] where isTable(name) {
-      // The store removes files at any time.
+      // The store can delete files at any time.
       try? disk.open(DiskPath.join(path, name), writable: false).forgetCached()
     }
   }

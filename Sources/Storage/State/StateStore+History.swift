@@ -1,6 +1,7 @@
-// StateStore+History: all reads of a store, which show what was moved out of it as well, and the moves.
+// StateStore+History: reads that combine the store with its history files, and the operations that
+// move, merge and archive history.
 //
-// Not here: the files that old rows are in (HistoryFiles), which rows are old (Market).
+// Not here: the history files themselves (HistoryFiles), which rows are old (Market).
 
 import CRocksDB
 import Wire
@@ -50,31 +51,34 @@ extension StateStore {
     try noting { () throws(StorageError) in try old.check() }
   }
 
-  /// Takes the blocks that reads have missed (`StorageError.missing`).
+  /// The cache to fill when a read reports a missing block (`StorageError.missing`).
   public var archiveCache: ArchiveCache { history.archive }
 
-  /// The bytes of all history files.
+  /// The total size of the history files.
   public var historyBytes: Int { history.bytes }
 
-  /// Begins to write rows into a history file. They stay in the store until they are deleted there, and reads find them
-  /// before and after. Called by one thread, which also makes the snapshots.
+  /// Starts copying rows into a new history file. The rows stay in the store until the caller
+  /// deletes them, and are readable throughout. Call this only from the thread that takes
+  /// snapshots.
   ///
-  /// - Parameter next: chooses the next of the store's own rows, in the order of their keys; `nil`: there are no more.
-  ///   Nobody ever deletes such rows.
+  /// - Parameter next: returns the next rows to move, in key order, or `nil` when there are no
+  ///   more. They must be rows that the exchange never deletes.
   public func moveOut(
     _ next: @escaping (_ rows: any RowReader) throws -> [RowChange]?
   ) throws(StorageError) -> HistoryCopy {
     let own = OwnRows(self)
     let move = history.nextMove
-    // A store that a crash puts back behind its history would take old trades for the newest.
+    // Flush first. If a crash left the store older than its history files, it would mistake old
+    // trades for the latest ones.
     return try HistoryCopy(
       history, moves: move...move, bytesMax: history.options.historyFileBytes,
       keep: { () throws(StorageError) in try self.flush() }, { try next(own) })
   }
 
-  /// Begins to join history files that have become as many as others; `nil` if there are none. Called as `moveOut`.
+  /// Starts merging the two newest history files. Returns `nil` if no merge is due or there is no
+  /// space. Call this from the same thread as `moveOut`.
   ///
-  /// - Parameter hasRoom: whether the disk has room for so many bytes.
+  /// - Parameter hasRoom: returns whether the disk has space for the given number of bytes.
   public func joinHistory(
     _ hasRoom: (_ bytes: Int) -> Bool = { _ in true }
   ) throws(StorageError) -> HistoryCopy? {
@@ -90,10 +94,10 @@ extension StateStore {
     }
   }
 
-  /// Begins to move the rows of the oldest history file on into an archive; `nil` while no file has `bytesMin` bytes.
-  /// Called as `moveOut`.
+  /// Starts archiving the oldest unarchived history file. Returns `nil` until some file reaches
+  /// `bytesMin`. Call this from the same thread as `moveOut`.
   ///
-  /// - Parameter series: of the row with a key; `nil` if that is to stay on the disk.
+  /// - Parameter series: returns the series of a key, or `nil` if the row must stay on local disk.
   public func archiveHistory(
     bytesMin: Int, series: @escaping (_ key: [UInt8]) -> RowSeries?
   ) throws(StorageError) -> ArchiveWriter? {
@@ -104,13 +108,14 @@ extension StateStore {
     }
   }
 
-  /// Gives back the room of rows that were deleted from `from` to `upTo`. Until then reads pass over what is left.
+  /// Compacts a key range to reclaim the space of deleted rows. Until then, scans have to skip
+  /// their tombstones.
   ///
   /// - Complexity: O(bytes of the store in that range).
   public func compact(from: [UInt8], upTo: [UInt8]) {
     let options: OpaquePointer = rocksdb_compactoptions_create()
     defer { rocksdb_compactoptions_destroy(options) }
-    // Others go on meanwhile.
+    // Let automatic compactions run concurrently.
     rocksdb_compactoptions_set_exclusive_manual_compaction(options, 0)
     from.withRocksBytes { low, lowCount in
       upTo.withRocksBytes { high, highCount in
@@ -119,7 +124,8 @@ extension StateStore {
     }
   }
 
-  /// Remembers damage of the history, which a start without this store gets from a peer as well.
+  /// Runs a history read and records any corruption. A node that discards the store fetches the
+  /// history files from a peer as well.
   func noting<T>(_ read: () throws(StorageError) -> T) throws(StorageError) -> T {
     do throws(StorageError) { return try read() } catch {
       note(error)
@@ -128,7 +134,7 @@ extension StateStore {
   }
 }
 
-/// A store without its history.
+/// A view of a store that excludes its history files.
 private final class OwnRows: RowReader {
   private let store: StateStore
 

@@ -1,18 +1,18 @@
-// StateStore+Removal: gives back the space of ranges that were removed.
+// StateStore+Removal: reclaims the disk space of deleted key ranges.
 //
-// RocksDB 7.8 does not hurry to compact what a removed range covers, and a compaction waits for free space: a full disk
-// would stay full. So files that hold nothing else are deleted.
-// Invariant: a file goes only after the flush that holds the removal; a crash before it would bring back a part of the
-// range.
-// Not here: removing rows (StateStore.remove).
+// RocksDB 7.8 is slow to compact a deleted range, and compactions wait for free space, so a full
+// disk would stay full. Files that lie entirely within the range are therefore deleted directly.
+// Invariant: a file is deleted only after the range deletion is flushed; otherwise a crash would
+// bring back part of the range.
+// Not here: deleting rows (StateStore.remove).
 
 import CRocksDB
 
 extension StateStore {
-  /// Deletes the files that hold nothing but rows of ranges whose removal is durable.
+  /// Deletes the table files that lie entirely within the given, durably deleted ranges.
   func dropFiles(_ ranges: [(from: [UInt8], upTo: [UInt8])]) throws(StorageError) {
     for range in ranges {
-      // RocksDB takes the end as a part of the range.
+      // RocksDB treats the upper bound as inclusive.
       let last = Self.key(below: range.upTo)
       if range.from.lexicographicallyPrecedes(last) {
         try call("cannot delete files") { failure in
@@ -27,7 +27,7 @@ extension StateStore {
     }
   }
 
-  /// A key below `key`, with hardly any in between.
+  /// Returns a key just below `key`.
   private static func key(below key: [UInt8]) -> [UInt8] {
     guard let last = key.last else { return [] }
     let start = key.dropLast()

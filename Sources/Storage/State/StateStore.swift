@@ -1,12 +1,15 @@
-// StateStore: the rows of the replicated state in RocksDB.
+// StateStore: stores the rows of the replicated state in RocksDB.
 //
 // Invariants:
-//   * one column family and one WriteBatch a call: rows that are written together survive together or not at all
-//   * no write-ahead log: what is not flushed is lost with the process and replayed from the Raft log
-//   * a compaction begins only where there is room for it; a flush, where its caller has looked
-//   * every iterator and every read ends inside the call that made it (RocksDB aborts at close otherwise)
-// Not here: what the rows mean, and when to flush (the caller; it compacts the log only after a finished flush).
-// Why one family: with several, a kill leaves them at different batches (measured on RocksDB 7.8.3).
+//   * there is one column family and one WriteBatch per call, so each write is atomic across a
+//     crash
+//   * there is no write-ahead log: unflushed data is lost on a crash and replayed from the Raft log
+//   * a compaction starts only if there is enough disk space; for a flush, the caller checks
+//   * no iterator or read outlives the call that created it, or RocksDB would abort on close
+// Not here: the meaning of rows, and when to flush (the caller, which compacts the log only after a
+// completed flush).
+// Why one column family: with several, killing the process leaves them at different batches
+// (observed with RocksDB 7.8.3).
 
 import CRocksCheck
 import CRocksDB
@@ -14,45 +17,45 @@ import Glibc
 import Synchronization
 import Wire
 
-/// Sizes of a `StateStore`. The defaults keep its memory below about 80 MiB, without an archive.
+/// Size limits of a `StateStore`. The defaults use under about 80 MiB, excluding the archive cache.
 public struct StateStoreOptions: Sendable {
-  /// Cache of blocks read from disk, with their indexes and filters, in bytes.
+  /// The size of the block cache, which also holds indexes and filters.
   public var cacheBytes = 32 << 20
-  /// One memtable, in bytes; at most `writeBuffers` exist at once.
+  /// The size of one memtable. At most `writeBuffers` exist at a time.
   public var writeBufferBytes = 16 << 20
   public var writeBuffers = 2
-  /// How many table files are kept open.
+  /// The maximum number of open table files.
   public var openFilesMax = 256
-  /// What a compaction must leave free on the disk, in bytes, besides what it reads.
+  /// The free disk space that a compaction requires in addition to the size of its input.
   public var spareBytes = 8 << 20
-  /// How large a file of old rows may become. Tar files take those below 8 GiB.
+  /// The size limit of a history file. It must stay below tar's limit of 8 GiB per file.
   public var historyFileBytes = 4 << 30
-  /// The rows that one request fetches from an archive, before they are compressed.
+  /// The uncompressed size of an archive block, the unit in which rows are fetched.
   public var archiveBlockBytes = 64 << 10
-  /// About what one request writes to it.
+  /// The approximate size of an archive object, the unit in which rows are uploaded.
   public var archiveObjectBytes = 8 << 20
-  /// Fetched rows that stay in memory: some 200 blocks.
+  /// The size of the cache of fetched archive rows. The default holds about 200 blocks.
   public var archiveCacheBytes = 32 << 20
 
   public init() {}
 }
 
-/// A key-value store on RocksDB. One thread writes; reads, flushes and checkpoints may come from others.
-public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB locks for itself
+/// A key-value store on RocksDB. One thread writes; any thread may read, flush or checkpoint.
+public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is thread-safe
   public let path: String
   private var database: OpaquePointer?
   private let cache: OpaquePointer
   private let writeOptions: OpaquePointer
   private let readOptions: OpaquePointer
   private let batch: OpaquePointer
-  /// What compactions wait for; `nil` where nothing is written.
+  /// The gate that delays compactions until there is disk space. `nil` for a read-only store.
   private let room: OpaquePointer?
   var isReadOnly: Bool { room == nil }
-  /// Rows that were moved out, and still are part of all reads.
+  /// The files of rows moved out of the store. Reads still include them.
   let history: HistoryFiles
-  /// The first damage that was found.
+  /// The first corruption detected.
   let found = Mutex<StorageError?>(nil)
-  /// Ranges that were removed since the last flush.
+  /// The key ranges deleted since the last flush.
   let removed = Mutex<[(from: [UInt8], upTo: [UInt8])]>([])
 
   private init(
@@ -79,9 +82,9 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     if let room { cr_room_destroy(room) }
   }
 
-  /// Opens a store, making an empty one if there is none. One in which damage was found is read as a whole first.
+  /// Opens a store, creating an empty one if necessary. A store marked corrupt is verified first.
   ///
-  /// - Throws: `StorageError`, also if it is damaged.
+  /// - Throws: `StorageError` if the store cannot be opened or is corrupt.
   public static func open(
     path: String, options: StateStoreOptions = StateStoreOptions()
   ) throws(StorageError) -> StateStore {
@@ -105,10 +108,10 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
       path: path, database: database, history: history, cache: cache, room: room)
   }
 
-  /// Whether a file in a store's directory is a table of rows, its own or of its history.
+  /// Returns whether a file is one of the store's table files or history files.
   static func isTable(_ name: String) -> Bool { name.hasSuffix(".sst") || name.hasSuffix(".idx") }
 
-  /// Earlier releases let RocksDB write notes beside the data.
+  /// Removes the RocksDB info logs that earlier releases left in the directory.
   private static func removeNotes(_ path: String) {
     let disk = LinuxDisk()
     for name in (try? disk.list(path)) ?? [] where name.hasPrefix("LOG") {
@@ -116,17 +119,19 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     }
   }
 
-  /// Reads a store that nobody writes: a checkpoint. Changes no file. All of it is read once before `body` is called,
-  /// rows that nobody would ask for included, so that it holds no damage, whatever was found in it earlier.
+  /// Opens a store that has no writer, such as a checkpoint, without modifying it. Verifies every
+  /// block before calling `body`, so success shows that the store is intact even if it was marked
+  /// corrupt.
   ///
-  /// - Parameter isCompared: somebody compares its files with checksums, and so reads all of it.
+  /// - Parameter isCompared: skips the verification, because the caller checks the files'
+  ///   checksums.
   /// - Complexity: O(bytes of the store).
   public static func withReadOnly<T>(
     path: String, isCompared: Bool = false, _ body: (any RowReader) throws -> T
   ) throws -> T {
     var options = StateStoreOptions()
     options.cacheBytes = 8 << 20
-    // What was misread may still be cached.
+    // The page cache may still hold the bad data.
     if try LinuxDisk().exists(DiskPath.join(path, damageName)) { forgetCached(path) }
     if !isCompared { try checkBlocks(path) }
     let history = try HistoryFiles(path, isReadOnly: true)
@@ -144,11 +149,12 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     return try body(store)
   }
 
-  /// Opening writes a few small files, and RocksDB 7.8.3 aborts the process if one of them finds the disk full.
+  /// Checks for free space first. Opening writes a few small files, and RocksDB 7.8.3 aborts the
+  /// process if the disk is full.
   private static func requireRoom(_ path: String) throws(StorageError) {
     let disk = LinuxDisk()
     let isThere = try disk.exists(path)
-    // What cannot be looked up cannot be opened either: RocksDB says why.
+    // If this lookup fails, opening will fail too, and RocksDB will report the cause.
     guard let free = try? disk.freeBytes(isThere ? path : DiskPath.parent(of: path) ?? ".") else {
       return
     }
@@ -157,9 +163,10 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     }
   }
 
-  /// Writes a batch, whole or not at all. Readers see it on return; it is durable after the next flush.
+  /// Writes a batch atomically. It is visible on return and durable after the next flush.
   ///
-  /// - Throws: `StorageError` if RocksDB refuses (for example after a failed background flush).
+  /// - Throws: `StorageError` if RocksDB rejects the write, for example after a failed background
+  ///   flush.
   public func write(_ rows: RowBatch) throws(StorageError) {
     guard !rows.isEmpty else { return }
     rocksdb_writebatch_clear(batch)
@@ -178,9 +185,10 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     try call("cannot write") { rocksdb_write(opened, writeOptions, batch, &$0) }
   }
 
-  /// Removes the rows with `from <= key < upTo`, however many there are.
+  /// Deletes all rows with `from <= key < upTo`.
   ///
-  /// - Complexity: O(1); the next flush gives back the space of files that hold nothing else, compactions the rest.
+  /// - Complexity: O(1). The next flush deletes the files that lie entirely within the range, and
+  ///   compactions reclaim the rest.
   public func remove(from: [UInt8], upTo: [UInt8]) throws(StorageError) {
     guard from.lexicographicallyPrecedes(upTo) else { return }
     rocksdb_writebatch_clear(batch)
@@ -193,7 +201,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     removed.withLock { $0.append((from, upTo)) }
   }
 
-  /// As `row`, without what was moved out.
+  /// Reads a row, ignoring the history files.
   func ownRow(_ key: [UInt8]) throws(StorageError) -> [UInt8]? {
     var value: [UInt8]?
     try call("cannot read") { failure in
@@ -209,7 +217,8 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     return value
   }
 
-  /// As `scan`, without what was moved out. `isKept`: what is read stays in the cache.
+  /// Scans a range, ignoring the history files. `isKept` controls whether the scan fills the block
+  /// cache.
   func scanOwn(
     from: [UInt8], upTo: [UInt8], reverse: Bool, isKept: Bool = true,
     _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
@@ -229,7 +238,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
         } else {
           rocksdb_iter_seek_to_first(iterator)
         }
-        // The memory of a row that `body` did not keep is used again for the next one.
+        // Reuse these buffers for the next row unless `body` retained them.
         var key: [UInt8] = []
         var value: [UInt8] = []
         while rocksdb_iter_valid(iterator) != 0 {
@@ -246,7 +255,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     }
   }
 
-  /// Makes everything written before the call durable; returns when it is.
+  /// Blocks until all earlier writes are durable.
   public func flush() throws(StorageError) {
     let gone = removed.withLock { $0 }
     let options: OpaquePointer = rocksdb_flushoptions_create()
@@ -256,7 +265,8 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     try dropFiles(gone)
   }
 
-  /// Makes a durable copy (hard links) of the present state in a new directory, whose parent must exist.
+  /// Creates a durable, hard-linked copy of the current state in a new directory. The parent
+  /// directory must exist.
   public func checkpoint(to directory: String) throws(StorageError) {
     var maker: OpaquePointer?
     try call("cannot make a checkpoint") {
@@ -267,7 +277,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     try call("cannot make a checkpoint in \(directory)") {
       rocksdb_checkpoint_create(maker, directory, 0, &$0)
     }
-    // What was moved out before the copy is in these files.
+    // The history files hold the rows that were moved out before the checkpoint.
     try history.link(to: directory)
   }
 
@@ -275,7 +285,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
   public func close() {
     guard let database else { return }
     if let room {
-      // One that waits for room ends at once then, and closing waits for it.
+      // Cancel any compaction that is waiting for disk space, because closing would wait for it.
       rocksdb_cancel_all_background_work(database, 0)
       cr_room_end(room)
     }
@@ -283,7 +293,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     self.database = nil
   }
 
-  /// Where the memory goes, in bytes.
+  /// RocksDB's memory use by component, in bytes.
   public var memory: (cache: Int, memtables: Int, tableReaders: Int) {
     (
       rocksdb_cache_get_usage(cache), property("rocksdb.cur-size-all-mem-tables"),
@@ -291,13 +301,13 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
     )
   }
 
-  /// All memory that RocksDB reports, in bytes.
+  /// RocksDB's total memory use, in bytes.
   public var memoryBytes: Int { memory.cache + memory.memtables + memory.tableReaders }
 
-  /// About how many rows there are.
+  /// An estimate of the number of rows.
   public var estimatedRows: Int { property("rocksdb.estimate-num-keys") }
 
-  /// The bytes of all live table files.
+  /// The total size of the live table files.
   public var fileBytes: Int { property("rocksdb.live-sst-files-size") }
 
   var opened: OpaquePointer {
@@ -332,15 +342,15 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB lock
 }
 
 extension [UInt8] {
-  /// Takes other bytes, in the same memory if nobody else has it and they have room.
+  /// Replaces the contents, reusing the storage if it is unshared and large enough.
   fileprivate mutating func refill(_ bytes: UnsafeRawBufferPointer) {
-    // As most rows of a kind: half the work.
+    // Fast path: most rows of one kind have the same length.
     if count == bytes.count { return withUnsafeMutableBytes { $0.copyMemory(from: bytes) } }
     removeAll(keepingCapacity: true)
     append(contentsOf: bytes)
   }
 
-  /// The bytes as the C interface wants them; the pointer is never nil.
+  /// Calls `body` with a pointer and length for RocksDB's C API. The pointer is never null.
   func withRocksBytes<R>(
     _ body: (UnsafePointer<CChar>, Int) throws -> R
   ) rethrows -> R {

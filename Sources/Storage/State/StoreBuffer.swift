@@ -1,55 +1,56 @@
-// StoreBuffer: collects row changes in memory and writes them to the state store in larger, sorted batches.
+// StoreBuffer: buffers row changes in memory and writes them to the state store in large, sorted
+// batches.
 //
-// Most rows change many times in a second (balances, counters, candles); only their last value needs
-// to reach RocksDB, and sorted keys make its insertions cheap (measured: the store was 40 % of a loaded
-// node's CPU without this).
+// Most rows (balances, counters, candles) change many times per second. Only the latest value has
+// to reach RocksDB, and sorted keys are cheaper to insert. Without this buffer, the store used 40%
+// of a loaded node's CPU.
 //
 // Invariants:
-//   * a read sees every change: it writes out first
-//   * what is written out is everything up to one log index, in one batch, so the store is never torn
-//   * at most `changesMax` changes wait (and one run more)
-//   * what finds the disk full stays here, and the next write or read tries again: RocksDB takes rows again once there
-//     is space
-//   * after a write that failed for good every later one fails, and `failure` says why: a read may have met it, whose
-//     caller only knows that it got no answer
-// Safe without a log of its own: after a crash the rows are made again from the Raft log.
-// Not here: when the store is flushed to disk (Node), what the rows mean.
+//   * a read writes out the buffer first, so it sees every change
+//   * each batch contains all changes up to one log index, so the store is always consistent
+//   * the buffer holds at most `changesMax` changes, plus one applied batch
+//   * if the disk is full, changes stay buffered and the next write or read retries; RocksDB
+//     accepts writes again once there is space
+//   * after a permanent write error all later writes fail, and `failure` keeps the error, because
+//     it may have occurred in a read whose caller does not see the cause
+// The buffer needs no log of its own: after a crash, the rows are rebuilt from the Raft log.
+// Not here: when the store is flushed to disk (Node), the meaning of rows.
 
 import Glibc
 import Wire
 
 /// A write-behind buffer in front of a `StateStore`. Used by the thread that owns the store.
 public final class StoreBuffer: RowReader {
-  /// Changes that wait before they are written out.
+  /// The number of buffered changes that triggers a write to the store.
   public static let changesMax = 8192
 
   private let store: StateStore
   private var waiting = RowBatch()
-  /// The log index up to which changes were taken.
+  /// The log index up to which changes have been accepted.
   public private(set) var waitingIndex: UInt64
   /// The log index up to which everything has been written to the store.
   public private(set) var writtenIndex: UInt64
-  /// Why the store took no rows. It is behind for good then, and the node must end.
+  /// The permanent write error, if any. The store can then never catch up, so the node must stop.
   public private(set) var failure: StorageError?
-  /// The store took nothing when it was last asked to: the disk is full.
+  /// Whether the last write to the store failed because the disk is full.
   public private(set) var isFull = false
-  /// The block of an archive that a read has missed: its caller only knows that it got no answer. Cleared by whoever
-  /// has it fetched.
+  /// The archive block that a failed read needed. It is kept here because the read's caller does
+  /// not see the cause. The code that requests the block clears it.
   public var missing: ArchiveBlock?
 
-  /// What the next flush has to write, in bytes, without what waits here. RocksDB begins one by itself before this
-  /// reaches `StateStoreOptions.writeBufferBytes`.
+  /// The bytes that the next flush must write, excluding this buffer. RocksDB flushes by itself
+  /// before this reaches `StateStoreOptions.writeBufferBytes`.
   public var unflushedBytes: Int { store.memory.memtables }
 
-  /// `index`: what the store covers now.
+  /// - Parameter index: the log index that the store currently covers.
   public init(_ store: StateStore, writtenUpTo index: UInt64) {
     self.store = store
     waitingIndex = index
     writtenIndex = index
   }
 
-  /// Takes the changes of a run of log entries that ends at `index`, also where the store has no space for what waits:
-  /// that is thrown, and `writeOut` tries again.
+  /// Buffers the changes of the log entries up to `index`. If the disk is full this throws, but the
+  /// changes stay buffered and `writeOut` can retry.
   public func write(_ rows: RowBatch, upTo index: UInt64) throws(StorageError) {
     precondition(index >= waitingIndex, "runs are stored in order")
     waiting.append(rows)
@@ -57,9 +58,9 @@ public final class StoreBuffer: RowReader {
     if waiting.count >= Self.changesMax { try writeOut() }
   }
 
-  /// Writes what waits to the store.
+  /// Writes the buffered changes to the store.
   ///
-  /// - Complexity: O(n log n) in the changes that wait.
+  /// - Complexity: O(n log n) in the number of buffered changes.
   public func writeOut() throws(StorageError) {
     if let failure { throw failure }
     if !waiting.isEmpty {
@@ -76,7 +77,7 @@ public final class StoreBuffer: RowReader {
     writtenIndex = waitingIndex
   }
 
-  /// Removes the rows with `from <= key < upTo`, those that wait too.
+  /// Deletes the rows with `from <= key < upTo`, including buffered ones.
   public func remove(from: [UInt8], upTo: [UInt8]) throws(StorageError) {
     try writeOut()
     try store.remove(from: from, upTo: upTo)
@@ -106,7 +107,7 @@ public final class StoreBuffer: RowReader {
     }
   }
 
-  /// The first 24 bytes of a key as numbers that sort as the bytes do, and where its change stands.
+  /// A key's first 24 bytes as integers that sort in the same order, and the change's position.
   private struct SortKey {
     let high: UInt64
     let middle: UInt64
@@ -114,7 +115,7 @@ public final class StoreBuffer: RowReader {
     let at: Int
   }
 
-  /// The last change of each key, in key order.
+  /// Returns the last change of each key, in key order.
   static func last(of changes: RowBatch) -> RowBatch {
     var sorted: [SortKey] = []
     sorted.reserveCapacity(changes.count)
@@ -150,7 +151,7 @@ public final class StoreBuffer: RowReader {
       high: words.0.bigEndian, middle: words.1.bigEndian, low: words.2.bigEndian, at: at)
   }
 
-  /// Below 0, 0 or above 0, as the keys of two changes sort.
+  /// Compares the keys of two changes, like `memcmp`.
   private static func compare(_ a: Int, _ b: Int, in changes: RowBatch) -> Int {
     changes.withChange(at: a) { x, _ in
       changes.withChange(at: b) { y, _ in
