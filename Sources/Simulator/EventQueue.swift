@@ -1,9 +1,9 @@
-// EventQueue: what happens when, in virtual time: a binary heap.
+// EventQueue: a binary heap of events, ordered by virtual time.
 //
-// Invariant: events leave by time, and in the order of their coming at equal times.
-// Not here: what events do (World).
+// Invariant: events with the same time are dequeued in insertion order.
+// Not here: handling events (World).
 
-/// What an event does. Numbers name nodes, clients or messages.
+/// The type of an event. Its arguments `a` and `b` identify nodes, clients or messages.
 enum EventKind: UInt8 {
   case tick, turn, deliver, diskDone, stored, client, fault, end, connect, lost, start, sample
   case made, renew

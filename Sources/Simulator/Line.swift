@@ -1,11 +1,11 @@
-// Line: a seed's report as one line of text, from a worker process to the one that counts.
+// Line: the line-based text format in which a worker process reports seeds to its parent.
 //
-// Invariant: decode(encode(x)) gives the fields that are counted; a field holds no tab and no
+// Invariant: the fields used for statistics survive a round trip; no field contains a tab or
 // newline.
-// Not here: processes (exsim).
+// Not here: managing processes (exsim).
 
 package enum Line {
-  /// A worker says which seed it begins, so that a trap can be blamed on it.
+  /// Announces the seed that a worker is starting, so that a crash can be attributed to it.
   package static func begin(_ seed: UInt64) -> String { "B\t\(seed)" }
 
   package static func encode(_ report: SeedReport, cpuNanoseconds: Int64) -> String {
@@ -23,7 +23,7 @@ package enum Line {
     return fields.joined(separator: "\t")
   }
 
-  /// What a worker said.
+  /// A decoded line of worker output.
   package enum Said: Sendable {
     case begin(UInt64)
     case report(SeedReport, cpuNanoseconds: Int64)

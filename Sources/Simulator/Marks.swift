@@ -1,9 +1,10 @@
-// Marks: rare situations that a good set of seeds must have met. A run says which it never met.
-// Not here: where they are noticed.
+// Marks: coverage marks for rare situations that a good set of seeds should reach. Each run reports
+// the marks that it never hit.
+// Not here: where each mark is recorded.
 
 import Raft
 
-/// A rare situation.
+/// A rare situation whose coverage is tracked.
 package enum SimMark: String, CaseIterable, Sendable {
   case tornTail, writeSurvivedCrash, suspectLog, truncation, truncatedDurably, conflictAnswer
   case logFetch, logCompacted, segmentRoll, storeFellBack, replayAtStart, transferCampaign
@@ -21,14 +22,14 @@ package enum SimMark: String, CaseIterable, Sendable {
   case programRenewed, diskPutBack, damageForgiven, foundersGone
 }
 
-/// All marks by name: those that the world notices, then those of consensus.
+/// The names of all marks: the simulator's own, followed by Raft's.
 package enum Marks {
   package static let names =
     SimMark.allCases.map(\.rawValue) + Raft.Mark.allCases.map { "raft:\($0)" }
 }
 
 extension World {
-  /// Takes over what a boot has counted, at its end.
+  /// Adds a boot's Raft marks to the totals when the boot ends.
   func count(_ boot: Boot) {
     for (position, mark) in Raft.Mark.allCases.enumerated() {
       tally.marks[SimMark.allCases.count + position] += Int(boot.coordinator.raftMarks[mark])
@@ -37,7 +38,7 @@ extension World {
 
   func mark(_ mark: SimMark) { tally.marks[Self.places[mark] ?? 0] += 1 }
 
-  /// How often the situation was met.
+  /// Returns the number of times a mark was hit.
   func count(of mark: SimMark) -> Int { tally.marks[Self.places[mark] ?? 0] }
 
   private static let places = [SimMark: Int](

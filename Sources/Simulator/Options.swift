@@ -1,28 +1,29 @@
-// Options: what a simulation may be told besides its seed; and what it counts.
+// Options: the options, counters and report of a simulation.
 //
-// Invariant: equal options and an equal seed give an equal history; `trace` changes nothing.
+// Invariant: the same options and seed produce the same history; `trace` does not affect it.
 // Not here: the command line (exsim/Arguments).
 
 import Raft
 import Replica
 import Storage
 
-/// How to run a seed.
+/// Options for running a seed.
 package struct SimOptions {
-  /// Only these faults, whatever the seed draws.
+  /// If set, replaces the seed's fault mix.
   package var faults: [FaultKind]?
-  /// These as well, whatever the seed draws.
+  /// Faults to add to the seed's mix.
   package var focus: [FaultKind] = []
-  /// Also breaks what cannot survive, and then wants a halt, not a lie.
+  /// Allows faults that the cluster cannot survive. It must then halt rather than return wrong
+  /// results.
   package var unsurvivable = false
-  /// Ends after the active phase, however little was acknowledged.
+  /// Ends the run after the active phase, however few writes were acknowledged.
   package var isShort = false
-  /// Goes on after a violation.
+  /// Continues the run after a violation.
   package var goesOn = false
   package var raftBug: RaftBug?
   package var replicaBug: ReplicaBug?
   package var storageBug: StorageBug?
-  /// Takes each line of the trace.
+  /// Receives each line of the trace.
   package var trace: ((String) -> Void)?
 
   package init() {}
@@ -33,7 +34,7 @@ package struct SimOptions {
   }
 }
 
-/// What happened, in numbers.
+/// The counters of one run.
 package struct Tally: Sendable {
   package var acknowledged = 0
   package var rejected = 0
@@ -47,21 +48,21 @@ package struct Tally: Sendable {
   package var dropped = 0
   package var repeated = 0
   package var storageErrors = 0
-  /// How often each kind of fault struck.
+  /// The number of injected faults of each kind.
   package var faults: [Int] = Array(repeating: 0, count: FaultKind.allCases.count)
 
-  /// How often each rare situation was met.
+  /// The number of hits for each coverage mark.
   package var marks: [Int] = Array(repeating: 0, count: Marks.names.count)
-  /// How often the branch of a planted bug ran.
+  /// The number of times an injected bug's code ran.
   package var planted = 0
 
   package var kinds: Int { faults.count { $0 > 0 } }
 }
 
-/// How a seed ended.
+/// The result of running one seed.
 package struct SeedReport: Sendable {
   package var seed: UInt64
-  /// `nil`: all is well.
+  /// `nil` if the seed passed.
   package var failure: Failure?
   package var simulated: Int64
   package var events: UInt64
@@ -70,16 +71,16 @@ package struct SeedReport: Sendable {
   package var world: String
 
   package struct Failure: Sendable {
-    /// The check that spoke.
+    /// The name of the failed check.
     package var check: String
     package var text: String
-    /// The line of the trace at that moment.
+    /// The trace line at the moment of failure.
     package var at: String
   }
 }
 
 extension SeedReport {
-  /// The report of a seed whose process died.
+  /// Returns the report for a seed whose worker process crashed.
   package static func trap(seed: UInt64, _ text: String) -> SeedReport {
     SeedReport(
       seed: seed,

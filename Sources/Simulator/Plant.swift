@@ -1,20 +1,22 @@
-// Plant: the bugs that can be planted, by room and name.
+// Plant: the catalogue of injectable bugs, by module and name.
 //
-// The standing list: each must be caught by a seed, or, for a few, by a scenario of RaftTests.
-// Not here: what they do (each room says it beside the bug).
+// Every bug on the required list must be caught by a seed or, in a few cases, by a scenario in
+// RaftTests.
+// Not here: the bugs' effects (documented where each module declares them).
 
 import Raft
 import Replica
 import Storage
 
-/// A bug that can be planted.
+/// A bug that can be injected into a simulation.
 package struct Plant: Sendable {
   package let name: String
-  /// The simulator is not expected to catch it within the bound.
+  /// Whether a RaftTests scenario covers the bug, because the seed limit is too low to catch it.
   package let isForScenarios: Bool
-  /// Outside the standing list: its situation does not come about in a simulation yet, and tests of its room catch it.
+  /// Whether the bug is off the required list. Simulations do not yet reach its preconditions, so
+  /// its module's tests catch it instead.
   package let isBeyond: Bool
-  /// Faults that every world has in which the bug is planted, because without them it harms nobody.
+  /// Faults added to every run with this bug, because it is harmless without them.
   package let focus: [FaultKind]
   private let raft: RaftBug?
   private let replica: ReplicaBug?
@@ -39,18 +41,17 @@ package struct Plant: Sendable {
     options.storageBug = storage
   }
 
-  /// At most four; the directed scenarios of RaftTests catch them.
+  /// Bugs caught by the scripted scenarios in RaftTests. At most four are allowed.
   static let forScenarios: Set<String> = [
-    // A leader's first message after its election already removes the tail that this bug would
-    // commit.
+    // A new leader's first message already truncates the tail that this bug would commit.
     "raft:commitUnverified",
-    // Replica watches the disk as well, and pre-votes are refused by other rules too.
+    // Replica also monitors the disk, and other rules also reject pre-votes.
     "raft:ignoreHangingDisk", "raft:forgetStickiness",
-    // What the transfer target lacks is mostly on its way to it before the word to campaign.
+    // The entries that the transfer target lacks are usually sent before the request to campaign.
     "raft:transferTooEarly",
   ]
 
-  /// Tests of their rooms catch them; that simulations do as well is not asked yet.
+  /// Bugs caught by their modules' tests. Simulations are not yet required to catch them.
   static let beyond: Set<String> = [
     "raft:countRemovedLeader", "raft:keepTruncatedConfiguration",
     "raft:changeBeforeTermCommit", "raft:voteUnreadably", "raft:suspectCampaigns",
@@ -67,7 +68,7 @@ package struct Plant: Sendable {
     "replica:takesOldDisks": [.oldDisk],
   ]
 
-  /// Bugs of parts that a simulation does not run: the tests of Storage catch them.
+  /// Bugs in code that simulations do not run. StorageTests catches them.
   static let elsewhere: Set<StorageBug> = [
     .pointerBeforeFiles, .checksumNotChecked, .snapshotNotSynced,
   ]

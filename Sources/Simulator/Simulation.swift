@@ -1,15 +1,16 @@
-// Simulation: one seed from its first start to its verdict.
+// Simulation: runs one seed from startup to its verdict.
 //
-// A run has an active phase with faults, until it is long enough and enough was acknowledged; then
-// everything heals and the cluster has to come to rest.
-// Not here: many seeds (exsim/Workers).
+// The active phase injects faults until enough time has passed and enough writes are acknowledged.
+// Then all faults are healed, and the cluster must converge.
+// Not here: running many seeds (exsim/Workers).
 
 package enum Simulation {
-  /// A seed with less is no evidence, and fails.
+  /// The minimum duration, acknowledged writes and fault kinds. A run with less proves too little
+  /// and fails.
   package static let simulatedMin: Int64 = 60_000_000
   package static let acknowledgedMin = 500
   package static let kindsMin = 3
-  /// What healing may take, besides the sending of a whole log to a newcomer.
+  /// The time allowed for healing, in addition to replicating the entire log to a new member.
   static let healingMax: Int64 = 40_000_000
 
   package static func run(seed: UInt64, options: SimOptions = SimOptions()) -> SeedReport {
@@ -28,7 +29,8 @@ package enum Simulation {
     if !world.checker.isBroken {
       world.heal()
       var isAtRest = world.run(upTo: healingMax + wholeLog(world)) { world.isQuiet }
-      // Who asked for a snapshot in vain until an operator decided asks seldom by then.
+      // Allow more time after an operator intervened: nodes will have backed off their snapshot
+      // requests.
       if !isAtRest, world.judgedAt > world.healedAt {
         isAtRest = world.run(upTo: healingMax) { world.isQuiet }
       }
@@ -44,7 +46,8 @@ package enum Simulation {
     return report(world)
   }
 
-  /// How long the log takes at the worst, where few entries are under way at a time.
+  /// Returns the worst-case time to replicate the entire log, which matters with a small append
+  /// window.
   private static func wholeLog(_ world: World) -> Int64 {
     let swarm = world.swarm
     let rounds =
@@ -59,7 +62,7 @@ package enum Simulation {
       digest: world.digest, tally: world.tally, world: world.swarm.description)
   }
 
-  /// Without a majority nothing more may be committed, whatever the minority believes.
+  /// Checks that nothing is committed once a majority is lost.
   private static func judgeHalt(_ world: World) {
     let before = world.checker.canonical.count
     _ = world.run(upTo: 5_000_000) { false }

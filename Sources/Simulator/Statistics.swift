@@ -1,7 +1,7 @@
-// Statistics: what many seeds amount to: totals, histograms, faults and marks that were never hit.
+// Statistics: aggregates many seeds into totals, quantiles, fault counts and missed coverage marks.
 // Not here: printing (exsim).
 
-/// Sums over reports.
+/// Statistics over seed reports.
 package struct Statistics: Sendable {
   package private(set) var seeds = 0
   package private(set) var failures: [SeedReport] = []
@@ -36,10 +36,10 @@ package struct Statistics: Sendable {
     if report.failure != nil { failures.append(report) }
   }
 
-  /// Simulated seconds per CPU second: the mean over seeds.
+  /// Simulated seconds per CPU second, averaged over seeds.
   package var speed: Int64 { speeds.isEmpty ? 0 : speeds.reduce(0, +) / Int64(speeds.count) }
 
-  /// Lines for people.
+  /// A human-readable summary.
   package var summary: [String] {
     guard seeds > 0 else { return ["no seed was run"] }
     let total = simulated.reduce(0, +)
@@ -63,7 +63,7 @@ package struct Statistics: Sendable {
     return lines
   }
 
-  /// Quantiles in one line.
+  /// Formats quantiles on one line.
   private static func histogram(_ name: String, _ values: [Int64]) -> String {
     let sorted = values.sorted()
     let at = { (percent: Int) in sorted[min(sorted.count - 1, sorted.count * percent / 100)] }

@@ -1,17 +1,17 @@
-// Swarm: what one seed draws: the size of the cluster, its settings, its weather and its mix of
-// faults.
+// Swarm: the randomised parameters of one seed: cluster size, settings, network conditions and
+// fault mix.
 //
-// Swarm testing: a run with everything at once hides what a few faults alone would show, so each
-// seed leaves most out.
-// Invariant: drawn from the seed alone, before anything else.
-// Not here: what a fault does (Faults).
+// This is swarm testing. Enabling every fault at once hides bugs that a few faults alone would
+// expose, so each seed omits most of them.
+// Invariant: the parameters depend only on the seed and are generated before anything else.
+// Not here: the effect of each fault (Faults).
 
 import Raft
 import Replica
 import Schema
 import Wire
 
-/// Everything that can go wrong on purpose.
+/// The kinds of fault that the simulator can inject.
 package enum FaultKind: String, CaseIterable, Sendable {
   // Processes and machines
   case crashPower, crashProcess, crashLeader, crashAll, crashAfterOne, shortReigns, pause
@@ -26,13 +26,13 @@ package enum FaultKind: String, CaseIterable, Sendable {
   // Operators
   case transfer, stepDown, churn, snapshot, longAbsence
 
-  /// Where the kind stands in `allCases`, and in a tally.
+  /// The kind's index in `allCases` and in `Tally.faults`.
   var position: Int { Self.allCases.firstIndex(of: self) ?? 0 }
 }
 
-/// One seed's world.
+/// The parameters of one seed's world.
 struct Swarm {
-  /// How much Raft and Replica take at once.
+  /// Batch and window sizes for Raft and Replica.
   struct Batching {
     var entriesPerAppend = 64
     var bytesPerAppend = 1 << 20
@@ -40,53 +40,54 @@ struct Swarm {
     var windowBytes = 1 << 20
     var entriesPerBatch = 8
     var commandsPerEntry = 512
-    /// How many batches of rows may wait for a node's store.
+    /// The maximum number of applied batches waiting for a node's store.
     var batchesOutstanding = 1024
   }
 
-  /// When snapshots are made, and how they travel.
+  /// Snapshot frequency and transfer settings.
   struct Snapshots {
     var every: UInt64 = 0
     var speed: Int64 = 128 << 20
     var transfers = 1
-    /// How often a piece of a snapshot is read wrong.
+    /// The percentage of snapshot chunks that are corrupted when read.
     var rotPercent = 0
     var cuts = SnapshotCuts()
-    /// How long a node takes to put a finished snapshot in its store's place.
+    /// The time that a node takes to swap in a received snapshot.
     var swapDelay: Range<Int64> = 500..<50_000
-    /// Without it nobody gets another's state.
+    /// If false, every snapshot install fails.
     var installs = true
-    /// A wrong state that nobody can find out may still be sent: without that, its files cannot be read.
+    /// Allows an undetectably corrupt state to be sent to a peer. If false, reading its snapshot
+    /// fails.
     var spreadsWrong = false
   }
 
-  /// What the network does to messages when no fault is in force.
+  /// Baseline network conditions, before any fault.
   struct Weather {
     var delay: Range<Int64> = 100..<1_000
     var lossPercent = 0
     var repeatPercent = 0
-    /// Messages of one direction of a link arrive in order.
+    /// Whether each direction of a link delivers messages in order.
     var inOrder = true
-    /// Messages travel as bytes.
+    /// Whether messages are encoded and decoded in transit.
     var asBytes = false
   }
 
   var nodes = 3
-  /// Machines that may join later.
+  /// The number of spare nodes that may join later.
   var spares = 0
   // Raft and Replica
   var tick: Int64 = 10_000
   var heartbeatTicks = 5
   var electionTicks = 40
   var trailingBytes: UInt64 = 32 << 10
-  /// A living follower that is further behind gets a snapshot.
+  /// A live follower that lags by more than this receives a snapshot instead.
   var retainedBytes: UInt64 = 1 << 30
-  /// For how long a silent member keeps the logs. Microseconds.
+  /// How long the log is retained for an unresponsive member, in microseconds.
   var floor: Int64 = 600_000_000
   var hashInterval: UInt64 = 64
-  /// By position; empty: all the same.
+  /// Leader priorities by node position. Empty if all are equal.
   var priorities: [UInt8] = []
-  /// How long a leader serves before it hands over to a preferred one. Election timeouts.
+  /// The number of election timeouts before a leader transfers leadership to a preferred node.
   var stableTimeouts = 10
   var batching = Batching()
   var snapshots = Snapshots()
@@ -103,18 +104,18 @@ struct Swarm {
   var think: Range<Int64> = 100_000..<500_000
   var readPercent = 15
   // Behaviour versions
-  /// Where the cluster begins.
+  /// The cluster's initial behaviour version.
   var genesisBehaviour = Behaviour.newest
-  /// When an operator begins to raise the version; `nil`: never.
+  /// When the operator starts raising the version, or `nil` for never.
   var raiseAfter: Int64?
-  /// Machines whose programs are older at first, and the highest versions that those apply.
+  /// The nodes that start with an older binary, and the highest version that each supports.
   var oldPrograms: [Int: UInt32] = [:]
-  /// Operators replace machine after machine, the oldest first, until none of the first ones is left.
+  /// Whether operators replace the nodes one by one, oldest first, until no initial member is left.
   var renewsMachines = false
   // Faults
   var faults: [FaultKind] = []
   var faultPause: Range<Int64> = 500_000..<3_000_000
-  /// How often, instead of a fault of the mix, a trial is made.
+  /// The percentage of faults that are replaced by an availability trial.
   var trialPercent = 0
   var active: Int64 = 60_000_000
 
@@ -142,7 +143,7 @@ struct Swarm {
     swarm.trialPercent = random.pick([0, 0, 10, 25])
     swarm.active = random.among(65_000_000..<95_000_000)
     swarm.drawFaults(&random)
-    // On a stream of its own, so that this draw moves no other.
+    // Use a separate stream, so that these choices do not shift any other random values.
     var apart = random
     apart = SeededRandom(world: ~apart.next())
     swarm.drawPriorities(&apart)
@@ -153,7 +154,7 @@ struct Swarm {
   private mutating func drawBehaviours(_ random: inout SeededRandom) {
     guard random.chance(60) else { return }
     let isOld = random.chance(50)
-    // Founded by programs of several ages, or before the newer ones came.
+    // The cluster may be bootstrapped by mixed binaries, or before newer ones existed.
     genesisBehaviour = random.pick([1, 1, 2, 3, Behaviour.newest])
     raiseAfter = random.among(2_000_000..<40_000_000)
     guard isOld else { return }
@@ -193,7 +194,7 @@ struct Swarm {
       .bitRot, .misdirectedWrite, .lostDisk, .lostStore, .wrongState, .oldDisk,
     ]
     var left = FaultKind.allCases.filter { !damages.contains($0) }
-    // One kind that ends processes or leaderships is always among them.
+    // Always include one fault that kills a process or deposes a leader.
     let first: [FaultKind] = [
       .crashPower, .crashLeader, .crashAfterOne, .shortReigns, .partition, .isolateLeader,
     ]
@@ -220,7 +221,7 @@ struct Swarm {
       stableTicks: stableTimeouts * electionTicks)
   }
 
-  /// The settings of the machine at that position.
+  /// Returns the settings of the node at `position`.
   func replica(_ position: Int) -> ReplicaSettings {
     var settings = ReplicaSettings(consensus: consensus(position))
     settings.entriesPerBatchMax = batching.entriesPerBatch
@@ -235,7 +236,7 @@ struct Swarm {
     return settings
   }
 
-  /// One line for people.
+  /// A one-line, human-readable summary.
   var description: String {
     "nodes=\(nodes) tick=\(tick) append=\(batching.entriesPerAppend)x\(batching.inflightAppends)"
       + " delay=\(network.delay) disk=\(diskDelay) loss=\(network.lossPercent)% repeat=\(network.repeatPercent)%"

@@ -1,9 +1,9 @@
-// Checker+Answers: what clients and publishers are told.
+// Checker+Answers: checks the responses sent to clients and the batches sent to publishers.
 //
-// Linearizability, by index in the log: every write has the index of its entry, every read the
-// index up to which it shows everything. If one operation ended before another began, its index is
-// not after the other's. Contents follow: each reply must be what a replay of the log answers
-// (Oracle), and each node's rows must have the hash of that index.
+// Linearizability is checked by log index. A write has the index of its entry, and a read has the
+// index that it reflects. If one operation ended before another began, its index must not be
+// greater. Contents are checked separately: each reply must match a replay of the log (Oracle), and
+// each node's rows must have the state hash for their index.
 // Not here: the replay (Oracle).
 
 import Raft
@@ -11,15 +11,16 @@ import Replica
 import Schema
 
 extension Checker {
-  /// What a client was told.
+  /// A reply received by a client.
   struct Told: Equatable {
     var reply: Reply
     var index: UInt64
     var stamp: Int64
 
-    /// Whether both can be told about one request: the same outcome, or refused for its deadline
-    /// twice. Such a refusal executes nothing, and is forgotten a minute after the deadline: where
-    /// stamps are an hour ahead it is forgotten at once, and made again for a copy under way.
+    /// Returns whether both replies are valid for one request: they are identical, or both are
+    /// deadline rejections. Such a rejection has no effect and is forgotten a minute after the
+    /// deadline. If timestamps are an hour ahead it is forgotten at once, so an in-flight duplicate
+    /// is rejected again.
     func allows(_ other: Told) -> Bool {
       self == other || (reply == .rejected(.deadlinePassed) && other.reply == reply)
     }
@@ -36,7 +37,7 @@ extension Checker {
       fail("rows", "node \(node.id) hands out rows of uncommitted entry \(applied.lastIndex)")
     }
     if node.harm.isWrong, applied.lastIndex > node.harm.wrongAfter {
-      // Changed on purpose; what matters is that it is found out.
+      // The state was corrupted on purpose. Check only that the cluster detects it.
       guard hashes[applied.lastIndex] == applied.stateHash else { return judge(applied, node) }
       node.harm.isWrong = false
       node.harm.wrongUntil = applied.lastIndex
@@ -52,7 +53,7 @@ extension Checker {
     }
   }
 
-  /// Equal logs make equal events, on every node and in each of its boots.
+  /// Checks that the same log produces the same events on every node and in every boot.
   private func compare(_ batch: EventBatch, _ node: SimNode) {
     for (position, entry) in batch.entries.enumerated() {
       let own = Array(batch.events(of: position))
@@ -66,7 +67,8 @@ extension Checker {
     }
   }
 
-  /// `behaviour`: the behaviour version that the node was at when it was asked.
+  /// Checks the response to a write. `behaviour` is the node's behaviour version when it received
+  /// the request.
   func see(_ answer: Answer, _ operation: SimOperation, _ node: SimNode, askedAt behaviour: UInt32)
   {
     guard let request = operation.request else {

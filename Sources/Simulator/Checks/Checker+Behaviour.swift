@@ -1,15 +1,16 @@
-// Checker+Behaviour: the behaviour version never falls, rises at one log index on every replica, and only to what every
-// member applies.
+// Checker+Behaviour: checks that the behaviour version never decreases, rises at the same log index
+// on every replica, and rises only to a version that every member supports.
 //
-// Equal state hashes say so too, as the version has a row; here it is seen by itself.
-// Not here: who asks for a version (World+Behaviour).
+// Matching state hashes already cover the version, which is stored in a row. This file checks it
+// directly.
+// Not here: requesting a version (World+Behaviour).
 
 import Raft
 import Replica
 import Schema
 
 extension Checker {
-  /// A replica has applied everything up to an index, and is at a version.
+  /// Checks the version of a replica that has applied the log up to `index`.
   func see(behaviour: UInt32, at index: UInt64, _ node: SimNode, _ boot: Boot) {
     if behaviour < boot.behaviour {
       fail(
@@ -36,23 +37,23 @@ extension Checker {
     }
   }
 
-  /// A version is seen in force for the first time. Whether every member could apply it is judged when the replay has
-  /// told at which index it rose; programs are only ever replaced by newer ones, so what they apply is noted now.
+  /// Records which versions the nodes support when a new version first takes effect. The check runs
+  /// after the replay finds the exact index, and binaries may have been upgraded by then.
   private func note(rise behaviour: UInt32, _ node: SimNode) {
     world.trace("version \(behaviour) is in force on \(node.id)")
     if notRisen[behaviour] ?? 0 > 1 { world.mark(.behaviourRaised) }
     agesAtRise[behaviour] = ages
   }
 
-  /// The highest version that each machine's program applies, by incarnation.
+  /// The highest version that each node's binary supports, by incarnation.
   private var ages: [UInt64: UInt32] {
     Dictionary(uniqueKeysWithValues: world.nodes.map { ($0.incarnation, $0.newestBehaviour) })
   }
 
-  /// A configuration is committed: what the programs of its members apply.
+  /// Records which versions the nodes support when a configuration is committed.
   func note(members configuration: EntryID) { agesAtChange[configuration] = ages }
 
-  /// The members that the log names before `index` all applied `behaviour`.
+  /// Checks that every member of the configuration before `index` supported `behaviour`.
   private func judge(rise behaviour: UInt32, at index: UInt64) {
     guard let newest = committedConfigurations.last(where: { $0.index.value < index }),
       let members = configurations[newest]?.members
@@ -66,7 +67,7 @@ extension Checker {
     }
   }
 
-  /// Who joins at `index` applies what is in force there.
+  /// Checks that every node added by `configuration` supported the version in effect at that point.
   private func judge(newcomersBy configuration: EntryID, after last: EntryID?, _ behaviour: UInt32)
   {
     let present = configurations[configuration]?.members ?? []
@@ -89,12 +90,13 @@ extension Checker {
     }.sorted { $0.index < $1.index }
   }
 
-  /// A node refused a write: to raise the version, as some program was too old or a member had not spoken yet.
+  /// Checks a refused write. A version raise may be refused if a member's binary is too old or a
+  /// member has not yet reported its version.
   func see(
     refusal reason: String, _ operation: SimOperation, _ node: SimNode, askedAt known: UInt32
   ) {
     guard let behaviour = operation.behaviour else {
-      // A node that lagged had not seen the raise that the command needs.
+      // A lagging node may not yet have applied the version raise that the command needs.
       if let needed = operation.request?.command.behaviour, needed > known { return }
       return fail("answers", "node \(node.id) refuses a write: \(reason)")
     }
@@ -117,13 +119,13 @@ extension Checker {
     }
   }
 
-  /// What was asked once and refused changed nothing.
+  /// Checks that a request that was sent once and refused had no effect.
   func check(refused operation: SimOperation, _ truth: Told?) {
     guard operation.attempts == 1, let truth else { return }
     fail("version", "a raise of the version was refused, and the log says \(truth)")
   }
 
-  /// The replay knows at which index each version came into force.
+  /// Checks the replicas' versions against the index at which the replay activated each version.
   func check(behaviours: [(behaviour: UInt32, index: UInt64)], foundedAt: UInt32?) {
     guard world.swarm.raiseAfter != nil else { return }
     if let foundedAt, foundedAt < world.swarm.genesisBehaviour { world.mark(.foundedLower) }

@@ -1,23 +1,25 @@
-// Checker+Fence: the voters' agreement on states, and what a replica with a wrong one may still do.
+// Checker+Fence: checks the voters' agreement on state hashes, and the fencing of diverged
+// replicas.
 //
-// Counted anew from the reports in the committed log.
-// Not here: equal hashes of sound replicas (Checker+Answers).
+// Agreement is recomputed independently from the hash reports in the committed log.
+// Not here: comparing the hashes of healthy replicas (Checker+Answers).
 
 import Raft
 import Replica
 
 extension Checker {
-  /// What a voter told of its state.
+  /// A voter's report of its state hash.
   struct Report {
     var hash: UInt128
-    /// The entry that says so.
+    /// The index of the entry that contains the report.
     var entry: UInt64
-    /// It came after many later points: the replicas may not count it any more.
+    /// Whether the report arrived after so many later comparison points that replicas may ignore
+    /// it.
     var isLate: Bool
   }
 
-  /// A replica whose state was changed hands out rows. From the entry on by which a majority has
-  /// called it wrong, it must not.
+  /// Checks that a corrupted replica publishes no rows after the entry at which a majority outvoted
+  /// its hash.
   func judge(_ applied: AppliedBatch, _ node: SimNode) {
     node.harm.wrongHashes[applied.lastIndex] = applied.stateHash
     countReports(upTo: applied.lastIndex)
@@ -30,8 +32,8 @@ extension Checker {
     }
   }
 
-  /// Whether the state that a fence speaks of differed from that of the sound replicas at its index.
-  /// It may be right again since: what changed it can have passed by itself.
+  /// Returns whether a fenced node's state really differed from the healthy replicas at the fence's
+  /// index. The corruption may have been transient, so the state can be correct again by now.
   func wasWrong(_ node: SimNode) -> Bool {
     guard let fence = node.boot?.coordinator.fence, let truth = hashes[fence.index] else {
       return node.harm.isWrong
@@ -39,9 +41,12 @@ extension Checker {
     return fence.own != truth
   }
 
-  /// Who contradicts a node's state by what that node has applied, and where: a voter whose state is still the one that
-  /// it spoke of told another hash at the newest point at which both told one, no majority has agreed since, and no
-  /// more voices are for the node than against it. Such a state must not be sent.
+  /// Returns a voter that contradicts this node's state, and the comparison point, based on the
+  /// entries that the node has applied. A contradicted state must not be sent to a peer.
+  ///
+  /// A voter contradicts the node if it reported a different hash at their latest common point and
+  /// still has that state, no majority has agreed since, and the node's hash has no more votes than
+  /// the voter's.
   func contradiction(of node: SimNode) -> (by: NodeID, at: UInt64)? {
     guard let boot = node.boot else { return nil }
     let applied = boot.coordinator.appliedIndex
@@ -68,7 +73,8 @@ extension Checker {
     return nil
   }
 
-  /// Whether what a node told of its state counts: it votes, and no damage or snapshot came between.
+  /// Returns whether a node's reports count: it is a voter, and its state has not been corrupted or
+  /// replaced by a snapshot since.
   private func isSpeaking(_ node: SimNode, _ applied: UInt64) -> Bool {
     guard committedConfiguration?.isVoter(node.id) ?? false, node.storeDamage == nil,
       !node.harm.isWrong,
@@ -80,7 +86,7 @@ extension Checker {
     }
   }
 
-  /// Reads the reports in committed entries up to `index` that nobody has read yet.
+  /// Counts the hash reports in unprocessed committed entries up to `index`.
   private func countReports(upTo index: UInt64) {
     while reportsRead < min(index, UInt64(canonical.count)) {
       reportsRead += 1
@@ -102,7 +108,7 @@ extension Checker {
     reports[report.index, default: [:]][report.node] = Report(
       hash: report.hash, entry: index, isLate: later >= HashAgreement.pointsMax)
     let equal = reports[report.index]?.values.count { $0.hash == report.hash } ?? 0
-    // Where members change nobody counts fewer than a majority of the most voters there can be.
+    // If membership can change, require a majority of the largest possible set of voters.
     if equal * 2 > (world.swarm.spares > 0 ? Configuration.votersMax : world.nodes.count) {
       agreements.append((point: report.index, hash: report.hash, decided: index))
     }

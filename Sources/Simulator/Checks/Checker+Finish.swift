@@ -1,14 +1,14 @@
-// Checker+Finish: after the world has healed: liveness, equal states, and every answer against a
-// replay of the log.
+// Checker+Finish: the final checks after all faults are healed: liveness, state convergence, and
+// every response against a replay of the log.
 //
-// Not here: what must hold at every step (Checker).
+// Not here: checks that run at every step (Checker).
 
 import Raft
 import Replica
 import Schema
 
 extension World {
-  /// Too many voters are gone for good: the rest has to stand still.
+  /// Whether so many voters are permanently lost that the cluster must halt.
   var mustHalt: Bool {
     let voters = checker.committedConfiguration?.voters ?? members
     let gone = voters.count { voter in
@@ -18,8 +18,8 @@ extension World {
     return gone * 2 >= voters.count
   }
 
-  /// The machines of the members, without those that wait for an operator: whose disk was lost, and
-  /// two or more at once whose votes are unreadable (docs/decisions/0006).
+  /// Returns the members that are expected to recover without an operator. Excludes nodes that lost
+  /// their disk, and nodes with unreadable votes if there are two or more (docs/decisions/0006).
   func rest(of configuration: Configuration) -> [SimNode] {
     let all = configuration.members.compactMap { node($0.id) }
       .filter { $0.refusal == nil && !$0.harm.isLost }
@@ -29,7 +29,7 @@ extension World {
     return all.filter { node in !unreadable.contains { $0 === node } }
   }
 
-  /// Whether nothing is left to be done.
+  /// Whether the cluster has converged and has no work left.
   var isQuiet: Bool {
     guard let leader, let boot = leader.boot, let present = boot.coordinator.configuration,
       clients.allSatisfy({ $0.operation == nil }), !present.isJoint, mayRest(at: present, boot),
@@ -44,8 +44,8 @@ extension World {
     return true
   }
 
-  /// While the world heals operators let the replicas compare their states, if one may be wrong. If
-  /// too few voters have a state to tell which one is, the operators do.
+  /// Simulates operators during healing. They request a state comparison if a replica may have
+  /// diverged, and decide themselves if too few voters have a state to settle it.
   func tendHealing() {
     guard phase == .healing else { return }
     queue.add(time + 1_000_000, .sample)
@@ -57,15 +57,15 @@ extension World {
     wantTurn(leader, boot)
   }
 
-  /// Operators look into states that may be wrong, or only into those that the voters' hashes leave
-  /// undecided for long, and take the wrong ones away.
+  /// Simulates operators who find diverged states and discard them. With `disputed`, they look only
+  /// at disputes that the voters' hashes have left unresolved for a long time.
   func judgeStates(disputed: Bool) {
-    // Who lags may not know yet that a majority has agreed since.
+    // A lagging node may not know yet that a majority has since agreed.
     let agreed = nodes.compactMap { $0.boot?.coordinator.agreedIndex }.max() ?? 0
     let disputes = nodes.compactMap { $0.boot?.coordinator.dispute }.filter { $0.index > agreed }
     for node in nodes where node.storeDamage == nil {
       guard let boot = node.boot, boot.coordinator.fence == nil else { continue }
-      // A state that is right again may have been wrong there.
+      // A state that is correct now may still have been wrong at the disputed point.
       let isContradicted = disputes.contains { point in
         guard let truth = checker.hashes[point.index] else { return false }
         return point.votes.contains { $0.node == node.id && $0.hash != truth }
@@ -85,7 +85,8 @@ extension World {
     }
   }
 
-  /// Whether another node has a right state, from which some log goes on: nobody throws the last one away.
+  /// Returns whether another node has a correct state from which some log continues. Operators
+  /// never discard the last such state.
   private func isReplaceable(_ node: SimNode) -> Bool {
     let starts = nodes.compactMap { $0.boot?.coordinator.logStart.index.value }
     return nodes.contains { other in
@@ -94,7 +95,7 @@ extension World {
     }
   }
 
-  /// A node found its own state wrong.
+  /// Checks that a node that fenced itself really had diverged.
   func fenced(_ node: SimNode, _ reason: String) {
     mark(.fenced)
     trace("\(node.id) is fenced: \(reason)")
@@ -119,7 +120,7 @@ extension Checker {
     }
   }
 
-  /// What was not done in time, in a few words.
+  /// Describes the unfinished work, for a liveness failure message.
   func stuck() -> String {
     let waiting = world.clients.filter { $0.operation != nil }.map(\.position)
     let states = world.nodes.map { node -> String in
@@ -157,11 +158,11 @@ extension Checker {
     for broken in oracle.exchange.checkInvariants() { fail("ledger", "replay: \(broken)") }
     for problem in oracle.problems { fail("replay", problem) }
     if oracle.geneses != 1 { fail("replay", "the log holds \(oracle.geneses) genesis marks") }
-    // Those of the genesis have no client.
+    // Ignore genesis requests, which have no client.
     if oracle.executed.keys.contains(where: { $0.words.2 == 7 && submissions[$0] == nil }) {
       fail("replay", "the log holds a request that nobody asked")
     }
-    // The earliest difference first: the later ones follow from it.
+    // Check in log order, because the first mismatch causes the later ones.
     let byIndex = world.operations.enumerated().sorted {
       ($0.element.index, $0.offset) < ($1.element.index, $1.offset)
     }

@@ -1,15 +1,14 @@
-// Checker+Members: configurations: one change at a time, overlapping quorums, and who may be
-// refused; and snapshots.
+// Checker+Members: checks membership changes (one at a time, with overlapping quorums), handshake
+// rejections and snapshots.
 //
-// Written naively: quorums are counted over all subsets of the voters.
-// Not here: what operators do (World+Members).
+// The checks are deliberately naive: quorum overlap is tested over all subsets of the voters.
+// Not here: simulated operators (World+Members).
 
 import Raft
 import Replica
 
 extension Checker {
-  /// A node is about to store entries; configurations among them that nobody made before are
-  /// judged.
+  /// Validates any new configurations among the entries that a node is about to store.
   func see(configurations write: LogWrite, _ node: SimNode, _ boot: Boot) {
     for entry in write.entries where entry.kind == .configuration {
       guard configurations[entry.id] == nil else { continue }
@@ -28,7 +27,7 @@ extension Checker {
     if made.voters.isEmpty || made.learners.contains(where: { voters.contains($0.id) }) {
       fail("members", "the configuration \(entry.id) has no voter, or one that is a learner too")
     }
-    // Its maker's last one before it.
+    // Find the previous configuration in the log of the node that created this one.
     let before = configurations.keys.filter { id in
       id.index < entry.index
         && (boot.coordinator.term(at: id.index.value) ?? node.shadow.item(id.index.value)?.term)
@@ -47,7 +46,7 @@ extension Checker {
     }
   }
 
-  /// Whether each quorum of one meets each quorum of the other.
+  /// Returns whether every quorum of `a` intersects every quorum of `b`.
   private static func overlap(_ a: Configuration, _ b: Configuration) -> Bool {
     let all = Array(Set((a.voters + a.outgoing + b.voters + b.outgoing).map(\.id))).sorted()
     func isQuorum(_ bits: Int, _ configuration: Configuration) -> Bool {
@@ -62,13 +61,13 @@ extension Checker {
     return (0...full).allSatisfy { !(isQuorum($0, a) && isQuorum(full & ~$0, b)) }
   }
 
-  /// A node is refused only by one whose configuration does not name it.
+  /// Checks that a node rejects a peer only if its configuration does not include that peer.
   func refused(_ a: SimNode, _ first: HandshakeResult, _ b: SimNode, _ second: HandshakeResult) {
     refused(by: a, b, first)
     refused(by: b, a, second)
   }
 
-  /// A disk that was put back to an older copy is let in by nobody who has heard that it was older.
+  /// Checks that no node accepts a rolled-back peer whose later state it has seen.
   func accepted(_ a: SimNode, _ b: SimNode) {
     for (node, peer) in [(a, b), (b, a)] where peer.harm.outdatedFor.contains(node.position) {
       fail("greeting", "node \(node.id) lets in node \(peer.id), whose disk is an older copy")
@@ -86,7 +85,7 @@ extension Checker {
     if configuration.incarnation(of: b.id) == b.incarnation {
       fail("greeting", "node \(a.id) refuses node \(b.id), which it knows: \(reason)")
     }
-    // One that was added since may be the only one who can bring it up.
+    // A lagging node must accept a newer member, which may be the only one able to catch it up.
     if let newer = b.boot?.coordinator.configuration, b.id > configuration.highestID,
       newer.incarnation(of: b.id) == b.incarnation, newer.incarnation(of: a.id) == a.incarnation
     {
@@ -109,8 +108,8 @@ extension Checker {
     }
   }
 
-  /// A log begins after what an installed or stored state covers: all of that is committed, and
-  /// what stood there goes unless the log held that very entry.
+  /// Handles a log reset to an installed or stored state. Checks that the state is committed, and
+  /// replaces the shadow log unless it already contains that entry.
   func rebased(_ node: SimNode, to id: EntryID) {
     guard !node.shadow.holds(id) else { return }
     world.mark(.logReset)
@@ -125,7 +124,7 @@ extension Checker {
     }
   }
 
-  /// The committed log up to an entry; `nil` if that is not committed.
+  /// Returns the committed log up to `id`, or `nil` if that entry is not committed.
   func committedItems(upTo id: EntryID) -> [ShadowLog.Item]? {
     guard id.index.value <= canonical.count else { return nil }
     var items: [ShadowLog.Item] = []

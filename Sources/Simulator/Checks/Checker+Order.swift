@@ -1,12 +1,13 @@
-// Checker+Order: writes that were submitted at one node take effect in that order.
+// Checker+Order: checks that writes submitted at one node take effect in submission order.
 //
-// Invariant: only requests that were submitted once are compared; another submission may have been
-// faster. Raises of the version are left out: what one leader refused, without being heard, the next may take.
-// Not here: order between operations that do not overlap (Checker+Answers).
+// Invariant: only requests submitted exactly once are compared, because a retry may overtake the
+// original. Version raises are excluded: if one leader's rejection is lost, the next leader may
+// accept the request.
+// Not here: the order of operations that do not overlap (Checker+Answers).
 
 import Schema
 
-/// A node in one of its boots.
+/// Identifies one boot of one node.
 struct Submitter: Hashable {
   var position: Int
   var boot: Int

@@ -1,8 +1,8 @@
-// Checker: what must hold after every step, however bad the weather.
+// Checker: the invariants that must hold after every step, whatever faults occur.
 //
-// It knows what each disk holds durably (SimNode.shadow), which entries were ever made, and what is
-// committed; all of it naively, and none of it from the code under test.
-// Not here: answers and reads (Checker+Answers), the end of a run (Checker+Finish).
+// The checker tracks each disk's durable contents (SimNode.shadow), every entry ever created, and
+// the committed log. Its bookkeeping is deliberately naive and independent of the code under test.
+// Not here: responses and reads (Checker+Answers), end-of-run checks (Checker+Finish).
 
 import Raft
 import Replica
@@ -11,59 +11,58 @@ import Storage
 import Wire
 
 package final class Checker {
-  unowned var world: World!  // set by the world that owns this, before its first step
+  unowned var world: World!  // set by the owning world before its first step
   private(set) var failure: SeedReport.Failure?
 
-  /// An entry as it was first made.
+  /// An entry as it was first written.
   struct Known {
     var sum: UInt32
     var parentTerm: UInt64
     var entry: Entry
   }
 
-  /// By term and index.
+  /// Every entry ever written, by term and index.
   var known: [EntryID: Known] = [:]
-  /// Committed entries from index 1 on: their terms, and the term in which each was first called
-  /// committed.
+  /// For each committed entry from index 1: its term, and the term in which it was first committed.
   var canonical: [UInt64] = []
   private var committedIn: [UInt64] = []
-  /// Every configuration that was ever made, and the one that was committed last.
+  /// Every configuration ever created, and the latest committed one.
   var configurations: [EntryID: Configuration] = [:]
   private(set) var committedConfiguration: Configuration?
   private var leaders: [UInt64: Int] = [:]
-  /// Votes as messages told them, by term and voter.
+  /// The votes granted in messages, by term and voter.
   private var grants: [UInt64: NodeID] = [:]
   var hashes: [UInt64: UInt128] = [:]
-  /// By log index: the stamp and the events, as first handed out.
+  /// The timestamp and events first published for each log index.
   var events: [UInt64: (stamp: Int64, events: [Event])] = [:]
-  /// The newest log index that a client saw answered.
+  /// The highest log index in any response to a client.
   var answered: UInt64 = 0
   var replies: [UInt64: Told] = [:]
   var expired: Set<UInt64> = []
-  /// The hash of the exchange after a replay of the whole log.
+  /// The exchange's state hash after replaying the entire log.
   var replayed: UInt128?
 
-  /// The voters' reports of their state hashes, by index and voter, as far as the committed log was
-  /// read for them.
+  /// The voters' hash reports found so far in the committed log, by index and voter.
   var reports: [UInt64: [NodeID: Report]] = [:]
   var reportsRead: UInt64 = 0
-  /// Hashes that a majority has, and the entry by which that was so.
+  /// The hashes that a majority agreed on, each with the entry that completed the majority.
   var agreements: [(point: UInt64, hash: UInt128, decided: UInt64)] = []
-  /// By version: the lowest applied index at which a replica had it, and the highest at which one did not.
+  /// For each version: the lowest applied index at which a replica had it, and the highest at which
+  /// a replica did not.
   var risen: [UInt32: UInt64] = [:]
   var notRisen: [UInt32: UInt64] = [:]
-  /// The highest version that each program applied, by incarnation, when a version was first in force, and when a
-  /// configuration was committed.
+  /// The highest version that each binary supported, by incarnation, when each version took effect
+  /// and when each configuration was committed.
   var agesAtRise: [UInt32: [UInt64: UInt32]] = [:]
   var agesAtChange: [EntryID: [UInt64: UInt32]] = [:]
-  /// What was submitted at each node in each boot, in order.
+  /// The requests submitted in each boot of each node, in order.
   var submitted: [Submitter: [RequestID]] = [:]
   var submissions: [RequestID: Int] = [:]
   var raises: Set<RequestID> = []
 
   var isBroken: Bool { failure != nil }
 
-  /// The first violation counts.
+  /// Records a violation. Only the first one is kept.
   func fail(_ check: String, _ text: String) {
     guard failure == nil else { return }
     failure = SeedReport.Failure(check: check, text: text, at: world.line("violation"))
@@ -100,7 +99,7 @@ package final class Checker {
       boot.role = role
     }
     if commit != boot.commit { committed(node, boot, commit) }
-    // Members change with entries that are written in the same step.
+    // Membership only changes in a step that also writes entries.
     if boot.configuration == nil || !boot.effects.writes.isEmpty {
       boot.configuration = boot.coordinator.configuration
     }
@@ -121,19 +120,19 @@ package final class Checker {
     }
   }
 
-  /// Queues and windows have their bounds, whatever the weather.
+  /// Checks that queues and windows stay within their limits.
   func bounds(_ node: SimNode, _ boot: Boot) {
     if let broken = boot.coordinator.exceededLimit {
       fail("bounds", "at node \(node.id) \(broken)")
     }
-    // Every write is a message, a proposal, a vote or a mark of commitment of its own at most.
+    // Each queued write needs its own message, proposal, vote or commit, so the queue stays small.
     if boot.queued.count > 50_000 {
       fail("bounds", "at node \(node.id) \(boot.queued.count) writes wait for the disk")
     }
   }
 
-  /// Election safety, and leader completeness: all that was committed in earlier terms is in the
-  /// new leader's log.
+  /// Checks election safety and leader completeness: a new leader's log contains every entry
+  /// committed in earlier terms.
   private func elected(_ node: SimNode, _ boot: Boot, _ term: UInt64) {
     world.tally.leaders += 1
     if world.nodes.contains(where: {
@@ -158,8 +157,7 @@ package final class Checker {
     }
   }
 
-  /// Committed entries never change, and are durable on a quorum when they are first called
-  /// committed.
+  /// Checks that committed entries never change, and are durable on a quorum when first committed.
   private func committed(_ node: SimNode, _ boot: Boot, _ commit: UInt64) {
     if commit < boot.commit {
       fail("order", "node \(node.id) took back commit index \(boot.commit)")
@@ -201,8 +199,8 @@ package final class Checker {
     for member in configuration.members { world.node(member.id)?.wasMember = true }
   }
 
-  /// Counts, one by one, on how many disks an entry is. A leader that commits may begin the next
-  /// change of members in the same step: the configuration before the step counts as well.
+  /// Checks that an entry is durable on a quorum. A leader can commit and start the next membership
+  /// change in one step, so a quorum of the previous configuration also counts.
   private func quorum(_ node: SimNode, _ boot: Boot, _ id: EntryID) {
     guard let configuration = boot.coordinator.configuration else {
       return fail("quorum", "node \(node.id) committed \(id) without a configuration")
@@ -212,7 +210,8 @@ package final class Checker {
     fail("quorum", "node \(node.id) committed \(id), which \(lack) hold durably")
   }
 
-  /// How few voters of a half hold the entry; `nil` if a majority of each does.
+  /// Describes the shortfall if the entry is not on a majority of both the incoming and the
+  /// outgoing voters. Otherwise returns `nil`.
   private func lack(of id: EntryID, in configuration: Configuration) -> String? {
     for half in [configuration.voters, configuration.outgoing] where !half.isEmpty {
       let holders = half.count { member in
@@ -225,7 +224,7 @@ package final class Checker {
 
   // MARK: The disk
 
-  /// A leader never removes entries of its own log.
+  /// Checks that a leader never truncates its own log.
   func see(writes: [LogWrite], _ node: SimNode, _ boot: Boot) {
     for write in writes { see(configurations: write, node, boot) }
     guard boot.coordinator.role == .leader, let led = leaders[boot.coordinator.term],
@@ -239,7 +238,7 @@ package final class Checker {
     }
   }
 
-  /// A write is durable. Keeps the shadow, and holds the log against all others.
+  /// Applies a durable write to the shadow log and checks it against the other logs.
   func durable(_ write: LogWrite, _ node: SimNode) {
     if let state = write.hardState { durable(state, node) }
     if write.truncateAfter != nil { world.mark(.truncation) }
@@ -269,8 +268,8 @@ package final class Checker {
     world.mark(.truncatedDurably)
     let end = min(node.shadow.items.count, canonical.count)
     if Int(after) < end {
-      // A node that was away may still obey a leader of an earlier term, and drop what a later one
-      // committed without it.
+      // A node that was offline may still follow a leader of an earlier term, and drop entries that
+      // a later leader committed without it.
       let term = node.shadow.hardState.term.value
       for index in Int(after)..<end
       where node.shadow.items[index].term == canonical[index] && committedIn[index] <= term {
@@ -283,7 +282,8 @@ package final class Checker {
     node.shadow.items.removeLast(node.shadow.items.count - Int(after))
   }
 
-  /// Log matching: equal term and index mean equal contents and an equal entry before.
+  /// Checks log matching: entries with the same term and index have the same contents and
+  /// predecessor.
   private func join(_ entry: Entry, _ node: SimNode) {
     let last = node.shadow.last
     guard entry.index == last.index.next, entry.term >= last.term else {
@@ -302,14 +302,15 @@ package final class Checker {
 
   func died(_ node: SimNode, inFlight: [LogWrite]) { node.inFlight = inFlight }
 
-  /// What a log says after a crash: all that was durable, and the beginning of what was under way.
-  /// A write that does not fit into one segment is several groups; the first may survive alone.
+  /// Checks a log recovered after a crash. It must contain all durable writes plus a prefix of the
+  /// in-flight ones. A write that spans segments has several groups, and the first may survive
+  /// alone.
   func recovered(_ node: SimNode, _ log: RecoveredLog) {
     if !agrees(node.shadow, log) {
       let before = node.shadow
       for piece in node.inFlight.flatMap(Self.pieces) where !agrees(node.shadow, log) {
-        // Blocks of a torn group, and the head of a new segment, tell the newest term and vote, so
-        // that these can outlive the entries of their write; nobody was told of either.
+        // A torn group or a new segment head can preserve a write's term and vote without its
+        // entries. This is safe because neither was acknowledged.
         if node.shadow.last == log.last, Self.holds(node.inFlight, log.hardState) {
           durable(log.hardState, node)
         } else {
@@ -337,7 +338,7 @@ package final class Checker {
     }
   }
 
-  /// A write as its smallest steps: its truncation and hard state first, then entry by entry.
+  /// Splits a write into its smallest steps: the truncation and hard state, then each entry.
   private static func pieces(_ write: LogWrite) -> [LogWrite] {
     var head = write
     head.entries = []
@@ -345,8 +346,9 @@ package final class Checker {
       + write.entries.map { LogWrite(sequence: write.sequence, entries: [$0]) }
   }
 
-  /// The lowest last entry that the log can have had before its damage: some beginning of what was under way was there,
-  /// and may have replaced entries by those of an earlier term.
+  /// Returns the lowest last entry that the log can have had before it was corrupted. Any prefix of
+  /// the in-flight writes may have been applied, and may have replaced entries with ones from an
+  /// earlier term.
   private static func lowestEnd(_ durable: ShadowLog, _ inFlight: [LogWrite]) -> EntryID {
     var log = durable
     var lowest = log.last
@@ -355,7 +357,7 @@ package final class Checker {
         log.items.removeLast(log.items.count - Int(after.value))
       }
       let items = write.entries.map { ShadowLog.Item(term: $0.term.value, sum: 0) }
-      // The first entry comes with the truncation, in one group.
+      // The first entry is written in the same group as the truncation.
       log.items += items.prefix(1)
       lowest = min(lowest, log.last)
       log.items += items.dropFirst()
@@ -363,13 +365,13 @@ package final class Checker {
     return lowest
   }
 
-  /// Whether one of the writes sets this term and vote.
+  /// Returns whether any of the writes sets this term and vote.
   private static func holds(_ writes: [LogWrite], _ state: HardState) -> Bool {
     writes.contains { $0.hardState?.term == state.term && $0.hardState?.vote == state.vote }
   }
 
-  /// A damaged log: what is left is a beginning of what was there, and the claim covers all that is
-  /// missing.
+  /// Checks a repaired log: it must be a prefix of the original, and its claim must cover
+  /// everything that is missing.
   func repaired(_ node: SimNode, _ log: RecoveredLog) {
     if !node.harm.wasDamaged {
       fail("recovery", "the log of node \(node.id) is called damaged, and was not")
@@ -390,14 +392,14 @@ package final class Checker {
     {
       fail("recovery", "node \(node.id) lost its vote of term \(state.term) and does not say so")
     }
-    // A term or vote that was under way can be there without its entries.
+    // An in-flight term or vote can survive without its entries.
     if !log.voteUnreadable, log.hardState.term > state.term,
       Self.holds(node.inFlight, log.hardState)
     {
       durable(log.hardState, node)
     }
-    // What was under way is there if the log ends in it: before the damage it was whole. (A log that
-    // ends in none of it may be an earlier one, of entries that were replaced.)
+    // If the log ends in an in-flight write, that write was complete before the corruption.
+    // Otherwise the log may be an older version, with entries that were later replaced.
     if let last = node.inFlight.lastIndex(where: { $0.entries.contains { $0.id == log.last } }) {
       for write in node.inFlight[...last] { durable(write, node) }
     }
@@ -410,7 +412,7 @@ package final class Checker {
     }
   }
 
-  /// A log that begins after its damage lacks nothing but what the state covers.
+  /// Checks that a log whose corrupt prefix was discarded lacks only entries that the state covers.
   func forgiven(_ node: SimNode, _ log: RecoveredLog) {
     if !node.harm.wasDamaged {
       fail("recovery", "the log of node \(node.id) is called damaged, and was not")
@@ -421,9 +423,9 @@ package final class Checker {
     if node.lost.isEmpty { node.harm.isDamaged = false }
   }
 
-  /// What a repaired log holds: whole groups up to the damage. If a later one had truncated, that
-  /// is an earlier state of the log, with entries that were replaced since; all of it must be
-  /// entries that were made.
+  /// Rebuilds the shadow from a repaired log, which holds the intact groups before the corruption.
+  /// If a lost group contained a truncation, replaced entries reappear. Checks that every entry was
+  /// really written at some time.
   func reset(_ node: SimNode, to log: RecoveredLog) {
     var shadow = ShadowLog()
     shadow.hardState = node.shadow.hardState
@@ -471,7 +473,7 @@ package final class Checker {
 
   // MARK: Messages
 
-  /// Durable before it is told: votes, campaigns, acknowledgements.
+  /// Checks that votes, candidacies and acknowledgements are durable before they are sent.
   func see(_ message: PeerMessage, from node: SimNode) {
     guard case .raft(let raft) = message.body else { return }
     world.mix(raft.term.value &* 31 &+ UInt64(node.position))

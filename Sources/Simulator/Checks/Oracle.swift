@@ -1,9 +1,9 @@
-// Oracle: replays the committed log with an exchange and a duplicate map of its own: each request
-// takes effect once.
+// Oracle: replays the committed log on its own exchange with its own duplicate detection, so that
+// each request takes effect once.
 //
-// Written against the promises, not the StateMachine: first occurrence of a request id in log order
-// counts; its times are judged by the entry's stamp.
-// Not here: how the log came about.
+// It implements the specification independently of StateMachine: the first occurrence of a request
+// ID in the log wins, and its time window is checked against the entry's timestamp.
+// Not here: how the log was produced.
 
 import Engine
 import Raft
@@ -15,9 +15,9 @@ struct Oracle: ~Copyable {
   private(set) var exchange = Exchange()
   private(set) var executed: [RequestID: Checker.Told] = [:]
   private(set) var problems: [String] = []
-  /// Each version above the first, and the index at which it came into force.
+  /// Each behaviour version after the first, with the index at which it took effect.
   private(set) var behaviours: [(behaviour: UInt32, index: UInt64)] = []
-  /// The version that the genesis left.
+  /// The behaviour version set by the genesis.
   private(set) var foundedAt: UInt32?
   private(set) var geneses = 0
   private var stamp: Int64 = 0
@@ -63,7 +63,7 @@ struct Oracle: ~Copyable {
     return reply
   }
 
-  /// The hash of the exchange's rows.
+  /// Returns the state hash of the exchange's rows.
   mutating func hash() -> UInt128 {
     var rows = RowBatch()
     exchange.collectRows(into: &rows)

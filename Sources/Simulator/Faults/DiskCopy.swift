@@ -1,13 +1,14 @@
-// DiskCopy: a machine whose disk is put back to an older copy: a volume restored from a backup.
+// DiskCopy: simulates rolling a node's disk back to an older copy, as when a volume is restored
+// from a backup.
 //
-// It has forgotten votes and entries that it acknowledged, and does not know it. The others do: they have heard that
-// it was older (Replica.Directories), and must keep it out until it is replaced.
-// Not here: when (World+Faults).
+// The node has unknowingly lost votes and acknowledged entries. Its peers remember a later age of
+// its directory (Replica.Directories), and must reject it until it is replaced.
+// Not here: when the fault occurs (World+Faults).
 
 import Raft
 import Replica
 
-/// Everything that one machine holds durably, and what the checker knows of it.
+/// A copy of one node's durable data and of the checker's records for it.
 struct DiskCopy {
   private let disk: SimDisk
   private let store: SimStore
@@ -21,7 +22,7 @@ struct DiskCopy {
   private let highestTerm: UInt64
   let incarnation: UInt64
 
-  /// Of what is durable now, whether the machine runs or not.
+  /// Copies the node's durable data, whether or not the node is running.
   init(of node: SimNode) {
     disk = node.disk.copy()
     store = node.store.copy()
@@ -31,7 +32,8 @@ struct DiskCopy {
     incarnation = node.incarnation
   }
 
-  /// Whether the disk was in use since, as others have heard.
+  /// Returns whether `boot`, as seen by peers, shows that the disk was used after this copy was
+  /// taken.
   func isOutdated(by boot: DirectoryBoot) -> Bool { !history.holds(boot) || history.age < boot.age }
 
   func restore(to node: SimNode) {
@@ -46,7 +48,7 @@ struct DiskCopy {
 }
 
 extension World {
-  /// Copies a machine's disk while it runs, and puts the copy back some time later.
+  /// Copies a running node's disk and schedules a rollback to that copy.
   func keepCopy(of node: SimNode) -> Bool {
     guard node.boot != nil, isMember(node), !node.isUnsound, !checker.canonical.isEmpty else {
       return false
@@ -66,8 +68,8 @@ extension World {
     wantTurn(node, boot)
   }
 
-  /// As for a lost disk: of two voters whose states differ none may go. And all others have heard how old it is: who
-  /// has not would take it for a member like any other.
+  /// Rolls the disk back if the cluster can survive it. As for a lost disk, there must be no open
+  /// state dispute. Every peer must also know the disk's current age, or it would accept the node.
   private func restoreCopy(of node: SimNode) {
     guard phase == .active, let copy = node.backup, copy.incarnation == node.incarnation,
       isMember(node), !node.isUnsound, mayDamage(node),
@@ -80,12 +82,12 @@ extension World {
     kill(node, .power, why: "its disk is put back to an older copy")
     node.lost.append((node.shadow, node.incarnation))
     copy.restore(to: node)
-    // It may have run for hours where nobody heard it.
+    // The restored node may have run in isolation for hours.
     if chance.chance(50) {
       node.history.start(nonce: chance.next())
       node.history.grow(to: node.history.age + UInt64(chance.below(10)))
     }
-    // It has forgotten what it heard of others as well.
+    // The node has also forgotten its peers' later boots.
     for other in others { other.harm.outdatedFor.remove(node.position) }
     node.harm.outdatedFor = Set(others.map(\.position))
     node.harm.isPutBack = true

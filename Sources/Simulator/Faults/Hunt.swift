@@ -1,26 +1,27 @@
-// Hunt: faults that watch what the cluster does and strike at the worst moment.
+// Hunt: faults that observe the cluster and strike at the worst moment.
 //
-// Uniform chance almost never makes the histories of the famous bugs (the paper's figure 8 was not
-// found in 400 random seeds): a leader has to die just after its entry reached one follower,
-// several times in a row.
-// Not here: when a hunt begins (World+Faults).
+// Uniformly random faults almost never reproduce the classic Raft bugs: 400 random seeds did not
+// find figure 8 of the Raft paper. It needs several leaders in a row to die just after their entry
+// reaches one follower.
+// Not here: when such a fault starts (World+Faults).
 
 import Raft
 import Replica
 
-/// What is hunted at the moment.
+/// The state of the active targeted fault.
 struct Hunt {
   enum Mode {
     case off
-    /// The leader's entries reach one follower only; once that has acknowledged, the leader dies.
+    /// The leader's entries reach only one follower, and the leader dies once that follower
+    /// acknowledges.
     case afterOne(favored: Int)
-    /// Every leader may send a few entries, and dies.
+    /// Each leader dies after sending a few appends.
     case shortReigns
   }
 
   var mode = Mode.off
   var until: Int64 = 0
-  /// What the present leader may still send.
+  /// The number of appends that the current leader may still send.
   var budget = 0
   var term: UInt64 = 0
   var victim: Int?
@@ -29,7 +30,7 @@ struct Hunt {
 }
 
 extension World {
-  /// Whether the hunt takes this message away.
+  /// Returns whether the targeted fault drops this message.
   func hunts(_ message: PeerMessage, _ node: SimNode, _ peer: SimNode) -> Bool {
     guard time < hunt.until else {
       hunt.mode = .off
@@ -56,7 +57,7 @@ extension World {
     }
   }
 
-  /// Notices the acknowledgement that a hunt waits for.
+  /// Triggers the fault if this message is the acknowledgement that it is waiting for.
   func noteDelivery(_ message: PeerMessage, _ from: SimNode, _ to: SimNode) {
     guard case .afterOne(let favored) = hunt.mode, from.position == favored, time < hunt.until,
       case .raft(let raft) = message.body, case .appendResponse(.accepted) = raft.body
@@ -64,7 +65,7 @@ extension World {
     doom(to)
   }
 
-  /// The machine dies, or is cut off, as soon as it has finished what it does.
+  /// Kills or isolates the node shortly after its current step.
   private func doom(_ node: SimNode) {
     guard hunt.victim == nil else { return }
     hunt.victim = node.position

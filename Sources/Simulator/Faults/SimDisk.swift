@@ -1,21 +1,19 @@
-// SimDisk: a disk in memory that is fast and knows what a power loss takes away.
+// SimDisk: a fast in-memory disk that models data loss on power failure.
 //
-// Model, after what Linux file systems do at their worst (as FaultDisk of the tests, but by undo
-// lists, so that a sync costs nothing):
-//   * written 512-byte sectors are durable after the file's sync; names after their directory's
-//     sync
-//   * at a power loss each sector and each name change that is not durable survives or not, one by
-//     one
-//   * after a failed sync the cache shows the bytes, a later sync saves nothing, dropping the cache
-//     shows the device
-// Not here: how long anything takes (SimNode).
+// It models the worst case of Linux file systems, like FaultDisk in the tests, but uses undo lists
+// so that a sync is free:
+//   * a 512-byte sector is durable after its file is synced; a name, after its directory is synced
+//   * on power loss, each unsynced sector and name change independently survives or is lost
+//   * after a failed sync the data is only in the cache: a later sync does not save it, and
+//     dropping the cache reveals what is on the device
+// Not here: latency (SimNode).
 
 import Glibc
 import Storage
 import Wire
 
-/// One machine's disk. Used by one thread.
-final class SimDisk: Disk, @unchecked Sendable {  // a simulation is one thread
+/// One node's disk. Not thread-safe.
+final class SimDisk: Disk, @unchecked Sendable {  // a simulation is single-threaded
   static let sectorBytes = 512
 
   private enum NameChange {
@@ -30,24 +28,24 @@ final class SimDisk: Disk, @unchecked Sendable {  // a simulation is one thread
   private var pending: [NameChange] = []
   private var directories: Set<String> = []
 
-  /// Changing calls that still work; then the machine is off.
+  /// The number of mutating calls that succeed before the power fails.
   var stopAfter: Int?
   private(set) var isStopped = false
   var failsNextSync = false
   var failsNextWrite = false
-  /// No room for new files.
+  /// If set, creating a file fails with ENOSPC.
   var isFull = false
-  /// The next write goes to another block of its file.
+  /// If set, the next write lands on the wrong block of its file.
   var misdirects: SeededRandom?
 
-  /// A fault is drawn that strikes with the next write.
+  /// Whether a fault is pending for the next write or sync.
   var isArmed: Bool { failsNextSync || failsNextWrite || misdirects != nil }
 
   init() {}
 
-  // MARK: Accidents
+  // MARK: Faults
 
-  /// The power fails: what was not synced is lost, or not, sector by sector.
+  /// Simulates a power loss. Each unsynced sector survives or is lost at random.
   func losePower(_ random: inout SeededRandom) {
     names = durableNames
     for change in pending where random.chance(50) { Self.apply(change, to: &names) }
@@ -57,7 +55,7 @@ final class SimDisk: Disk, @unchecked Sendable {  // a simulation is one thread
     repair()
   }
 
-  /// The process dies; the machine goes on, and so does its cache.
+  /// Simulates a process crash. The page cache survives.
   func loseProcess() { repair() }
 
   private func repair() {
@@ -68,7 +66,7 @@ final class SimDisk: Disk, @unchecked Sendable {  // a simulation is one thread
     misdirects = nil
   }
 
-  /// An independent copy of what is durable.
+  /// Returns an independent copy of the durable contents.
   func copy() -> SimDisk {
     let other = SimDisk()
     for (name, content) in durableNames { other.names[name] = content.durableCopy() }
@@ -77,10 +75,10 @@ final class SimDisk: Disk, @unchecked Sendable {  // a simulation is one thread
     return other
   }
 
-  /// Paths of files whose names end in `suffix`, sorted.
+  /// Returns the sorted paths that end in `suffix`.
   func paths(_ suffix: String) -> [String] { names.keys.filter { $0.hasSuffix(suffix) }.sorted() }
 
-  /// Flips one bit of a block that is in use. `nil` if there is none.
+  /// Flips one bit in a used log block. Returns its location, or `nil` if no used block was found.
   func rot(_ random: inout SeededRandom) -> String? {
     let files = paths(".segment")
     guard !files.isEmpty else { return nil }
@@ -175,7 +173,7 @@ final class SimDisk: Disk, @unchecked Sendable {  // a simulation is one thread
 
 final class SimLock: DiskLock, Sendable {}
 
-/// A file's bytes, and how to take back what is not durable.
+/// A file's bytes, with undo records for its unsynced writes.
 final class SimFileContent {
   struct Undo {
     var offset: Int
@@ -185,10 +183,10 @@ final class SimFileContent {
   }
 
   private(set) var bytes: [UInt8] = []
-  /// From here on all bytes are zero: a new segment's are, and need not be kept to take a write back.
+  /// All bytes from this offset are zero, as in a new segment, so undo records need not store them.
   private var used = 0
   private var undo: [Undo] = []
-  /// Writes that a failed sync gave up.
+  /// The writes abandoned by a failed sync.
   private var lost: [Undo] = []
 
   func write(_ new: [UInt8], at offset: Int) {
@@ -211,13 +209,13 @@ final class SimFileContent {
     }
   }
 
-  /// Changes a byte on the device, which nobody notices.
+  /// Silently corrupts a byte on the device.
   func flip(_ byte: Int, _ bits: UInt8) {
     bytes[byte] ^= bits
     used = max(used, byte + 1)
   }
 
-  /// Writes zeros after the end.
+  /// Extends the file with zeros.
   func extend(to count: Int) {
     let size = bytes.count
     guard count > size else { return }
@@ -236,7 +234,7 @@ final class SimFileContent {
     undo.removeAll()
   }
 
-  /// Shows what the device holds.
+  /// Drops the cache, which reveals the writes lost to a failed sync.
   func forgetCached(_ random: inout SeededRandom) {
     for change in lost.reversed() { take(back: change, &random) }
     lost.removeAll()
@@ -257,7 +255,7 @@ final class SimFileContent {
   }
 
   private func take(back change: Undo, _ random: inout SeededRandom) {
-    // All, nothing, or a part: all three are common.
+    // Make all three outcomes common: the write is kept, lost or torn.
     take(back: change, keep: random.pick([0, 0, 50, 90, 100]), &random)
   }
 
@@ -283,7 +281,7 @@ final class SimFileContent {
 }
 
 /// An open file of a `SimDisk`.
-final class SimFile: DiskFile, @unchecked Sendable {  // a simulation is one thread
+final class SimFile: DiskFile, @unchecked Sendable {  // a simulation is single-threaded
   let path: String
   private let content: SimFileContent
   private let disk: SimDisk
@@ -321,7 +319,8 @@ final class SimFile: DiskFile, @unchecked Sendable {  // a simulation is one thr
     content.extend(to: count)
   }
 
-  /// Fails as drawn. If the power fails in the middle, `half` of what is written is in the cache.
+  /// Applies any pending write fault. If the power fails mid-write, calls `half` to put half of the
+  /// data in the cache.
   private func begin(_ offset: Int, half: () -> Void) throws(StorageError) {
     if disk.stopAfter == 0, !disk.isStopped { half() }
     try disk.change(path)

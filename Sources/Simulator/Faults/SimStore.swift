@@ -1,25 +1,25 @@
-// SimStore: the model of the state store: rows in memory that survive a crash only up to the last
-// flush.
+// SimStore: models the state store as in-memory rows that are guaranteed to survive a crash only up
+// to the last flush.
 //
-// The real store has one column family and no write-ahead log: batches are lost from the newest on,
-// never one in the middle. `StateStoreTests` checks that MemoryStore, which holds the rows, and the
-// real store answer alike.
-// Not here: when it is flushed (SimNode).
+// The real store has one column family and no write-ahead log, so a crash loses the newest batches
+// and never one in the middle. The rows are kept in a MemoryStore, which `StateStoreTests` checks
+// against the real store.
+// Not here: when the store is flushed (SimNode).
 
 import Storage
 import Wire
 
-/// What one node has stored.
+/// One node's state store.
 struct SimStore {
   /// Durable rows.
   private(set) var flushed = MemoryStore()
-  /// Batches that a crash may take, oldest first, with the log index of each.
+  /// The batches that a crash may lose, oldest first, each with its log index.
   private var unflushed: [(rows: RowBatch, index: UInt64)] = []
   private(set) var flushedIndex: UInt64 = 0
 
   init() {}
 
-  /// A store that was installed.
+  /// Creates a store from an installed snapshot.
   init(_ rows: MemoryStore, upTo index: UInt64) {
     flushed = rows
     flushedIndex = index
@@ -29,19 +29,19 @@ struct SimStore {
 
   mutating func write(_ rows: RowBatch, upTo index: UInt64) { unflushed.append((rows, index)) }
 
-  /// Makes everything durable. Returns the index that is covered.
+  /// Makes all batches durable and returns the flushed index.
   mutating func flush() -> UInt64 {
     keep(unflushed.count)
     return flushedIndex
   }
 
-  /// The process or the power goes: the store falls back to some batch at or after the last flush.
+  /// Simulates a crash. The store reverts to a random batch at or after the last flush.
   mutating func crash(_ random: inout SeededRandom) {
     if !unflushed.isEmpty, random.chance(50) { keep(random.below(unflushed.count + 1)) }
     unflushed.removeAll()
   }
 
-  /// An independent copy of what is durable, as a checkpoint is one.
+  /// Returns an independent copy of the durable rows, like a checkpoint.
   func copy() -> SimStore {
     var other = SimStore()
     other.flushed = flushed.copy()

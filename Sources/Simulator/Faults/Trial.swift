@@ -1,33 +1,34 @@
-// Trial: one fault in otherwise good weather, and a bound on what it may cost.
+// Trial: an availability test that injects one fault into a healthy cluster and limits its impact.
 //
-// Checks of safety do not see a cluster that is right and useless. So now and then all other faults
-// wait, one gray failure strikes, and clients must be served within the bound, or the leader must
-// stay.
-// Invariant: a trial begins and ends with all machines running, and nothing else wrong meanwhile.
-// Not here: faults that may cost what they like (World+Faults).
+// Safety checks cannot detect a cluster that is correct but makes no progress. A trial suspends all
+// other faults and injects one grey failure. Depending on the failure, clients must be served
+// within a time limit or the leader must keep its role.
+// Invariant: a trial starts and ends with all nodes running, and no other fault occurs during it.
+// Not here: faults whose impact is unlimited (World+Faults).
 
 import Raft
 
-/// A trial under way.
+/// An availability trial in progress.
 struct Trial {
   enum Kind: CaseIterable {
-    /// The leader's disk takes nothing any more; its process goes on.
+    /// The leader's disk hangs while its process keeps running.
     case leaderDiskHangs
-    /// The leader hears nobody; all hear it.
+    /// The leader can send messages but not receive them.
     case leaderIsDeaf
-    /// Nobody hears the leader; it hears all.
+    /// The leader can receive messages but not send them.
     case leaderIsMute
-    /// A follower hears nobody; all hear it. The leader must stay.
+    /// A follower can send messages but not receive them. The leader must not change.
     case followerIsDeaf
-    /// Two nodes, of whom one leads, do not hear each other; all else is well.
+    /// The leader and one follower cannot reach each other. All other links work.
     case bridge
-    /// The leader hands over. The next term must be led, by another.
+    /// The leader transfers leadership. Another node must lead the next term.
     case handOver
-    /// All clocks are an hour behind the log from now on, as after they were ahead. Who asks for the time must be
-    /// served for a while.
+    /// All clocks move to an hour behind the log, as when fast clocks are corrected. Clients that
+    /// use the exchange's time must still be served.
     case clocksPutRight
 
-    /// Whether the end names who leads: then nobody may be preferred.
+    /// Whether the trial checks which node ends up leading. If so, it cannot run with leader
+    /// priorities.
     var fixesLeader: Bool { self == .followerIsDeaf || self == .handOver }
   }
 
@@ -35,18 +36,18 @@ struct Trial {
   var commit: Int
   var term: UInt64
   var position: Int
-  /// From when on clients that ask for the time must be served with it.
+  /// The time after which requests timestamped with the exchange's time must be accepted.
   var settled: Int64
 }
 
 extension World {
-  /// How long a cluster may need to serve again, in microseconds: election timeouts that are drawn
-  /// badly a few times.
+  /// The time allowed for the cluster to resume service, in microseconds. It allows for several
+  /// unlucky election timeouts.
   private var bound: Int64 {
     Int64(swarm.electionTicks) * swarm.tick * 12 + 60 * swarm.network.delay.upperBound
   }
 
-  /// Nothing is wrong: all run, nothing is blocked, slow or late.
+  /// Whether the cluster is healthy: all nodes are running, and none is blocked, slow or lagging.
   private var isCalm: Bool {
     endings.isEmpty && !hunt.isOn && network.blocked.allSatisfy { $0 == 0 }
       && network.clogged.allSatisfy { $0 <= time } && swarm.network.lossPercent == 0
@@ -63,7 +64,8 @@ extension World {
 
   private var canonicalCount: UInt64 { UInt64(checker.canonical.count) }
 
-  /// Begins a trial, if the weather is good now. Other faults wait until it is over.
+  /// Starts a trial if the cluster is healthy. Returns how long other faults must wait, or `nil` if
+  /// no trial started.
   func beginTrial() -> Int64? {
     guard isCalm, let leader, let boot = leader.boot, nodes.count > 2,
       boot.coordinator.commitIndex > 10, boot.coordinator.ready,

@@ -1,15 +1,15 @@
-// World+Faults: what goes wrong, when, and how it ends.
+// World+Faults: schedules, injects and heals faults.
 //
 // Invariants:
-//   * every fault that lasts has an ending, and healing runs all endings
-//   * the atlas: storage is damaged on a minority of the voters only, counting those that are not
-//     whole again, so that a copy of everything committed survives and every run can be healed
-// Not here: faults that watch for their moment (Hunt).
+//   * every lasting fault registers an action that ends it, and healing runs all of them
+//   * the fault budget: at most a minority of the voters has corrupt or unrepaired storage, so a
+//     copy of all committed data survives and every run can heal
+// Not here: faults that wait for a specific moment (Hunt).
 
 import Raft
 
 extension World {
-  /// Calls `body` after a while, at the latest when the world heals.
+  /// Calls `body` after `pause`, or when healing starts if that is sooner.
   func later(_ pause: Int64, _ body: @escaping () -> Void) {
     nextEnding += 1
     endings[nextEnding] = body
@@ -18,14 +18,14 @@ extension World {
 
   func beginFaults() { queue.add(time + 2_000_000, .fault) }
 
-  /// One fault of the seed's mix strikes.
+  /// Injects one fault from the seed's mix and schedules the next.
   func nextFault() {
     guard phase == .active else { return }
     retireGone()
     judgeStates(disputed: true)
     if chance.chance(swarm.trialPercent) {
       if let pause = beginTrial() { return queue.add(time + pause, .fault) }
-      // Once the weather is good.
+      // Try again later, when the cluster may be healthy.
       return queue.add(time + 2_000_000, .fault)
     }
     let kind = nextKind()
@@ -33,13 +33,15 @@ extension World {
       trace("fault: \(kind.rawValue)")
       tally.faults[kind.position] += 1
     }
-    // Later there is more and more room for the work that a seed must show; none for its kinds of fault.
+    // If the run is overdue and has too few acknowledged writes, space out the faults so that it
+    // can catch up. A shortage of fault kinds does not slow them.
     let isIdle = tally.acknowledged < Simulation.acknowledgedMin + 20
     let calm: Int64 = time > swarm.active && isIdle ? 6 * (time / swarm.active) : 1
     queue.add(time + calm * chance.among(swarm.faultPause), .fault)
   }
 
-  /// Of the seed's mix; of those that have not struck yet where a seed would show too few kinds.
+  /// Picks a fault from the seed's mix. Prefers unused kinds if the run is overdue and has seen too
+  /// few.
   private func nextKind() -> FaultKind {
     var kinds = swarm.faults
     if time > swarm.active, tally.kinds < Simulation.kindsMin {
@@ -48,7 +50,7 @@ extension World {
     return chance.pick(kinds.isEmpty ? swarm.faults : kinds)
   }
 
-  /// Everything that lasts ends; all machines run.
+  /// Ends all faults and restarts all stopped nodes.
   func heal() {
     phase = .healing
     healedAt = time
@@ -67,7 +69,7 @@ extension World {
     trace("healing")
   }
 
-  // MARK: Who
+  // MARK: Targets
 
   var leader: SimNode? {
     var best: SimNode?
@@ -117,7 +119,7 @@ extension World {
     case .crashProcess: return crash(someone(), .process)
     case .crashLeader: return crash(leader, chance.chance(50) ? .power : .process)
     case .longAbsence:
-      // The others compact their logs meanwhile.
+      // Stay down long enough for the other nodes to compact their logs.
       guard let node = someone() else { return false }
       kill(node, chance.chance(50) ? .power : .process, why: "it is away")
       restart(node, after: chance.among(4_000_000..<25_000_000))
@@ -172,7 +174,7 @@ extension World {
     }
   }
 
-  /// Changes a replica's state silently.
+  /// Silently corrupts a replica's state.
   func corrupt(_ node: SimNode, _ boot: Boot, lasting: Bool) {
     (node.harm.isWrong, node.harm.isWrongForGood) = (true, lasting)
     (node.harm.wrongAfter, node.harm.wrongSince) = (boot.coordinator.appliedIndex, time)
@@ -196,7 +198,7 @@ extension World {
   private func block(_ ways: [(Int, Int)], for length: Int64) {
     for way in ways {
       setBlocked(way.0, way.1, 1)
-      // Some connections notice.
+      // Some connections detect the failure and close.
       if chance.chance(30) { breakLink(way.0, way.1) }
     }
     later(length) { [unowned self] in
@@ -204,7 +206,7 @@ extension World {
     }
   }
 
-  /// Both ends see their connection closed.
+  /// Closes a connection and notifies both ends.
   private func breakLink(_ a: Int, _ b: Int) {
     guard network.linked[pair(a, b)] else { return }
     network.linked[pair(a, b)] = false
@@ -223,8 +225,8 @@ extension World {
     block(ways, for: length)
   }
 
-  /// The leader is cut off and does not notice; its peers do, at once, and elect another. Meanwhile
-  /// clients ask it.
+  /// Isolates the leader without its knowledge. Its peers notice at once and elect another, while
+  /// clients keep sending it reads.
   private func depose(_ leader: SimNode, for length: Int64) -> Bool {
     isolate(leader, both: true, for: length)
     for peer in nodes where peer.position != leader.position {
@@ -298,7 +300,8 @@ extension World {
     return true
   }
 
-  /// All clocks run ahead together, and are put right one after another, perhaps while all nodes start again.
+  /// Moves all clocks forward together and then corrects them one by one, sometimes restarting all
+  /// nodes as well.
   private func strikeAllClocks() -> Bool {
     let jump = chance.pick([2_000_000, 60_000_000, 3_600_000_000] as [Int64])
     let length = chance.among(2_000_000..<10_000_000)
@@ -340,8 +343,8 @@ extension World {
       node.harm.latentDamages += 1
       if chance.chance(60) { return crash(node, .process) }
     case .lostDisk:
-      // Of two voters whose states differ none may be lost while the third cannot tell: then the
-      // cluster halts for an operator to decide, rather than spread a state that may be wrong.
+      // Never lose a disk during a state dispute that no third voter can settle. The cluster would
+      // halt for an operator rather than spread a state that may be wrong.
       guard mayDamage(node), !checker.canonical.isEmpty, !node.harm.isWrong,
         nodes.allSatisfy({ $0.boot?.coordinator.dispute == nil })
       else { return false }
@@ -357,8 +360,7 @@ extension World {
     return true
   }
 
-  /// The machine gets an empty disk, and comes back under its old name. It must not take part any
-  /// more.
+  /// Restarts a node with an empty disk under its old ID. The cluster must not let it participate.
   private func lose(_ node: SimNode) {
     kill(node, .power, why: "its disk is lost")
     node.disk = SimDisk()
@@ -379,8 +381,8 @@ extension World {
     node.refusal = nil
     node.harm.isDamaged = true
     node.harm.isLost = true
-    // Who wipes the last of the first nodes has to say that the cluster exists: those hear each
-    // other, and perhaps nobody else.
+    // An operator who wipes the last initial member must disable bootstrapping. Otherwise the wiped
+    // nodes, which may reach only each other, would form a new cluster.
     if chance.chance(30) || nodes[..<swarm.nodes].allSatisfy(\.harm.isLost) {
       node.mayFound = false
     }

@@ -1,40 +1,40 @@
-// SimOperation: one thing that a client wants, from its first attempt to its outcome.
-// Not here: what the outcome must be (Checker, Oracle).
+// SimOperation: one client operation, from its first attempt to its outcome.
+// Not here: validating the outcome (Checker, Oracle).
 
 import Replica
 import Schema
 
-/// What a client wants.
+/// A client's read or write.
 struct SimOperation {
   var client: Int
-  /// `nil`: a linearizable read.
+  /// The write request, or `nil` for a linearizable read.
   var request: Request?
-  /// When it was asked first.
+  /// The time of the first attempt.
   var since: Int64
-  /// The highest log index that any client had seen answered before this began.
+  /// The highest log index that any client had seen in a response when this operation started.
   var floor: UInt64
-  /// When its client had asked for the exchange's time.
+  /// The time at which the client fetched the exchange's time for this request.
   var timeAsked: Int64 = 0
   var attempts = 0
   var outcome = Outcome.open
-  /// Everything that nodes said to it.
+  /// All responses received.
   var answers: [Answer] = []
 
   enum Outcome {
     case open
-    /// At its index in the log.
+    /// The write was applied at this log index.
     case replied(Reply, index: UInt64, stamp: Int64)
-    /// A read that reflects everything up to the index.
+    /// The read reflects the log up to this index.
     case read(index: UInt64)
-    /// Definitely never executed.
+    /// The request expired and was definitely not executed.
     case expired
-    /// The leader does not raise the version.
+    /// The leader refused to raise the behaviour version.
     case refused
-    /// The client gave up without an answer.
+    /// The client gave up without a response.
     case unknown
   }
 
-  /// The log index that it was answered from; 0: from none.
+  /// The log index of the outcome, or 0 if it has none.
   var index: UInt64 {
     switch outcome {
     case .replied(_, let index, _), .read(let index): index
@@ -42,7 +42,7 @@ struct SimOperation {
     }
   }
 
-  /// The version that an operator wants.
+  /// The requested behaviour version, if this operation sets one.
   var behaviour: UInt32? {
     if case .setBehaviour(let set)? = request?.command { set.version } else { nil }
   }
@@ -50,30 +50,30 @@ struct SimOperation {
   var isOpen: Bool { if case .open = outcome { true } else { false } }
 }
 
-/// An attempt that a node owes an answer to.
+/// An attempt that is waiting for a node's response.
 struct Ticket {
   var operation: Int
   var node: Int
-  /// The behaviour version that the node was at when it was asked.
+  /// The node's behaviour version when it received the request.
   var behaviour: UInt32
 }
 
-/// A client: a customer who does one thing at a time.
+/// A simulated client, which runs one operation at a time.
 struct SimClient {
   var position: Int
   var customer: Venue.Customer
-  /// The operation under way.
+  /// The index of the operation in progress.
   var operation: Int?
-  /// When it looks up next: for an answer that is late, or for something new to do.
+  /// When the client next wakes, either to retry or to start a new operation.
   var alarm: Int64 = .max
   var node = 0
-  /// What it was told when it asked for the exchange's time, and when that was. It goes on from there by itself.
+  /// The exchange time that the client last fetched, and when. The client extrapolates from it.
   var time: (told: Int64, at: Int64)?
   var orders = 0
-  /// It raises the version, and does nothing else.
+  /// Whether this client is the operator, which only manages the behaviour version.
   var isOperator = false
-  /// Who it is, once it was told.
+  /// The client's user ID, once known.
   var person: PersonID?
-  /// The newest session that it opened.
+  /// The client's most recent session.
   var session: KeyID?
 }

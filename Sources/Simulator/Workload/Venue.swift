@@ -1,7 +1,7 @@
-// Venue: the exchange that is simulated: its genesis, with funded accounts.
+// Venue: the genesis of the simulated exchange, including funded accounts.
 //
-// Invariant: equal for all seeds, so ids are known beforehand.
-// Not here: what clients do with it (Clients).
+// Invariant: it is the same for all seeds, so IDs are known in advance.
+// Not here: client activity (World+Clients).
 
 import Engine
 import Schema
@@ -48,7 +48,8 @@ enum Venue {
       command: command)
   }
 
-  /// Definitions, accounts and their first funds. The ids are taken from an exchange of its own.
+  /// The definitions, accounts and initial deposits. The IDs come from applying them to a scratch
+  /// exchange.
   private static let founded: (genesis: [Request], customers: [Customer]) = {
     var genesis: [Request] = []
     var customers: [Customer] = []
@@ -74,7 +75,7 @@ enum Venue {
     return (genesis, customers)
   }()
 
-  /// The genesis of a cluster that is founded at that version.
+  /// Returns the genesis for a cluster bootstrapped at this behaviour version.
   static func genesis(at behaviour: UInt32) -> [Request] {
     founded.genesis + [request(.setBehaviour(SetBehaviour(version: behaviour)))]
   }

@@ -1,15 +1,16 @@
-// World+Behaviour: an operator who raises the behaviour version, makes mistakes, and gives machines the newer program.
+// World+Behaviour: a simulated operator who raises the behaviour version, makes mistakes and
+// upgrades binaries.
 //
-// Invariants: a program is only ever replaced by a newer one, while its process is down; once all is healed the
-// operator goes on until the newest version is in force.
-// Not here: who refuses a version (Replica), whether rightly (Checker+Behaviour).
+// Invariants: a binary is only replaced by a newer one, and only while its process is stopped;
+// after healing, the operator continues until the newest version is in effect.
+// Not here: rejecting a version (Replica), checking the rejection (Checker+Behaviour).
 
 import Raft
 import Replica
 import Schema
 
 extension World {
-  /// One more client, if the seed raises versions.
+  /// Adds the operator as an extra client if this seed raises versions.
   func openOperator() {
     guard let after = swarm.raiseAfter else { return }
     let position = clients.count
@@ -21,7 +22,8 @@ extension World {
     alarm(position, after: after)
   }
 
-  /// The operator looks up: raises the version, replaces a program, or does what must be refused.
+  /// Takes the operator's next action: raise the version, upgrade a binary, or send an invalid
+  /// request.
   func operate(_ position: Int) {
     alarm(position, after: 1_000_000)
     if phase == .active, time > trialEnds, clientChance.chance(15),
@@ -29,7 +31,7 @@ extension World {
     {
       return renewProgram(old)
     }
-    // As any node shows it.
+    // The highest version that any node reports.
     let behaviour =
       nodes.compactMap { $0.boot?.coordinator.behaviourVersion }.max() ?? Behaviour.first
     guard phase == .active || behaviour < Behaviour.newest, mayRaise else { return }
@@ -49,7 +51,8 @@ extension World {
 
   private func isOld(_ node: SimNode) -> Bool { node.newestBehaviour < Behaviour.newest }
 
-  /// Whether every member can say what it applies, so that nobody holds the version back for good.
+  /// Whether the version can be raised. After healing, every member must be able to report its
+  /// version, or it would block the raise forever.
   private var mayRaise: Bool {
     phase == .active
       || members.allSatisfy { member in
@@ -58,12 +61,13 @@ extension World {
       }
   }
 
-  /// After healing: whether the newest version is in force, or nobody can raise it.
+  /// Returns whether the operator is finished: the newest version is in effect or cannot be
+  /// reached.
   func mayRest(at configuration: Configuration, _ leading: Boot) -> Bool {
     swarm.raiseAfter == nil || leading.coordinator.behaviourVersion == Behaviour.newest || !mayRaise
   }
 
-  // MARK: Programs
+  // MARK: Upgrades
 
   private func renewProgram(_ node: SimNode) {
     mark(.programRenewed)
@@ -74,7 +78,7 @@ extension World {
     restart(node, after: chance.among(1_000..<2_000_000))
   }
 
-  /// All that are old get the newer program.
+  /// Upgrades every node that runs an old binary.
   func renewPrograms() {
     for node in nodes where isOld(node) { renewProgram(node) }
   }

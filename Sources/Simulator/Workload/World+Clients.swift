@@ -1,10 +1,10 @@
-// World+Clients: what clients ask, how they retry, and what they make of answers.
+// World+Clients: simulated clients: their requests, retries and response handling.
 //
 // Invariants:
-//   * a client that does not know an outcome asks again under the same request id, at any node
-//   * it says what it knows before it begins something new: `floor` is the newest log index that
-//     anybody saw answered
-// Not here: whether answers are right (Checker, Oracle).
+//   * a client that does not know an outcome retries with the same request ID, at any node
+//   * each new operation records as its `floor` the highest log index that any client has seen in a
+//     response
+// Not here: validating responses (Checker, Oracle).
 
 import Raft
 import Replica
@@ -22,10 +22,10 @@ extension World {
     }
   }
 
-  /// A client's alarm rings: begin something, or see to what is under way.
+  /// Handles a client's timer by starting a new operation or retrying the current one.
   func wake(_ client: SimClient) {
     let position = client.position
-    // Of several alarms only the one that was set last counts.
+    // Only the most recently set timer counts.
     guard time >= client.alarm else { return }
     clients[position].alarm = .max
     guard let number = client.operation else {
@@ -51,7 +51,7 @@ extension World {
     var operation = SimOperation(
       client: position, request: nil, since: time, floor: checker.answered)
     if clientChance.chance(4), let earlier = repetition(of: position) {
-      // Something that is answered already, once more: it must get the same answer.
+      // Resend a completed request. It must get the same response.
       operation.request = operations[earlier].request
       operation.timeAsked = operations[earlier].timeAsked
       operation.floor = 0
@@ -63,7 +63,7 @@ extension World {
     begin(operation)
   }
 
-  /// Asks for it, until there is an outcome.
+  /// Starts an operation, which is retried until it has an outcome.
   func begin(_ operation: SimOperation) {
     operations.append(operation)
     clients[operation.client].operation = operations.count - 1
@@ -80,7 +80,7 @@ extension World {
     return number
   }
 
-  /// A machine that a client may know.
+  /// Picks a random node that is in service.
   func anyNode() -> Int {
     for _ in 0..<8 {
       let position = clientChance.below(nodes.count)
@@ -98,7 +98,7 @@ extension World {
       command(position, clients[position].customer), of: position, by: key(of: position))
   }
 
-  /// A command as a client sends it, with a deadline of its own.
+  /// Wraps a command in a request with a new ID and a deadline.
   func request(_ command: Command, of position: Int, by key: KeyID? = nil) -> Request {
     let stamp = exchangeTime(position)
     let window: Int64 = clientChance.chance(3) ? clientChance.among(1_000..<50_000) : 30_000_000
@@ -109,7 +109,7 @@ extension World {
     return Request(header: header, command: command)
   }
 
-  /// The exchange's time as a client believes it to be: it asks every few seconds.
+  /// Returns the client's estimate of the exchange's time, which it refreshes every few seconds.
   func exchangeTime(_ position: Int) -> Int64 {
     let node = nodes[clients[position].node]
     if let known = clients[position].time, time - known.at < 5_000_000 {
@@ -122,7 +122,7 @@ extension World {
     return told
   }
 
-  /// An order or a cancel.
+  /// Generates a random trading command, usually an order or a cancellation.
   func command(_ position: Int, _ customer: Venue.Customer) -> Command {
     let number = clients[position].orders
     let name = { (kind: String, number: Int) in
@@ -158,7 +158,7 @@ extension World {
         price: isMarket ? 0 : clientChance.among(95..<106), clientOrderID: name("c", number + 1)))
   }
 
-  /// Sends what is under way to a node.
+  /// Sends the client's current operation to a node.
   private func attempt(_ position: Int) {
     guard let number = clients[position].operation else { return }
     operations[number].attempts += 1
@@ -175,14 +175,14 @@ extension World {
     }
     alarm(position, after: patience)
     guard node.machine.pausedUntil > time else { return ask(number, node) }
-    // It waits in the socket until the process goes on.
+    // The request waits in the socket until the paused process resumes.
     let boots = node.boots
     later(node.machine.pausedUntil - time + (node.machine.wakeLag.last ?? 0)) { [unowned self] in
       if node.boots == boots, node.boot != nil { ask(number, node) }
     }
   }
 
-  /// Asks a node that runs, and owes the operation an answer from now on.
+  /// Submits an operation to a running node, which then owes a response.
   func ask(_ number: Int, _ node: SimNode) {
     guard let boot = node.boot else { return }
     nextTicket += 1
@@ -205,14 +205,14 @@ extension World {
     queue.add(time + pause, .client, position)
   }
 
-  /// Whatever the client did is over.
+  /// Finishes the client's operation and schedules its next one.
   private func rest(_ position: Int) {
     clients[position].operation = nil
     let isHasty = network.lure.until > time
     alarm(position, after: clientChance.among(isHasty ? 1_000..<50_000 : swarm.think))
   }
 
-  // MARK: Answers
+  // MARK: Responses
 
   func take(_ answer: Answer, _ node: SimNode) {
     guard let ticket = tickets.removeValue(forKey: answer.ticket) else {
@@ -242,7 +242,7 @@ extension World {
       operations[number].outcome = .expired
       tally.expired += 1
     case .unknown where isForgotten(operations[number], by: node):
-      // Nobody can say any more; asking again is of no use.
+      // The outcome has expired on the nodes, so retrying is pointless.
       guard operations[number].isOpen else { return }
       mark(.outcomeForgotten)
       operations[number].outcome = .unknown
@@ -257,8 +257,8 @@ extension World {
     if isCurrent { rest(position) }
   }
 
-  /// True if the log's time is so far past the deadline that outcomes are not kept: nobody will
-  /// ever say more.
+  /// Returns whether the log's time is so far past the deadline that the outcome is no longer
+  /// retained.
   private func isForgotten(_ operation: SimOperation, by node: SimNode) -> Bool {
     guard let request = operation.request, let boot = node.boot else { return false }
     return boot.coordinator.logStamp > request.header.deadline + 60_000_000
@@ -288,7 +288,7 @@ extension World {
     }
   }
 
-  /// The node died: who waited there notices that the connection is gone.
+  /// Makes the clients that were waiting on a dead node notice the closed connection and retry.
   func lostTickets(of node: SimNode) {
     for ticket in tickets.keys.sorted() where tickets[ticket]?.node == node.position {
       guard let lost = tickets.removeValue(forKey: ticket) else { continue }

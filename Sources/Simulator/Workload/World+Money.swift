@@ -1,15 +1,17 @@
-// World+Money: clients whose money comes from chains and goes to them, and the operator and connector who move it on.
+// World+Money: simulates on-chain deposits and withdrawals, and the operator and connector that
+// process them.
 //
-// All names come from small ranges, so the same deposit is reported often, and the same withdrawal moved by several at
-// once.
-// Not here: whether it adds up (Checker and Oracle, on every replica).
+// All identifiers come from small ranges, so deposits are often reported twice and several clients
+// often update the same withdrawal at once.
+// Not here: checking the balances (Checker and Oracle, on every replica).
 
 import Raft
 import Replica
 import Schema
 
 extension World {
-  /// Now and then, from `Behaviour.people` on, something about the client's money, and by which key.
+  /// Occasionally returns a funding command and the key to send it with. Requires
+  /// `Behaviour.people`.
   func monetary(_ position: Int) -> (command: Command, key: KeyID)? {
     let version =
       nodes[clients[position].node].boot?.coordinator.behaviourVersion ?? Behaviour.first
@@ -44,7 +46,7 @@ extension World {
     }
   }
 
-  /// The time step of a code as the client's app shows it, or one that comes soon.
+  /// Returns the current time step of the client's authenticator code, or one slightly ahead.
   func step(_ position: Int) -> Int64 {
     exchangeTime(position) / 30_000_000 + Int64(clientChance.below(3))
   }

@@ -1,21 +1,22 @@
-// World+People: clients that log in, trade by their session, and change their login details under way.
+// World+People: simulates clients that log in, trade with a session and change their credentials
+// concurrently.
 //
-// A node sends these commands for them; here the client plays its part. Several may be one person, so a password that
-// one of them changes ends the sessions of the others.
-// Not here: whether a session that ended still trades (Oracle, which applies the same log).
+// In production a node sends these commands for the user; here the client sends them itself.
+// Several clients can share a user, so a password change by one ends the others' sessions.
+// Not here: checking that an ended session cannot trade (Oracle, which applies the same log).
 
 import Raft
 import Replica
 import Schema
 
 extension World {
-  /// Now and then, from `Behaviour.people` on, something about the client's person, and by which key.
+  /// Occasionally returns a user command and the key to send it with. Requires `Behaviour.people`.
   func personal(_ position: Int) -> (command: PeopleCommand, key: KeyID)? {
     let version =
       nodes[clients[position].node].boot?.coordinator.behaviourVersion ?? Behaviour.first
     guard operations.count % 13 == 12, version >= Behaviour.people else { return nil }
     let name = ShortHash(bits: UInt128(clients[position].customer.account.value))
-    // Every second one has a second factor, and can withdraw money.
+    // Every second user has a second factor and can therefore withdraw.
     let hasFactor = clients[position].customer.account.value % 2 == 0
     let secrets = PersonSecrets(verifier: [1], factor: hasFactor ? [5] : [], key: [2])
     let anybody = PersonID(UInt64(clientChance.among(1..<Int64(Venue.customers) + 1)))
@@ -38,7 +39,7 @@ extension World {
       )
     case 4: return (.endSessions(EndSessions(person: person, which: .all)), .admin)
     default:
-      // Details change seldom enough that the first versions are worth a guess.
+      // Credentials change rarely, so guessing an early version often succeeds.
       let version = UInt32(clientChance.among(1..<3))
       return (
         .openSession(
@@ -50,7 +51,7 @@ extension World {
     }
   }
 
-  /// What the client signs with: its session, if it has one, or its API key.
+  /// Returns the key for a request: sometimes the client's session, otherwise its API key.
   func key(of position: Int) -> KeyID {
     let client = clients[position]
     return client.session.flatMap { clientChance.chance(40) ? $0 : nil } ?? client.customer.key

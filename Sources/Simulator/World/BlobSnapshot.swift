@@ -1,17 +1,18 @@
-// BlobSnapshot: snapshots and installs without files: a store's rows as one blob, cut into files and
-// pieces.
+// BlobSnapshot: in-memory snapshots. A store's rows are serialised into one blob, which is split
+// into files and chunks.
 //
-// Model of SnapshotStore and SnapshotInstall, whose own tests stop after every disk operation. The
-// simulator and the tests of Replica drive it.
-// Invariant: a new store counts once all pieces are here and checksum and state hash fit.
-// Not here: when a snapshot is made, and what survives a death (World+Snapshots).
+// This models SnapshotStore and SnapshotInstall, whose own tests crash them after every disk
+// operation. The simulator and ReplicaTests use it.
+// Invariant: a new store is accepted only when all chunks have arrived and the checksum and state
+// hash match.
+// Not here: when snapshots are taken, and which data survives a crash (World+Snapshots).
 
 import Raft
 import Replica
 import Storage
 import Wire
 
-/// Where a blob is cut.
+/// The file and chunk sizes into which a blob is split.
 package struct SnapshotCuts: Sendable {
   package var fileBytes = 64 << 10
   package var pieceBytes = 16 << 10
@@ -19,17 +20,17 @@ package struct SnapshotCuts: Sendable {
   package init() {}
 }
 
-/// A snapshot of a store: one blob of all rows.
+/// A snapshot that holds all of a store's rows in one blob.
 package struct BlobSnapshot {
   package let id: EntryID
   package let stateHash: UInt128
   private let behaviour: UInt32
   package let blob: [UInt8]
-  /// Made of a state that was changed on purpose.
+  /// Whether the snapshot was taken from a deliberately corrupted state.
   package var isWrong = false
   private let cuts: SnapshotCuts
 
-  /// `nil` before the first entry is stored.
+  /// Returns `nil` if the store has not applied its first entry.
   package init?(of store: MemoryStore, cuts: SnapshotCuts = SnapshotCuts()) throws {
     guard let marker = try AppliedMarker.load(store), !marker.genesisHash.isEmpty else {
       return nil
@@ -62,11 +63,11 @@ package struct BlobSnapshot {
   }
 }
 
-/// What a node has of a snapshot that it fetches.
+/// A partly received snapshot.
 package struct BlobInstall {
   package let id: EntryID
   package let manifest: [UInt8]
-  /// The behaviour version that it was made under.
+  /// The behaviour version at which the snapshot was taken.
   package let behaviour: UInt32
   private let cuts: SnapshotCuts
   private let checksum: UInt32
@@ -106,7 +107,7 @@ package struct BlobInstall {
     blob.replaceSubrange(start..<start + bytes.count, with: bytes)
   }
 
-  /// The store, if everything fits.
+  /// Returns the installed store, or `nil` if the snapshot is incomplete or fails verification.
   package func finish() throws -> MemoryStore? {
     guard missingPieces.isEmpty, CRC32C.of(blob) == checksum else { return nil }
     var batch = RowBatch()
@@ -117,7 +118,7 @@ package struct BlobInstall {
     }
     let store = MemoryStore()
     store.write(batch)
-    // Throws if the rows do not have the state hash that they name.
+    // Throws if the rows do not match their recorded state hash.
     guard try StateMachine(loading: store).marker.applied == id else { return nil }
     return store
   }

@@ -1,38 +1,38 @@
-// SimNetwork: the messages that are on their way, and the state of each direction between two machines.
+// SimNetwork: the messages in flight and the state of each one-way link between two nodes.
 //
-// Not here: sending and delivering (World+Network), what breaks it (World+Faults).
+// Not here: sending and delivery (World+Network), network faults (World+Faults).
 
 import Replica
 import Wire
 
-/// A message on its way.
+/// A message in flight.
 struct Flight {
   var from: Int
   var to: Int
-  /// The receiver's boot when it left.
+  /// The receiver's boot number when the message was sent.
   var boot: Int
   var message: PeerMessage
 }
 
-/// The network of a simulation. Directions are numbered by `World.pair`.
+/// The simulated network. One-way links are indexed by `World.pair`.
 struct SimNetwork {
   var chance: SeededRandom
   var flights: [Flight?] = []
   var freeFlights: [Int] = []
-  /// How many faults block a direction.
+  /// The number of faults that are blocking each link.
   var blocked: [Int]
   var linked: [Bool]
   var clogged: [Int64]
   var lastArrival: [Int64]
-  /// When two machines that refused each other try again.
+  /// When two nodes retry after a rejected handshake.
   var retryAt: [Int64]
   var extraLoss = 0
   var extraRepeat = 0
   var extraDelay: Int64 = 0
   var scattered = false
-  /// Clients that cannot reach a node.
+  /// For each node, the number of faults that make it unreachable for clients.
   var unreachable: [Int]
-  /// Where readers go until when: a leader that may have been replaced.
+  /// A possibly deposed leader that attracts reads, and the time until which it does.
   var lure: (position: Int, until: Int64) = (0, 0)
 
   init(machines: Int, chance: SeededRandom) {

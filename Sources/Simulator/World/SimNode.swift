@@ -1,8 +1,8 @@
-// SimNode: one machine: what survives a crash, the process if it runs, and what the checker knows
-// of its disk.
+// SimNode: one simulated machine: its durable state, its running process and the checker's model of
+// its disk.
 //
-// Invariant: `shadow` names exactly what the disk holds durably.
-// Not here: when things happen (World), what must hold (Checker).
+// Invariant: `shadow` matches the disk's durable contents exactly.
+// Not here: scheduling (World), invariant checks (Checker).
 
 import Raft
 import Replica
@@ -15,27 +15,28 @@ final class Boot {
   var coordinator: Coordinator
   var effects = Effects()
   let log: LogStore
-  /// Writes that wait for the disk, and those that it is busy with.
+  /// The writes waiting for the disk, and the writes in progress.
   var queued: [LogWrite] = []
   var writing: [LogWrite] = []
-  /// The members as of its last step.
+  /// The configuration as of the last step.
   var configuration: Configuration?
-  /// Whom it dials, and what its log said of that at its last tick. Every node is found by its id.
+  /// The peers to dial, and the contacts read from the log at the last tick. Node IDs serve as
+  /// addresses.
   var book: PeerBook<NodeID>
   var contacts: Contacts?
-  /// Applied batches on their way to the store.
+  /// Applied batches waiting to be stored.
   var storing: [AppliedBatch] = []
   var isStoring = false
   var batchesSinceFlush = 0
-  /// The last index that was handed to the publisher: what readers see.
+  /// The last index passed to the publisher, which is the state that readers see.
   var published: UInt64
-  /// Where virtual time and the monotonic clock stood when the clock's pace changed last.
+  /// The virtual time and monotonic clock reading when the clock's drift last changed.
   var start: Int64
   var monotonicStart: Int64
   var turnAt: Int64 = .max
-  /// It started without rows that can be used.
+  /// Whether the process started without a usable state store.
   var lacksStore = false
-  // What was seen last, to notice changes.
+  // The last observed values, used to detect changes.
   var role = Role.follower
   var term: UInt64 = 0
   var commit: UInt64 = 0
@@ -55,7 +56,8 @@ final class Boot {
   }
 }
 
-/// What a log holds, as term and checksum of each entry from index 1 on, whether compacted or not.
+/// The checker's model of a log: the term and checksum of every entry from index 1, including
+/// compacted ones.
 struct ShadowLog: Equatable {
   struct Item: Equatable {
     var term: UInt64
@@ -76,110 +78,110 @@ struct ShadowLog: Equatable {
   func holds(_ id: EntryID) -> Bool { item(id.index.value)?.term == id.term.value }
 }
 
-/// A machine.
+/// A simulated machine.
 final class SimNode {
-  /// Where it stands in its operators' plans.
+  /// The machine's lifecycle state.
   enum Standing {
-    /// It has not been started yet.
+    /// Not started yet.
     case spare
     case running
-    /// It is switched off for good.
+    /// Permanently shut down.
     case retired
   }
 
-  /// What was done to its disk and its state on purpose.
+  /// The faults injected into the node's disk and state.
   struct Harm {
-    /// Its storage was damaged on purpose: what it lost it may say so.
+    /// Whether the storage has injected corruption, which entitles the node to report lost data.
     var isDamaged = false
-    /// Damages that no start has found yet.
+    /// The number of corruptions that no startup has detected yet.
     var latentDamages = 0
-    /// It was damaged at some time: its log may be suspect.
+    /// Whether the storage was ever corrupted, so that the log may be suspect.
     var wasDamaged = false
-    /// Its state was changed on purpose, and nobody has noticed yet.
+    /// Whether the state has injected corruption that has not yet been repaired.
     var isWrong = false
-    /// The change does not pass by itself.
+    /// Whether the state corruption is permanent rather than transient.
     var isWrongForGood = false
-    /// When it was changed.
+    /// The time at which the state was corrupted.
     var wrongSince: Int64 = 0
-    /// The index that was applied when that happened: states up to there are right.
+    /// The applied index when the state was corrupted. States up to this index are correct.
     var wrongAfter: UInt64 = 0
-    /// The index by which it had passed: a store that falls back to before that has it again.
+    /// The index at which transient corruption ended. A store that reverts to an earlier index is
+    /// corrupt again.
     var wrongUntil: UInt64 = 0
-    /// Its state hashes in this boot since then.
+    /// The node's state hashes in this boot since the corruption.
     var wrongHashes: [UInt64: UInt128] = [:]
-    /// Its disk was lost: it has to stay outside until it is replaced.
+    /// Whether the disk was lost. The node must then stay out of the cluster until it is replaced.
     var isLost = false
-    /// Its disk was put back to its `backup`.
+    /// Whether the disk was rolled back to `backup`.
     var isPutBack = false
-    /// The nodes that have heard of a later state of its disk than it has now.
+    /// The peers that have seen a later state of this node's disk than it now has.
     var outdatedFor: Set<Int> = []
   }
 
-  /// Its clocks, and how slow it is.
+  /// The machine's clock and latency faults.
   struct Machine {
     var wallOffset: Int64 = 0
-    /// How much faster than true time its monotonic clock runs, in parts per million.
+    /// How much faster than true time the monotonic clock runs, in parts per million.
     var drift: Int64 = 0
     var pausedUntil: Int64 = 0
-    /// After a pause: how long until what came from each peer, and from clients (the last), is looked
-    /// at.
+    /// The delay after a pause before input from each peer is processed. The last element is for
+    /// clients.
     var wakeLag: [Int64] = Array(repeating: 0, count: 17)
     var diskSlowness: Int64 = 1
     var diskHangsUntil: Int64 = 0
-    /// The store takes nothing while this is set.
+    /// While set, the state store accepts no writes.
     var storeHangs = false
-    /// Deaths that wait for their start.
+    /// The scheduled restart time of a stopped process.
     var restartAt: Int64 = .max
   }
 
   let position: Int
   let id: NodeID
   var incarnation: UInt64
-  // What survives.
+  // State that survives a crash.
   var disk = SimDisk()
   var store = SimStore()
-  /// Its newest finished snapshot, what it has of one that it fetches, and the one that its store
-  /// came from.
+  /// The latest finished snapshot, the snapshot being fetched, and the snapshot that the store was
+  /// installed from.
   var snapshot: BlobSnapshot?
   var install: BlobInstall?
   var installed = EntryID.zero
-  /// Why its store cannot be read.
+  /// The reason the state store is unreadable, if it is.
   var storeDamage: String?
-  /// How old its disk is, and what its peers said of theirs.
+  /// The disk's boot history, and the latest boots reported by peers.
   var history = DirectoryHistory()
   var peerBoots: [DirectoryBoot] = []
-  /// A copy of everything on its disk, made earlier.
+  /// An earlier copy of the entire disk.
   var backup: DiskCopy?
-  /// Complete, and about to be swapped in.
+  /// A fully received snapshot that is about to be swapped in.
   var fetched: (store: MemoryStore, id: EntryID)?
-  /// The ids in its own settings.
+  /// The node IDs listed in this node's own settings.
   var peers: [NodeID] = []
   var standing = Standing.running
-  /// Some committed configuration named it.
+  /// Whether any committed configuration has included this node.
   var wasMember = false
-  /// As its last boot knew it.
+  /// The configuration known to the previous boot.
   var configuration: Configuration?
-  /// The highest version that its program applies, and that its first program did.
+  /// The highest behaviour version supported by the current binary and by the original one.
   var newestBehaviour = Behaviour.newest
   var firstNewestBehaviour = Behaviour.newest
   // The process.
   var boot: Boot?
   var boots = 0
-  /// Why the node does not run although nobody stopped it; it stays down.
+  /// The reason the node failed to start. Such a node stays down.
   var refusal: String?
-  /// What its operator told it: whether it may found the cluster.
+  /// Whether the operator allows this node to bootstrap the cluster.
   var mayFound = true
-  /// What it held before each loss that is not made good yet: acknowledgements of that may still
-  /// count.
+  /// The node's log before each unrepaired loss. Acknowledgements of those entries may still count.
   var lost: [(shadow: ShadowLog, incarnation: UInt64)] = []
-  // Known to the checker.
-  /// The writes that the disk was busy with at the last death.
+  // The checker's records.
+  /// The writes that were in progress at the last crash.
   var inFlight: [LogWrite] = []
   var shadow = ShadowLog()
   /// Every vote that the disk ever held, by term.
   var votes: [UInt64: NodeID] = [:]
   var highestTerm: UInt64 = 0
-  // Where faults strike.
+  // Injected faults.
   var harm = Harm()
   var machine = Machine()
 
@@ -189,18 +191,18 @@ final class SimNode {
     incarnation = UInt64(position + 1) * 1000
   }
 
-  /// Whether it counts as harmed for the atlas.
+  /// Whether the node counts against the fault budget (World+Faults).
   var isUnsound: Bool {
     harm.isDamaged || harm.isLost || harm.isWrong || storeDamage != nil || refusal != nil
   }
 
-  /// Whether an entry is on its disk, or was there when the disk was lost.
+  /// Returns whether an entry is on the node's disk, or was there before the data was lost.
   func held(_ entry: EntryID, as incarnation: UInt64) -> Bool {
     if self.incarnation == incarnation, shadow.holds(entry) { return true }
     return lost.contains { $0.incarnation == incarnation && $0.shadow.holds(entry) }
   }
 
-  /// Changes the pace of the monotonic clock, which goes on from where it is.
+  /// Changes the rate of the monotonic clock without making it jump.
   func setDrift(_ partsPerMillion: Int64, _ time: Int64) {
     if let boot {
       boot.monotonicStart = now(time).monotonic

@@ -1,10 +1,9 @@
-// World+Boots: starts and deaths of processes, and the work of their disks and stores.
+// World+Boots: starts and kills node processes, and simulates their log and store I/O.
 //
 // Invariants:
-//   * messages that wait for a write leave when the real log has it durable, and not before
-//   * a write that is under way when the power fails may be there afterwards: whole, torn, or not
-//     at all
-// Not here: when nodes die (World+Faults).
+//   * messages that depend on a write are sent only after the real LogStore has made it durable
+//   * a write in progress during a power failure may end up complete, torn or absent
+// Not here: when nodes crash (World+Faults).
 
 import Raft
 import Replica
@@ -30,7 +29,7 @@ extension World {
     do {
       try launch(node)
     } catch let error as StorageError where error.isFull {
-      // Whoever supervises the process starts it again, and there will be space.
+      // Simulate a supervisor that keeps restarting the process until there is space.
       trace("\(node.id) cannot start yet: \(error)")
       restart(node, after: chance.among(500_000..<2_000_000))
       return
@@ -90,7 +89,7 @@ extension World {
     try begin(node, log, recovered, damage)
   }
 
-  /// The process over what its files hold.
+  /// Creates the node's process state from its recovered log and store.
   private func begin(
     _ node: SimNode, _ log: LogStore, _ recovered: RecoveredLog, _ damage: String?
   ) throws {
@@ -115,7 +114,7 @@ extension World {
       coordinator.snapshotMade(snapshot.id, manifest: snapshot.manifest)
     }
     if damage == nil, applied.index.value <= node.harm.wrongAfter {
-      // The store fell back to what it was before the change.
+      // The store reverted to a state from before the injected corruption.
       node.harm.isWrong = false
     } else if damage == nil, node.harm.isWrong || applied.index.value < node.harm.wrongUntil {
       node.harm.isWrong = checker.hashes[applied.index.value] != coordinator.stateHash
@@ -141,11 +140,11 @@ extension World {
     return settings
   }
 
-  // MARK: Death
+  // MARK: Crashes
 
   enum Death { case process, power }
 
-  /// The process dies. The clients' connections and everything in memory go with it.
+  /// Kills a node's process, which loses its memory and client connections.
   func kill(_ node: SimNode, _ death: Death, why: String) {
     guard let boot = node.boot else { return }
     trace("\(node.id) dies (\(death), \(why))")
@@ -200,7 +199,7 @@ extension World {
     do {
       try boot.log.write(boot.writing)
     } catch {
-      // What Node does: the process ends, and nothing of it was acknowledged.
+      // As in Node, a write error stops the process before anything is acknowledged.
       tally.storageErrors += 1
       kill(node, .process, why: "\(error)")
       restart(node, after: chance.among(200_000..<2_000_000))
@@ -247,7 +246,7 @@ extension World {
         if !node.harm.isDamaged {
           checker.fail("log-read", "node \(node.id) cannot read its log: \(error)")
         }
-        // What Node does: it begins anew, and repairs the log.
+        // As in Node, restart the process so that it repairs the log.
         kill(node, .process, why: "\(error)")
         restart(node, after: chance.among(200_000..<2_000_000))
         return
@@ -282,7 +281,7 @@ extension World {
     boot.coordinator.logCompacted(to: base)
   }
 
-  /// The damaged log is whole again.
+  /// Clears the claim of a log whose lost entries have been restored.
   func clearSuspect(_ node: SimNode, _ boot: Boot) {
     mark(.suspectCleared)
     trace("\(node.id) is whole again")
@@ -294,7 +293,7 @@ extension World {
       return
     }
     guard !node.harm.isLost else { return }
-    // All that was lost is held again; a damage that came later counts from what is held now.
+    // All lost entries are back. Any later corruption is measured against the current log.
     node.lost.removeAll()
     if node.harm.latentDamages == 0 { node.harm.isDamaged = false }
   }

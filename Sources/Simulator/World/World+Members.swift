@@ -1,15 +1,14 @@
-// World+Members: operators who change the members, try again when nobody answers, and make
-// mistakes.
+// World+Members: simulated operators who change the membership, retry on timeout and make mistakes.
 //
 // Invariants:
-//   * one request at a time; it is asked again until it is committed or refused too often
-//   * the atlas: no request leads to voters of whom a majority is not sound
-// Not here: the rules (Raft), what must hold (Checker+Members).
+//   * one request is active at a time; it is retried until it commits or runs out of attempts
+//   * the fault budget: no request may leave the voters without a healthy majority
+// Not here: the membership rules (Raft), invariant checks (Checker+Members).
 
 import Raft
 import Replica
 
-/// A request under way.
+/// A membership request in progress.
 struct MemberAsk {
   var request: MemberRequest
   var isMistake = false
@@ -18,8 +17,8 @@ struct MemberAsk {
 }
 
 extension World {
-  /// The members as the newest committed entry names them; those that the nodes were founded with
-  /// before.
+  /// The members in the latest committed configuration, or the initial members if there is none
+  /// yet.
   var members: [Member] {
     checker.committedConfiguration?.members
       ?? nodes[..<swarm.nodes].map { Member(id: $0.id, incarnation: $0.incarnation) }
@@ -29,15 +28,15 @@ extension World {
     id.value >= 1 && id.value <= nodes.count ? nodes[Int(id.value) - 1] : nil
   }
 
-  /// Whether the machine is the member of that name, and not a new one under its name.
+  /// Returns whether the node is a member, rather than a new incarnation with a member's ID.
   func isMember(_ node: SimNode) -> Bool {
     members.contains { $0.id == node.id && $0.incarnation == node.incarnation }
   }
 
-  // MARK: The atlas
+  // MARK: The fault budget
 
-  /// Every set of voters that may have to decide: of each member's configuration and of what
-  /// follows from it.
+  /// Every set of voters that may need a quorum, based on each member's configuration and pending
+  /// changes.
   private var votingSets: [[Member]] {
     var sets = [checker.committedConfiguration?.voters ?? members]
     for node in nodes where node.standing == .running && isMember(node) {
@@ -55,7 +54,7 @@ extension World {
     return sets
   }
 
-  /// Whether a majority of these is sound, with one more machine that is not.
+  /// Returns whether a majority of `voters` is healthy, counting `one` as failed.
   private func isSurvivable(_ voters: [Member], without one: SimNode? = nil) -> Bool {
     let unsound = voters.count { member in
       guard let node = node(member.id) else { return true }
@@ -64,10 +63,10 @@ extension World {
     return unsound * 2 < voters.count
   }
 
-  /// Whether one more machine's storage may be harmed.
+  /// Returns whether the fault budget allows corrupting this node's storage.
   func mayDamage(_ node: SimNode) -> Bool {
     if options.unsurvivable {
-      // Never all: who loses every disk starts a new cluster.
+      // Always spare one node: losing every disk would simply start a new cluster.
       return nodes.contains { $0.position != node.position && !$0.harm.isDamaged }
     }
     guard node.standing == .running, ask == nil else { return false }
@@ -78,7 +77,7 @@ extension World {
 
   // MARK: Requests
 
-  /// An operator asks for something.
+  /// Starts a random membership request. Returns whether one was started.
   func churn() -> Bool {
     guard ask == nil, !options.unsurvivable, let leader, let boot = leader.boot,
       let present = boot.coordinator.configuration
@@ -124,7 +123,7 @@ extension World {
     }
   }
 
-  /// A new machine for the oldest of the first ones.
+  /// Returns a request that replaces the oldest remaining initial member.
   private func renewal(_ present: Configuration) -> MemberRequest? {
     guard let old = present.voters.first, old.id.value <= swarm.nodes else { return nil }
     return newcomer(present).map { .replace(old.id, with: $0.id, address: "n\($0.id):1") }
@@ -137,7 +136,7 @@ extension World {
     return .remove(chance.pick(present.voters).id)
   }
 
-  /// A machine that is no member yet, under an id that was never used; started if it does not run.
+  /// Returns a node whose ID has never been a member's, and starts it if necessary.
   private func newcomer(_ present: Configuration) -> SimNode? {
     let fresh = nodes.filter {
       $0.id > present.highestID && ($0.standing == .spare || $0.standing == .running)
@@ -145,7 +144,8 @@ extension World {
     guard let node = fresh.first else { return nil }
     if node.standing == .spare {
       node.standing = .running
-      // Some operators name the first members, of whom the last may not lead.
+      // Some operators list only initial members as peers, and the last of those may not be the
+      // leader.
       let first = present.voters.filter { $0.id.value <= swarm.nodes }
       let known = !first.isEmpty && chance.chance(30) ? first : present.voters
       node.peers = known.map(\.id).prefix(Configuration.votersMax - 1) + [node.id]
@@ -154,7 +154,7 @@ extension World {
     return node
   }
 
-  /// The voters that the request leads to in the end.
+  /// Returns the voters after the request completes.
   private func outcome(of request: MemberRequest, _ present: Configuration) -> [Member] {
     let voters = present.voters
     func member(_ id: NodeID) -> [Member] {
@@ -199,7 +199,7 @@ extension World {
       boot.coordinator.changeMembers(present.request, ticket, leader.now(time), &boot.effects)
       wantTurn(leader, boot)
     }
-    // Whoever was asked may have died.
+    // Retry on timeout, because the node that received the request may have died.
     later(chance.among(1_000_000..<3_000_000)) { [unowned self] in
       if ask?.ticket == ticket { attemptAsk() }
     }
@@ -245,10 +245,10 @@ extension World {
     }
   }
 
-  // MARK: Those that are gone
+  // MARK: Removed nodes
 
-  /// Machines that were removed, or whose disk was lost and whose place was taken, are switched off
-  /// some time later; until then they knock, and must disturb nobody.
+  /// Eventually shuts down nodes that were removed or replaced. Until then they keep trying to
+  /// connect, which must not disrupt the cluster.
   func retireGone() {
     guard let committed = checker.committedConfiguration, !committed.isJoint else { return }
     for node in nodes

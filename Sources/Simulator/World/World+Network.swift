@@ -1,7 +1,8 @@
-// World+Network: messages between machines: lost, repeated, delayed, reordered, held up.
+// World+Network: carries messages between nodes, with loss, duplication, delay, reordering and
+// stalls.
 //
-// Invariant: a message reaches the boot it was sent to, or nobody.
-// Not here: when the network is bad (World+Faults).
+// Invariant: a message is delivered only to the boot that it was sent to.
+// Not here: scheduling network faults (World+Faults).
 
 import Raft
 import Replica
@@ -15,7 +16,7 @@ extension World {
       || network.blocked[pair(b.position, a.position)] > 0
   }
 
-  /// A message leaves a machine.
+  /// Sends a message, subject to the current network faults.
   func send(_ node: SimNode, _ to: NodeID, _ message: PeerMessage) {
     let position = Int(to.value) - 1
     guard position >= 0, position < nodes.count else { return }
@@ -81,7 +82,7 @@ extension World {
     wantTurn(node, boot)
   }
 
-  /// The message as the peer would read it from a socket.
+  /// Encodes and decodes a message, as a real connection would.
   private func recoded(_ message: PeerMessage) -> PeerMessage {
     var writer = ByteWriter()
     PeerCodec.encode(message, into: &writer)
@@ -94,7 +95,8 @@ extension World {
     }
   }
 
-  /// Two machines that both run and reach each other say hello, if one of them dials the other.
+  /// Performs the handshake between two running, mutually reachable nodes if either dials the
+  /// other.
   func connect(_ a: SimNode, _ b: SimNode) {
     guard let one = a.boot, let two = b.boot, !isBlocked(a, b), a.position != b.position,
       one.book.isDialled(b.id) || two.book.isDialled(a.id)
@@ -102,7 +104,7 @@ extension World {
     let (mine, theirs) = (one.coordinator.hello, two.coordinator.hello)
     let first = one.coordinator.greet(theirs, a.now(time), &one.effects)
     let second = two.coordinator.greet(mine, b.now(time), &two.effects)
-    // Durable before anything else is said.
+    // Peer boots must be durable before any further message is sent.
     if let boots = one.effects.boots { a.peerBoots = boots }
     if let boots = two.effects.boots { b.peerBoots = boots }
     if first == .accept, second == .accept {
@@ -123,7 +125,8 @@ extension World {
     wantTurn(b, two)
   }
 
-  /// Who dialled hears whom the other one dials, and dials again now and then, as long as both run.
+  /// Handles a rejected handshake. The dialling node learns its peer's contacts and retries
+  /// periodically while both run.
   private func refused(_ a: SimNode, _ one: Boot, _ b: SimNode, _ two: Boot) {
     let ways = [pair(a.position, b.position), pair(b.position, a.position)]
     for way in ways { network.linked[way] = false }
@@ -136,16 +139,16 @@ extension World {
     queue.add(again, .connect, a.position, b.position)
   }
 
-  /// What Node does at every tick: the log may name other members.
+  /// Updates the peer book from the log's current members, as Node does on every tick.
   func followContacts(_ node: SimNode, _ boot: Boot) {
     guard let contacts = boot.coordinator.contacts, contacts != boot.contacts else { return }
     boot.contacts = contacts
-    // The founders' configuration holds no addresses.
+    // The initial configuration has no addresses.
     boot.book.follow(contacts) { $0.address.isEmpty ? nil : $0.id }
     tendLinks(node, boot)
   }
 
-  /// Dials whom the machine's book names, and closes all connections with others; those knock anew.
+  /// Dials the peers in the node's book and disconnects all others, which then try to reconnect.
   private func tendLinks(_ node: SimNode, _ boot: Boot) {
     for peer in nodes where peer.position != node.position {
       let (way, back) = (pair(node.position, peer.position), pair(peer.position, node.position))
@@ -164,7 +167,7 @@ extension World {
     }
   }
 
-  /// All connections of a machine are gone; those who can notice do so soon.
+  /// Drops all of a node's connections. Reachable peers notice shortly afterwards.
   func disconnect(_ node: SimNode) {
     for peer in nodes where peer.position != node.position {
       let wasLinked = network.linked[pair(peer.position, node.position)]
@@ -188,7 +191,7 @@ extension World {
     }
   }
 
-  /// A message in a word or two.
+  /// Returns a short description of a message for the trace.
   static func short(_ message: PeerMessage) -> String {
     switch message.body {
     case .raft(let raft):

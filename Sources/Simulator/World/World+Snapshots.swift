@@ -1,10 +1,10 @@
-// World+Snapshots: the driver of snapshots: what a node makes, sends and installs.
+// World+Snapshots: simulates creating, sending and installing snapshots.
 //
 // Invariants:
-//   * a snapshot holds what a flush made durable; it survives every death
-//   * a fetched piece survives the death of the process, and of the power by chance
-//   * the process starts anew from a new store
-// Not here: what a snapshot holds (BlobSnapshot); who fetches from whom, and when (Replica).
+//   * a snapshot contains flushed state and survives every crash
+//   * a fetched chunk always survives a process crash, and sometimes a power failure
+//   * a process restarts to switch to a newly installed store
+// Not here: snapshot contents (BlobSnapshot); choosing when and where to fetch (Replica).
 
 import Raft
 import Replica
@@ -39,14 +39,14 @@ extension World {
     case .begin where !swarm.snapshots.installs: boot.coordinator.installFailed(node.now(time))
     case .begin(let source, let id, let manifest):
       trace("\(node.id) fetches the snapshot \(id) of \(source)")
-      // A manifest with equal contents goes on where an earlier attempt stopped.
+      // Resume an earlier attempt if the manifest is the same.
       if node.install?.manifest == manifest, node.install?.id == id {
         mark(.installResumed)
       } else {
         node.install = try BlobInstall(id, manifest, cuts: swarm.snapshots.cuts)
       }
       if let behaviour = node.install?.behaviour, behaviour > node.newestBehaviour {
-        // What SnapshotThread does.
+        // Reject a snapshot from a newer version, as SnapshotThread does.
         node.install = nil
         return boot.coordinator.installFailed(node.now(time))
       }
@@ -68,12 +68,14 @@ extension World {
     }
   }
 
-  /// A node sends others a state that is wrong. It must not, once the voters have compared theirs with
-  /// it, or one of them contradicts. Where they were silent for too long it may, and nothing can tell:
-  /// two wrong ones of three are the majority. Then the atlas steps in: its files cannot be read. The
-  /// same for a change that passes by itself, and may have passed before the comparison.
+  /// Decides whether a node may send a snapshot of its corrupt state. Doing so is a violation once
+  /// the voters have compared states with it or one of them contradicts it.
+  ///
+  /// Sending is legal if the voters stayed silent too long, or if transient corruption ended before
+  /// the comparison. But two corrupt nodes of three would form an undetectable majority, so the
+  /// fault budget makes the snapshot's files unreadable instead.
   private func mayInfect(_ node: SimNode, _ boot: Boot, _ peer: NodeID) -> Bool {
-    // It ends there by itself.
+    // The transfer is ending anyway.
     guard let isAgreed = boot.coordinator.sendsAgreed(to: peer) else { return false }
     if isAgreed, node.harm.isWrongForGood {
       checker.fail("snapshot", "node \(node.id) sends \(peer) a wrong state that nobody compared")
@@ -92,7 +94,7 @@ extension World {
     return false
   }
 
-  /// Makes the snapshot that was asked for: writes out, and keeps what is durable then.
+  /// Completes a requested snapshot by flushing the store and capturing its durable rows.
   func finishSnapshot(_ node: SimNode, _ boot: Boot) {
     guard node.storeDamage == nil else { return boot.coordinator.snapshotFailed() }
     do {
@@ -115,7 +117,7 @@ extension World {
     wantTurn(node, boot)
   }
 
-  /// The pointer to the new store is durable; the process starts again from it.
+  /// Durably switches to the fetched store and restarts the process.
   func renew(_ node: SimNode) {
     guard let (store, id) = node.fetched else { return }
     if let start = node.boot?.coordinator.logStart, node.storeDamage == nil, start.index > id.index
@@ -130,7 +132,7 @@ extension World {
     kill(node, .process, why: "the snapshot \(id) is installed")
     node.store = SimStore(store, upTo: id.index.value)
     node.installed = id
-    // Those of the old store may be newer than the new one.
+    // Drop the old store's snapshots, which may be newer than the new store.
     node.snapshot = nil
     node.install = nil
     node.storeDamage = nil

@@ -1,12 +1,13 @@
-// World: machines, network, clients and virtual time; turns events into calls of the real code.
+// World: holds the nodes, network, clients and virtual time, and turns events into calls to the
+// production code.
 //
 // Invariants:
-//   * nothing here depends on real time, addresses or the order of hashed collections: a seed gives
-//     one history
-//   * each machine runs the loop of Node: inputs, then one flush, then the Effects in their stated
+//   * nothing depends on real time, memory addresses or hash order, so a seed always produces the
+//     same history
+//   * each node runs the same loop as Node: inputs, one flush, then the Effects in their documented
 //     order
-// Not here: faults (World+Faults), the disk's work (World+Boots), what must hold (Checker), what
-// clients do (Clients).
+// Not here: faults (World+Faults), disk I/O (World+Boots), invariant checks (Checker), clients
+// (World+Clients).
 
 import Raft
 import Replica
@@ -14,7 +15,7 @@ import Schema
 import Storage
 import Wire
 
-/// One simulation.
+/// The state of one simulation.
 package final class World {
   let seed: UInt64
   let options: SimOptions
@@ -23,7 +24,7 @@ package final class World {
   var queue = EventQueue()
   var nodes: [SimNode] = []
   let checker = Checker()
-  /// What is planted in this world alone.
+  /// The bugs injected into this world. They do not affect other worlds.
   let planted: (raft: Planted<RaftBug>, replica: Planted<ReplicaBug>, storage: Planted<StorageBug>)
   var clients: [SimClient] = []
   var tickets: [UInt64: Ticket] = [:]
@@ -31,11 +32,11 @@ package final class World {
   var operations: [SimOperation] = []
   var ask: MemberAsk?
   var memberAnswers: [MemberAnswer] = []
-  /// Who put another's state in the place of its own, in order.
+  /// The nodes that have installed a peer's snapshot, in order.
   var installs: [NodeID] = []
   var tally = Tally()
 
-  // Independent streams of chance, so that one more message does not change every fault.
+  // Separate random streams, so that one extra message does not change every later fault.
   var chance: SeededRandom
   var diskChance: SeededRandom
   var clientChance: SeededRandom
@@ -46,21 +47,22 @@ package final class World {
   var endings: [Int: () -> Void] = [:]
   var nextEnding = 0
   var hunt = Hunt()
-  /// When the client had asked for the time that was refused as ahead of the log's; the newest.
+  /// The latest time at which a client fetched an exchange time that was then rejected as ahead of
+  /// the log.
   var aheadOfLog: Int64 = 0
-  /// When the last trial is judged.
+  /// The time at which the latest availability trial ends.
   var trialEnds: Int64 = 0
   var phase = Phase.active
   var digest: UInt64 = 0xCBF2_9CE4_8422_2325
   var events: UInt64 = 0
 
   enum Phase { case active, healing }
-  /// When it began to heal.
+  /// The time at which healing started.
   var healedAt: Int64 = 0
-  /// When an operator took a state for wrong last.
+  /// The last time an operator discarded a diverged state.
   var judgedAt: Int64 = 0
 
-  /// A world as its seed draws it.
+  /// Creates a world with parameters generated from the seed.
   package convenience init(seed: UInt64, options: SimOptions) {
     var random = SeededRandom(world: seed)
     var swarm = Swarm.draw(&random)
@@ -68,7 +70,7 @@ package final class World {
     self.init(seed: seed, swarm, options, &random)
   }
 
-  /// A world as somebody describes it; `random` draws what happens there.
+  /// Creates a world with explicit parameters. `random` drives the events in it.
   init(seed: UInt64, _ swarm: Swarm, _ options: SimOptions, _ random: inout SeededRandom) {
     self.seed = seed
     self.swarm = swarm
@@ -96,7 +98,7 @@ package final class World {
 
   // MARK: Time
 
-  /// Handles the next event. `false` if there is none.
+  /// Handles the next event. Returns `false` if there is none.
   func step() -> Bool {
     guard let event = queue.pop() else { return false }
     precondition(event.at >= time, "virtual time goes back")
@@ -123,7 +125,7 @@ package final class World {
       ? Int(event.b).quotientAndRemainder(dividingBy: nodes.count) : (0, Int(event.a))
     let node = nodes[to]
     if node.machine.pausedUntil > time, node.boot != nil {
-      // What waited in the sockets is found in any order, but for each connection's own.
+      // After a pause, connections are read in any order, but each keeps its own message order.
       let lag = event.kind == .deliver ? node.machine.wakeLag[from] : 0
       queue.add(node.machine.pausedUntil + lag, event.kind, Int(event.a), Int(event.b))
       return
@@ -144,7 +146,7 @@ package final class World {
     }
   }
 
-  /// Runs until `condition`, or until `limit` of virtual time has passed; whether it came about.
+  /// Runs until `condition` holds or `limit` of virtual time has passed. Returns whether it holds.
   func run(upTo limit: Int64, until condition: () -> Bool) -> Bool {
     let end = time + limit
     while queue.nextTime <= end {
@@ -158,7 +160,7 @@ package final class World {
 
   @inline(__always) func mix(_ value: UInt64) { digest = (digest ^ value) &* 0x0000_0100_0000_01B3 }
 
-  /// A line of the trace, if one is wanted.
+  /// Emits a trace line if tracing is enabled.
   func trace(_ text: @autoclosure () -> String) {
     guard let sink = options.trace else { return }
     sink(line(text()))
@@ -182,7 +184,7 @@ package final class World {
     return "\(seconds)ms [\(columns.joined(separator: " "))] \(text)"
   }
 
-  // MARK: A machine's loop
+  // MARK: The node's event loop
 
   private func tick(_ node: SimNode, _ boots: Int) {
     guard let boot = node.boot, node.boots == boots else { return }
@@ -194,7 +196,7 @@ package final class World {
     carryOut(node, boot)
   }
 
-  /// Asks for a turn soon, as a loop that found something in its inbox.
+  /// Schedules an iteration of the node's loop, as if input had arrived in its inbox.
   func wantTurn(_ node: SimNode, _ boot: Boot) {
     guard boot.turnAt == .max else { return }
     boot.turnAt = time + 20
@@ -207,12 +209,12 @@ package final class World {
     carryOut(node, boot)
   }
 
-  /// Does what the coordinator wants done, in the order that Effects state.
+  /// Performs the coordinator's effects in the order that `Effects` documents.
   func carryOut(_ node: SimNode, _ boot: Boot) {
     checker.observe(node, boot)
     if boot.coordinator.needsFlush { wantTurn(node, boot) }
     guard !boot.effects.isEmpty else { return }
-    // Taken out at once: reading it part by part would copy each time.
+    // Move the effects out in one step. Reading them field by field would copy each time.
     var effects = Effects()
     swap(&effects, &boot.effects)
     if !effects.writes.isEmpty {
