@@ -1,7 +1,7 @@
-// Arguments: what was asked for on the command line.
+// Arguments: parses the command line.
 //
-// Invariant: every mistake is one clear sentence.
-// Not here: what is done with it (Program).
+// Invariant: every usage error is one clear sentence.
+// Not here: running the commands (Program).
 
 import Simulator
 
@@ -92,7 +92,7 @@ struct Arguments {
     return options
   }
 
-  /// The flags that change what a seed does, for another process.
+  /// The flags that affect a seed's outcome, formatted for passing to another process.
   var repeated: String {
     var text = ""
     if let faults { text += " --faults " + faults.map(\.rawValue).joined(separator: ",") }

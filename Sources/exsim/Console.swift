@@ -1,12 +1,13 @@
-// Console: lines to standard output and standard error, whole and at once, also into a pipe.
-// Not here: what they say.
+// Console: writes unbuffered, complete lines to standard output and standard error, even when they
+// are pipes.
+// Not here: the text itself.
 
 import Glibc
 
 enum Console {
   static func out(_ line: String) { put(line + "\n", 1) }
   static func error(_ line: String) { put(line + "\n", 2) }
-  /// Without a new line.
+  /// Writes to standard error without a trailing newline.
   static func progress(_ text: String) { put(text, 2) }
 
   private static func put(_ text: String, _ descriptor: Int32) {

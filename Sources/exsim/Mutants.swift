@@ -1,10 +1,12 @@
-// Mutants: plants each known bug in turn and runs seeds until a check catches it; then the same seeds without any bug.
+// Mutants: injects each known bug in turn and runs seeds until a check catches it, then reruns
+// those seeds with no bug.
 //
 // Invariants:
-//   * a bug that no seed catches within the bound is a failure, and so is one whose branch never ran
-//   * seeds are judged in their order, so that equal arguments give equal counts, whatever the number of jobs
-//   * the unmodified code passes every seed that was used against it
-// Not here: the list of bugs (Plant), the tests that catch the rest (MutantTests, ScenarioTests).
+//   * the run fails if a bug is not caught within the seed limit, or if its code never ran
+//   * seeds are evaluated in order, so the counts do not depend on the number of jobs
+//   * the unmodified code must pass every seed that was used
+// Not here: the list of bugs (Plant), the tests that catch the remaining bugs (MutantTests,
+// ScenarioTests).
 
 import Simulator
 
@@ -27,7 +29,7 @@ enum Mutants {
     for plant in plants {
       var own = arguments
       own.plant = plant
-      // What is not expected to be caught gets a few seeds all the same.
+      // Run a few seeds even for bugs that the simulator is not expected to catch.
       if plant.isForScenarios || plant.isBeyond {
         let first = own.seeds.lowerBound
         own.seeds = first...min(own.seeds.upperBound, first + 39)
@@ -55,7 +57,7 @@ enum Mutants {
 
   private struct Result {
     var caught: SeedReport?
-    /// How many seeds it took.
+    /// The number of seeds run until the bug was caught.
     var seeds: UInt64 = 0
     var planted = 0
     var cpuNanoseconds: Int64 = 0
@@ -76,7 +78,7 @@ enum Mutants {
           result.seeds += 1
           if let failure = report.failure, failure.check != "evidence" { result.caught = report }
         }
-        // A process that died could not tell its count: the next seeds do.
+        // A crashed worker cannot report how often the bug ran, so continue until a seed does.
         if result.caught != nil, result.planted > 0 { return false }
       }
       return true
@@ -96,7 +98,7 @@ enum Mutants {
       + " \(runs): \(failure.text.prefix(90))"
   }
 
-  /// Runs the seeds that were used without a bug; how many failed.
+  /// Reruns the used seeds with no injected bug and returns the number of failures.
   private static func clean(
     _ arguments: Arguments, _ focus: [FaultKind], _ count: UInt64
   ) -> Int {

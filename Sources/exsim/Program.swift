@@ -1,7 +1,8 @@
-// Program: the command line of exsim.
+// Program: the exsim subcommands.
 //
-// Invariant: bad arguments give one sentence and exit code 2; a failed seed gives exit code 1.
-// Not here: worker processes (Workers), mutants (Mutants).
+// Invariant: invalid arguments print one sentence and exit with code 2; a failed seed exits with
+// code 1.
+// Not here: worker processes (Workers), mutation testing (Mutants).
 
 import Glibc
 import Simulator
@@ -61,7 +62,7 @@ enum Program {
     return statistics.failures.isEmpty && statistics.seeds > 0 ? 0 : 1
   }
 
-  /// Seed, commit, options, and the command that shows it again.
+  /// Prints a failure with its seed, commit and parameters, and the command that reproduces it.
   static func explain(_ report: SeedReport, _ arguments: Arguments) {
     guard let failure = report.failure else { return }
     Console.out(
@@ -87,7 +88,7 @@ enum Program {
     return failed ? 1 : 0
   }
 
-  /// A worker's life: seeds one after the other, a line each.
+  /// Runs as a worker process: executes the seeds in order and reports each on standard output.
   private static func work(_ arguments: Arguments) throws(Arguments.Mistake) -> Int32 {
     let options = try arguments.options()
     for seed in arguments.seeds {
@@ -100,10 +101,11 @@ enum Program {
     return 0
   }
 
-  /// CPU seconds after which a seed, which takes a tenth of one, counts as one that never ends.
+  /// The CPU seconds after which a seed is considered hung. A normal seed takes about 0.1 s.
   static let seedSecondsMax: Int64 = 120
 
-  /// Has the system end the worker (SIGXCPU) in a seed that never ends: that is a finding too.
+  /// Sets a CPU limit, so that a hung seed kills the worker with SIGXCPU and is reported as a
+  /// failure.
   private static func limit(_ start: Int64) {
     var limit = rlimit()
     guard getrlimit(__rlimit_resource_t(RLIMIT_CPU.rawValue), &limit) == 0 else { return }
@@ -118,7 +120,8 @@ enum Program {
   }
 }
 
-/// A line on standard error that counts, if that is a terminal; else now and then.
+/// Shows progress on standard error: as one updating line on a terminal, otherwise as periodic
+/// lines.
 final class SeedCounter {
   private let total: Int
   private let isTerminal = isatty(2) == 1

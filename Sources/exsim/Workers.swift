@@ -1,7 +1,8 @@
-// Workers: seeds in processes of their own, so that a trap in the code under test is a finding, and not the end.
+// Workers: runs seeds in child processes, so that a trap in the code under test is reported as a
+// failure instead of ending the run.
 //
-// Invariant: each seed is reported once: by its worker, or as a trap if the worker died while it ran.
-// Not here: what a seed does (Simulator).
+// Invariant: each seed is reported exactly once, by its worker or as a trap if the worker died.
+// Not here: running a seed (Simulator).
 
 import Glibc
 import Simulator
@@ -19,7 +20,7 @@ struct Workers {
     var noise: [String] = []
   }
 
-  /// Seeds that nobody has taken yet.
+  /// The seeds not yet assigned to a worker.
   private var waiting: [ClosedRange<UInt64>] = []
 
   init(arguments: Arguments, chunk: UInt64) {
@@ -27,7 +28,7 @@ struct Workers {
     self.chunk = chunk
   }
 
-  /// Runs all seeds. `body` takes each report and says whether to go on.
+  /// Runs all seeds. `body` receives each report and returns whether to continue.
   mutating func run(_ body: (SeedReport, Int64) -> Bool) {
     waiting = [arguments.seeds]
     var workers: [Worker] = []
@@ -88,7 +89,7 @@ struct Workers {
     return Worker(process: process, output: ends[0], seeds: seeds)
   }
 
-  /// Takes what a worker has said. `false` at its end.
+  /// Processes a worker's available output. Returns `false` at the end of the output.
   private func read(_ worker: inout Worker, _ body: (SeedReport, Int64) -> Void) -> Bool {
     var bytes = [UInt8](repeating: 0, count: 1 << 16)
     let count = Glibc.read(worker.output, &bytes, bytes.count)
@@ -108,7 +109,8 @@ struct Workers {
     return true
   }
 
-  /// Buries a worker. If it died during a seed, that seed is a finding, and the rest is for another.
+  /// Reaps a worker. If it died during a seed, returns that seed's failure and requeues its other
+  /// seeds.
   private mutating func end(_ worker: Worker, kills: Bool) -> SeedReport? {
     if kills { kill(worker.process, SIGKILL) }
     close(worker.output)

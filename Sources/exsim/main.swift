@@ -1,5 +1,5 @@
-// exsim: the simulator as a program.
-// Not here: what is simulated (Simulator).
+// exsim: the simulator's entry point.
+// Not here: the simulation itself (Simulator).
 
 import Glibc
 
