@@ -1,7 +1,7 @@
-// exbench: measures a cluster, and proves from the outside that it kept its promises.
+// exbench: benchmarks a cluster and verifies its guarantees from a client's point of view.
 //
-// Each command prints one JSON object on standard output and progress on standard error; exit code
-// 0 only if every check passed.
+// Each command prints one JSON object on standard output and progress on standard error. The exit
+// code is 0 only if every check passed.
 
 import ArgumentParser
 

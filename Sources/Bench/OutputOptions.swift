@@ -1,9 +1,9 @@
-// OutputOptions: in which form a command prints its result.
-// Not here: the results (the commands).
+// OutputOptions: the flag that selects a command's output format.
+// Not here: the results (each command).
 
 import ArgumentParser
 
-/// The form of a command's one result.
+/// The format of a command's result.
 enum OutputFormat: String, CaseIterable, ExpressibleByArgument {
   case json
 

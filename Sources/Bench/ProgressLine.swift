@@ -1,8 +1,9 @@
-// ProgressLine: a progress line on standard error, drawn only on a terminal and at most ten times a second.
+// ProgressLine: a progress bar on standard error, drawn only on a terminal and at most ten times
+// per second.
 
 import Glibc
 
-/// Shows how far a long run is. Standard output stays free for the one JSON object.
+/// Shows the progress of a long run, leaving standard output free for the JSON result.
 struct ProgressLine {
   private let label: String
   private let total: Int

@@ -1,6 +1,7 @@
-// Cluster: the nodes under test, given by addresses or spawned, and the admin calls that set a run up.
+// Cluster: the nodes under test, either existing or spawned, and the admin API calls that set up a
+// run.
 //
-// Not here: processes (SpawnedCluster), the load (Load), checks afterwards (Verification).
+// Not here: processes (SpawnedCluster), load generation (Load), checking results (Verification).
 
 import Gateway
 import Glibc
@@ -8,7 +9,7 @@ import NIOCore
 import NIOPosix
 import Wire
 
-/// What `GET /admin/v1/status` says of a node.
+/// A node's response to `GET /admin/v1/status`.
 struct NodeState {
   var id: Int
   var role: String
@@ -41,7 +42,7 @@ final class Cluster {
 
   // MARK: State
 
-  /// The status of node `i` (counted from 0), or `nil` if it does not answer.
+  /// Returns the status of node `i` (zero-based), or `nil` if it does not respond.
   func state(_ i: Int) -> NodeState? {
     let request = adminRequest("GET", "/admin/v1/status", token: token)
     guard case .success(let reply) = adminClients[i].call(request, timeout: .seconds(2)),
@@ -54,12 +55,12 @@ final class Cluster {
       stateHash: json["stateHash"]?.text ?? "", ready: json["ready"] == .bool(true))
   }
 
-  /// The position of the leader among the nodes, if one of them says that it leads and is ready.
+  /// Returns the index of the node that reports itself as a ready leader, if any.
   func leader() -> Int? {
     clients.indices.first { i in state(i).map { $0.role == "leader" && $0.ready } ?? false }
   }
 
-  /// Waits until all nodes are ready and agree on the applied index; throws after `seconds`.
+  /// Waits until all nodes are ready and have the same applied index. Throws after `seconds`.
   func waitUntilLevel(seconds: Double) throws(BenchError) {
     let end = monotonicSeconds() + seconds
     while monotonicSeconds() < end {
@@ -74,7 +75,7 @@ final class Cluster {
     throw BenchError("the nodes were not level after \(Int(seconds)) s")
   }
 
-  /// State hashes of all nodes at one applied index; throws if they differ.
+  /// Compares all nodes' state hashes at the same applied index. Throws if they differ.
   func checkStateHashes() throws(BenchError) {
     try waitUntilLevel(seconds: 30)
     for _ in 0..<50 {
@@ -91,7 +92,7 @@ final class Cluster {
     throw BenchError("the nodes never showed one applied index at the same time")
   }
 
-  /// One admin call to node `i` alone. Throws what it said on a refusal.
+  /// Sends an admin request to node `i`. Throws the node's error message if it is rejected.
   @discardableResult
   func admin(
     at i: Int, _ method: String, _ path: String, _ body: String = "",
@@ -109,7 +110,7 @@ final class Cluster {
     }
   }
 
-  /// A value of node `i`'s `/metrics`, by its whole name with labels.
+  /// Returns one of node `i`'s metrics by its full name, including labels.
   func metric(_ name: String, of i: Int) -> Double? {
     let request = adminRequest("GET", "/metrics", token: token)
     guard case .success(let reply) = adminClients[i].call(request, timeout: .seconds(2)) else {
@@ -121,7 +122,8 @@ final class Cluster {
 
   // MARK: Set-up
 
-  /// One admin call, on whichever node answers. Returns the parsed body; throws what the node said on a refusal.
+  /// Sends an admin request to each node in turn until one handles it, and returns the parsed body.
+  /// Throws the node's error message if it is rejected.
   @discardableResult
   func admin(_ method: String, _ path: String, _ body: String = "") throws(BenchError) -> JSONValue
   {
@@ -164,7 +166,7 @@ final class Cluster {
     return Signer(apiKey: key, secret: secret)
   }
 
-  /// Adds a symbol without minimum notional and order cap.
+  /// Adds a symbol with no minimum notional and no limit on open orders.
   func addSymbol(_ name: String, base: String, quote: String, tick: String, step: String)
     throws(BenchError)
   {
@@ -176,7 +178,7 @@ final class Cluster {
       """)
   }
 
-  /// The sum of one counter of `/metrics` over all nodes that answer; `nil` if none knows it.
+  /// Returns the sum of a counter over all responding nodes, or `nil` if none reports it.
   func metric(_ name: String) -> Double? {
     var sum: Double?
     for client in adminClients {

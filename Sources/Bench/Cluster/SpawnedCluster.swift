@@ -1,17 +1,18 @@
-// SpawnedCluster: three default nodes on loopback, started by exbench itself in a folder of its own.
+// SpawnedCluster: a loopback cluster that exbench starts itself, in its own directory.
 //
-// The nodes get raised request-weight limits, because the checks afterwards read a lot; the report says so.
-// Not here: talking to the nodes (Cluster, API).
+// The nodes run with raised rate limits, because verification makes many reads. The report lists
+// the raised limits.
+// Not here: sending requests to the nodes (Cluster).
 
 import Glibc
 import Wire
 
-/// What of a spawned cluster speaks TLS.
+/// The connections of a spawned cluster that use TLS.
 enum SpawnedTLS {
-  /// Nothing: there is no cluster secret either.
+  /// No TLS and no cluster secret.
   case none
   case peers
-  /// The ports for clients and administration, too, with this certificate and key.
+  /// TLS on the peer, client and admin ports, with this certificate and key for the last two.
   case all(certificate: String, key: String)
 }
 
@@ -26,13 +27,13 @@ final class SpawnedCluster {
   let clients: [NodeURL]
   let admins: [NodeURL]
   let token: String
-  /// What was raised above the defaults, for the report.
+  /// The limits raised above their defaults, for the report.
   static let raised = """
     request weight 1000000000/min, raw requests 1000000000/5 min, stream messages 100000/s, \
     WebSockets of an address 1000000, kept outcomes 4000000
     """
 
-  /// Writes secrets and starts the nodes. `addedSyncMicroseconds` is added to each sync of the log.
+  /// Writes the secrets and starts the nodes. `addedSyncMicroseconds` delays every log sync.
   init(
     executable: String, folder: String, nodeCount: Int, addedSyncMicroseconds: Int,
     tls: SpawnedTLS = .peers
@@ -60,7 +61,8 @@ final class SpawnedCluster {
     for node in nodes { try node.start() }
   }
 
-  /// One node more, with an empty directory, which the others know nothing of; started, and stopped with them.
+  /// Starts an extra node with an empty data directory. It is not yet a member, but `stop` includes
+  /// it.
   func addNode() throws -> (process: SpawnedNode, client: NodeURL, admin: NodeURL) {
     let ports = try freePorts(3)
     let id = nodes.count + 1
@@ -72,7 +74,7 @@ final class SpawnedCluster {
     )
   }
 
-  /// - Parameter ports: for clients, administration and peers.
+  /// - Parameter ports: the client, admin and peer ports.
   private func node(_ id: Int, _ ports: [Int], _ peers: [String]) -> SpawnedNode {
     var arguments = [
       "--id", "\(id)", "--data-dir", "\(folder)/node\(id)",
@@ -102,7 +104,6 @@ final class SpawnedCluster {
       executable: executable, arguments: arguments, logPath: "\(folder)/node\(id).log")
   }
 
-  /// Stops all nodes.
   func stop() {
     for node in nodes { node.kill(SIGTERM) }
   }
@@ -116,7 +117,8 @@ final class SpawnedCluster {
   }
 }
 
-/// The type of the file system that holds `path`: the mount with the longest matching path in /proc/mounts.
+/// Returns the type of the file system that contains `path`, using the longest match in
+/// /proc/mounts.
 func fileSystem(of path: String) -> String {
   guard let resolved = realpath(path, nil) else { return "unknown" }
   defer { free(resolved) }
@@ -133,7 +135,8 @@ func fileSystem(of path: String) -> String {
   return best.type
 }
 
-/// Throws if the folder is in memory: a sync there proves and costs nothing.
+/// Creates the directory and throws if it is on a memory file system, where syncs are free and the
+/// results would be meaningless.
 func refuseMemoryFileSystem(_ folder: String) throws(BenchError) {
   guard mkdir(folder, 0o700) == 0 || errno == EEXIST else {
     throw BenchError("cannot create \(folder): \(String(cString: strerror(errno)))")
@@ -144,8 +147,8 @@ func refuseMemoryFileSystem(_ folder: String) throws(BenchError) {
   }
 }
 
-/// Distinct free TCP ports on loopback, below those that Linux gives to outgoing connections: of those, one that is
-/// free now can be taken before a node listens on it.
+/// Returns distinct free TCP ports on loopback. They are below Linux's ephemeral range, where an
+/// outgoing connection could take a port before the node listens on it.
 func freePorts(_ count: Int) throws(BenchError) -> [Int] {
   var sockets: [Int32] = []
   var ports: [Int] = []
@@ -171,7 +174,7 @@ func freePorts(_ count: Int) throws(BenchError) -> [Int] {
   return ports
 }
 
-/// The folder in which this executable lies.
+/// Returns the directory that contains this executable.
 func ownFolder() -> String {
   var buffer = [CChar](repeating: 0, count: 4096)
   let count = readlink("/proc/self/exe", &buffer, buffer.count - 1)
@@ -181,14 +184,14 @@ func ownFolder() -> String {
     .joined(separator: "/")
 }
 
-/// Seconds of the monotonic clock.
+/// Returns the monotonic clock in seconds.
 func monotonicSeconds() -> Double {
   var time = timespec()
   clock_gettime(CLOCK_MONOTONIC, &time)
   return Double(time.tv_sec) + Double(time.tv_nsec) / 1e9
 }
 
-/// Milliseconds since 1970.
+/// Returns the Unix time in milliseconds.
 func wallMilliseconds() -> Int64 {
   var time = timespec()
   clock_gettime(CLOCK_REALTIME, &time)

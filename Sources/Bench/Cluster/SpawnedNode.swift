@@ -1,7 +1,7 @@
 // SpawnedNode: starts, kills and measures one exnode process.
 //
-// Invariant: a process that was started is reaped by `kill`.
-// Not here: which flags a node gets (SpawnedCluster).
+// Invariant: `kill` reaps the process.
+// Not here: the node's flags (SpawnedCluster).
 
 import Glibc
 
@@ -18,7 +18,7 @@ final class SpawnedNode {
     self.logPath = logPath
   }
 
-  /// Starts it with standard output and error appended to the log file.
+  /// Starts the process, appending its standard output and standard error to the log file.
   func start() throws(BenchError) {
     var actions = posix_spawn_file_actions_t()
     posix_spawn_file_actions_init(&actions)
@@ -38,10 +38,10 @@ final class SpawnedNode {
     pid = child
   }
 
-  /// Lets all others go first on the processors that they share with it. Threads that it starts later inherit that.
+  /// Lowers the process to the minimum CPU priority. Threads that it starts later inherit this.
   func giveWay() { setpriority(__priority_which_t(PRIO_PROCESS.rawValue), id_t(pid), 19) }
 
-  /// Sends a signal and waits for the end of the process.
+  /// Sends a signal and waits for the process to exit.
   func kill(_ signal: Int32) {
     guard pid != 0 else { return }
     _ = Glibc.kill(pid, signal)
@@ -50,7 +50,7 @@ final class SpawnedNode {
     pid = 0
   }
 
-  /// CPU seconds used so far (user and system), from /proc; `nil` if the process is gone.
+  /// Returns the user and system CPU seconds used so far, or `nil` if the process has exited.
   static func cpuSeconds(of pid: pid_t) -> Double? {
     guard let text = readText("/proc/\(pid)/stat"), let close = text.lastIndex(of: ")") else {
       return nil
@@ -62,7 +62,7 @@ final class SpawnedNode {
     return (user + system) / Double(sysconf(Int32(_SC_CLK_TCK)))
   }
 
-  /// Resident memory in bytes, from /proc; `nil` if the process is gone.
+  /// Returns the resident memory in bytes, or `nil` if the process has exited.
   static func residentBytes(of pid: pid_t) -> Int? {
     guard let text = readText("/proc/\(pid)/statm") else { return nil }
     let fields = text.split(separator: " ")
@@ -71,18 +71,18 @@ final class SpawnedNode {
   }
 }
 
-/// What goes wrong for the user of exbench, as one sentence.
+/// A one-sentence error for the user of exbench.
 struct BenchError: Error, CustomStringConvertible {
   let description: String
   init(_ description: String) { self.description = description }
 }
 
-/// The whole content of a small file as text, or `nil`.
+/// Reads a small file as text. Returns `nil` if it cannot be opened.
 func readText(_ path: String) -> String? {
   readFile(path).map { String(decoding: $0, as: UTF8.self) }
 }
 
-/// The whole content of a small file, or `nil`.
+/// Reads a small file. Returns `nil` if it cannot be opened.
 func readFile(_ path: String) -> [UInt8]? {
   guard let file = fopen(path, "r") else { return nil }
   defer { fclose(file) }

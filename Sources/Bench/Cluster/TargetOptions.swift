@@ -1,11 +1,12 @@
-// TargetOptions: the flags by which every exbench command finds or starts its nodes.
+// TargetOptions: the flags that tell an exbench command which nodes to use or start.
 
 import ArgumentParser
 import Glibc
 import NIOPosix
 import Wire
 
-/// Where the nodes are. Without `--spawn` they come from the flags or from CASTLE_... in the environment.
+/// The target nodes. Without `--spawn`, they come from the flags or `CASTLE_*` environment
+/// variables.
 struct TargetOptions: ParsableArguments {
   @Flag(help: "Start three nodes of its own, in a new folder, and stop them at the end.")
   var spawn = false
@@ -33,7 +34,7 @@ struct TargetOptions: ParsableArguments {
   )
   var ca: String?
 
-  /// Finds or starts the cluster and waits until it is ready.
+  /// Connects to or starts the cluster, and waits until it is ready.
   func open() throws -> Cluster {
     if let ca { setenv("CASTLE_CA", ca, 1) }
     let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
@@ -58,7 +59,7 @@ struct TargetOptions: ParsableArguments {
     return cluster
   }
 
-  /// Makes `dataDir` with all folders above it, and names it.
+  /// Creates `dataDir` and its parents, and returns its path.
   func makeDataDirectory() -> String {
     var path = ""
     for part in dataDir.split(separator: "/", omittingEmptySubsequences: false) {

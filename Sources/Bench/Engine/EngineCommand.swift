@@ -1,6 +1,7 @@
-// EngineCommand: `exbench engine` measures the replicated state machine by itself, without log, disk and network.
+// EngineCommand: `exbench engine` benchmarks the replicated state machine alone, without the log,
+// disk or network.
 //
-// Not here: the run (EngineRun) and its flow (FlowF1).
+// Not here: the benchmark loop (EngineRun), the workload (FlowF1).
 
 import ArgumentParser
 
@@ -53,7 +54,7 @@ struct EngineCommand: ParsableCommand {
     guard isRight else { throw ExitCode.failure }
   }
 
-  // Only under the counting library (scripts/allocations.sh).
+  // Heap counts are available only when the counting library is preloaded (scripts/allocations.sh).
   private static func counts(_ figures: EngineFigures) -> String {
     guard let allocations = figures.allocations, let references = figures.references else {
       return ""

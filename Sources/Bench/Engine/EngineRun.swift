@@ -1,8 +1,10 @@
-// EngineRun: flow F1 through the whole replicated state machine, in log entries, timed on the thread's own clock.
+// EngineRun: feeds an order flow through the replicated state machine as log entries, and measures
+// the thread's CPU time.
 //
-// What is timed: decoding the entries, duplicate check, permissions, holds, matching, settlement, fees, events, the
-// recorded answers, and (every 4,096 commands) the changed rows with the state hash. What is not: making the entries.
-// Not here: the flow (FlowF1), the command line (EngineCommand).
+// The timing covers decoding entries, duplicate detection, permissions, holds, matching,
+// settlement, fees, events, recording outcomes and, every 4,096 commands, collecting the changed
+// rows and state hash. It excludes building the entries.
+// Not here: the workload (FlowF1), the command line (EngineCommand).
 
 import Glibc
 import Raft
@@ -10,18 +12,18 @@ import Replica
 import Schema
 import Wire
 
-/// What a run found.
+/// The results of a run.
 struct EngineFigures {
   var commands = 0
   var trades = 0
   var volume: Int64 = 0
   var cpuSeconds = 0.0
-  /// Of single commands, in entries of their own; the clock's calls included.
+  /// Per-command latencies, measured with one command per entry. They include reading the clock.
   var latencies: [UInt32] = []
   var stateHash: UInt128 = 0
   var duplicates = 0
 
-  /// Allocations, and retains and releases, within the timed part; `nil` without the counter.
+  /// Allocations and retain/release calls in the timed section. `nil` without `HeapCounter`.
   var allocations: UInt64?
   var references: UInt64?
 
@@ -33,7 +35,7 @@ struct EngineFigures {
 
   var perSecond: Double { Double(commands) / cpuSeconds }
 
-  /// The latency that `part` of the commands stay below, in nanoseconds.
+  /// Returns the latency quantile `part` (0 to 1), in nanoseconds.
   func latency(_ part: Double) -> UInt32 {
     guard !latencies.isEmpty else { return 0 }
     let sorted = latencies.sorted()
@@ -41,10 +43,10 @@ struct EngineFigures {
   }
 }
 
-/// A state machine under the flow.
+/// A state machine driven by an order flow.
 struct EngineRun<Stream: OrderStream>: ~Copyable {
   static var start: Int64 { 1_700_000_000_000_000 }
-  /// Commands between two collections of rows, as a node's runs have them.
+  /// The number of commands between row collections, like an applied batch on a real node.
   static var commandsPerRun: Int { 4096 }
 
   private(set) var machine = StateMachine(hashInterval: 1 << 60)
@@ -55,12 +57,12 @@ struct EngineRun<Stream: OrderStream>: ~Copyable {
   private var events = EventBatch()
   private var rows = RowBatch()
   private var outcomes = AppliedOutcomes()
-  /// Log time from command to command, in microseconds: outcomes expire as they would at this pace.
+  /// The log time between commands, in microseconds. It determines how quickly outcomes expire.
   private let pace: Int64
   private var paid: Int64 = 0
   var figures = EngineFigures()
 
-  /// Sets the exchange up and fills the book.
+  /// Sets up the exchange and preloads the book.
   init(_ flow: Stream, preload: Int = FlowF1.preload, pace: Int64 = 50) throws {
     self.flow = flow
     self.pace = pace
@@ -73,7 +75,7 @@ struct EngineRun<Stream: OrderStream>: ~Copyable {
     collect()
   }
 
-  /// Runs operations, `batch` of them in an entry.
+  /// Runs `count` operations, with `batch` operations per log entry.
   mutating func run(_ count: Int, batch: Int, latencies: Bool = false) throws {
     var left = count
     while left > 0 {
@@ -159,9 +161,9 @@ struct EngineRun<Stream: OrderStream>: ~Copyable {
   var openOrders: Int { machine.exchangeOpenOrders }
 }
 
-/// The clocks of the benchmarks that run in one thread.
+/// Clocks for the single-threaded benchmarks.
 enum EngineClock {
-  /// CPU time of this thread, in nanoseconds.
+  /// Returns this thread's CPU time in nanoseconds.
   static func threadTime() -> Int64 { read(CLOCK_THREAD_CPUTIME_ID) }
   static var threadSeconds: Double { Double(threadTime()) / 1e9 }
   static func now() -> Int64 { read(CLOCK_MONOTONIC) }

@@ -1,13 +1,14 @@
-// FlowF1: a public order flow (45 % passive orders, 40 % cancels, 15 % aggressive orders on a growing book), as
-// commands of a thousand accounts.
+// FlowF1: a public benchmark order flow, spread over 1,000 accounts: 45% passive orders, 40%
+// cancellations and 15% aggressive orders on a growing book.
 //
-// Every engine that ran it so far made the same result: 313,315 trades, volume 7,978,596 over 2,000,000 operations.
-// Not here: running it (EngineRun).
+// Every engine tested so far produces the same result for 2,000,000 operations: 313,315 trades with
+// a volume of 7,978,596.
+// Not here: running the flow (EngineRun).
 
 import Schema
 import Wire
 
-/// The operations of the flow, without end.
+/// An endless generator of the flow's operations.
 struct FlowF1 {
   static let preload = 10_000
   static let operations = 2_000_000
@@ -25,7 +26,7 @@ struct FlowF1 {
 
   private mutating func below(_ bound: Int) -> Int64 { Int64(random.below(bound)) }
 
-  /// The next of the orders that fill the book beforehand.
+  /// Returns the next passive order. Also used to preload the book.
   mutating func passiveOrder() -> Operation {
     let isBuy = below(2) == 1
     let offset = 1 + below(500)
@@ -37,7 +38,6 @@ struct FlowF1 {
       quantity: quantity)
   }
 
-  /// The next operation.
   mutating func next() -> Operation {
     let kind = below(100)
     if kind < 45 { return passiveOrder() }
@@ -52,18 +52,19 @@ struct FlowF1 {
   }
 }
 
-/// The flow as requests to an exchange of one symbol.
+/// Converts the flow's operations into requests for a single-symbol exchange.
 struct FlowRequests {
   static let accounts = 1000
-  /// One tick and one lot in units of the assets, both of scale 6.
+  /// The tick and lot sizes in asset units. Both assets have scale 6.
   static let tick: Int64 = 10_000
   static let lot: Int64 = 1_000
-  /// How long after its entry's stamp a request may run.
+  /// The time from a request's timestamp to its deadline, in microseconds.
   private static let patience: Int64 = 5_000_000
 
   private var number: UInt64 = 0
 
-  /// What makes the exchange: two assets, a symbol (taker 10 bp, maker 8 bp), and funded accounts.
+  /// Returns the set-up commands: two assets, a symbol (taker 10 bp, maker 8 bp) and funded
+  /// accounts.
   static func setUp() -> [Command] {
     let filters = SymbolFilters(
       minPrice: 0, maxPrice: 0, tickSize: tick, minQuantity: 0, maxQuantity: 0, stepSize: lot,
@@ -94,12 +95,12 @@ struct FlowRequests {
     return commands
   }
 
-  /// A set-up command as a request.
+  /// Wraps a set-up command in an admin request.
   mutating func request(_ command: Command, stamp: Int64) -> Request {
     Request(header: header(.admin, stamp), command: command)
   }
 
-  /// An operation as a request of the account that owns its order.
+  /// Converts an operation into a request from the account that owns the order.
   mutating func request(_ operation: FlowF1.Operation, stamp: Int64) -> Request {
     switch operation {
     case .place(let id, let isBuy, let price, let quantity):
@@ -125,7 +126,7 @@ struct FlowRequests {
     AccountID(AccountID.firstCustomer.value + UInt64(i))
   }
 
-  // 32 bytes without a pattern, as a SHA-256 is.
+  // The request ID is 32 pseudo-random bytes, like the SHA-256 of a real request.
   private mutating func header(_ key: KeyID, _ stamp: Int64) -> CommandHeader {
     number += 1
     func word(_ lane: UInt64) -> UInt64 {

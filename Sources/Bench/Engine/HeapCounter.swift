@@ -1,6 +1,6 @@
-// HeapCounter: how often this process asked for memory, retained and released, if the counting library of
-// scripts/allocations.sh is loaded in front of it.
-// Not here: the counting (scripts/heapcounter.c).
+// HeapCounter: reads this process's allocation and retain/release counts. It works only when
+// scripts/allocations.sh has preloaded the counting library.
+// Not here: the counting itself (scripts/heapcounter.c).
 
 import Glibc
 
@@ -17,7 +17,7 @@ enum HeapCounter {
     return unsafeBitCast(symbol, to: Reader.self)
   }()
 
-  /// The counts so far, or `nil` if nothing counts.
+  /// Returns the counts so far, or `nil` if the library is not loaded.
   static func read() -> Counts? {
     guard let reader else { return nil }
     var counts: (UInt64, UInt64) = (0, 0)

@@ -1,7 +1,8 @@
-// HistoryCommand: `exbench history` measures what closed orders and trades take in a state store, in history files and
-// in an archive, a move from one to the next, and queries before and after it.
+// HistoryCommand: `exbench history` measures the size of closed orders and trades in the state
+// store, in history files and in the archive, the cost of moving them, and query times at each
+// stage.
 //
-// Not here: when a node moves them (Node).
+// Not here: when a node moves history (Node).
 
 import ArgumentParser
 import Market
@@ -14,7 +15,7 @@ struct HistoryCommand: ParsableCommand {
     commandName: "history",
     abstract: "Store closed orders and trades, and move them into history files day by day.")
 
-  /// Microseconds.
+  /// One day in microseconds.
   static let day: Int64 = 86_400_000_000
 
   @Option(help: "Where the state store is; it must not exist.")
@@ -58,19 +59,19 @@ struct HistoryCommand: ParsableCommand {
   }
 }
 
-/// A state store with the past of a small exchange.
+/// A state store filled with the history of a small exchange.
 private struct HistoryRun {
   private static let beginning: Int64 = 1_700_000_000_000_000
 
   let store: StateStore
   private let model: ReadModel
   private let accounts: Int
-  /// Microseconds from order to order.
+  /// The time between orders, in microseconds.
   private let step: Int64
   private var stamp = Self.beginning
   private var random = Generator(seed: 5)
   private var index: UInt64 = 1
-  /// The archive, in memory.
+  /// An in-memory stand-in for the archive.
   private var objects: [String: [UInt8]] = [:]
 
   init(directory: String, accounts: Int, step: Int64) throws {
@@ -89,7 +90,7 @@ private struct HistoryRun {
     try run(assets.map { .assetAdded($0) } + [.symbolChanged(symbol)])
   }
 
-  /// Two orders, the second of which takes the first.
+  /// Records a maker order and a taker order that fills it.
   mutating func trade(_ number: Int64) throws {
     let price = 6_000_000_000_000 + Int64(random.below(10_000)) * 1_000_000
     let quantity = 100_000 * Int64(1 + random.below(1000))
@@ -108,7 +109,7 @@ private struct HistoryRun {
     _ id: Int64, _ side: Side, _ price: Int64, _ quantity: Int64
   ) -> OrderView {
     stamp += step
-    // As long as the ones that ccxt draws.
+    // Use client order IDs of the length that ccxt generates.
     let name = "x-" + String(random.next(), radix: 36) + String(random.next(), radix: 36)
     return OrderView(
       symbol: SymbolID(1), id: OrderID(id), account: account(random.below(accounts)),
@@ -141,7 +142,7 @@ private struct HistoryRun {
     try store.write(rows)
   }
 
-  /// Moves all but the last day, day by day, as a node does.
+  /// Moves all but the last day into history files, one day at a time, as a node does.
   func move() throws -> (rows: Int, seconds: Double) {
     let since = EngineClock.threadTime()
     var rows = 0
@@ -161,7 +162,7 @@ private struct HistoryRun {
     return (rows, Double(EngineClock.threadTime() - since) / 1e9)
   }
 
-  /// Moves all files on into the archive.
+  /// Archives all history files.
   mutating func archive() throws -> (bytes: Int, seconds: Double) {
     let since = EngineClock.threadTime()
     while let writer = try store.archiveHistory(bytesMin: 0, series: PastRows.series) {
@@ -177,8 +178,9 @@ private struct HistoryRun {
     return (bytes, Double(EngineClock.threadTime() - since) / 1e9)
   }
 
-  /// Microseconds of CPU time that a query takes, and the blocks that 100 of them fetch, as JSON: an account's newest
-  /// 500 orders; 500 from a time on; a page of 100 of all markets before a time.
+  /// Returns JSON with the CPU microseconds per query and the blocks fetched per 100 queries. The
+  /// queries are an account's latest 500 orders, 500 orders from a start time, and a page of 100
+  /// orders across all markets before a given time.
   func ask() throws -> String {
     let middle = Self.beginning + (stamp - Self.beginning) / 2
     var filter = HistoryFilter()

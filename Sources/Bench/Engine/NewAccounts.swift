@@ -1,6 +1,7 @@
-// NewAccounts: what one more account costs a node that has many, on each of the two threads that take it in.
+// NewAccounts: measures the cost of creating an account on a node that already has many, on both
+// the core and publisher threads.
 //
-// Not here: making the many (SizeRun).
+// Not here: creating the existing accounts (SizeRun).
 
 import Market
 import Raft
@@ -9,16 +10,16 @@ import Schema
 import Storage
 import Wire
 
-/// The slowest of some new accounts, in microseconds.
+/// The worst-case times to create an account, in microseconds.
 struct NewAccounts {
   private static let count = 100
 
-  /// From the log entry to the changed rows.
+  /// The time to apply the log entry and collect the changed rows.
   private(set) var core = 0
-  /// From the events to the rows that are stored with them.
+  /// The time to fold the events and buffer the resulting rows.
   private(set) var publisher = 0
 
-  /// Opens accounts one by one. Nothing of it reaches the store.
+  /// Creates accounts one at a time. The changes stay buffered and never reach the store.
   init(_ machine: inout StateMachine, _ model: ReadModel, _ store: StateStore) throws {
     let buffer = StoreBuffer(store, writtenUpTo: machine.marker.applied.index.value)
     var (events, outcomes) = (EventBatch(), AppliedOutcomes())

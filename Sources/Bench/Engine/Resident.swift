@@ -1,9 +1,9 @@
-// Resident: how much memory this process holds, as the kernel counts it.
+// Resident: reads this process's resident memory size from the kernel.
 
 import Glibc
 
 enum Resident {
-  /// Mebibytes now, and at most so far.
+  /// Returns the current and peak resident size in MiB.
   static func mebibytes() -> (now: Int, peak: Int) {
     (kilobytes("VmRSS:") / 1024, kilobytes("VmHWM:") / 1024)
   }

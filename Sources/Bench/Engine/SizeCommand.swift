@@ -1,7 +1,7 @@
-// SizeCommand: `exbench size` measures the memory of a large exchange and its start from RocksDB; `exbench steady` the
-// memory of a small one under many commands.
+// SizeCommand: `exbench size` measures a large exchange's memory use and its startup time from
+// RocksDB. `exbench steady` measures a small exchange's memory use over many commands.
 //
-// Not here: the runs (SizeRun, EngineRun).
+// Not here: the benchmark loops (SizeRun, EngineRun).
 
 import ArgumentParser
 

@@ -1,7 +1,7 @@
-// SizeRun: a large exchange (accounts, symbols, open orders), made command by command and stored as rows, and a start
-// from those rows.
+// SizeRun: builds a large exchange (accounts, symbols, open orders) by applying commands, stores
+// it, and measures startup from the stored rows.
 //
-// Not here: the command line (SizeCommand), counting memory (Resident).
+// Not here: the command line (SizeCommand), measuring memory (Resident).
 
 import Dispatch
 import Market
@@ -11,7 +11,7 @@ import Schema
 import Storage
 import Wire
 
-/// Makes the exchange in a state store.
+/// Builds the exchange in a state store.
 struct SizeRun: ~Copyable {
   private var machine = StateMachine(hashInterval: 1 << 60)
   private let store: StateStore
@@ -25,9 +25,10 @@ struct SizeRun: ~Copyable {
 
   init(directory: String) throws { store = try StateStore.open(path: directory) }
 
-  /// Every account has an API key, money of two assets, and its share of the open orders, half of them BUY.
-  /// Answers the mebibytes that it all takes in this process.
-  /// `snapshots`: a folder that gets a snapshot of it.
+  /// Builds the exchange and returns this process's resident memory in MiB. Each account gets an
+  /// API key, balances in two assets and a share of the open orders, half of which are buys.
+  ///
+  /// - Parameter snapshots: if set, the directory in which to save a snapshot.
   mutating func make(
     accounts: Int, symbols: Int, orders: Int, persons: Int, snapshots: String?
   ) throws -> Int {
@@ -72,7 +73,7 @@ struct SizeRun: ~Copyable {
   }
 
   private mutating func open(_ account: Int, _ symbols: Int) throws {
-    // As long as the ones that a node draws.
+    // Use API keys of the length that a node generates.
     let key = String(repeating: "k", count: 56) + String(10_000_000 + account)
     try add(
       .admin,
@@ -91,7 +92,7 @@ struct SizeRun: ~Copyable {
     }
   }
 
-  /// Gives an account an owner, who logs in.
+  /// Creates a user who owns an account, and opens a session for that user.
   private mutating func logIn(_ person: Int) throws {
     let name = ShortHash(bits: UInt128(person + 1) << 64 | UInt128(person + 1))
     let secrets = PersonSecrets(
@@ -133,9 +134,9 @@ struct SizeRun: ~Copyable {
 
   private mutating func add(_ key: KeyID, _ command: Command) throws {
     number += 1
-    // Some 6,000 commands a second, so that about as many outcomes are kept as a node keeps by default: 400,000.
+    // About 6,000 commands per second, which retains roughly a node's default of 400,000 outcomes.
     stamp += 165
-    // 32 bytes without a pattern, as a SHA-256 is.
+    // The request ID is 32 pseudo-random bytes, like the SHA-256 of a real request.
     var random = Generator(seed: number &* 0x9E37_79B9_7F4A_7C15)
     let id = RequestID(random.next(), random.next(), random.next(), random.next())
     let header = CommandHeader(
@@ -160,7 +161,7 @@ struct SizeRun: ~Copyable {
     rows.removeAll()
   }
 
-  /// Starts from the rows, as a node does: what the publisher keeps is read on a thread of its own.
+  /// Loads the stored state as a starting node does, with the read model on a separate thread.
   static func start(directory: String) throws -> StartFigures {
     let before = EngineClock.now()
     let cpuBefore = EngineClock.threadTime()
@@ -171,7 +172,7 @@ struct SizeRun: ~Copyable {
     let model = try side.model()
     let seconds = Double(EngineClock.now() - before) / 1e9
     let cpuSeconds = Double(EngineClock.threadTime() - cpuBefore) / 1e9
-    // The machine is still there: its orders are counted afterwards.
+    // Measure memory now. The state machine is used below, so it is still alive.
     let resident = Resident.mebibytes()
     let orders = machine.exchangeOpenOrders
     let persons = model.catalog.directory.persons(after: nil, limit: .max).count
@@ -183,7 +184,7 @@ struct SizeRun: ~Copyable {
   }
 }
 
-/// Reads what the publisher keeps.
+/// Loads the publisher's read model on a background thread.
 private final class SideReader: @unchecked Sendable {  // `result` is written before `done`
   private var result: Result<ReadModel, any Error>?
   private let done = DispatchSemaphore(value: 0)
@@ -195,7 +196,7 @@ private final class SideReader: @unchecked Sendable {  // `result` is written be
     }
   }
 
-  /// Waits for it. To be called once.
+  /// Waits for the read model. Call this only once.
   func model() throws -> ReadModel {
     done.wait()
     guard let result else { preconditionFailure("nothing was read") }
@@ -203,20 +204,20 @@ private final class SideReader: @unchecked Sendable {  // `result` is written be
   }
 }
 
-/// What a start took.
+/// The measurements of one startup.
 struct StartFigures {
   var orders: Int
   var persons: Int
   var seconds: Double
-  /// Of the thread that reads the replica's rows.
+  /// The CPU time of the thread that loads the state machine.
   var cpuSeconds: Double
-  /// With everything loaded.
+  /// The resident memory after loading.
   var residentMiB: Int
-  /// What further accounts take; `nil`: not measured.
+  /// The cost of creating more accounts, if measured.
   var newAccounts: NewAccounts?
 }
 
 enum SizeFault: Error {
-  /// So many orders are open, and not as many as were placed.
+  /// The number of open orders, which differs from the number placed.
   case orders(Int)
 }

@@ -1,11 +1,11 @@
-// SteadyFlow: orders and cancels without end that leave the number of open orders as it is: each order that rests is
-// cancelled once so many more were placed, unless it was traded away by then.
+// SteadyFlow: an endless order flow that keeps the number of open orders constant. Each resting
+// order is cancelled after a fixed number of later orders, unless it has been filled.
 //
-// Not here: running it (EngineRun).
+// Not here: running the flow (EngineRun).
 
-/// Where an engine run takes its operations from.
+/// A source of operations for `EngineRun`.
 protocol OrderStream {
-  /// One of the orders that fill the book beforehand.
+  /// Returns a passive order, for preloading the book.
   mutating func passiveOrder() -> FlowF1.Operation
   mutating func next() -> FlowF1.Operation
 }
@@ -14,13 +14,13 @@ extension FlowF1: OrderStream {}
 
 struct SteadyFlow: OrderStream {
   private var random = Generator(seed: 7)
-  /// The ids of the last orders that rest, as a ring; 0: cancelled already.
+  /// A ring buffer of the latest resting order IDs. Zero marks an empty slot.
   private var ring: [Int64]
   private var oldest = 0
   private var lastID: Int64 = 0
   private var placesNext = false
 
-  /// `open`: the most orders that are open at a time.
+  /// - Parameter open: the maximum number of open orders.
   init(open: Int) { ring = [Int64](repeating: 0, count: open) }
 
   mutating func passiveOrder() -> FlowF1.Operation {

@@ -1,7 +1,8 @@
-// FailoverCommand: `exbench failover` kills the leader again and again under load and proves that nothing was lost.
+// FailoverCommand: `exbench failover` repeatedly kills the leader under load and verifies that no
+// order is lost.
 //
-// Gap: the longest interval without an acknowledgement from any writer, from the kill on.
-// Every order without an answer is resolved afterwards to exactly zero or one execution, on every node.
+// The reported gap is the longest interval after a kill in which no writer gets an acknowledgement.
+// Afterwards, every unanswered order must have executed either once on every node or on none.
 // Not here: the writers (PacedWriter).
 
 import ArgumentParser
@@ -47,7 +48,7 @@ struct FailoverCommand: ParsableCommand {
   }
 }
 
-/// Three writers, one leader stopped at a time.
+/// Runs three writers while stopping one leader at a time.
 final class FailoverSession {
   private let cluster: Cluster
   private let signers: [Signer]
@@ -55,7 +56,7 @@ final class FailoverSession {
   private let writers: [PacedWriter]
   private let pace: Int
   private let tag: String
-  /// From each kill to the restart.
+  /// The interval from each kill to the restart.
   private var windows: [(from: NIODeadline, to: NIODeadline)] = []
 
   init(cluster: Cluster, paceMilliseconds: Int) throws(BenchError) {
@@ -110,7 +111,8 @@ final class FailoverSession {
     return nil
   }
 
-  /// All three ready and within a second's worth of entries of each other (writers are running).
+  /// Waits until all three nodes are ready and within about a second of entries of each other. They
+  /// never match exactly, because the writers are running.
   private func waitUntilReady() throws(BenchError) {
     let end = monotonicSeconds() + 30
     while monotonicSeconds() < end {
@@ -126,9 +128,9 @@ final class FailoverSession {
     throw BenchError("the restarted node was not ready within 30 s")
   }
 
-  // MARK: Afterwards
+  // MARK: Verification
 
-  /// Milliseconds of each gap.
+  /// Returns the gap of each failover in milliseconds.
   private func gaps() -> [Double] {
     let times = writers.flatMap { $0.log.acknowledgedAt }.sorted()
     return windows.map { window in
@@ -142,7 +144,7 @@ final class FailoverSession {
     }
   }
 
-  /// Which of the unknown orders exist; every node must say the same.
+  /// Returns the orders with an unknown outcome that were executed. Throws if the nodes disagree.
   private func resolve() throws(BenchError) -> [AcknowledgedOrder] {
     var executed: [AcknowledgedOrder] = []
     for (account, writer) in writers.enumerated() {

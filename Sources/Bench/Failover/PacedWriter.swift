@@ -1,22 +1,24 @@
-// PacedWriter: one client that sends an order every 5 ms, one at a time, and moves to the next node when its own dies.
+// PacedWriter: a client that sends one order at a time at a fixed pace, and moves to the next node
+// when its node fails.
 //
-// Invariants: everything runs on one event loop; every order sent is acknowledged, refused, or listed as unknown.
-// Not here: killing nodes (FailoverCommand), resolving unknown orders (FailoverCommand).
+// Invariants: everything runs on one event loop; every order sent is recorded as acknowledged,
+// rejected or unknown.
+// Not here: killing nodes and resolving unknown outcomes (FailoverCommand).
 
 import Gateway
 import NIOCore
 import NIOPosix
 import Wire
 
-/// What a writer has seen.
+/// The outcomes that a writer has observed.
 struct WriterLog: Sendable {
-  /// Times of acknowledgements, ascending.
+  /// The acknowledgement times, in ascending order.
   var acknowledgedAt: [NIODeadline] = []
   var acknowledged: [AcknowledgedOrder] = []
   var fills = 0
-  /// Client ids of orders whose answer never came, or that were answered "unknown".
+  /// The client IDs of orders that got no response, or a response that the outcome is unknown.
   var unknown: [String] = []
-  /// Certainly not executed: shed, expired or without a leader.
+  /// Orders that were definitely not executed, because of overload, expiry or a missing leader.
   var refused: [String] = []
 }
 
@@ -52,7 +54,7 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
 
   func start() { loop.execute { self.connect() } }
 
-  /// Finishes the order under way and ends.
+  /// Stops after the current order completes.
   func stop() -> EventLoopFuture<Void> {
     let promise = loop.makePromise(of: Void.self)
     loop.execute { self.stopping = promise }

@@ -1,14 +1,15 @@
-// APISocket: one connection to a node's WebSocket API: many signed requests at a time, and the events of accounts.
+// APISocket: a connection to a node's WebSocket API that pipelines signed requests and receives
+// user data events.
 //
-// Invariant: what is sent within one turn of the event loop leaves in one write.
-// Not here: signatures (Signer).
+// Invariant: requests sent in one event loop iteration are flushed together.
+// Not here: signing (Signer).
 
 import Gateway
 import NIOCore
 import NIOWebSocket
 import Wire
 
-/// A client of `/ws-api/v3`. Used on its event loop only.
+/// A client of `/ws-api/v3`. Use it only on its event loop.
 final class APISocket: ChannelInboundHandler, RequestLine {
   typealias InboundIn = WebSocketFrame
   typealias OutboundOut = WebSocketFrame
@@ -17,12 +18,12 @@ final class APISocket: ChannelInboundHandler, RequestLine {
   private static let patience = TimeAmount.seconds(12)
 
   private(set) var isOpen = true
-  /// Takes the events of the accounts that were subscribed to.
+  /// Receives the events of subscribed accounts.
   var onEvent: (JSONValue) -> Void = { _ in }
   private var context: ChannelHandlerContext?
   private var waiting: [Int64: Completion] = [:]
   private var nextID: Int64 = 1
-  /// Until when the next answer has to come, if one is due.
+  /// The deadline for the next response, if any request is outstanding.
   private var deadline = NIODeadline.distantFuture
   private var needsFlush = false
 
@@ -53,7 +54,7 @@ final class APISocket: ChannelInboundHandler, RequestLine {
     call(method == "POST" ? "order.place" : "order.cancel", parameters, by: signer, completion)
   }
 
-  /// Sends a request. `parameters` is a query string without time and signature, perhaps empty.
+  /// Sends a request. `parameters` is a possibly empty query string without timestamp or signature.
   func call(
     _ method: String, _ parameters: String, by signer: Signer, _ completion: @escaping Completion
   ) {
@@ -95,7 +96,7 @@ final class APISocket: ChannelInboundHandler, RequestLine {
     for id in left.keys.sorted() { left[id]?(.failure(failure)) }
   }
 
-  // MARK: Answers and events
+  // MARK: Responses and events
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let frame = unwrapInboundIn(data)

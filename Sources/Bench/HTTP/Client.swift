@@ -1,13 +1,15 @@
-// Client: blocking calls for the parts of exbench that are not the load itself (set-up, checks, replay).
+// Client: a blocking HTTP client for set-up, verification and replay. The load generator does not
+// use it.
 //
-// A call is sent over one of a few keep-alive connections to an address; many calls can be under way at once.
-// Not here: what is asked (API), and which node to ask (Cluster).
+// Requests are pipelined over a small pool of keep-alive connections to one address.
+// Not here: building requests (Signer), choosing a node (Cluster).
 
 import NIOCore
 import NIOPosix
 import Wire
 
-/// Blocking HTTP to one address. Used from the main thread; the connections live on one event loop.
+/// A blocking HTTP client for one address. Call it from the main thread; its connections run on one
+/// event loop.
 final class Client {
   let address: NodeURL
   private let loop: any EventLoop
@@ -21,8 +23,8 @@ final class Client {
     self.width = width
   }
 
-  /// Sends all requests, spread over the connections, and waits for all answers. Broken connections are opened anew
-  /// once; what still fails is returned as a failure, in the order of the requests.
+  /// Spreads the requests over the connections and returns their results in order. Closed
+  /// connections are reopened first; failed requests are not retried.
   func exchange(_ requests: [[UInt8]], timeout: TimeAmount = .seconds(12)) -> [Result<
     HTTPReply, HTTPFailure
   >] {
@@ -44,7 +46,7 @@ final class Client {
     do { return try all.wait() } catch { return requests.map { _ in .failure(.closed) } }
   }
 
-  /// Sends one request.
+  /// Sends one request and waits for its response.
   func call(_ request: [UInt8], timeout: TimeAmount = .seconds(12)) -> Result<
     HTTPReply, HTTPFailure
   > {
@@ -58,7 +60,8 @@ final class Client {
     loop.execute { for bound in bounds { bound.value.close() } }
   }
 
-  /// A node that was killed closed all connections: they are opened anew until `width` of them are there.
+  /// Reopens connections, for example after the node was killed, until `width` are open. Returns
+  /// `false` if none is.
   private func connect() -> Bool {
     let bounds = connections
     let open = try? loop.submit { bounds.map { $0.value.isOpen } }.wait()

@@ -1,24 +1,24 @@
 // Connection: one keep-alive HTTP/1.1 connection for the load generator.
 //
-// Invariants: requests are answered in order; every request ends in exactly one call of its completion, on the
-// connection's event loop. Replies must carry Content-Length (the node always sends it).
-// Not here: signing (Signer), retries (the callers decide).
+// Invariants: responses arrive in request order; each request's completion is called exactly once,
+// on the connection's event loop. Responses must have a Content-Length, which nodes always send.
+// Not here: signing (Signer), retries (the callers).
 
 import NIOCore
 import Wire
 
-/// One answer.
+/// An HTTP response.
 struct HTTPReply: Sendable {
   var status: Int
   /// The `X-Castle-Index` header.
   var index: UInt64?
   var retryAfterSeconds: Int?
-  /// The server closes the connection after this answer.
+  /// Whether the server closes the connection after this response.
   var closes = false
   var body: [UInt8]
 }
 
-/// Why there is no answer.
+/// The reason a request got no response.
 enum HTTPFailure: Error, CustomStringConvertible {
   case closed
   case timedOut
@@ -33,7 +33,7 @@ enum HTTPFailure: Error, CustomStringConvertible {
   }
 }
 
-/// Sends raw requests and matches the answers to them. Used on its event loop only.
+/// Sends raw requests and matches responses to them. Use it only on its event loop.
 final class Connection: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
@@ -52,7 +52,7 @@ final class Connection: ChannelInboundHandler, RemovableChannelHandler {
     dial(address, on: loop) { try $0.pipeline.syncOperations.addHandler(Connection()) }
       .flatMapThrowing { channel in
         let connection = try channel.pipeline.syncOperations.handler(type: Connection.self)
-        // The future may succeed before `channelActive` is told.
+        // The future may succeed before `channelActive` is called.
         connection.isOpen = channel.isActive
         return NIOLoopBound(connection, eventLoop: channel.eventLoop)
       }
@@ -68,10 +68,10 @@ final class Connection: ChannelInboundHandler, RemovableChannelHandler {
     context.close(promise: nil)
   }
 
-  /// How many requests wait for their answer.
+  /// The number of requests waiting for a response.
   var outstanding: Int { waiting.count - head }
 
-  /// Sends a whole request. `completion` is called once, on the event loop.
+  /// Sends an encoded request. `completion` is called once, on the event loop.
   func send(_ request: [UInt8], timeout: TimeAmount, _ completion: @escaping Completion) {
     guard let channel, isOpen else { return completion(.failure(.closed)) }
     let deadline = NIODeadline.now() + timeout
@@ -79,7 +79,7 @@ final class Connection: ChannelInboundHandler, RemovableChannelHandler {
     channel.writeAndFlush(ByteBuffer(bytes: request), promise: nil)
   }
 
-  /// Closes the connection if its oldest request has waited too long. The callers call it from a timer.
+  /// Closes the connection if its oldest request has timed out. Call this from a timer.
   func expire(now: NIODeadline) {
     guard head < waiting.count, waiting[head].deadline <= now else { return }
     fail(.timedOut)
@@ -113,7 +113,8 @@ final class Connection: ChannelInboundHandler, RemovableChannelHandler {
     completion(.success(reply))
   }
 
-  /// Lengths of head and body once the head is complete; `nil` before; a negative head if it is malformed.
+  /// Parses the response head and returns the head and body lengths. Returns `nil` if the head is
+  /// incomplete, and a negative head length if it is malformed.
   private func replyLength() -> (head: Int, body: Int, reply: HTTPReply)? {
     let view = received.readableBytesView
     var end: Int?

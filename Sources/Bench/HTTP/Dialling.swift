@@ -1,6 +1,6 @@
-// Dialling: connects to a node, by TLS where its URL says so.
+// Dialling: connects to a node, using TLS for https URLs.
 //
-// Not here: what is said on the connection (Connection, WebSocketOpening).
+// Not here: the protocols on the connection (Connection, WebSocketOpening).
 
 import Glibc
 import NIOCore
@@ -8,7 +8,8 @@ import NIOPosix
 import NIOSSL
 import Wire
 
-/// Whom https URLs are trusted by: the certificates (PEM) in the file that CASTLE_CA names, or those of the system.
+/// The client TLS context. It trusts the PEM certificates in `$CASTLE_CA` if set, or else the
+/// system's.
 private let clientTLS = Result<NIOSSLContext, any Error> {
   var configuration = TLSConfiguration.makeClientConfiguration()
   if let file = getenv("CASTLE_CA") { configuration.trustRoots = .file(String(cString: file)) }
@@ -26,7 +27,7 @@ func dial(
     .channelInitializer { channel in
       channel.eventLoop.makeCompletedFuture {
         if address.isSecure {
-          // An address stands in a certificate as such, and is no name that could be asked for.
+          // SNI accepts only host names. An IP address is matched against the certificate directly.
           let name = IPAddress(address.host) == nil ? address.host : nil
           try channel.pipeline.syncOperations.addHandler(
             NIOSSLClientHandler(context: clientTLS.get(), serverHostname: name))

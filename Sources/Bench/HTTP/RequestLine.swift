@@ -1,29 +1,30 @@
-// RequestLine: what takes the orders of a load to a node: an HTTP connection, or one to the WebSocket API.
+// RequestLine: the transport that carries benchmark orders to a node: an HTTP or WebSocket API
+// connection.
 //
-// Not here: the load itself (LoadRun).
+// Not here: generating the load (LoadRun).
 
 import Gateway
 import NIOCore
 
-/// What a node answered, whichever way it came.
+/// A node's response to an order, over either transport.
 struct OrderAnswer {
   var status: Int
   var json: JSONValue
 
-  /// A refusal in a few words.
+  /// A short description of an error response.
   var summary: String {
     "status \(status), \(json["code"]?.integer ?? 0): \(json["msg"]?.text ?? "no message")"
   }
 }
 
-/// A way to a node. Used on its event loop only.
+/// A connection that can send orders. Use it only on its event loop.
 protocol RequestLine: AnyObject {
   var isOpen: Bool { get }
-  /// Places (`POST`) or cancels (`DELETE`) an order, signed by an account. `completion` is called once.
+  /// Places (`POST`) or cancels (`DELETE`) an order for an account. Calls `completion` once.
   func order(
     _ method: String, _ parameters: String, by signer: Signer,
     _ completion: @escaping (Result<OrderAnswer, HTTPFailure>) -> Void)
-  /// Closes the line if an answer is late. The callers call it from a timer.
+  /// Closes the connection if a response has timed out. Call this from a timer.
   func expire(now: NIODeadline)
   func close()
 }

@@ -1,14 +1,14 @@
-// Signer: builds requests as a Binance client would, signed with HMAC-SHA256: raw HTTP with the parameters in the
-// query, and parameters of the WebSocket API.
+// Signer: builds HMAC-SHA256 signed requests as a Binance client does, either as raw HTTP with
+// query parameters or as WebSocket API parameters.
 //
-// Invariant: a request is bytes, so that sending it again sends exactly the same request (the node answers the
-// repetition of a signed request with its first result).
+// Invariant: a request is returned as bytes, so a retry is identical to the original. Nodes answer
+// a repeated signed request with its first result.
 // Not here: sending (Connection, Client, APISocket).
 
 import Gateway
 import Wire
 
-/// An API key and the requests that it signs.
+/// Signs requests with an API key.
 struct Signer: Sendable {
   let apiKey: String
   private let key: HMACKey
@@ -18,7 +18,8 @@ struct Signer: Sendable {
     key = HMACKey(secret: Array(secret.utf8))
   }
 
-  /// A signed request. `parameters` is a query string without timestamp and signature, perhaps empty.
+  /// Builds a signed HTTP request. `parameters` is a possibly empty query string without timestamp
+  /// or signature.
   func request(
     _ method: String, _ path: String, _ parameters: String, recvWindow: Int = 10_000
   ) -> [UInt8] {
@@ -36,11 +37,11 @@ struct Signer: Sendable {
       """.utf8)
   }
 
-  /// The signed `params` of a request of the WebSocket API, as JSON. `parameters` is a query string, perhaps empty.
+  /// Builds the signed `params` JSON of a WebSocket API request from a possibly empty query string.
   func parameters(_ parameters: String, recvWindow: Int = 10_000) -> [UInt8] {
     let all =
       "\(parameters)&apiKey=\(apiKey)&recvWindow=\(recvWindow)&timestamp=\(wallMilliseconds())"
-    // The signature covers them in the order of their names.
+    // The signature covers the parameters sorted by name.
     let pairs = Array(all.utf8).split(separator: UInt8(ascii: "&"))
       .sorted { $0.lexicographicallyPrecedes($1) }
     var signed: [UInt8] = []
@@ -59,12 +60,12 @@ struct Signer: Sendable {
   }
 }
 
-/// An unsigned GET.
+/// Builds an unsigned GET request.
 func publicRequest(_ path: String) -> [UInt8] {
   Array("GET \(path) HTTP/1.1\r\nHost: castle\r\n\r\n".utf8)
 }
 
-/// A request to the admin port with the bearer token.
+/// Builds an admin API request with a bearer token.
 func adminRequest(_ method: String, _ path: String, token: String, body: String = "") -> [UInt8] {
   Array(
     """

@@ -1,15 +1,16 @@
-// StreamReader: a WebSocket client on one node's market streams, keeping the last ticker and a local order book.
+// StreamReader: a WebSocket client for one node's market streams that tracks the latest ticker and
+// a local order book.
 //
-// Invariant: the local book is kept as Binance tells clients to keep it (snapshot, then diffs with U = previous u + 1);
-// a gap is an error that the feed remembers.
-// Not here: opening the snapshot (ReplayChecks fetches it over REST).
+// Invariant: the local book follows Binance's documented procedure (a snapshot, then diffs with U =
+// previous u + 1); a gap is recorded as an error.
+// Not here: fetching the snapshot (ReplayChecks, over REST).
 
 import Gateway
 import NIOCore
 import NIOWebSocket
 import Wire
 
-/// One connection to `/ws`. Used on its event loop only.
+/// One connection to `/ws`. Use it only on its event loop.
 final class StreamReader: ChannelInboundHandler {
   typealias InboundIn = WebSocketFrame
   typealias OutboundOut = WebSocketFrame
@@ -18,7 +19,7 @@ final class StreamReader: ChannelInboundHandler {
   private(set) var isOpen = true
   private(set) var error: String?
   private(set) var messages = 0
-  /// Diffs that came before the snapshot, and the book after it.
+  /// The diffs received before the snapshot, and the book built from it.
   private var buffered: [JSONValue] = []
   private(set) var book: NaiveBook?
   private(set) var bookUpdate: Int64 = 0
@@ -61,7 +62,8 @@ final class StreamReader: ChannelInboundHandler {
 
   func close() { channel?.close(promise: nil) }
 
-  /// Succeeds once everything that the node had sent before it saw this call has arrived here.
+  /// Returns a future that succeeds once every message that the node sent before this request has
+  /// arrived.
   func barrier() -> EventLoopFuture<Void> {
     guard let channel, isOpen else {
       return channel?.eventLoop.makeFailedFuture(HTTPFailure.closed) ?? never()
@@ -107,7 +109,7 @@ final class StreamReader: ChannelInboundHandler {
     }
   }
 
-  /// Starts the local book from a snapshot; diffs that came before are applied or dropped by their ids.
+  /// Initialises the local book from a snapshot, then applies any buffered diffs that are newer.
   func start(bids: [DepthLevel], asks: [DepthLevel], lastUpdate: Int64) {
     var fresh = NaiveBook()
     for level in bids { fresh.set(buy: true, level) }

@@ -1,12 +1,13 @@
-// WebSocketOpening: connects to a node and asks for a WebSocket.
+// WebSocketOpening: connects to a node and upgrades the connection to a WebSocket.
 //
-// Not here: what is said on it (StreamReader, APISocket).
+// Not here: the messages on it (StreamReader, APISocket).
 
 import NIOCore
 import NIOWebSocket
 import Wire
 
-/// Connects and upgrades. The future succeeds when the node has switched protocols; `handler` takes the frames.
+/// Opens a WebSocket. The future succeeds once the node has switched protocols, and `handler` then
+/// receives the frames.
 func openWebSocket(
   _ address: NodeURL, path: String, on loop: any EventLoop,
   handler: @escaping @Sendable () -> any ChannelHandler
@@ -23,7 +24,7 @@ func openWebSocket(
   .flatMap { channel in upgraded.futureResult.map { channel } }
 }
 
-/// The request for a WebSocket at `path`.
+/// Builds the WebSocket upgrade request for `path`.
 func upgradeRequest(_ path: String) -> [UInt8] {
   Array(
     """
@@ -37,7 +38,7 @@ func upgradeRequest(_ path: String) -> [UInt8] {
     """.utf8)
 }
 
-/// Sends the upgrade request and, on 101, replaces itself by the WebSocket handlers.
+/// Sends the upgrade request and, on status 101, replaces itself with the WebSocket handlers.
 private final class UpgradeHandler: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer

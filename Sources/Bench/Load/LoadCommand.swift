@@ -1,6 +1,7 @@
-// LoadCommand: `exbench load` measures signed orders, open loop at a rate or closed loop on connections.
+// LoadCommand: `exbench load` measures the latency and throughput of signed orders, in an open loop
+// (fixed rate) or a closed loop (fixed concurrency).
 //
-// Not here: the round itself (LoadRun), reading back (Verification).
+// Not here: running a round (LoadRun), checking the results (Verification).
 
 import ArgumentParser
 import Gateway
@@ -62,7 +63,7 @@ struct LoadCommand: ParsableCommand {
   }
 }
 
-/// Accounts, symbols and rounds of one load.
+/// The accounts, symbols and rounds of one load test.
 final class LoadSession {
   private let cluster: Cluster
   let signers: [Signer]
@@ -97,7 +98,7 @@ final class LoadSession {
     try cluster.waitUntilLevel(seconds: 30)
   }
 
-  /// A round that has not begun, and its connections to these nodes.
+  /// Creates a round and opens its connections, without starting it.
   func prepare(
     _ plan: LoadRun.Plan, number: Int, clients: [NodeURL]
   ) throws -> (LoadRun, [NIOLoopBound<any RequestLine>]) {
@@ -124,9 +125,10 @@ final class LoadSession {
     for bound in connections { cluster.group.any().execute { bound.value.close() } }
   }
 
-  /// Runs one round against these nodes, or all; throws if anything failed.
+  /// Runs one round against `clients`, or all nodes by default. Throws if any request failed.
   ///
-  /// - Returns: what was sent, and the server CPU seconds for 1,000 of it, if the nodes are spawned.
+  /// - Returns: the finished round and, for spawned nodes, the server CPU seconds per 1,000
+  ///   requests.
   @discardableResult func round(
     _ plan: LoadRun.Plan, number: Int, clients: [NodeURL]? = nil
   ) throws -> (run: LoadRun, cpuPer1000: Double?) {
@@ -148,7 +150,7 @@ final class LoadSession {
     return (run, before.cpu == nil ? nil : cpuPer1000.last)
   }
 
-  /// Reads everything back from every node.
+  /// Verifies the acknowledged orders and fills on every node.
   func verify() throws(BenchError) {
     try cluster.waitUntilLevel(seconds: 30)
     let verification = Verification(signers: signers, symbols: symbols)
@@ -165,7 +167,7 @@ final class LoadSession {
     try cluster.checkStateHashes()
   }
 
-  /// CPU seconds of all spawned nodes, from /proc.
+  /// Returns the total CPU seconds used by all spawned nodes.
   private func serverCPU() -> Double? {
     guard let spawned = cluster.spawned else { return nil }
     return spawned.nodes.compactMap { SpawnedNode.cpuSeconds(of: $0.pid) }.reduce(0, +)
@@ -206,11 +208,10 @@ final class LoadSession {
   }
 }
 
-/// The middle value (of an even count: the lower middle); 0 of none.
+/// Returns the median (the lower one for an even count), or 0 if there are no values.
 func median(_ values: [Double]) -> Double {
   let sorted = values.sorted()
   return sorted.isEmpty ? 0 : sorted[(sorted.count - 1) / 2]
 }
 
-/// Rounded to a whole number.
 func rounded(_ value: Double) -> Double { value.rounded() }

@@ -1,16 +1,17 @@
-// LoadRun: one timed round of signed orders over keep-alive connections to all nodes, open or closed loop.
+// LoadRun: one timed round of signed orders over keep-alive connections, in an open or closed loop.
 //
-// Latency counts from the moment a request was due. In a closed loop a connection's next request is due when its
-// previous answer came. Any error or shed request is counted as a failure; a cancel that finds its order filled is not.
-// Invariant: everything here runs on one event loop.
-// Not here: what is sent (OrderFlow), the checks afterwards (Verification).
+// Latency is measured from the time a request was due, which avoids coordinated omission. In a
+// closed loop, a connection's next request is due when its previous response arrives. Every error
+// or shed request counts as a failure, except cancelling an order that is already filled.
+// Invariant: everything runs on one event loop.
+// Not here: generating orders (OrderFlow), checking the results (Verification).
 
 import Gateway
 import Histogram
 import NIOCore
 import NIOPosix
 
-/// What the replies of a round said.
+/// The counters and latencies of one round.
 struct LoadResult: Sendable {
   var seconds = 0.0
   var answered = 0
@@ -29,7 +30,7 @@ struct LoadResult: Sendable {
   }
 }
 
-/// An acknowledged order, for the checks afterwards.
+/// An acknowledged order, kept for later verification.
 struct AcknowledgedOrder: Sendable {
   var account: Int
   var symbol: Int
@@ -38,17 +39,17 @@ struct AcknowledgedOrder: Sendable {
   var answeredAt = NIODeadline.now()
 }
 
-final class LoadRun: @unchecked Sendable {  // bound to one event loop until its end
+final class LoadRun: @unchecked Sendable {  // confined to one event loop while running
   struct Plan: Sendable {
-    /// Requests a second, or `nil` for a closed loop.
+    /// Requests per second, or `nil` for a closed loop.
     var rate: Double?
-    /// How many, or how many requests at a time go over the one WebSocket.
+    /// The number of connections or, when pipelined, of concurrent requests on the WebSocket.
     var connections: Int
-    /// One connection to the first node's WebSocket API takes the place of all.
+    /// Sends all requests over one WebSocket API connection to the first node.
     var isPipelined = false
     var seconds: Double
     var warmUpSeconds: Double
-    /// Whether every acknowledged order is kept for checks afterwards.
+    /// Whether to keep every acknowledged order for later verification.
     var remembers = true
   }
 
@@ -59,7 +60,7 @@ final class LoadRun: @unchecked Sendable {  // bound to one event loop until its
   private var flow: OrderFlow
   private var idle: [any RequestLine] = []
   private var all: [any RequestLine] = []
-  /// Due times of requests that wait for a free connection (open loop).
+  /// The due times of requests that are waiting for a free connection (open loop only).
   private var due: [NIODeadline] = []
   private var dueHead = 0
   private var scheduled = 0
@@ -81,16 +82,16 @@ final class LoadRun: @unchecked Sendable {  // bound to one event loop until its
     done = loop.makePromise()
   }
 
-  /// Runs the round on `connections` and waits for its end.
+  /// Runs the round on `connections` and waits for it to finish.
   func run(_ connections: [NIOLoopBound<any RequestLine>]) throws { try begin(connections).wait() }
 
-  /// Begins the round; the future succeeds at its end.
+  /// Starts the round. The future succeeds when it finishes.
   func begin(_ connections: [NIOLoopBound<any RequestLine>]) -> EventLoopFuture<Void> {
     loop.execute { self.start(connections.map(\.value)) }
     return done.futureResult
   }
 
-  /// Ends the round before its time: nothing more is sent, and what was sent is waited for.
+  /// Ends the round early. Stops sending, but still waits for outstanding responses.
   func end() {
     loop.execute { self.measured.to = min(self.measured.to, .now()) }
   }
@@ -111,7 +112,7 @@ final class LoadRun: @unchecked Sendable {  // bound to one event loop until its
     }
   }
 
-  /// Each millisecond: what became due, time-outs, the end.
+  /// Runs every millisecond to send due requests, expire late ones and detect the end of the round.
   private func turn() {
     let now = NIODeadline.now()
     if let rate = plan.rate, now < measured.to {

@@ -1,12 +1,13 @@
-// OrderFlow: the seeded stream of orders and cancels that the load sends.
+// OrderFlow: the seeded stream of orders and cancellations for a load test.
 //
-// 32 accounts, 2 symbols, prices within 50 ticks of the middle; 20 % cancels. On each symbol half of the accounts only
-// buy and the other half only sell, so that nobody trades with himself.
-// Not here: when requests are due and where they go (LoadRun).
+// It uses 32 accounts and 2 symbols, with prices within 50 ticks of the mid price and 20%
+// cancellations. On each symbol, half of the accounts only buy and half only sell, which prevents
+// self-trades.
+// Not here: scheduling and sending requests (LoadRun).
 
 import Gateway
 
-/// What a request was meant to do.
+/// The action that a request performs.
 enum Intent: Sendable {
   case place(account: Int, symbol: Int, clientID: String)
   case cancel(account: Int, symbol: Int, orderID: Int64)
@@ -19,7 +20,7 @@ struct RestingOrder: Sendable {
   var id: Int64
 }
 
-/// Draws requests. Remembers resting orders as replies tell of them (bounded).
+/// Generates requests, and tracks a bounded set of resting orders to cancel.
 struct OrderFlow {
   static let accounts = 32
   static let symbols = 2
@@ -35,7 +36,7 @@ struct OrderFlow {
     self.tag = tag
   }
 
-  /// The next request. A cancel becomes a place while nothing rests.
+  /// Returns the next request. Places an order instead of cancelling if none is resting.
   mutating func next() -> (intent: Intent, method: String, parameters: String) {
     if random.below(100) < 20, !resting.isEmpty { return cancel() }
     let account = random.below(Self.accounts)
@@ -65,7 +66,7 @@ struct OrderFlow {
     )
   }
 
-  /// A placed order stayed on the book.
+  /// Records that a placed order is resting on the book.
   mutating func rests(_ order: RestingOrder) {
     if resting.count == Self.restingMax {
       resting[random.below(resting.count)] = order

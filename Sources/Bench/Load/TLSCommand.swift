@@ -1,5 +1,5 @@
-// TLSCommand: `exbench tls` measures what TLS costs: the same load, in turn, on three clusters that run side by side:
-// plain everywhere, TLS among the nodes, and TLS on every port.
+// TLSCommand: `exbench tls` measures the cost of TLS. It runs the same load in turn on three
+// clusters: without TLS, with TLS between nodes, and with TLS on every port.
 //
 // Not here: the load (LoadRun), the nodes (SpawnedCluster).
 
@@ -53,7 +53,7 @@ struct TLSCommand: ParsableCommand {
     }
     var progress = ProgressLine("tls", total: 2 * rounds * sides.count)
     for number in 0..<2 * rounds {
-      // Nobody is always the first.
+      // Rotate the order so that no cluster always runs first.
       for at in sides.indices {
         let side = (at + number) % sides.count
         let plan = LoadRun.Plan(
@@ -71,7 +71,7 @@ struct TLSCommand: ParsableCommand {
       """)
   }
 
-  /// A certificate for 127.0.0.1 that signs itself, by the `openssl` program.
+  /// Creates a self-signed certificate for 127.0.0.1 with `openssl`.
   private static func makeCertificate(_ certificate: String, _ key: String) throws {
     let maker = SpawnedNode(
       executable: "/usr/bin/openssl",
@@ -89,14 +89,14 @@ struct TLSCommand: ParsableCommand {
   }
 }
 
-/// One of the clusters, and what its rounds said.
+/// One of the compared clusters and its results.
 private struct Side {
   let name: String
   let cluster: Cluster
   let session: LoadSession
   private var speeds: [Double] = []
   private var cpu: [Double] = []
-  /// At the rate, in milliseconds.
+  /// The latencies of the fixed-rate rounds, in milliseconds.
   private var p50s: [Double] = []
   private var p99s: [Double] = []
 
@@ -118,7 +118,7 @@ private struct Side {
     self.cpu += [cpu].compactMap { $0 }
   }
 
-  /// The medians, and those of the ratios to the other side's rounds.
+  /// Returns JSON with this cluster's medians and the medians of its per-round ratios to `other`.
   func json(against other: Side) -> String {
     func ratio(_ own: [Double], _ others: [Double]) -> Double {
       rounded(1000 * median(zip(own, others).map { $0 / $1 })) / 1000

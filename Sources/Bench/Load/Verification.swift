@@ -1,6 +1,7 @@
-// Verification: what every node shows afterwards must equal what was acknowledged, counted from the outside.
+// Verification: checks through the public API that every node has exactly the acknowledged orders
+// and trades.
 //
-// Not here: why something is missing.
+// Not here: diagnosing a mismatch.
 
 import Gateway
 import Glibc
@@ -9,7 +10,7 @@ import NIOCore
 /// Order and trade counts of one node for the accounts and symbols of a run.
 struct NodeCounts {
   var orders = 0
-  /// Orders with executed quantity.
+  /// The number of orders that are at least partly filled.
   var executed = 0
   var takerTrades = 0
   var makerTrades = 0
@@ -42,7 +43,7 @@ struct Verification {
     return counts
   }
 
-  /// All elements of a paged list, ascending from id 0.
+  /// Fetches every page of a list, in ascending ID order.
   private func pages(
     _ client: Client, _ signer: Signer, _ path: String, _ symbol: String, key: String
   ) throws(BenchError) -> [JSONValue] {
@@ -52,13 +53,13 @@ struct Verification {
     while true {
       let page = try get(client, signer, path, "symbol=\(symbol)&limit=1000&\(key)=\(from)")
       all += page
-      // A page of trades is one longer rather than ending between the two sides of a trade.
+      // A page of trades can hold one extra element, so that it never splits a trade's two sides.
       guard page.count >= 1000, let last = page.last?[field]?.integer else { return all }
       from = last + 1
     }
   }
 
-  /// One signed GET that answers an array; waits as told when the weight is used up.
+  /// Sends a signed GET that returns an array. Waits for Retry-After if rate-limited.
   func get(
     _ client: Client, _ signer: Signer, _ path: String, _ parameters: String
   ) throws(BenchError) -> [JSONValue] {

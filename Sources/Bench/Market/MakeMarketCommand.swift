@@ -1,6 +1,6 @@
-// MakeMarketCommand: `exbench make-market` quotes both sides of some symbols so that a demo book moves.
+// MakeMarketCommand: `exbench make-market` quotes both sides of symbols to provide demo liquidity.
 //
-// Not here: what it quotes and trades (MarketMaker).
+// Not here: the quoting strategy (MarketMaker).
 
 import ArgumentParser
 import Glibc

@@ -1,17 +1,18 @@
-// MarketMaker: quotes both sides of one symbol, and trades with itself as customers would, so that a demo looks like a
-// market.
+// MarketMaker: quotes both sides of one symbol and trades against its own quotes, so that a demo
+// looks like a live market.
 //
-// The price wanders, with a drift that lasts for a while. Orders that it reaches are bought or sold, so every move is
-// trades; behind it the ladder grows again, and loses its far end.
-// Invariants: a quote goes only after the one in its place stands, so that no side is ever empty; after an answer that
-// is missing, the next turn asks another node which orders there are.
-// Not here: profit.
+// The price follows a random walk with a persistent drift. Quotes that the price reaches are
+// traded, so every move produces trades. New quotes are then added near the price and the farthest
+// are cancelled.
+// Invariants: a quote is cancelled only after its replacement is placed, so neither side is ever
+// empty; after a missing response, the next iteration reloads the open orders from another node.
+// Not here: making a profit.
 
 import Gateway
 import NIOCore
 import Wire
 
-/// The quotes of one symbol. Prices are in ticks of 0.01, amounts in the symbol's steps.
+/// The quotes of one symbol. Prices are in ticks of 0.01, and amounts in the symbol's lot steps.
 struct MarketMaker {
   private struct Quote {
     var id: Int64
@@ -19,7 +20,7 @@ struct MarketMaker {
     var amount: Int64
   }
 
-  /// Which way a side looks: prices of buyers fall from the best on.
+  /// A side of the book. `away` is the direction from its best price to worse prices.
   private enum Side: String {
     case buy = "BUY"
     case sell = "SELL"
@@ -27,7 +28,7 @@ struct MarketMaker {
     var away: Int64 { self == .buy ? -1 : 1 }
   }
 
-  /// Turns after which the orders are read anew: others trade with them, too.
+  /// The number of iterations between reloads of the open orders, which other clients can fill.
   private static let lookEvery = 40
   private static let newAtOnce = 8
 
@@ -38,10 +39,10 @@ struct MarketMaker {
   private var drift: Int64 = 0
   private var preferred = 0
   private var turns = 0
-  /// Decimals of an amount.
+  /// The number of decimal places in an amount.
   private var decimals = 3
   private var knowsSteps = false
-  /// Best first, and one at the end that is more than a customer of the demo can take.
+  /// The quotes per side, best first. The last is a wall too large for a demo customer to fill.
   private var quotes: [Side: [Quote]]?
 
   init(symbol: String, depth: Int) {
@@ -51,10 +52,10 @@ struct MarketMaker {
     middle = symbol.hasPrefix("ETH") ? 2_600_00 : 60_000_00
   }
 
-  /// How far apart quotes are, about; for Bitcoin 40 cents.
+  /// The approximate spacing of quotes in ticks (40 cents for Bitcoin).
   private var pace: Int64 { max(2, middle / 150_000) }
 
-  /// Moves the price a little, trades what it reaches, and completes both sides.
+  /// Moves the price slightly, trades the quotes that it reaches and refills both sides.
   mutating func turn(_ signer: Signer, _ clients: [Client]) {
     turns += 1
     if turns % Self.lookEvery == 0 { quotes = nil }
@@ -73,7 +74,7 @@ struct MarketMaker {
 
   // MARK: Trades
 
-  /// Takes the quotes of a side that the price has reached, and now and then a little of the best one.
+  /// Trades the quotes that the price has reached, or occasionally part of the best quote.
   private mutating func trade(
     _ quotes: inout [Quote], _ side: Side, _ signer: Signer, _ clients: [Client]
   ) -> Bool {
@@ -86,7 +87,7 @@ struct MarketMaker {
       limit = best.price
       quotes[0].amount -= amount
     } else if reached.count == quotes.count {
-      // Never all of them.
+      // Never empty a side.
       return true
     } else {
       quotes.removeFirst(reached.count)
@@ -100,7 +101,7 @@ struct MarketMaker {
 
   // MARK: Quotes
 
-  /// Adds quotes near the price and at the far end, and cancels what is too much.
+  /// Adds quotes near the price and at the far end, then cancels any excess.
   private mutating func complete(
     _ quotes: inout [Quote], _ side: Side, _ signer: Signer, _ clients: [Client]
   ) -> Bool {
@@ -139,7 +140,7 @@ struct MarketMaker {
     return cut(&quotes, signer, clients)
   }
 
-  /// Cancels the far end beyond the depth; the last quote of all stays.
+  /// Cancels the quotes beyond `depth`, except the last one.
   private mutating func cut(
     _ quotes: inout [Quote], _ signer: Signer, _ clients: [Client]
   ) -> Bool {
@@ -152,14 +153,14 @@ struct MarketMaker {
     return send(clients, cancels) != nil
   }
 
-  /// Most orders are small, some are not.
+  /// Returns a random order size, usually small and occasionally large.
   private mutating func size() -> Int64 {
     let unit = wall / 20_000
     return unit * Int64(random.below(7) == 0 ? 80 + random.below(240) : 1 + random.below(80))
       + Int64(random.below(Int(unit)))
   }
 
-  /// A hundred whole ones.
+  /// The size of the wall quote: 100 units of the base asset.
   private var wall: Int64 { (0..<decimals).reduce(100) { all, _ in all * 10 } }
 
   private func text(_ amount: Int64) -> String {
@@ -170,7 +171,7 @@ struct MarketMaker {
 
   // MARK: Nodes
 
-  /// The own orders as a node knows them; the price goes on from them.
+  /// Loads the maker's open orders from a node and resets the mid price from them.
   private mutating func standing(_ signer: Signer, _ clients: [Client]) -> [Side: [Quote]]? {
     guard knowsSteps || readSteps(clients) else { return nil }
     let request = signer.request("GET", "/api/v3/openOrders", "symbol=\(symbol)")
@@ -193,7 +194,7 @@ struct MarketMaker {
     return found
   }
 
-  /// The step of amounts, which is the venue's choice.
+  /// Reads the symbol's lot step from the exchange information.
   private mutating func readSteps(_ clients: [Client]) -> Bool {
     let request = publicRequest("/api/v3/exchangeInfo?symbol=\(symbol)")
     guard let info = send(clients, [request])?.first else { return false }
@@ -210,8 +211,8 @@ struct MarketMaker {
     return try? Decimal.parse(text.utf8, scale: scale)
   }
 
-  /// All answers, refusals of single orders among them; `nil` if the node does not answer or limits this address: the
-  /// next call goes to the next node.
+  /// Returns all responses, including rejections of single orders. Returns `nil` and switches to
+  /// the next node if this one fails or rate-limits the client.
   private mutating func send(_ clients: [Client], _ requests: [[UInt8]]) -> [JSONValue]? {
     var answers: [JSONValue] = []
     for answer in clients[preferred].exchange(requests, timeout: .seconds(5)) {

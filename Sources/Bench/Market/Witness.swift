@@ -1,26 +1,29 @@
-// Witness: places small orders at the market, and asks each node that runs for all that were acknowledged.
+// Witness: places small market orders and checks that every running node has all acknowledged
+// orders.
 //
-// Invariants: an order counts as acknowledged only by a node's answer; it counts as lost while a node that answers does
-// not show it. An order without an answer is sent again to the next node, in the same bytes: the exchange executes it
-// once. A node that was away is asked again for what it had shown before.
-// Not here: writing the count down (WitnessCommand).
+// Invariants:
+//   * an order counts as acknowledged only after a node's response, and as lost while a responding
+//     node does not return it
+//   * an unanswered order is resent unchanged to the next node, so the exchange executes it once
+//   * after a node was unreachable, the orders that it had confirmed are checked again
+// Not here: writing the report (WitnessCommand).
 
 import Gateway
 import NIOCore
 import Wire
 
-/// What was acknowledged, and who has it.
+/// Tracks the acknowledged orders and the nodes that have them.
 struct Witness {
-  /// What one node has shown.
+  /// The verification state of one node.
   private struct Node {
     let client: Client
-    /// Acknowledged orders that it has not shown yet, ascending.
+    /// The acknowledged orders that the node has not returned yet, in ascending order.
     var missing: ArraySlice<Int64> = []
-    /// It answered the last time.
+    /// Whether the node responded to the last check.
     var isThere = false
   }
 
-  /// So many are asked for again of a node that was away.
+  /// The number of recent orders to check again after a node was unreachable.
   private static let askedAgain = 10_000
   private static let page = 1_000
 
@@ -31,7 +34,7 @@ struct Witness {
   private var isBuying = false
   private var preferred = 0
   private var lastAnswer = wallMilliseconds()
-  /// The longest time without an acknowledgement, milliseconds.
+  /// The longest interval between acknowledgements, in milliseconds.
   private var longestGap: Int64 = 0
 
   init(signer: Signer, symbol: String, clients: [Client]) {
@@ -42,7 +45,7 @@ struct Witness {
 
   // MARK: Orders
 
-  /// Places one order, until a node answers or its time is over.
+  /// Places one order, trying the nodes in turn until one responds or the attempts run out.
   mutating func place() {
     isBuying.toggle()
     let request = signer.request(
@@ -65,9 +68,9 @@ struct Witness {
     }
   }
 
-  // MARK: Count
+  // MARK: Verification
 
-  /// Asks each node for the orders that it has not shown yet.
+  /// Queries each node for the orders that it has not returned yet.
   mutating func count() {
     for at in nodes.indices {
       let wasThere = nodes[at].isThere
@@ -76,7 +79,7 @@ struct Witness {
     }
   }
 
-  /// Whether the node answered.
+  /// Fetches a node's unconfirmed orders. Returns whether the node responded.
   private func look(_ node: inout Node) -> Bool {
     var from = node.missing.first
     while let first = from {
@@ -94,7 +97,9 @@ struct Witness {
     return true
   }
 
-  /// `{"acknowledged", "lost", "longestGap", "nodes": [{"found", "there"}]}`, nodes in the order of their URLs.
+  /// The report:
+  /// `{"acknowledged", "lost", "longestGap", "nodes": [{"address", "there", "found"}]}`, with the
+  /// nodes in the order of their URLs.
   var json: [UInt8] {
     var writer = JSONWriter(capacity: 256)
     writer.object { w in

@@ -1,7 +1,7 @@
-// WitnessCommand: `exbench witness` places small orders without end, and asks every node for each one that was
-// acknowledged, so that anybody can pull a plug and see what it costs.
+// WitnessCommand: `exbench witness` continuously places small orders and checks every node for each
+// acknowledged one, so that a user can kill a node and see the effect.
 //
-// Not here: what it places and counts (Witness).
+// Not here: placing and checking the orders (Witness).
 
 import ArgumentParser
 import Glibc
@@ -53,7 +53,7 @@ struct WitnessCommand: ParsableCommand {
     }
   }
 
-  /// Whoever reads sees the old count or the new one, never half of it.
+  /// Replaces the report atomically, so that readers never see a partial file.
   private func write(_ json: [UInt8]) throws {
     guard let file = fopen(output + ".new", "w"), fwrite(json, 1, json.count, file) == json.count,
       fclose(file) == 0, rename(output + ".new", output) == 0

@@ -1,7 +1,7 @@
-// MatchCommand: `exbench match` measures matching alone, through the C interface of the public referee
-// (flash1-dev/matching-engine-benchmark), beside other libraries that have it.
+// MatchCommand: `exbench match` benchmarks matching alone and compares libraries that implement the
+// C interface of flash1-dev/matching-engine-benchmark.
 //
-// Not here: the run (MatchLibrary) and the workload's file (MatchWorkload).
+// Not here: running a library (MatchLibrary), the workload file (MatchWorkload).
 
 import ArgumentParser
 import CMatch
@@ -42,7 +42,7 @@ struct MatchCommand: ParsableCommand {
         + ",\"median\":\(rounded(medians[index] / 1e6))"
         + (index == 0 ? "}" : ",\"ratio\":\(rounded(medians[0] / medians[index]))}")
     }
-    // Who matches otherwise is no measure.
+    // The speeds are comparable only if all libraries produce the same results.
     let isEqual = runs.allSatisfy { library in
       library.allSatisfy { $0.trades == runs[0][0].trades && $0.reports == runs[0][0].reports }
     }

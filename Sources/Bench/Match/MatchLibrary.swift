@@ -1,6 +1,6 @@
-// MatchLibrary: a matching engine behind the referee's C interface, loaded at run time.
+// MatchLibrary: a dynamically loaded matching engine that implements the benchmark's C interface.
 //
-// Not here: the loop that is timed (CMatch); whether the reports are right (the referee's harness).
+// Not here: the timed loop (CMatch), validating the reports (the benchmark's own harness).
 
 import ArgumentParser
 import CMatch
@@ -10,7 +10,7 @@ struct MatchLibrary {
   let path: String
   private var functions = cm_library()
 
-  /// - Throws: `ValidationError` if the library cannot be loaded, or a function is missing.
+  /// - Throws: `ValidationError` if the library cannot be loaded or a function is missing.
   init(path: String) throws {
     guard let handle = dlopen(path, RTLD_NOW | RTLD_LOCAL) else {
       throw ValidationError(String(cString: dlerror()))
@@ -29,7 +29,7 @@ struct MatchLibrary {
     functions.shutdown = try symbol("engine_shutdown", type(of: functions.shutdown))
   }
 
-  /// Hands all messages to a new engine.
+  /// Replays all messages through a fresh engine.
   func run(_ workload: MatchWorkload) -> cm_figures {
     withUnsafePointer(to: functions) {
       cm_replay($0, workload.messages.baseAddress, UInt64(workload.count))

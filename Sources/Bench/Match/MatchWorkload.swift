@@ -1,15 +1,15 @@
-// MatchWorkload: the messages of a workload file of the public referee, ready to be handed to a library.
+// MatchWorkload: loads a workload file of flash1-dev/matching-engine-benchmark.
 //
-// The file: a magic of 8 bytes, version (u32) 1, count (u32), then records of 40 bytes, little endian: type (0 new,
-// 1 cancel, 2 modify), side, immediate-or-cancel, a spare byte, quantity (u32), sequence number, order id, price in
-// ticks, 8 spare bytes.
-// Not here: how the referee makes them.
+// The file is little-endian: an 8-byte magic number, version (u32, 1), count (u32), then 40-byte
+// records. Each has a type (0 new, 1 cancel, 2 modify), side, immediate-or-cancel flag, 1 unused
+// byte, quantity (u32), sequence number, order ID, price in ticks and 8 unused bytes.
+// Not here: generating workloads.
 
 import ArgumentParser
 import CMatch
 import Glibc
 
-/// All messages, laid out as the library takes them.
+/// The workload's messages, in the layout that the C interface expects.
 final class MatchWorkload {
   private static let recordBytes = 40
   private static let headerBytes = 16
@@ -20,7 +20,7 @@ final class MatchWorkload {
 
   deinit { messages.deallocate() }
 
-  /// - Throws: `ValidationError` if the file cannot be read, or is no such workload.
+  /// - Throws: `ValidationError` if the file is unreadable or is not a valid workload.
   init(path: String) throws {
     let bytes = try Self.read(path)
     let count = try bytes.withUnsafeBytes { raw in

@@ -1,11 +1,11 @@
-// ConsensusRun: three replicas of the consensus core on one thread, with disks and links that take no
-// time: what the algorithm itself costs.
+// ConsensusRun: runs three Raft replicas on one thread with zero-latency disks and links, to
+// measure the cost of the algorithm alone.
 //
-// Not here: threads, sockets, disks and the engine (exbench load measures all of them together).
+// Not here: threads, sockets, disks and the engine (`exbench load` measures them together).
 
 import Raft
 
-/// One replica and what waits for it.
+/// One replica with its pending input and output.
 private final class Voter {
   var core: Consensus
   var output = Output()
@@ -39,7 +39,7 @@ struct ConsensusRun {
     }
   }
 
-  /// Commits `count` entries of `bytes` each, up to `pipeline` under way at once.
+  /// Commits `count` entries of `bytes` each, with up to `pipeline` in flight.
   mutating func commit(_ count: Int, bytes: Int, pipeline: Int) {
     let leader = replicas[0]
     var proposed = 0
@@ -55,7 +55,7 @@ struct ConsensusRun {
     precondition(replicas.allSatisfy { $0.commit == replicas[0].commit }, "a replica lags")
   }
 
-  /// Lets `count` ticks pass on every replica.
+  /// Advances every replica by `count` ticks.
   mutating func tick(_ count: Int) {
     for _ in 0..<count {
       for replica in replicas { replica.core.tick(&replica.output) }
@@ -63,7 +63,7 @@ struct ConsensusRun {
     }
   }
 
-  /// Carries out what the replicas want until they have nothing more to say.
+  /// Delivers messages and completes writes until all replicas are idle.
   private mutating func settle() {
     var isBusy = true
     while isBusy {

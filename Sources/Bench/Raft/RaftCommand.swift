@@ -1,6 +1,7 @@
-// RaftCommand: `exbench raft` measures the consensus core by itself: three replicas on one thread.
+// RaftCommand: `exbench raft` benchmarks the consensus core alone, with three replicas on one
+// thread.
 //
-// Not here: the run (ConsensusRun).
+// Not here: the benchmark loop (ConsensusRun).
 
 import ArgumentParser
 

@@ -1,10 +1,10 @@
-// RepairCommand: `exbench repair` measures what large states cost: a checkpoint under load, and a wiped node that is
-// replaced under load.
+// RepairCommand: `exbench repair` measures the cost of taking snapshots and replacing a wiped node
+// under load, with a large state.
 //
-// It fills the state through the cluster first, with orders in a closed loop. Then orders come at a fixed
-// rate: as usual, while the leader makes snapshots, and while one node is killed and a new, empty one takes
-// its place. Latency counts from the moment a request was due.
-// Not here: the load (LoadRun), the steps (RepairSession).
+// It first fills the state with orders in a closed loop. It then sends orders at a fixed rate in
+// three phases: a baseline, while the leader takes snapshots, and while an empty node replaces a
+// killed one. Latency is measured from the time a request was due.
+// Not here: the load (LoadRun), the phases (RepairSession).
 
 import ArgumentParser
 import Glibc

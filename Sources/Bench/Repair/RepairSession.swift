@@ -1,4 +1,4 @@
-// RepairSession: the steps of `exbench repair`, and its report.
+// RepairSession: the phases of `exbench repair` and its report.
 //
 // Not here: options (RepairCommand), orders (OrderFlow).
 
@@ -6,7 +6,7 @@ import Gateway
 import Glibc
 import NIOCore
 
-/// One cluster that is filled, observed and repaired.
+/// Fills, measures and repairs one cluster.
 final class RepairSession {
   private let cluster: Cluster
   private let spawned: SpawnedCluster
@@ -23,7 +23,7 @@ final class RepairSession {
     load = try LoadSession(cluster: cluster, seed: 1)
   }
 
-  /// One JSON object.
+  /// The report as a JSON object.
   var report: String {
     """
     {"command":"repair","rate":\(rate),"fileSystem":"\(fileSystem(of: spawned.folder))",\
@@ -33,7 +33,8 @@ final class RepairSession {
 
   // MARK: Steps
 
-  /// Orders in a closed loop until the state's files have that size, or the time is over.
+  /// Sends orders in a closed loop until the state's files reach the given size or the time runs
+  /// out.
   func fill(mebibytes: Int, seconds: Double) throws {
     let start = monotonicSeconds()
     let plan = LoadRun.Plan(
@@ -55,7 +56,7 @@ final class RepairSession {
       """)
   }
 
-  /// What the load costs when nothing happens.
+  /// Measures the baseline latency.
   func measureUsual(seconds: Double) throws {
     let before = pauses()
     let watch = StallWatch()
@@ -63,7 +64,7 @@ final class RepairSession {
     parts.append("\"usual\":{\(latency(result)),\(pauses(since: before)),\(watch.end())}")
   }
 
-  /// The leader makes snapshots.
+  /// Measures latency while the leader takes snapshots.
   func measureSnapshots(_ count: Int) throws {
     let leader = try waitForLeader()
     let before = pauses()
@@ -88,10 +89,12 @@ final class RepairSession {
       """)
   }
 
-  /// A follower is gone for good, and an empty node replaces it. Counts from the start of the new node.
+  /// Kills a follower permanently and measures its replacement, from the start of the new, empty
+  /// node.
   ///
-  /// All nodes share one machine here. So the death of the old one comes before, as the memory that it gives back would
-  /// be another machine's, and the new one takes what the others leave of the processors: it would have its own.
+  /// In production each node has its own machine, but here they share one. To compensate, the old
+  /// node is killed before the measurement, so that releasing its memory has no effect, and the new
+  /// node runs at the lowest CPU priority.
   func measureReplacement() throws {
     let leader = try waitForLeader()
     let victim = (leader + 1) % 3
@@ -137,13 +140,13 @@ final class RepairSession {
       """)
   }
 
-  // MARK: Parts
+  // MARK: Helpers
 
   private var steady: LoadRun.Plan {
     LoadRun.Plan(rate: rate, connections: 32, seconds: 3600, warmUpSeconds: 0, remembers: false)
   }
 
-  /// Runs `body` under load on some of the nodes. Every request must be answered well.
+  /// Runs `body` while some of the nodes are under load. Throws if any request fails.
   private func during(
     _ plan: LoadRun.Plan, nodes: [Int], _ body: () throws -> Void
   ) throws -> LoadResult {
@@ -174,7 +177,7 @@ final class RepairSession {
       """
   }
 
-  /// Pauses of apply above 10 ms, and turns of apply above 10 ms, by node.
+  /// Returns each node's count of apply pauses and of apply iterations longer than 10 ms.
   private func pauses() -> [(waits: Double, turns: Double)] {
     (0..<3).map { i in (above(i, "apply_pause_seconds"), above(i, "apply_seconds")) }
   }
@@ -213,7 +216,7 @@ final class RepairSession {
     }
   }
 
-  /// The bytes of the first node's state files.
+  /// Returns the total size of the first node's table files.
   private func stateBytes() -> Int {
     let path = "\(spawned.folder)/node1/state"
     guard let directory = opendir(path) else { return 0 }
@@ -230,5 +233,4 @@ final class RepairSession {
   }
 }
 
-/// Rounded to hundredths.
 private func hundredths(_ value: Double) -> Double { (value * 100).rounded() / 100 }

@@ -1,22 +1,22 @@
-// StallWatch: how long the machine itself stood still, beside what is measured on it.
+// StallWatch: detects stalls of the machine itself during a benchmark.
 //
-// A thread that sleeps a millisecond at a time, at the highest priority that it may have, and looks how late it wakes.
-// It takes no memory, no disk and hardly any processor time, so what makes it late is not of Castle's making alone: a
-// virtual machine whose host takes its processors away, or has it wait for memory, is late here, too.
-// Not here: what is measured meanwhile (RepairSession).
+// A thread at the highest available priority sleeps for a millisecond at a time and records how
+// late it wakes. It uses no disk and almost no memory or CPU, so its delays point to causes outside
+// Castle, such as a hypervisor that withholds CPU time or memory.
+// Not here: the benchmark itself (RepairSession).
 
 import Glibc
 import NIOPosix
 import Synchronization
 
-/// Watches from `init` to `end`.
+/// Monitors the machine from `init` until `end`.
 final class StallWatch: Sendable {
-  /// Lateness that counts, and what the thread saw. Microseconds.
+  /// The observed stalls and the threshold for counting one, in microseconds.
   struct Seen: Sendable {
     static let limit = 10_000
     var count = 0
     var longest = 0
-    /// Without priority over others it is late also because others run.
+    /// Whether the thread got high priority. Without it, other threads can also delay it.
     var hasPriority = false
   }
 
@@ -49,7 +49,7 @@ final class StallWatch: Sendable {
     }
   }
 
-  /// Ends it; what it saw, as members of a JSON object.
+  /// Stops monitoring and returns the results as members of a JSON object.
   func end() -> String {
     let seen = state.value.withLock { state in
       state.isOver = true

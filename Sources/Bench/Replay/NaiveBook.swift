@@ -1,6 +1,7 @@
-// NaiveBook: the simplest order book that could be right, as the oracle of the replay.
+// NaiveBook: a minimal reference order book, used as the replay's oracle.
 //
-// One quantity per price, sorted arrays, linear searches. It shares no code with the engine, on purpose.
+// It keeps one quantity per price in sorted arrays and searches them linearly. It deliberately
+// shares no code with the engine.
 
 /// Quantities by price, best first on both sides.
 struct NaiveBook {

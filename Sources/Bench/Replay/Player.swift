@@ -1,13 +1,17 @@
-// Player: sends a recording through the cluster as signed orders, and keeps the maker's book at the recorded target.
+// Player: replays a recording on the cluster as signed orders, keeping the maker's orders equal to
+// the recorded book.
 //
-// Invariants: the maker has at most one order per side and price; after a diff the orders equal the target book.
-// A request whose answer is lost is sent again, byte for byte, to the next node: it gets its first result.
-// Not here: comparing with what the nodes show (ReplayChecks).
+// Invariants:
+//   * the maker has at most one order per side and price
+//   * after each diff, the maker's orders match the target book
+//   * if a response is lost, the same bytes are sent to the next node, which returns the first
+//     result
+// Not here: comparing the nodes' market data (ReplayChecks).
 
 import Gateway
 import NIOCore
 
-/// How the tool is broken on purpose, to prove that the checks see it.
+/// A bug injected into the player, to prove that the checks detect it.
 enum PlantedFault: String, CaseIterable {
   case none
   case droppedCancel = "dropped-cancel"
@@ -21,10 +25,10 @@ private struct MakerOrder {
   var remaining: Int64
 }
 
-/// What the trades of a recording did.
+/// Statistics on how the recorded trades were filled.
 struct FillCounts {
   var fills = 0
-  /// Units of 10^-8.
+  /// The filled volume, in units of 10^-8.
   var volume: Int64 = 0
   var exact = 0
   var better = 0
@@ -32,17 +36,17 @@ struct FillCounts {
   var none = 0
 }
 
-/// Plays steps against the nodes.
+/// Sends a recording's steps to the nodes.
 final class Player {
   let symbol: String
   let maker: Signer
   let taker: Signer
-  /// What the book must be: the recorded levels.
+  /// The expected book, built from the recorded levels.
   private(set) var target = NaiveBook()
-  /// The second book, which executes the same orders naively.
+  /// A reference book that executes the same orders to predict their fills.
   private var naive = NaiveBook()
   private(set) var counts = FillCounts()
-  /// Log index of the last acknowledgement.
+  /// The log index of the latest acknowledgement.
   private(set) var lastIndex: UInt64 = 0
   private(set) var requestsSent = 0
   private var orders: [Bool: [Int64: MakerOrder]] = [true: [:], false: [:]]
@@ -51,7 +55,8 @@ final class Player {
   private var preferred = 0
   private let fault: PlantedFault
   private var faultLeft = 1
-  /// Names every order: only one with an id of its own is the same order when it is sent again.
+  /// A counter for client order IDs. A resent order is recognised as a duplicate only if it has an
+  /// ID.
   private var ordersMade = 0
 
   init(symbol: String, maker: Signer, taker: Signer, clients: [Client], fault: PlantedFault) {
@@ -129,7 +134,8 @@ final class Player {
 
   // MARK: Diffs
 
-  /// Brings every level that the diff names, or that fills changed, to its target: cancels first, then places.
+  /// Restores every level that the diff lists or that a fill changed to its target quantity. Sends
+  /// the cancellations before the new orders.
   func diff(bids: [DepthLevel], asks: [DepthLevel]) throws(BenchError) {
     for (buy, levels) in [(true, bids), (false, asks)] {
       for level in levels {
@@ -173,7 +179,7 @@ final class Player {
       guard reply["status"]?.text == "CANCELED" else {
         throw BenchError("cancel at \(Decimal.text(change.price, scale: 8)): \(message(reply))")
       }
-      // Between two book checks a wrong quantity would leave no other trace.
+      // Check the quantity here, because an error between two book comparisons would go unnoticed.
       let left = (units(reply["origQty"]) ?? -1) - (units(reply["executedQty"]) ?? 0)
       guard left == orders[change.buy, default: [:]][change.price]?.remaining else {
         throw BenchError(
@@ -213,7 +219,7 @@ final class Player {
     "\(reply["code"]?.integer ?? 0) \(reply["msg"]?.text ?? "no message")"
   }
 
-  // MARK: Requests with a definite end
+  // MARK: Requests with retries
 
   private func one(_ signer: Signer, _ make: @escaping (Signer) -> [UInt8]) throws(BenchError)
     -> JSONValue
@@ -221,7 +227,7 @@ final class Player {
     try all(signer, [make])[0]
   }
 
-  /// Sends all requests at once and waits for all answers; each ends definitely, whatever node dies meanwhile.
+  /// Sends all requests at once and retries until each has a definite outcome, even if a node dies.
   private func all(_ signer: Signer, _ make: [(Signer) -> [UInt8]]) throws(BenchError)
     -> [JSONValue]
   {
@@ -255,7 +261,8 @@ final class Player {
     throw BenchError("no definite answer within 60 s")
   }
 
-  /// True: a final answer. False: it certainly never ran, sign it anew. `nil`: unknown, repeat the same bytes.
+  /// Classifies a response. `true`: it is final. `false`: the request did not run and must be
+  /// signed again. `nil`: the outcome is unknown, so the same bytes must be resent.
   private func settle(_ reply: HTTPReply, _ json: JSONValue) -> Bool? {
     if let index = reply.index { lastIndex = max(lastIndex, index) }
     if reply.status >= 500 { return nil }

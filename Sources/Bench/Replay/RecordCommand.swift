@@ -1,4 +1,5 @@
-// RecordCommand: `exbench record` writes a generated recording, so that a replay can be repeated and looked at.
+// RecordCommand: `exbench record` prints a generated recording, so that a replay can be inspected
+// and repeated.
 
 import ArgumentParser
 

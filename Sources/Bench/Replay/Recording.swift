@@ -1,15 +1,17 @@
-// Recording: recorded Binance stream messages as a list of steps (trades and depth diffs) and expectations (tickers).
+// Recording: parses recorded Binance stream messages into steps (trades and depth diffs) and
+// expected tickers.
 //
-// Format: one message a line, `<nanoseconds> {"stream":"btcusdt@trade","data":{...}}`, plain or gzip. Collectors also
-// write what `GET /api/v3/depth` answered: `<nanoseconds> {"lastUpdateId":7,"bids":[...],"asks":[...]}`.
-// Prices and quantities are integers in units of 10^-8.
-// Not here: what is done with them (Player).
+// The file is plain or gzipped text with one message per line:
+// `<nanoseconds> {"stream":"btcusdt@trade","data":{...}}`. It may also contain responses to
+// `GET /api/v3/depth`: `<nanoseconds> {"lastUpdateId":7,"bids":[...],"asks":[...]}`. Prices and
+// quantities are parsed into integer units of 10^-8.
+// Not here: replaying the steps (Player).
 
 import Gateway
 import Glibc
 import Wire
 
-/// A price level of a diff: the absolute quantity now at the price; 0 removes it.
+/// A price level with its new absolute quantity. A quantity of 0 removes the level.
 struct DepthLevel: Hashable, Sendable {
   var price: Int64
   var quantity: Int64
@@ -17,7 +19,7 @@ struct DepthLevel: Hashable, Sendable {
 
 /// One input message.
 enum Step: Sendable {
-  /// `buyerIsMaker`: the taker sold.
+  /// A trade. If `buyerIsMaker` is set, the taker sold.
   case trade(price: Int64, quantity: Int64, buyerIsMaker: Bool)
   case diff(lastUpdate: Int64, bids: [DepthLevel], asks: [DepthLevel])
 }
@@ -29,19 +31,19 @@ struct Top: Hashable, Sendable {
   var ask: DepthLevel
 }
 
-/// A whole recording, in file order; tickers sorted by update id.
+/// A parsed recording, with steps in file order and tickers sorted by update ID.
 struct Recording {
   var symbol = ""
   var steps: [Step] = []
   var tops: [Top] = []
 
-  /// The recorded top with the greatest update id up to `update`.
+  /// Returns the latest recorded top of book at or before `update`.
   func top(upTo update: Int64) -> Top? {
     let count = tops.partitionPoint { $0.update <= update }
     return count == 0 ? nil : tops[count - 1]
   }
 
-  /// Reads a file. `secondsMax` stops that long after the first line's time (0: all).
+  /// Reads a file, stopping `secondsMax` after its first message. Pass 0 to read it all.
   init(path: String, secondsMax: Int = 0) throws(BenchError) {
     let bytes = try Self.content(path)
     var first: Int64?
@@ -69,8 +71,8 @@ struct Recording {
     return take(stream: stream, data)
   }
 
-  /// Puts a whole book where it belongs: after the diffs that it knows already, whenever it came. Levels that it knows
-  /// nothing of go, as far as it reaches.
+  /// Inserts a depth snapshot after the diffs that it includes, regardless of when it was recorded.
+  /// Removes the levels within its price range that it does not list.
   private mutating func take(snapshot: JSONValue) -> Bool {
     guard let last = snapshot["lastUpdateId"]?.integer, var bids = levels(snapshot["bids"]),
       var asks = levels(snapshot["asks"])
@@ -144,13 +146,13 @@ struct Recording {
   }
 }
 
-/// The units of 10^-8 in a JSON string, or `nil`.
+/// Parses a decimal JSON string into units of 10^-8. Returns `nil` if it is invalid.
 func units(_ value: JSONValue?) -> Int64? {
   guard let text = value?.text else { return nil }
   return try? Decimal.parse(text.utf8, scale: 8)
 }
 
-/// The `[price, quantity]` pairs of a JSON array, or `nil`.
+/// Parses a JSON array of `[price, quantity]` pairs. Returns `nil` if it is invalid.
 func levels(_ value: JSONValue?) -> [DepthLevel]? {
   guard let elements = value?.elements else { return nil }
   var levels: [DepthLevel] = []

@@ -1,8 +1,9 @@
-// RecordingGenerator: makes a recording of the recorded shape from a seed, for tests that bring no data of their own.
+// RecordingGenerator: generates a synthetic recording from a seed, for tests that have no recorded
+// data.
 //
-// It keeps a naive book, trades against it, moves levels at random (never crossed), and writes
-// trades, diffs and tickers in the order in which Binance's streams deliver them, with tickers that
-// are sometimes late.
+// It trades against a reference book and moves levels at random without crossing the book. Trades,
+// diffs and tickers are written in the order that Binance delivers them, including occasional late
+// tickers.
 // Not here: reading recordings (Recording).
 
 import Gateway
@@ -24,7 +25,7 @@ struct RecordingGenerator {
     self.symbol = symbol
   }
 
-  /// A recording of `diffs` depth messages.
+  /// Returns a recording with `diffs` depth messages.
   mutating func text(diffs: Int) -> String {
     for number in 0..<diffs {
       var changed: [Bool: Set<Int64>] = [true: [], false: []]
@@ -43,12 +44,12 @@ struct RecordingGenerator {
   private mutating func makeTrade(_ changed: inout [Bool: Set<Int64>]) {
     let buy = random.below(2) == 1
     guard let best = buy ? book.asks.first : book.bids.first else { return }
-    // At the best price, a little through it, or out of reach.
+    // Price the trade at the best level, slightly through it, or out of reach.
     let reach = Int64(random.below(6) - 1) * tick
     let price = buy ? best.price + reach : best.price - reach
     let quantity = 1 + Int64(random.below(Int(min(best.quantity, 1 << 30)) * 2))
     let fills = book.take(buy: buy, price: price, quantity: quantity)
-    // Some fills are named by the next diff, the others must be put back by the player.
+    // The next diff lists some of the fills. The player must restore the other levels itself.
     for fill in fills {
       let named = random.below(2) == 0
       if named {
@@ -75,7 +76,7 @@ struct RecordingGenerator {
     let offset = Int64(1 + random.below(60)) * tick
     let drift = Int64(random.below(11) - 5) * tick
     var price = middle + drift + (buy ? -offset : offset)
-    // Never crossed: a level stays on its side of the other side's best.
+    // Keep the book uncrossed.
     if buy, let ask = book.asks.first { price = min(price, ask.price - tick) }
     if !buy, let bid = book.bids.first { price = max(price, bid.price + tick) }
     let side = buy ? book.bids : book.asks

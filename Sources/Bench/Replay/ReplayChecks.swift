@@ -1,4 +1,5 @@
-// ReplayChecks: what every node shows after a diff must equal the recording. One comparison each, never until equal.
+// ReplayChecks: checks that each node's market data matches the recording after a diff. Each value
+// is compared once, never polled until it matches.
 //
 // Not here: sending orders (Player).
 
@@ -8,7 +9,7 @@ import NIOCore
 import NIOPosix
 import Wire
 
-/// One node as the checks see it.
+/// The REST and stream connections to one node under verification.
 final class WatchedNode {
   let name: String
   private let address: NodeURL
@@ -17,7 +18,7 @@ final class WatchedNode {
   private let loop: any EventLoop
   private var feed: NIOLoopBound<StreamReader>?
   private(set) var messages = 0
-  /// How often the stream had to be opened again (a killed node closes it).
+  /// The number of times the stream was reopened, for example after the node was killed.
   private(set) var reconnects = -1
 
   init(name: String, address: NodeURL, symbol: String, on loop: any EventLoop) {
@@ -28,7 +29,8 @@ final class WatchedNode {
     client = Client(address, on: loop)
   }
 
-  /// Opens the streams if they are not open. The first ticker after a reconnect is only known once the top changes.
+  /// Opens the streams if necessary. After a reconnect, there is no ticker until the top of book
+  /// changes.
   func connect() throws(BenchError) {
     if let feed, (try? loop.submit({ feed.value.isOpen }).wait()) == true { return }
     let lower = symbol.lowercased()
@@ -50,7 +52,7 @@ final class WatchedNode {
     throw BenchError("\(name): the stream did not open within 30 s")
   }
 
-  /// A GET that reflects at least `index`; waits for the index, not for a value.
+  /// Repeats a GET until the response reflects at least log index `index`, whatever its contents.
   private func get(_ path: String, from index: UInt64) throws(BenchError) -> JSONValue {
     let end = monotonicSeconds() + 30
     while monotonicSeconds() < end {
@@ -65,7 +67,7 @@ final class WatchedNode {
     throw BenchError("\(name): index \(index) was not reached within 30 s")
   }
 
-  /// Best bid and ask by REST, not older than `index`.
+  /// Returns the best bid and ask from the REST API, as of `index` or later.
   func restTop(from index: UInt64) throws(BenchError) -> (bid: DepthLevel, ask: DepthLevel) {
     let json = try get("/api/v3/ticker/bookTicker?symbol=\(symbol)", from: index)
     guard let bid = units(json["bidPrice"]), let bidQuantity = units(json["bidQty"]),
@@ -77,7 +79,7 @@ final class WatchedNode {
     )
   }
 
-  /// Full depth by REST, not older than `index`.
+  /// Returns the full depth from the REST API, as of `index` or later.
   func depth(from index: UInt64) throws(BenchError) -> (
     bids: [DepthLevel], asks: [DepthLevel], lastUpdate: Int64
   ) {
@@ -88,12 +90,12 @@ final class WatchedNode {
     return (bids, asks, last)
   }
 
-  /// The last ticker of the stream, after everything that the node had sent before this call. `nil` after a reconnect,
-  /// until the top changes.
+  /// Returns the stream's latest ticker, including all messages sent before this call. After a
+  /// reconnect, returns `nil` until the top of book changes.
   func streamTop() throws(BenchError) -> Top? {
     guard let feed else { throw BenchError("\(name): no stream") }
     do {
-      // Twice: the node's event loop may read the first call before it has written what is queued for it.
+      // Use two barriers: the node may answer the first before writing its queued messages.
       for _ in 0..<2 { try loop.flatSubmit { feed.value.barrier() }.wait() }
       let (top, error, count) = try loop.submit {
         (feed.value.top, feed.value.error, feed.value.messages)
@@ -108,7 +110,7 @@ final class WatchedNode {
     }
   }
 
-  /// The book kept from the diff stream once it has reached `update`; waits for the id, not for a value.
+  /// Waits until the diff stream reaches update ID `update`, then returns the local book.
   func streamBook(reaching update: Int64) throws(BenchError) -> NaiveBook {
     guard let feed else { throw BenchError("\(name): no stream") }
     let end = monotonicSeconds() + 10
@@ -129,7 +131,7 @@ final class WatchedNode {
   }
 }
 
-/// The comparisons, counted.
+/// Compares the nodes with the recording and counts the comparisons.
 struct ReplayChecks {
   private(set) var topsCompared = 0
   private(set) var topsLeftOut = 0
@@ -137,13 +139,14 @@ struct ReplayChecks {
   private var namedBids: Set<Int64> = []
   private var namedAsks: Set<Int64> = []
 
-  /// Remembers which prices the recording has named.
+  /// Records the prices that have appeared in a diff.
   mutating func name(bids: [DepthLevel], asks: [DepthLevel]) {
     for level in bids { namedBids.insert(level.price) }
     for level in asks { namedAsks.insert(level.price) }
   }
 
-  /// The four values of REST and of the stream against the recorded ticker, on every node.
+  /// Compares every node's best prices and quantities, from both REST and the stream, with the
+  /// recorded ticker.
   mutating func compareTop(
     _ recording: Recording, update: Int64, index: UInt64, on nodes: [WatchedNode]
   ) throws(BenchError) {
@@ -172,7 +175,7 @@ struct ReplayChecks {
     topsCompared += 1
   }
 
-  /// Full depth by REST and the book from the diff stream against the target, on every node.
+  /// Compares every node's REST depth and stream-built book with the target book.
   mutating func compareBook(
     _ target: NaiveBook, index: UInt64, on nodes: [WatchedNode]
   ) throws(BenchError) {

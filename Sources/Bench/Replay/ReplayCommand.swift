@@ -1,4 +1,5 @@
-// ReplayCommand: `exbench replay FILE...` drives recorded Binance data through a cluster and checks every node.
+// ReplayCommand: `exbench replay FILE...` replays recorded Binance data through a cluster and
+// checks every node.
 //
 // Not here: the steps (Player), the comparisons (ReplayChecks), the files (Recording).
 
@@ -83,13 +84,13 @@ struct ReplayCommand: ParsableCommand {
   }
 }
 
-/// One recording through one cluster.
+/// The replay of one recording on one cluster.
 struct ReplayRun {
   let cluster: Cluster
   let killEvery: Double?
   let fault: PlantedFault
 
-  /// Plays it, checks it, and returns the result as a JSON object. Throws on the first difference.
+  /// Replays and checks a recording, and returns the result as JSON. Throws on the first mismatch.
   func play(_ recording: Recording) throws(BenchError) -> String {
     let symbol = "R" + recording.symbol
     let player = try prepare(symbol)
@@ -171,7 +172,7 @@ struct ReplayRun {
   }
 }
 
-/// Kills the leader now and then and restarts it a moment later.
+/// Periodically kills the leader and restarts it shortly afterwards.
 struct LeaderKiller {
   private let cluster: Cluster
   private let every: Double?
@@ -185,7 +186,7 @@ struct LeaderKiller {
     next = monotonicSeconds() + (every ?? 0)
   }
 
-  /// Kills or restarts if it is time.
+  /// Kills the leader or restarts the killed node, if either is due.
   mutating func poll() throws(BenchError) {
     guard let every, let spawned = cluster.spawned else { return }
     let now = monotonicSeconds()
@@ -202,12 +203,12 @@ struct LeaderKiller {
     }
   }
 
-  /// The nodes that are not killed at the moment.
+  /// Returns the nodes that are currently running.
   func alive(_ nodes: [WatchedNode]) -> [WatchedNode] {
     nodes.enumerated().filter { $0.offset != down?.node }.map(\.element)
   }
 
-  /// Restarts a node that is down and waits until all are level.
+  /// Restarts the killed node, if any, and waits until all nodes have caught up.
   mutating func finish() throws(BenchError) {
     if let down, let spawned = cluster.spawned { try spawned.nodes[down.node].start() }
     down = nil

@@ -1,7 +1,7 @@
-// SocketsCommand: `exbench sockets` compares orders over one pipelined WebSocket with orders over REST connections, and
-// measures how soon an account hears of its order.
+// SocketsCommand: `exbench sockets` compares orders over one pipelined WebSocket with orders over
+// REST, and measures the latency of user data events.
 //
-// Both ways lead to the same node of the same cluster, in rounds that alternate, with as many orders under way.
+// Both transports use the same node and the same concurrency, in alternating rounds.
 // Not here: the rounds (LoadSession), the events (UserDataRun).
 
 import ArgumentParser
@@ -32,7 +32,7 @@ struct SocketsCommand: ParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func validate() throws {
-    // A node takes 1024 requests of a WebSocket at a time, and as many connections of an address.
+    // A node allows 1024 concurrent requests per WebSocket and 1024 connections per address.
     guard (1...1000).contains(connections), (1...100).contains(rounds),
       seconds > 0, seconds <= 600, rate >= 1, rate <= 100_000
     else {
@@ -80,10 +80,10 @@ struct SocketsCommand: ParsableCommand {
   }
 }
 
-/// The rounds of one way to send orders.
+/// The results for one transport.
 private struct Way {
   var speeds: [Double] = []
-  /// Server CPU seconds for 1,000 orders, all nodes together.
+  /// Server CPU seconds per 1,000 orders, summed over all nodes.
   var cpu: [Double] = []
 
   mutating func add(_ result: LoadResult, _ cpu: Double?) {

@@ -1,6 +1,8 @@
-// UserDataRun: one WebSocket that hears of all accounts of a load, and when it heard of each new order.
+// UserDataRun: subscribes to all load test accounts on one WebSocket and records when each new
+// order is reported.
 //
-// Invariant: everything runs on the event loop of the load, so both times are of one clock and one thread.
+// Invariant: it runs on the load's event loop, so responses and events are timed on the same thread
+// and clock.
 // Not here: the load (LoadRun).
 
 import Gateway
@@ -12,10 +14,10 @@ import Wire
 final class UserDataRun: @unchecked Sendable {  // bound to one event loop
   private let loop: any EventLoop
   private let socket: NIOLoopBound<APISocket>
-  /// By the client's id of an order.
+  /// The arrival time of each execution report, by client order ID.
   private var heardAt: [String: NIODeadline] = [:]
 
-  /// Subscribes to the accounts, and returns once the node has said yes to all.
+  /// Subscribes to the accounts and waits until the node has confirmed every subscription.
   init(_ signers: [Signer], of node: NodeURL, on loop: any EventLoop) throws {
     self.loop = loop
     let bound = try APISocket.open(node, on: loop).wait()
@@ -41,9 +43,10 @@ final class UserDataRun: @unchecked Sendable {  // bound to one event loop
     heardAt[order] = .now()
   }
 
-  /// Waits for the last reports. Throws if an order has none.
+  /// Waits for the last execution reports. Throws if an order has none.
   ///
-  /// - Returns: members of a JSON object: how long after the answer of an order its report came; 0 if it came before.
+  /// - Returns: JSON object members with the delay from each order's response to its report. A
+  ///   report that arrived first counts as 0.
   func end(_ orders: [AcknowledgedOrder]) throws -> String {
     usleep(500_000)
     let heard = try loop.submit {

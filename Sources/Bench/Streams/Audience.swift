@@ -1,16 +1,18 @@
-// Audience: the subscribers of one node: a crowd that makes the load, and a few among it whose delays are measured.
+// Audience: the stream subscribers of one node: a crowd that generates load, and a small sample
+// whose latency is measured.
 //
-// One thread cannot read thousands of clients before the next window comes, and what it finds late looks as if it had
-// come late. So a thread of its own reads the few, before whatever else runs on this machine.
-// Not here: the clients (Subscribers), what is expected of them (StreamsCommand).
+// One thread cannot read thousands of clients within one update interval, and its lag would be
+// mistaken for the node's latency. The sample is therefore read by a separate, high-priority
+// thread.
+// Not here: the clients (Subscribers), checking the results (StreamsCommand).
 
 import Glibc
 import NIOPosix
 import Wire
 
-/// Clients of one node.
+/// All stream clients of one node.
 struct Audience {
-  /// How many clients of a stream are measured.
+  /// The maximum number of measured clients per stream.
   private static let sampleMax = 100
 
   private let crowd: Subscribers
@@ -23,8 +25,8 @@ struct Audience {
 
   var count: Int { crowd.count + sample.count }
 
-  /// Connects `count` more clients, each to this stream alone. Chance decides whom the measured ones stand among: nodes
-  /// tell some sooner than others.
+  /// Connects `count` more clients to one stream. The measured ones are chosen at random, because a
+  /// node serves some subscribers before others.
   func open(_ count: Int, of stream: String) throws(BenchError) {
     try allowFiles(self.count + count + 256)
     let measured = Set((0..<count).shuffled().prefix(Self.sampleMax))
@@ -33,36 +35,36 @@ struct Audience {
     for client in 0..<count { try (measured.contains(client) ? sample : crowd).open() }
   }
 
-  /// Reads what arrives in the next seconds.
+  /// Reads incoming messages for the given time.
   func read(seconds: Double) throws {
     let end = monotonicSeconds() + seconds
     let pool = NIOThreadPool(numberOfThreads: 1)
     pool.start()
-    nonisolated(unsafe) let sample = sample  // nobody else touches them before the pool has ended
+    nonisolated(unsafe) let sample = sample  // used only by the pool until it shuts down
     pool.submit { _ in
       Self.changePriority(by: -5)
       sample.read(until: end, pause: 2000)
     }
-    // The node and the orders go before the crowd, but not whatever else runs here.
+    // Give the crowd a lower priority than the node and the orders, but not the lowest possible.
     Self.changePriority(by: 7)
     crowd.read(until: end, pause: 10_000)
     Self.changePriority(by: -7)
     try pool.syncShutdownGracefully()
   }
 
-  /// Of the calling thread alone, as far as it may.
+  /// Adjusts the calling thread's nice value, if permitted.
   private static func changePriority(by step: Int32) {
     let thread = __priority_which_t(PRIO_PROCESS.rawValue)
     setpriority(thread, 0, max(-20, min(19, getpriority(thread, 0) + step)))
   }
 
-  /// Whether all clients got the same windows, without a gap, up to this update id.
+  /// Returns whether all clients received the same diffs, with no gaps, up to this update ID.
   func isComplete(upTo update: Int64) -> Bool {
     crowd.firsts.union(sample.firsts).count == 1
       && crowd.isComplete(upTo: update) && sample.isComplete(upTo: update)
   }
 
-  /// What the clients of each stream got; the delays are those of the measured ones.
+  /// The totals for each stream. The delays come only from the measured clients.
   var tallies: [StreamTally] {
     zip(crowd.tallies, sample.tallies).map { others, measured in
       var all = measured
@@ -73,7 +75,7 @@ struct Audience {
     }
   }
 
-  /// Each client is an open file.
+  /// Raises the open file limit, because each client needs a descriptor.
   private func allowFiles(_ count: Int) throws(BenchError) {
     let files = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
     var limit = rlimit()

@@ -1,6 +1,7 @@
-// StreamsCommand: `exbench streams` measures how one node serves thousands of subscribers of a book that changes.
+// StreamsCommand: `exbench streams` measures how one node serves thousands of subscribers to a
+// changing order book.
 //
-// Checks: every subscriber got every window, up to the last change of the book.
+// It also checks that every subscriber received every diff, up to the book's last change.
 // Not here: the subscribers (Audience), the orders (LoadSession).
 
 import ArgumentParser
@@ -31,7 +32,7 @@ struct StreamsCommand: ParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func validate() throws {
-    // All come from one address, which has some 28000 ports for them.
+    // All clients connect from one address, which has about 28,000 ephemeral ports.
     guard subscribers > 0, fastSubscribers > 0, subscribers <= 25_000, fastSubscribers <= 25_000,
       subscribers + fastSubscribers <= 25_000
     else {
@@ -54,7 +55,8 @@ struct StreamsCommand: ParsableCommand {
     let node = cluster.clients[leader]
     func memory() -> Int { SpawnedNode.residentBytes(of: process.pid) ?? 0 }
 
-    // The first orders cost memory that has nothing to do with subscribers; their last window ends within a second.
+    // Warm up first, so that the orders' memory is not attributed to subscribers. The last diff is
+    // sent within a second.
     try session.round(plan(seconds: 5), number: 0, clients: [node])
     usleep(1_000_000)
     let before = memory()
@@ -88,7 +90,7 @@ struct StreamsCommand: ParsableCommand {
     guard clients.isComplete(upTo: last) else { throw BenchError("not every client got all") }
   }
 
-  /// The load goes to two symbols, and one of them is watched.
+  /// Doubles the rate, because the load is spread over two symbols and only one is subscribed.
   private func plan(seconds: Double) -> LoadRun.Plan {
     LoadRun.Plan(
       rate: 2 * rate, connections: 16, seconds: seconds, warmUpSeconds: 0, remembers: false)

@@ -1,22 +1,23 @@
-// Subscribers: WebSocket clients of a node's streams, thousands if need be, read by one thread.
+// Subscribers: up to thousands of WebSocket stream clients, all read by one thread.
 //
-// They stand for clients on other machines, but share the processors of this one with the node. So the kernel says when
-// bytes arrived (SO_TIMESTAMPNS), and their thread may read them a little later.
-// Invariant: every subscriber follows the update ids of its diffs; a gap is remembered.
-// Not here: which thread reads whom (Audience), who changes the book, and what is expected (StreamsCommand).
+// They stand in for remote clients but share the node's CPUs. Arrival times therefore come from the
+// kernel (SO_TIMESTAMPNS), so a late read does not affect them.
+// Invariant: every subscriber checks the update IDs of its diffs and records any gap.
+// Not here: assigning clients to threads (Audience), changing the book and checking the results
+// (StreamsCommand).
 
 import Glibc
 import Histogram
 import Wire
 
-/// What the subscribers of one stream got.
+/// The totals for one stream's subscribers.
 struct StreamTally {
   let name: String
-  /// From the end of a window until its diff was there, in microseconds. Of several diffs that are read at once all
-  /// count from the arrival of the last.
+  /// The time from the end of an update interval to the arrival of its diff, in microseconds. Diffs
+  /// that are read together all use the arrival time of the last one.
   var delays = Histogram<UInt32>(numberOfSignificantValueDigits: .three)
   var messages = 0
-  /// Diffs that did not follow the one before, and connections that the node ended.
+  /// The number of out-of-sequence diffs, and of connections closed by the node.
   var gaps = 0
   var closed = 0
 }
@@ -24,17 +25,17 @@ struct StreamTally {
 /// One client.
 private struct Subscriber {
   var stream: Int
-  /// The beginning of a frame whose end has not come.
+  /// The bytes of an incomplete frame.
   var rest: [UInt8] = []
   var first: Int64 = 0
   var last: Int64 = 0
 }
 
-/// The clients of one node. Used by one thread.
+/// A set of clients of one node. Not thread-safe.
 final class Subscribers {
   private(set) var tallies: [StreamTally] = []
   private var all: [Subscriber] = []
-  /// Their sockets, in the same order; -1 once one is closed.
+  /// The clients' sockets, in the same order. A closed socket has descriptor -1.
   private var sockets: [pollfd] = []
   private let address: NodeURL
   private var buffer = [UInt8](repeating: 0, count: 1 << 18)
@@ -47,7 +48,7 @@ final class Subscribers {
 
   var count: Int { all.count }
 
-  /// The clients that are opened from now on belong to this stream alone.
+  /// Selects the stream for the clients opened after this call.
   func begin(_ stream: String) { tallies.append(StreamTally(name: stream)) }
 
   /// Connects one more client.
@@ -78,24 +79,24 @@ final class Subscribers {
     }
     let count = max(0, recv(socket, &buffer, buffer.count, 0))
     let answer = String(decoding: buffer[..<count], as: UTF8.self)
-    // No order is sent yet, so nothing comes after the head.
+    // No orders have been sent yet, so no frame follows the response head.
     guard answer.hasPrefix("HTTP/1.1 101"), answer.hasSuffix("\r\n\r\n") else {
       throw BenchError("subscriber \(all.count + 1) got no WebSocket: '\(answer.prefix(200))'")
     }
     return socket
   }
 
-  /// The update ids with which the clients began.
+  /// The distinct first update IDs that the clients received.
   var firsts: Set<Int64> { Set(all.map(\.first)) }
 
-  /// Whether all clients got every window up to this update id.
+  /// Returns whether all clients received every diff up to this update ID.
   func isComplete(upTo update: Int64) -> Bool {
     all.allSatisfy { $0.last == update } && tallies.allSatisfy { $0.gaps == 0 && $0.closed == 0 }
   }
 
   // MARK: Reading
 
-  /// Reads what arrives until `end`, in seconds of the monotonic clock; looks every `pause` microseconds.
+  /// Polls and reads every `pause` microseconds until `end`, a monotonic time in seconds.
   func read(until end: Double, pause: UInt32) {
     while monotonicSeconds() < end {
       usleep(pause)
@@ -118,9 +119,10 @@ final class Subscribers {
     all[at].rest = Array(bytes[used...])
   }
 
-  /// What has come, and when the last of it did, in microseconds since 1970.
+  /// Reads the available bytes. Returns their count and the Unix time in microseconds at which the
+  /// last of them arrived.
   private func receive(_ socket: Int32) -> (count: Int, arrived: Int64) {
-    // A header of 16 bytes and a time.
+    // The control message is a 16-byte header followed by the timestamp.
     var control: (cmsghdr, timespec) = (cmsghdr(), timespec())
     let count = buffer.withUnsafeMutableBytes { target in
       var part = iovec(iov_base: target.baseAddress, iov_len: target.count)
@@ -139,7 +141,7 @@ final class Subscribers {
     return (count, Int64(time.tv_sec) * 1_000_000 + Int64(time.tv_nsec) / 1000)
   }
 
-  /// Takes whole frames; answers how many bytes they had.
+  /// Processes all complete frames and returns the number of bytes consumed.
   private func take(
     _ bytes: [UInt8], from socket: Int32, _ client: inout Subscriber, at arrived: Int64
   ) -> Int {
@@ -154,7 +156,7 @@ final class Subscribers {
       switch bytes[at] {
       case 0x81: note(payload, &client, at: arrived)
       case 0x89:
-        // A mask of zeros leaves the payload as it is.
+        // An all-zero mask leaves the payload unchanged.
         let pong = [0x8A, 0x80 | UInt8(length), 0, 0, 0, 0] + payload
         _ = send(socket, pong, pong.count, 0)
       default: break
@@ -178,7 +180,8 @@ final class Subscribers {
     tallies[client.stream].delays.record(UInt64(max(0, arrived - end)))
   }
 
-  /// The number after the next `"name":`. Diffs have their few numbers in front.
+  /// Parses the number after the next `"name":`. This is fast because a diff's numeric fields come
+  /// first.
   private static func number(_ name: Unicode.Scalar, _ text: inout ArraySlice<UInt8>) -> Int64? {
     let quote = UInt8(ascii: "\"")
     while text.count > 4 {
