@@ -1,14 +1,14 @@
-// CastleMatch: the engine's order book behind the nine C functions of a public referee
-// (flash1-dev/matching-engine-benchmark), as a dynamic library that anyone can load into it.
+// CastleMatch: a dynamic library that exposes the engine's order book through the nine C functions
+// of flash1-dev/matching-engine-benchmark.
 //
-// Invariants: every level, queue and order is the engine's (BareBook); this room holds none. One
-// engine a process, driven by one thread, as the referee does.
-// Not here: the referee, and anything that it measures.
+// Invariants: all levels, queues and orders live in the engine's BareBook, none in this module;
+// there is one engine per process, driven by one thread, as in the benchmark harness.
+// Not here: the harness and its measurements.
 
 import CMatch
 import Engine
 
-/// The book and where its reports go.
+/// The order book and the destination of its reports.
 private struct Driver: ~Copyable {
   private enum Report {
     static let orderAck: UInt8 = 0
@@ -54,7 +54,8 @@ private struct Driver: ~Copyable {
       UInt32(rest.quantity))
   }
 
-  // Cancel and place again, as the referee wants it: the place in the queue is lost.
+  // The benchmark defines a modification as cancel and replace, so the order loses its time
+  // priority.
   mutating func modify(_ modify: cm_modify) {
     guard let rest = book.cancel(modify.order_id) else {
       tell(Report.modifyReject, modify.sequence_number, modify.order_id, 0, 0, 0)
@@ -104,12 +105,12 @@ private struct Driver: ~Copyable {
     send()
   }
 
-  // The queue is full only while its reader is behind.
+  // Spin while the queue is full, which happens only when its reader is behind.
   private mutating func send() { while push(sink, &report) == 0 {} }
 }
 
-// One pointer, set and cleared by the thread that drives everything.
-nonisolated(unsafe) private var driver: UnsafeMutablePointer<Driver>?  // C has no handle
+// The single engine instance, set and cleared by the harness thread.
+nonisolated(unsafe) private var driver: UnsafeMutablePointer<Driver>?  // the C API has no handle
 
 @_cdecl("engine_init")
 public func engineInit(
