@@ -1,7 +1,7 @@
-// CastleEngine: the engine for programs of others: one order book by itself (BareBook), or a whole exchange with
-// accounts and ledger (Exchange) that obeys commands.
+// CastleEngine: the engine as a library for other Swift packages. It provides a standalone order
+// book (BareBook) and a complete, command-driven exchange with accounts and a ledger (Exchange).
 //
-// Not here: anything of its own.
+// Not here: any code; this module only re-exports Engine and Schema.
 
 @_exported import Engine
 @_exported import Schema
