@@ -65,7 +65,7 @@ public final class BootFile: Sendable {
     let isBlank = slots.allSatisfy { $0?.allSatisfy { $0 == 0 } ?? false }
     let note =
       found == nil && !isBlank
-      ? StorageError(path, "the age of this data directory cannot be read") : nil
+      ? StorageError(path, "cannot read the boot history of this data directory") : nil
     var contents = found ?? Contents()
     contents.history.start(nonce: nonce)
     return BootFile(file, contents, first: 1 - best, note)

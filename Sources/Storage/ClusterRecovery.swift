@@ -62,7 +62,7 @@ public struct ClusterRecovery {
     _ paths: [String], disk: any Disk = LinuxDisk(),
     describe: ((String) throws -> SnapshotContents)? = nil
   ) throws(StorageError) -> ClusterRecovery {
-    precondition(!paths.isEmpty, "a directory")
+    precondition(!paths.isEmpty, "at least one directory is required")
     var candidates: [Candidate] = []
     for path in paths {
       let directory = try DataDirectory.openExisting(path: path, disk: disk)
@@ -76,14 +76,14 @@ public struct ClusterRecovery {
         guard other.node != directory.node else {
           throw StorageError(
             path,
-            "and \(other.path) both belong to node \(directory.node): give the one that was used last"
+            "and \(other.path) both belong to node \(directory.node); pass only the one that was used last"
           )
         }
       }
       guard try !LogStore.isMissing(disk: disk, directory: directory.logPath) else {
         throw StorageError(
           directory.logPath,
-          "the log of this node is gone or empty: leave this directory out, or begin with a snapshot, by"
+          "the log of this node is missing or empty; omit this directory, or restore a snapshot with"
             + " `exctl snapshot restore`")
       }
       candidates.append(try candidate(directory, disk, describe))
@@ -91,12 +91,12 @@ public struct ClusterRecovery {
     let usable = candidates.indices.filter { candidates[$0].stateDamage == nil }
     guard let best = usable.max(by: { candidates[$0].last < candidates[$1].last }) else {
       guard let damage = candidates.compactMap(\.stateDamage).first else {
-        preconditionFailure("a directory")
+        preconditionFailure("at least one directory is required")
       }
       throw StorageError(
         damage.path,
-        "\(damage.message); no directory given has a state that a cluster could begin with: restore a snapshot"
-          + " instead, by `exctl snapshot restore`")
+        "\(damage.message); none of the directories has a usable state store; restore a snapshot"
+          + " instead, with `exctl snapshot restore`")
     }
     return ClusterRecovery(candidates: candidates, chosen: best)
   }
@@ -125,7 +125,7 @@ public struct ClusterRecovery {
       if state.applied.index < log.base.index {
         damage = StorageError(
           directory.statePath,
-          "the state store ends at \(state.applied), before the log's beginning at \(log.base)")
+          "the state store ends at \(state.applied), before the start of the log at \(log.base)")
       }
     }
     return Candidate(
@@ -172,7 +172,7 @@ public struct ClusterRecovery {
   ) throws(StorageError) {
     let directory = source.directory
     let incarnation = NewLog.lineage(after: configuration, drawn)
-    precondition(incarnation != directory.incarnation, "a new incarnation")
+    precondition(incarnation != directory.incarnation, "the incarnation must change")
     let known = configuration.map { $0.voters + $0.outgoing + $0.learners } ?? []
     let address = known.first { $0.id == directory.node }?.address ?? ""
     let member = Member(id: directory.node, incarnation: incarnation, address: address)
@@ -234,7 +234,7 @@ enum NewLog {
     ).0
     if base != .zero { try store.reset(to: base) }
     guard let configuration = Configuration(voters: [member], lineage: member.incarnation) else {
-      preconditionFailure("one voter is a configuration")
+      preconditionFailure("a single voter must be a valid configuration")
     }
     var position = base.index
     while let source, let log, position < log.last.index {

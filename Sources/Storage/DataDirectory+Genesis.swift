@@ -64,7 +64,8 @@ extension DataDirectory {
   ///
   /// - Parameter genesis: the cluster's genesis if this node may bootstrap it, otherwise empty.
   public func join(genesisHash: [UInt8], genesis: [UInt8] = []) throws(StorageError) {
-    precondition(genesisHash.count == LogIdentity.genesisHashBytes, "a genesis hash has 32 bytes")
+    precondition(
+      genesisHash.count == LogIdentity.genesisHashBytes, "a genesis hash must have 32 bytes")
     try disk.replace(DiskPath.join(path, Self.joinsName), with: genesisHash + genesis)
   }
 

@@ -81,7 +81,8 @@ public struct DataDirectory: Sendable {
     path: String, node: NodeID, genesisHash: [UInt8], randomIncarnation: UInt64,
     genesis: [UInt8]? = nil, disk: any Disk = LinuxDisk()
   ) throws(StorageError) -> DataDirectory {
-    precondition(genesisHash.count == LogIdentity.genesisHashBytes, "a genesis hash has 32 bytes")
+    precondition(
+      genesisHash.count == LogIdentity.genesisHashBytes, "a genesis hash must have 32 bytes")
     try disk.makeDirectory(path)
     let lock = try take(path, disk)
     let wanted = LogIdentity(
@@ -151,7 +152,7 @@ public struct DataDirectory: Sendable {
     if wasMade, try LogStore.isMissing(disk: disk, directory: logPath) {
       throw StorageError(
         logPath,
-        "the log of this node is gone; a node without its log must be replaced, not restarted")
+        "the log of this node is missing; a node without its log must be replaced, not restarted")
     }
     let opened = try LogStore.open(
       disk: disk, directory: logPath, identity: logIdentity, options: options)
@@ -192,12 +193,12 @@ public struct DataDirectory: Sendable {
       if try disk.exists(DiskPath.join(path, pointer.name)) { return (pointer, nil) }
       guard pointer == .initial else {
         throw StorageError(
-          DiskPath.join(path, pointer.name), "the state store that CURRENT names is gone")
+          DiskPath.join(path, pointer.name), "the state store that CURRENT refers to is missing")
       }
       for name in try disk.list(path) where StatePointer.number(name) ?? 0 > 0 {
         throw StorageError(
           DiskPath.join(path, StatePointer.fileName),
-          "is gone: which state store is in use cannot be told ('\(name)' is there)")
+          "is missing, so the current state store is unknown (found '\(name)')")
       }
       return (pointer, nil)
     } catch {
@@ -258,7 +259,7 @@ public struct DataDirectory: Sendable {
       let foreign = names.filter { !own.contains($0) }
       guard foreign.isEmpty else {
         throw StorageError(
-          path, "is not empty and not a data directory of a node (it holds '\(foreign[0])')")
+          path, "is not empty and not a data directory of a node (it contains '\(foreign[0])')")
       }
       return nil
     }

@@ -47,7 +47,7 @@ public final class SpaceReserve: Sendable {
   public init(
     disk: any Disk = LinuxDisk(), path: String, bytes: Int = 64 << 20, lowBytes: Int = 256 << 20
   ) {
-    precondition(bytes > 0 && lowBytes >= 0, "sizes")
+    precondition(bytes > 0 && lowBytes >= 0, "invalid reserve size or threshold")
     self.disk = disk
     self.path = path
     self.bytes = bytes

@@ -24,7 +24,7 @@ public struct StorageError: Error, Equatable, Sendable, CustomStringConvertible 
   }
 
   init(_ path: String, missing: ArchiveBlock) {
-    self.init(path, "some of its rows have to be fetched from the archive")
+    self.init(path, "some rows must first be fetched from the archive")
     self.missing = missing
   }
 

@@ -117,7 +117,7 @@ import Testing
     for slot in 0..<2 { disk.flip("/data/lives", byte: slot * 8192 + 12, bit: 0) }
     let lost = try Self.begin(disk)
     #expect(lost.history.age == 1)
-    #expect(lost.note?.description.contains("cannot be read") == true)
+    #expect(lost.note?.description.contains("cannot read the boot history") == true)
   }
 
   @Test func `a slot that the device cannot read keeps no node from starting`() throws {

@@ -249,7 +249,7 @@ import Testing
     let behind = try line {
       _ = try ClusterRecovery.survey(["/n2"], disk: disk) { _ in state(3) }
     }
-    #expect(behind.contains("before the log's beginning"))
+    #expect(behind.contains("before the start of the log"))
   }
 
   @Test func `mixed-up, missing, running and repeated directories are named`() throws {
@@ -344,14 +344,14 @@ import Testing
       #expect(!text.contains("\n"))
       return text
     }
-    #expect(try line("/nowhere", on: disk).contains("is no snapshot"))
+    #expect(try line("/nowhere", on: disk).contains("is not a snapshot"))
     let damaged = disk.after(.process)
     damaged.flip(made.directory + "/000001.sst", byte: 5, bit: 5)
     #expect(try line(made.directory, on: damaged).contains("000001.sst: is damaged"))
     damaged.flip(made.directory + "/manifest", byte: 5, bit: 5)
     #expect(try line(made.directory, to: "/other", on: damaged).contains("manifest"))
     try restore(disk, from: made.directory)
-    #expect(try line(made.directory, on: disk).contains("in use by a node already"))
+    #expect(try line(made.directory, on: disk).contains("already in use by a node"))
   }
 
   @Test func `a snapshot whose rows are not what its manifest says is neither whole nor restored`()
@@ -392,7 +392,7 @@ import Testing
         do {
           try restore(restarted, from: made.directory)
         } catch let error as StorageError {
-          #expect(error.message.contains("in use by a node already"), "stop \(stopAfter): \(error)")
+          #expect(error.message.contains("already in use by a node"), "stop \(stopAfter): \(error)")
           try restore(restarted, from: made.directory, to: "/second")
         }
       }

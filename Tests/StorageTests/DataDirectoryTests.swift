@@ -110,6 +110,6 @@ import Testing
     #expect(try again.openLog(options: LogScenario.options).1.tail == .empty)
     for name in try disk.list("/data/log") { try disk.remove("/data/log/" + name) }
     let text = try line { _ = try again.openLog(options: LogScenario.options) }
-    #expect(text.contains("/data/log") && text.contains("gone"))
+    #expect(text.contains("/data/log") && text.contains("missing"))
   }
 }

@@ -53,7 +53,7 @@ import Testing
       _ = try store.read(after: LogIndex(1), bytesMax: 1)
     }
     #expect(
-      thrown?.description.contains("another group stands here") == true,
+      thrown?.description.contains("found a different group") == true,
       "\(String(describing: thrown))")
   }
 

@@ -90,7 +90,7 @@ import Wire
     again.close()
     try disk.remove(path + "/history-00000001-00000002.sst")
     let error = #expect(throws: StorageError.self) { try StateStore.open(path: path) }
-    #expect(error?.message == "the history file that begins with move 1 is missing")
+    #expect(error?.message == "the history file that starts at move 1 is missing")
   }
 
   @Test func `damage is an error that names the file, and the store is not opened again`() throws {

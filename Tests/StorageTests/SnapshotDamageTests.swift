@@ -215,7 +215,7 @@ import Testing
     let before = disk.after(.process)
     try before.removeTree(install.path)
     let data = try Installing.open(before)
-    #expect(data.stateDamage?.description.contains("is gone") == true)
+    #expect(data.stateDamage?.description.contains("is missing") == true)
     #expect(try before.exists("/data/state"), "the old store is still there")
     try data.startFreshState()
     #expect(try Installing.open(before.after(.power)).stateDamage == nil)

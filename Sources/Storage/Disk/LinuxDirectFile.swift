@@ -49,7 +49,7 @@ final class LinuxDirectFile: DiskFile, @unchecked Sendable {  // see above
 
   /// - Precondition: `offset` is a multiple of 4096.
   func read(at offset: Int, count: Int) throws(StorageError) -> [UInt8] {
-    precondition(offset % Self.block == 0, "whole blocks")
+    precondition(offset % Self.block == 0, "the offset must be block-aligned")
     var bytes: [UInt8] = []
     bytes.reserveCapacity(count)
     while bytes.count < count {
@@ -68,7 +68,7 @@ final class LinuxDirectFile: DiskFile, @unchecked Sendable {  // see above
   }
 
   func write(_ bytes: [UInt8], at offset: Int) throws(StorageError) {
-    throw StorageError(path, "is open for reading", code: EBADF)
+    throw StorageError(path, "is open read-only", code: EBADF)
   }
 
   func sync() throws(StorageError) {}

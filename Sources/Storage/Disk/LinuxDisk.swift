@@ -17,7 +17,7 @@ public final class LinuxDisk: Disk {
       isMade = mkdir(path, 0o700) == 0
     }
     guard isMade || errno == EEXIST else {
-      throw StorageError(path, "cannot make this directory", code: errno)
+      throw StorageError(path, "cannot create this directory", code: errno)
     }
     guard isMade else { return try requireDirectory(path) }
     // Files in the new directory survive a crash only if the directory's own entry is durable.
@@ -36,7 +36,7 @@ public final class LinuxDisk: Disk {
   public func createZeroed(
     _ path: String, count: Int
   ) throws(StorageError) -> any DiskFile {
-    precondition(count % 4096 == 0, "whole blocks")
+    precondition(count % 4096 == 0, "the size must be a multiple of the block size")
     let file = try create(path)
     try file.allocate(count)
     if !zeroedDirectly(path, count) {
@@ -265,7 +265,7 @@ private final class LinuxFile: DiskFile {
 
   func allocate(_ count: Int) throws(StorageError) {
     let code = posix_fallocate(descriptor, 0, off_t(count))
-    guard code == 0 else { throw StorageError(path, "cannot take disk space", code: code) }
+    guard code == 0 else { throw StorageError(path, "cannot allocate disk space", code: code) }
   }
 
   func beginWriteOut(at offset: Int, count: Int) {

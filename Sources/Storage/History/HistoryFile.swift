@@ -49,7 +49,7 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
   /// Verifies the checksum of every block.
   func check() throws(StorageError) {
     guard let failure = cr_file_check(file) else { return }
-    throw Self.error(path, "not all of it is whole", failure)
+    throw Self.error(path, "failed verification", failure)
   }
 
   private static func error(

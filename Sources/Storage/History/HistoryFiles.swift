@@ -62,7 +62,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
       } else {
         let next = (found.inUse.last?.moves.upperBound ?? 0) + 1
         guard moves.lowerBound == next else {
-          throw StorageError(directory, "the history file that begins with move \(next) is missing")
+          throw StorageError(directory, "the history file that starts at move \(next) is missing")
         }
         found.inUse.append(
           try HistoryFile(path: path, moves: moves, isArchived: name.isArchived, cache: cache))

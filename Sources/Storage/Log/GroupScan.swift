@@ -45,7 +45,7 @@ enum GroupScan {
       return .damage(block: block, reason: "a group starts with block number \(first.number)")
     }
     guard Int(first.count) <= limit - block else {
-      return .damage(block: block, reason: "a group reaches beyond the end of the segment")
+      return .damage(block: block, reason: "a group extends beyond the end of the segment")
     }
     let range = block..<block + Int(first.count)
     var headers = [first]
@@ -83,7 +83,7 @@ enum GroupScan {
     }
     if header.kind != expected.kind { return "a group of another kind is expected here" }
     if let sequence = expected.sequence, header.sequence != sequence {
-      return "group \(header.sequence) stands where group \(sequence) is expected"
+      return "group \(header.sequence) was found where group \(sequence) is expected"
     }
     if let previous = expected.previous, header.previous != previous {
       return "the group does not follow the one before it (chain checksum)"
@@ -103,7 +103,7 @@ enum GroupScan {
     var survivor: HardState?
     for position in block..<limit {
       for header in image.headers(position) {
-        let found = "block \(header.number) of group \(header.sequence) stands here"
+        let found = "block \(header.number) of group \(header.sequence) is stored here"
         if let reason = mismatch(header, expected) {
           return .damage(
             block: min(position, firstDamaged(image, block, limit)), reason: "\(found): \(reason)")
@@ -112,7 +112,8 @@ enum GroupScan {
           Int(header.count) <= limit - block
         else {
           return .damage(
-            block: firstDamaged(image, block, limit), reason: "\(found), which does not fit")
+            block: firstDamaged(image, block, limit),
+            reason: "\(found), which is the wrong position")
         }
         count = header.count
         survivor = header.hardState
@@ -122,7 +123,8 @@ enum GroupScan {
     let range = block..<block + Int(count ?? 1)
     if count != nil, let more = image.firstWritten(from: range.upperBound), more < limit {
       return .damage(
-        block: firstDamaged(image, block, limit), reason: "a damaged group, and data follows it")
+        block: firstDamaged(image, block, limit),
+        reason: "the group is damaged and is followed by more data")
     }
     guard image.hasBlankSector(range) else {
       let bad = firstDamaged(image, block, limit)

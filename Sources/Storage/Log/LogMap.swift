@@ -103,7 +103,7 @@ struct LogMap: Sendable {
     let kept = spans.firstIndex { $0.location.segment >= number } ?? spans.count
     guard kept > 0 else { return }
     let index = spans[kept - 1].last
-    guard let term = term(at: index) else { preconditionFailure("a span without a term") }
+    guard let term = term(at: index) else { preconditionFailure("every span must have a term") }
     spans.removeFirst(kept)
     base = EntryID(term: term, index: index)
     while runs.count > 1, runs[1].first <= index.next { runs.removeFirst() }

@@ -31,8 +31,9 @@ public struct LogPage: Hashable, Sendable {
 
   /// - Precondition: the entries follow `after`.
   public init(genesisHash: [UInt8], exchange: UInt64, after: EntryID, entries: [Entry]) {
-    precondition(Self.follow(after, entries), "entries without a gap")
-    precondition(genesisHash.count == LogIdentity.genesisHashBytes, "a hash")
+    precondition(Self.follow(after, entries), "the entries must be contiguous")
+    precondition(
+      genesisHash.count == LogIdentity.genesisHashBytes, "a genesis hash must have 32 bytes")
     self.genesisHash = genesisHash
     self.exchange = exchange
     self.after = after

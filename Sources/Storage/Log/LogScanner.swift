@@ -128,7 +128,7 @@ struct LogScanner {
       }
       if image.fileBytes != Int(head.blocks) * LogFormat.blockBytes {
         damagedHead(
-          image, 0, "the file has not the size that its head says (\(head.blocks) blocks)")
+          image, 0, "the file size does not match its head (\(head.blocks) blocks)")
       }
       let report = LogReport.Segment(
         file: image.path, number: number, groups: 0, bytesUsed: 0, entries: 0)
@@ -248,7 +248,7 @@ struct LogScanner {
           adopt(survivor)
           log.tail = .torn
         } else {
-          damaged(image, block, "a group is not whole here")
+          damaged(image, block, "a group is incomplete here")
         }
         break scan
       case .damage where isLast && disk.planted.has(.damageTakenForTorn):
@@ -380,7 +380,7 @@ struct LogScanner {
     for number in log.blank + log.torn where named.contains(number) {
       log.damage = LogDamage(
         file: DiskPath.join(directory, LogFormat.segmentName(number)), offset: 0,
-        reason: "the segment's head is gone, and later segments follow it")
+        reason: "the segment's head is missing, but later segments refer to it")
     }
     if let torn = log.torn.last, torn > last.number { log.tail = .torn }
   }

@@ -74,7 +74,7 @@ extension LogStore {
       try adopt(found)
     }
     guard let first = found.segments.first?.number else {
-      preconditionFailure("a log has a segment")
+      preconditionFailure("a log must have a segment")
     }
     // Sync after each removal, so that a crash cannot leave a gap.
     for name in try disk.list(directory) {
@@ -115,7 +115,8 @@ extension LogStore {
       try copy.write([LogWrite(sequence: 0, entries: entries)])
       position = end.index
     }
-    precondition(copy.writer.withLock { $0.segment } == number, "all of it is in one segment")
+    precondition(
+      copy.writer.withLock { $0.segment } == number, "the rewritten log must fit in one segment")
     try disk.rename(copy.path(number), to: path(number))
     try disk.syncDirectory(directory)
     try disk.removeTree(work)

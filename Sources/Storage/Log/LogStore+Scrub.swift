@@ -23,7 +23,7 @@ extension LogStore {
   /// - Returns: the corrupt blocks. A segment is never repaired in place: compact the log past it,
   ///   or restart the node so that it repairs the log from its peers.
   public func scrub(_ cursor: inout ScrubCursor, bytes: Int) -> [LogDamage] {
-    precondition(bytes > 0, "a step reads something")
+    precondition(bytes > 0, "a scrub step must read at least one byte")
     let wanted = max(1, bytes / LogFormat.blockBytes)
     let next = index.withLock { index in
       index.segments.dropLast().first {
@@ -84,7 +84,7 @@ extension LogStore {
     }
     guard let before else { return nil }
     if header.sequence == before.sequence {
-      return header.number == before.number + 1 ? nil : "the block stands out of order"
+      return header.number == before.number + 1 ? nil : "the block is out of order"
     }
     let follows =
       header.number == 0 && before.number == before.count - 1

@@ -67,7 +67,7 @@ extension LogStore {
       var group = PendingGroup(after: writer.last)
       for write in writes {
         if let state = write.hardState {
-          precondition(state.term >= writer.hardState.term, "the term never decreases")
+          precondition(state.term >= writer.hardState.term, "the term must not decrease")
           writer.hardState = state
         }
         if let position = write.truncateAfter, position < group.last.index {
@@ -77,8 +77,9 @@ extension LogStore {
         for entry in write.entries {
           precondition(
             entry.index == group.last.index.next && entry.term >= group.last.term,
-            "an entry follows the one before it")
-          precondition(entry.payload.count <= Entry.payloadBytesMax, "payload above the limit")
+            "entries must continue the log")
+          precondition(
+            entry.payload.count <= Entry.payloadBytesMax, "the payload exceeds the limit")
           try makeRoom(for: entry.payload.count + LogFormat.entryRecordBytes, &group, &writer)
           group.append(entry)
         }
@@ -258,7 +259,7 @@ extension LogStore {
     let blocksMin = changesVote ? 2 : 1
     let blocks = max(blocksMin, LogFormat.blocks(for: group.payload.count))
     if writer.mustRoll || writer.nextBlock + blocks > writer.segmentBlocks { try roll(&writer) }
-    guard let file = writer.file else { preconditionFailure("a segment is open") }
+    guard let file = writer.file else { preconditionFailure("no segment is open") }
 
     writer.last = group.last
     let header = header(.group, writer, flags: changesVote ? BlockHeader.changesVote : 0)
@@ -274,7 +275,7 @@ extension LogStore {
   /// Switches to a new segment.
   func roll(_ writer: inout Writer, isRepair: Bool = false) throws(StorageError) {
     let spare = try takeSpare()
-    precondition(spare.number > writer.segment, "segment numbers grow")
+    precondition(spare.number > writer.segment, "segment numbers must increase")
     let blocksUsed = writer.nextBlock
     let head = SegmentHead(
       segment: spare.number, blocks: UInt32(spare.blocks), previousSegment: writer.segment,
@@ -333,7 +334,7 @@ extension LogStore {
         case .reset(let id): index.map = LogMap(base: id)
         case .claim: break
         case .append(let id):
-          precondition(index.map.append(id, at: location), "the index follows the log")
+          precondition(index.map.append(id, at: location), "the entry does not continue the index")
         }
       }
     }

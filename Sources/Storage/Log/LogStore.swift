@@ -93,7 +93,7 @@ public final class LogStore: Sendable {
     precondition(
       options.segmentBytes % LogFormat.blockBytes == 0
         && options.segmentBytes >= 4 * LogFormat.blockBytes
-        && options.segmentBytes <= LogOptions.segmentBytesMax, "segment size")
+        && options.segmentBytes <= LogOptions.segmentBytesMax, "invalid segment size")
     self.disk = disk
     self.directory = directory
     self.identity = identity
@@ -180,7 +180,7 @@ public final class LogStore: Sendable {
   public func compact(
     upTo position: LogIndex, segmentsMax: Int = .max
   ) throws(StorageError) -> Bool {
-    precondition(segmentsMax > 0, "a compaction removes something")
+    precondition(segmentsMax > 0, "segmentsMax must be positive")
     var isMore = false
     try guarded { (writer) throws(StorageError) in
       let durable = LogIndex(stateIndex.load(ordering: .acquiring))
@@ -310,7 +310,7 @@ public final class LogStore: Sendable {
     if try disk.exists(temporary) { try disk.remove(temporary) }
     // Check first: a doomed attempt would use up the state store's remaining space until it failed.
     guard try disk.freeBytes(directory) >= options.segmentBytes else {
-      throw StorageError(target, "cannot make the next log segment", code: ENOSPC)
+      throw StorageError(target, "cannot create the next log segment", code: ENOSPC)
     }
     do throws(StorageError) {
       let file = try disk.createZeroed(temporary, count: options.segmentBytes)
@@ -374,7 +374,7 @@ public final class LogStore: Sendable {
     entries.removeAll { $0.index < span.first || $0.index > span.last }
     // A misdirected write can leave a valid group of this log here that holds other entries.
     guard entries.first?.index == span.first, entries.last?.index == span.last else {
-      throw StorageError(file.path, "offset \(offset): another group stands here")
+      throw StorageError(file.path, "offset \(offset): found a different group than expected")
     }
     return entries
   }

@@ -26,7 +26,8 @@ struct SegmentImage {
   /// Wraps blocks that have already been read.
   init(number: UInt64, path: String, bytes: [UInt8], unreadable: Set<Int> = [], fileBytes: Int = 0)
   {
-    precondition(bytes.count % LogFormat.blockBytes == 0, "whole blocks")
+    precondition(
+      bytes.count % LogFormat.blockBytes == 0, "the size must be a multiple of the block size")
     self.number = number
     self.path = path
     self.bytes = bytes

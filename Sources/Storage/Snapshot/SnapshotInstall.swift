@@ -100,7 +100,7 @@ public final class SnapshotInstall {
       try? discard()
       throw StorageError(
         path,
-        "the snapshot has no room here: \(bytesMissing) bytes are missing, \(free) are free, and "
+        "not enough disk space for the snapshot: \(bytesMissing) bytes are missing, \(free) are free, and "
           + "\(Self.roomBytes) must stay free", code: ENOSPC)
     }
   }
@@ -117,7 +117,7 @@ public final class SnapshotInstall {
   /// Returns the next chunks to request, or none if the snapshot is complete. Requesting several at
   /// once hides the round-trip latency, but they must be received in this order.
   public func wanted(pieces: Int = 1, bytes: Int = pieceBytesMax) throws(StorageError) -> [Piece] {
-    precondition(bytes > 0 && bytes <= Self.pieceBytesMax, "the size of a piece")
+    precondition(bytes > 0 && bytes <= Self.pieceBytesMax, "invalid chunk size")
     var result: [Piece] = []
     for file in manifest.files.indices where !isDone[file] {
       let size = manifest.files[file].bytes
@@ -207,7 +207,9 @@ public final class SnapshotInstall {
   ///
   /// - Throws: `StorageError` on a disk error, or if `isSwapped` is set.
   public func discard() throws(StorageError) {
-    guard !isSwapped else { throw StorageError(path, "is this node's state store now") }
+    guard !isSwapped else {
+      throw StorageError(path, "cannot be discarded because it is now this node's state store")
+    }
     begun = nil
     let note = DiskPath.join(directory, IncomingSnapshot.fileName)
     if try disk.exists(note) { try disk.remove(note) }
@@ -258,7 +260,8 @@ public final class SnapshotInstall {
     let isSame = found == (expected.bytes, expected.checksum)
     guard isSame || disk.planted.has(.checksumNotChecked) else {
       try disk.remove(part(file))
-      return .fileWrong(StorageError(finalPath(file), "arrived damaged (checksum); it starts over"))
+      return .fileWrong(
+        StorageError(finalPath(file), "arrived damaged (checksum) and will be fetched again"))
     }
     try disk.rename(part(file), to: finalPath(file))
     isDone[file] = true

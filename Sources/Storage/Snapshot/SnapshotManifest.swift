@@ -79,7 +79,9 @@ public struct SnapshotManifest: Hashable, Sendable {
         throw .invalid("file name or size")
       }
       room -= file.bytes
-      guard i == 0 || self.files[i - 1].name != file.name else { throw .invalid("file name twice") }
+      guard i == 0 || self.files[i - 1].name != file.name else {
+        throw .invalid("duplicate file name")
+      }
     }
   }
 
@@ -148,7 +150,7 @@ public struct SnapshotManifest: Hashable, Sendable {
         + "\(contents.behaviour)"
     }
     return StorageError(
-      path, "the snapshot's rows are at \(words(found)), its manifest says \(words(contents))")
+      path, "the snapshot's rows are at \(words(found)), but its manifest says \(words(contents))")
   }
 
   private static func isPlain(_ name: String) -> Bool {

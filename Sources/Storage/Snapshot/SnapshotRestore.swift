@@ -30,7 +30,7 @@ public enum SnapshotRestore {
     guard try disk.exists(manifestPath) else {
       throw StorageError(
         snapshot,
-        "is no snapshot (it has no file 'manifest'): give a directory that `exctl snapshot status` lists, or a copy of one"
+        "is not a snapshot (it has no file 'manifest'); pass a directory that `exctl snapshot status` lists, or a copy of one"
       )
     }
     return try restore(
@@ -59,7 +59,7 @@ public enum SnapshotRestore {
       path: path, node: node, genesisHash: manifest.contents.genesisHash,
       randomIncarnation: incarnation &+ 1, disk: disk)
     guard data.epoch == 0, try !disk.exists(DiskPath.join(path, "log-created")) else {
-      throw StorageError(path, "is in use by a node already; restore into a new directory")
+      throw StorageError(path, "is already in use by a node; restore into a new directory")
     }
     let install = try SnapshotInstall(data, manifest: manifest)
     // An earlier attempt may have left a corrupt partial file, so retry each file once from the

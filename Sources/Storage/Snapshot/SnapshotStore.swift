@@ -137,7 +137,7 @@ public final class SnapshotStore: Sendable {
   /// Removes corrupt snapshots, and all others except the newest `count` and those `inUse`. A
   /// `count` of 0 also removes unreadable ones. Reads from a removed snapshot fail.
   public func removeOld(keeping count: Int, inUse: [EntryID] = []) throws(StorageError) {
-    precondition(count >= 0, "a count")
+    precondition(count >= 0, "the count must not be negative")
     let removed = state.withLock { state -> [String] in
       let old = state.snapshots.dropFirst(count).filter { !inUse.contains($0.applied) }
       // A snapshot that was unreadable because of a system error may still be intact.
@@ -269,7 +269,7 @@ public final class SnapshotStore: Sendable {
       state.nextNumber += 1
       return state.nextNumber - 1
     }
-    guard let number else { throw StorageError(directory, "a snapshot is being made already") }
+    guard let number else { throw StorageError(directory, "a snapshot is already in progress") }
     return number
   }
 

@@ -127,7 +127,9 @@ struct IncomingSnapshot {
     do throws(WireError) {
       return try IncomingSnapshot(decoding: bytes)
     } catch {
-      throw StorageError(path, "what was being fetched is damaged; it starts over (\(error))")
+      throw StorageError(
+        path,
+        "the record of the snapshot download is damaged, so the download will restart (\(error))")
     }
   }
 

@@ -92,7 +92,7 @@ extension StateStore {
   /// Reads and verifies about `bytes` more of the rows from the device. Any corruption is recorded
   /// in `damage`. Thread-safe.
   public func scrub(_ cursor: inout StoreCursor, bytes: Int) throws(StorageError) {
-    precondition(bytes > 0, "a step reads something")
+    precondition(bytes > 0, "a scrub step must read at least one byte")
     if cursor.isAtStart { Self.forgetCached(path) }
     let next = cursor.next
     cursor.move(
@@ -110,7 +110,7 @@ extension StateStore {
   static func checkBlocks(_ path: String) throws(StorageError) {
     if let trouble = cr_check(path) {
       defer { free(trouble) }
-      throw StorageError(path, "not all of it is whole", rocksDB: String(cString: trouble))
+      throw StorageError(path, "failed verification", rocksDB: String(cString: trouble))
     }
     try HistoryFiles(path, isReadOnly: true).check()
   }

@@ -269,12 +269,12 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
   /// directory must exist.
   public func checkpoint(to directory: String) throws(StorageError) {
     var maker: OpaquePointer?
-    try call("cannot make a checkpoint") {
+    try call("cannot create a checkpoint") {
       maker = rocksdb_checkpoint_object_create(opened, &$0)
     }
     guard let maker else { return }
     defer { rocksdb_checkpoint_object_destroy(maker) }
-    try call("cannot make a checkpoint in \(directory)") {
+    try call("cannot create a checkpoint in \(directory)") {
       rocksdb_checkpoint_create(maker, directory, 0, &$0)
     }
     // The history files hold the rows that were moved out before the checkpoint.
@@ -357,7 +357,9 @@ extension [UInt8] {
     let count = self.count
     return try (isEmpty ? [0] : self).withUnsafeBufferPointer { buffer in
       try buffer.withMemoryRebound(to: CChar.self) { bytes in
-        guard let start = bytes.baseAddress else { preconditionFailure("a filled array has bytes") }
+        guard let start = bytes.baseAddress else {
+          preconditionFailure("a non-empty array must have storage")
+        }
         return try body(start, count)
       }
     }

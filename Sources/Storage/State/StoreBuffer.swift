@@ -52,7 +52,7 @@ public final class StoreBuffer: RowReader {
   /// Buffers the changes of the log entries up to `index`. If the disk is full this throws, but the
   /// changes stay buffered and `writeOut` can retry.
   public func write(_ rows: RowBatch, upTo index: UInt64) throws(StorageError) {
-    precondition(index >= waitingIndex, "runs are stored in order")
+    precondition(index >= waitingIndex, "batches must be stored in order")
     waiting.append(rows)
     waitingIndex = index
     if waiting.count >= Self.changesMax { try writeOut() }
