@@ -12,7 +12,7 @@ extension SeededRandom {
 
   /// Returns a random number in `0..<bound`.
   mutating func below(_ bound: Int) -> Int {
-    precondition(bound > 0, "an empty range has no random number")
+    precondition(bound > 0, "the bound must be positive")
     return Int((next() >> 1) % UInt64(bound))
   }
 

@@ -37,7 +37,7 @@ package enum Simulation {
       if world.mustHalt {
         judgeHalt(world)
       } else if !isAtRest, !world.checker.isBroken {
-        world.checker.fail("liveness", "not at rest after healing: \(world.checker.stuck())")
+        world.checker.fail("liveness", "did not converge after healing: \(world.checker.stuck())")
       }
     }
     world.checker.finish()

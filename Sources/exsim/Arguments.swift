@@ -33,7 +33,7 @@ struct Arguments {
       case "--short": isShort = true
       default:
         guard let value = words.popFirst() else {
-          throw Mistake("\(flag) needs a value, or is unknown")
+          throw Mistake("\(flag) is unknown or needs a value; try exsim help")
         }
         try take(flag, value)
       }
@@ -52,7 +52,7 @@ struct Arguments {
     case "--focus": focus = try Self.kinds(value)
     case "--plant":
       guard let found = Plant.all.first(where: { $0.name == value }) else {
-        throw Mistake("there is no bug \(value); exsim list names them")
+        throw Mistake("unknown bug \(value); run exsim list to see the names")
       }
       plant = found
     case "--only": only = value
@@ -65,7 +65,7 @@ struct Arguments {
     var kinds: [FaultKind] = []
     for name in text.split(separator: ",") {
       guard let kind = FaultKind(rawValue: String(name)) else {
-        throw Mistake("there is no fault \(name); exsim list names them")
+        throw Mistake("unknown fault \(name); run exsim list to see the names")
       }
       kinds.append(kind)
     }

@@ -17,11 +17,13 @@ enum Mutants {
       return only.split(separator: ",").contains { plant.name.hasPrefix($0) }
     }
     guard !plants.isEmpty else {
-      throw Arguments.Mistake("there is no bug \(arguments.only ?? "")")
+      throw Arguments.Mistake(
+        "no bug matches \(arguments.only ?? ""); run exsim list to see the names")
     }
     let standing = Plant.all.filter { !$0.isBeyond }
     guard standing.count >= 24, standing.count(where: \.isForScenarios) <= 4 else {
-      throw Arguments.Mistake("the standing list needs 24 bugs, at most 4 of them for scenarios")
+      throw Arguments.Mistake(
+        "the required list needs at least 24 bugs, with at most 4 left to scenarios")
     }
     var survivors: [String] = []
     var left: [String] = []

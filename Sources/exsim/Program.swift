@@ -9,10 +9,10 @@ import Simulator
 
 enum Program {
   static let usage = """
-    exsim run [--seeds A..B | --seeds N] [--jobs N] [--faults a,b] [--focus a,b] [--plant ROOM:BUG]
-              [--unsurvivable] [--stop] [--trace] [--commit ID]      runs seeds; with --trace one seed, step by step
-    exsim mutants [--seeds N] [--jobs N] [--only ROOM:BUG,ROOM:]   plants each bug and counts seeds until it is caught
-    exsim list                                      names of faults, bugs and marks
+    exsim run [--seeds A..B | --seeds N] [--jobs N] [--faults a,b] [--focus a,b] [--plant MODULE:BUG]
+              [--unsurvivable] [--stop] [--trace] [--commit ID]      runs seeds; --trace prints every step
+    exsim mutants [--seeds N] [--jobs N] [--only MODULE:BUG,MODULE:]   injects each bug and counts the seeds needed to catch it
+    exsim list                                      lists the faults, bugs and coverage marks
     """
 
   static func run(_ arguments: [String]) -> Int32 {

@@ -121,9 +121,10 @@ struct Workers {
     let signal = status & 0x7F
     guard signal != SIGXCPU else {
       return SeedReport.trap(
-        seed: seed, "no end after \(Program.seedSecondsMax) CPU seconds: an endless loop")
+        seed: seed,
+        "still running after \(Program.seedSecondsMax) CPU seconds; probably an infinite loop")
     }
     let reason = worker.noise.isEmpty ? "signal \(signal)" : worker.noise.joined(separator: " ")
-    return SeedReport.trap(seed: seed, "the code under test stopped: \(reason)")
+    return SeedReport.trap(seed: seed, "the code under test crashed: \(reason)")
   }
 }

@@ -92,7 +92,7 @@ import Testing
       }
       world.run(500_000)
       world.finish()
-      #expect(world.violations.filter { $0.contains("called expired") } == [])
+      #expect(world.violations.filter { $0.contains("as expired") } == [])
       unknown += world.outcomes(number) == [.unknown] ? 1 : 0
     }
     #expect(unknown > 0)

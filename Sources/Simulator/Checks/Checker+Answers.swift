@@ -31,10 +31,11 @@ extension Checker {
     if applied.lastIndex > node.shadow.items.count {
       fail(
         "rows-durable",
-        "node \(node.id) hands out rows of \(applied.lastIndex), its log holds \(node.shadow.last)")
+        "node \(node.id) published rows of \(applied.lastIndex), but its log ends at \(node.shadow.last)"
+      )
     }
     if applied.lastIndex > canonical.count {
-      fail("rows", "node \(node.id) hands out rows of uncommitted entry \(applied.lastIndex)")
+      fail("rows", "node \(node.id) published rows of uncommitted entry \(applied.lastIndex)")
     }
     if node.harm.isWrong, applied.lastIndex > node.harm.wrongAfter {
       // The state was corrupted on purpose. Check only that the cluster detects it.
@@ -98,13 +99,15 @@ extension Checker {
       }
       replies[id] = told
       if expired.contains(id), reply != .rejected(.deadlinePassed) {
-        fail("answers", "a request was called expired, and executed at \(index)")
+        fail("answers", "a request was reported as expired, but executed at \(index)")
       }
     case .expired:
       expired.insert(id)
       world.mark(.expiredOutcome)
       if let earlier = replies[id], earlier.reply != .rejected(.deadlinePassed) {
-        fail("answers", "node \(node.id) calls expired what was executed at \(earlier.index)")
+        fail(
+          "answers",
+          "node \(node.id) reports a request as expired that was executed at \(earlier.index)")
       }
     case .unknown: world.mark(.unknownOutcome)
     case .overloaded: world.mark(.overloaded)
@@ -120,7 +123,7 @@ extension Checker {
     if boot.published < operation.floor {
       fail(
         "linearizable",
-        "node \(node.id) shows a read \(boot.published) that began after \(operation.floor) was answered"
+        "node \(node.id) serves a read at \(boot.published) that began after \(operation.floor) was answered"
       )
     }
   }

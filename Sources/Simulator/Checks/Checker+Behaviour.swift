@@ -62,7 +62,7 @@ extension Checker {
     {
       fail(
         "version",
-        "version \(behaviour) came into force at \(index), and the program of node \(member.id) did not apply it"
+        "version \(behaviour) came into force at \(index), but node \(member.id) did not support it"
       )
     }
   }
@@ -78,7 +78,7 @@ extension Checker {
       }
       fail(
         "version",
-        "node \(member.id) joined at \(configuration.index) under version \(behaviour), which its program does not apply"
+        "node \(member.id) joined at \(configuration.index) under version \(behaviour), which it does not support"
       )
     }
   }
@@ -103,7 +103,7 @@ extension Checker {
     if reason.contains("\n")
       || !reason.hasPrefix("behaviour version \(behaviour) is refused: node ")
     {
-      fail("version", "a refusal is not a sentence that names a node: \(reason)")
+      fail("version", "a rejection is not one sentence that names a node: \(reason)")
     }
     if behaviour > Behaviour.newest {
       world.mark(.behaviourUnknown)
@@ -113,7 +113,8 @@ extension Checker {
       world.mark(.behaviourRefused)
       if !world.nodes.contains(where: { $0.firstNewestBehaviour < behaviour }) {
         fail(
-          "version", "every program ever applied version \(behaviour), and it is refused: \(reason)"
+          "version",
+          "all nodes have always supported version \(behaviour), but it was rejected: \(reason)"
         )
       }
     }
@@ -122,7 +123,7 @@ extension Checker {
   /// Checks that a request that was sent once and refused had no effect.
   func check(refused operation: SimOperation, _ truth: Told?) {
     guard operation.attempts == 1, let truth else { return }
-    fail("version", "a raise of the version was refused, and the log says \(truth)")
+    fail("version", "a version raise was rejected, but the log has \(truth)")
   }
 
   /// Checks the replicas' versions against the index at which the replay activated each version.

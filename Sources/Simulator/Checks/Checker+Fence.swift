@@ -27,8 +27,8 @@ extension Checker {
       guard let own = node.harm.wrongHashes[agreed.point], own != agreed.hash else { continue }
       return fail(
         "fence",
-        "node \(node.id) hands out rows of \(applied.lastIndex), its state at \(agreed.point) was"
-          + " called wrong at \(agreed.decided)")
+        "node \(node.id) published rows of \(applied.lastIndex), but its state at \(agreed.point) was"
+          + " outvoted at \(agreed.decided)")
     }
   }
 

@@ -78,9 +78,9 @@ extension World {
       guard node.harm.isWrong || isReplaceable(node) else { continue }
       mark(.operatorJudged)
       judgedAt = time
-      trace("an operator takes the state of \(node.id) for wrong")
+      trace("an operator discards the state of \(node.id)")
       kill(node, .process, why: "an operator stops it")
-      node.storeDamage = "an operator took it away"
+      node.storeDamage = "an operator discarded it"
       restart(node, after: 1_000)
     }
   }
@@ -100,7 +100,7 @@ extension World {
     mark(.fenced)
     trace("\(node.id) is fenced: \(reason)")
     guard node.boot?.lacksStore != true, !checker.wasWrong(node) else { return }
-    checker.fail("fence", "node \(node.id) calls a right state wrong: \(reason)")
+    checker.fail("fence", "node \(node.id) fenced a correct state: \(reason)")
   }
 }
 
@@ -160,7 +160,7 @@ extension Checker {
     if oracle.geneses != 1 { fail("replay", "the log holds \(oracle.geneses) genesis marks") }
     // Ignore genesis requests, which have no client.
     if oracle.executed.keys.contains(where: { $0.words.2 == 7 && submissions[$0] == nil }) {
-      fail("replay", "the log holds a request that nobody asked")
+      fail("replay", "the log holds a request that no client sent")
     }
     // Check in log order, because the first mismatch causes the later ones.
     let byIndex = world.operations.enumerated().sorted {
@@ -177,11 +177,12 @@ extension Checker {
     case .replied(let reply, let index, let stamp):
       let told = Told(reply: reply, index: index, stamp: stamp)
       if truth.map({ !$0.allows(told) }) ?? true {
-        fail("exactly-once", "a client was told \(told), the log says \(String(describing: truth))")
+        fail(
+          "exactly-once", "a client received \(told), but the log has \(String(describing: truth))")
       }
     case .expired:
       if let truth, truth.reply != .rejected(.deadlinePassed) {
-        fail("answers", "a request was called expired, and was executed at \(truth.index)")
+        fail("answers", "a request was reported as expired, but executed at \(truth.index)")
       }
     case .refused: check(refused: operation, truth)
     case .open:

@@ -25,7 +25,8 @@ extension Checker {
   private func judge(_ made: Configuration, _ entry: Entry, _ node: SimNode, _ boot: Boot) {
     let voters = Set((made.voters + made.outgoing).map(\.id))
     if made.voters.isEmpty || made.learners.contains(where: { voters.contains($0.id) }) {
-      fail("members", "the configuration \(entry.id) has no voter, or one that is a learner too")
+      fail(
+        "members", "the configuration \(entry.id) has no voter, or a voter that is also a learner")
     }
     // Find the previous configuration in the log of the node that created this one.
     let before = configurations.keys.filter { id in
@@ -42,7 +43,7 @@ extension Checker {
         "node \(node.id) makes the configuration \(entry.id), but \(last) is not committed")
     }
     if !Self.overlap(previous, made) {
-      fail("members", "the configurations \(last) and \(entry.id) have quorums without overlap")
+      fail("members", "the configurations \(last) and \(entry.id) have quorums that do not overlap")
     }
   }
 
@@ -70,7 +71,7 @@ extension Checker {
   /// Checks that no node accepts a rolled-back peer whose later state it has seen.
   func accepted(_ a: SimNode, _ b: SimNode) {
     for (node, peer) in [(a, b), (b, a)] where peer.harm.outdatedFor.contains(node.position) {
-      fail("greeting", "node \(node.id) lets in node \(peer.id), whose disk is an older copy")
+      fail("greeting", "node \(node.id) accepts node \(peer.id), whose disk was rolled back")
     }
   }
 
@@ -104,7 +105,7 @@ extension Checker {
       fail("snapshot", "node \(node.id) makes a snapshot of \(snapshot.id) out of order")
     }
     if let truth = hashes[index], truth != snapshot.stateHash, !snapshot.isWrong {
-      fail("state-hash", "the snapshot \(snapshot.id) of node \(node.id) has another hash")
+      fail("state-hash", "the snapshot \(snapshot.id) of node \(node.id) has the wrong hash")
     }
   }
 

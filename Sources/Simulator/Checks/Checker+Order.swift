@@ -29,7 +29,7 @@ extension Checker {
         if index < newest {
           return fail(
             "overtaking",
-            "a write of node \(submitter.position + 1) took effect at \(index), one before it at"
+            "a write of node \(submitter.position + 1) took effect at \(index), but an earlier one at"
               + " \(newest)")
         }
         newest = index

@@ -82,7 +82,9 @@ package final class Checker {
     boot.applied = boot.coordinator.appliedIndex
     boot.behaviour = boot.coordinator.behaviourVersion
     if node.storeDamage == nil, boot.applied > 0, boot.applied < node.store.flushedIndex {
-      fail("order", "node \(node.id) came back with \(boot.applied), its store is durable to more")
+      fail(
+        "order",
+        "node \(node.id) came back with \(boot.applied), but its store is durable beyond that")
     }
   }
 
@@ -160,7 +162,7 @@ package final class Checker {
   /// Checks that committed entries never change, and are durable on a quorum when first committed.
   private func committed(_ node: SimNode, _ boot: Boot, _ commit: UInt64) {
     if commit < boot.commit {
-      fail("order", "node \(node.id) took back commit index \(boot.commit)")
+      fail("order", "node \(node.id) lowered its commit index from \(boot.commit)")
     }
     boot.commit = commit
     let last = boot.coordinator.lastID.index.value
@@ -207,7 +209,7 @@ package final class Checker {
     }
     guard let lack = lack(of: id, in: configuration) else { return }
     if let before = boot.configuration, self.lack(of: id, in: before) == nil { return }
-    fail("quorum", "node \(node.id) committed \(id), which \(lack) hold durably")
+    fail("quorum", "node \(node.id) committed \(id), which only \(lack) hold durably")
   }
 
   /// Describes the shortfall if the entry is not on a majority of both the incoming and the
@@ -292,7 +294,8 @@ package final class Checker {
     let sum = CRC32C.of(entry.payload, seed: UInt32(entry.kind.rawValue))
     if let first = known[entry.id] {
       if first.sum != sum || first.parentTerm != last.term.value {
-        fail("matching", "entry \(entry.id) of node \(node.id) differs from another of that name")
+        fail(
+          "matching", "entry \(entry.id) of node \(node.id) differs from another with the same ID")
       }
     } else {
       known[entry.id] = Known(sum: sum, parentTerm: last.term.value, entry: entry)
@@ -374,7 +377,7 @@ package final class Checker {
   /// everything that is missing.
   func repaired(_ node: SimNode, _ log: RecoveredLog) {
     if !node.harm.wasDamaged {
-      fail("recovery", "the log of node \(node.id) is called damaged, and was not")
+      fail("recovery", "the log of node \(node.id) is reported as damaged, but was never corrupted")
     }
     let before = node.shadow
     let last = Self.lowestEnd(before, node.inFlight)
@@ -390,7 +393,7 @@ package final class Checker {
       log.hardState.term < state.term
         || log.hardState.term == state.term && state.vote != nil && log.hardState.vote != state.vote
     {
-      fail("recovery", "node \(node.id) lost its vote of term \(state.term) and does not say so")
+      fail("recovery", "node \(node.id) lost its vote of term \(state.term) without reporting it")
     }
     // An in-flight term or vote can survive without its entries.
     if !log.voteUnreadable, log.hardState.term > state.term,
@@ -415,7 +418,7 @@ package final class Checker {
   /// Checks that a log whose corrupt prefix was discarded lacks only entries that the state covers.
   func forgiven(_ node: SimNode, _ log: RecoveredLog) {
     if !node.harm.wasDamaged {
-      fail("recovery", "the log of node \(node.id) is called damaged, and was not")
+      fail("recovery", "the log of node \(node.id) is reported as damaged, but was never corrupted")
     }
     compacts(node, upTo: log.base.index)
     recovered(node, log)
@@ -446,7 +449,7 @@ package final class Checker {
         let made = known[EntryID(term: term, index: index)],
         made.parentTerm == shadow.items.last?.term ?? 0
       else {
-        return fail("recovery", "node \(node.id) recovers an entry \(index) that nobody made")
+        return fail("recovery", "node \(node.id) recovers an entry \(index) that was never written")
       }
       shadow.items.append(ShadowLog.Item(term: term.value, sum: made.sum))
       index = index.next
@@ -483,7 +486,7 @@ package final class Checker {
       if node.votes[raft.term.value] != raft.to {
         fail(
           "vote-durable",
-          "node \(node.id) tells a vote in term \(raft.term) that its disk does not hold")
+          "node \(node.id) sends a vote in term \(raft.term) that its disk does not hold")
       }
       if let other = grants[key], other != raft.to {
         fail("vote", "node \(node.id) votes twice in term \(raft.term)")

@@ -32,7 +32,7 @@ struct Oracle: ~Copyable {
     } catch {
       return problems.append("entry \(entry.id) cannot be read: \(error)")
     }
-    if payload.stamp < stamp { problems.append("the stamp of \(entry.id) goes back") }
+    if payload.stamp < stamp { problems.append("the timestamp of \(entry.id) decreases") }
     stamp = payload.stamp
     events.removeAll()
     events.begin(index: entry.index.value, stamp: stamp)

@@ -79,7 +79,7 @@ extension World {
     let present = boot.coordinator.hello.boot
     guard copy.isOutdated(by: present), others.allSatisfy({ $0.peerBoots.contains(present) })
     else { return }
-    kill(node, .power, why: "its disk is put back to an older copy")
+    kill(node, .power, why: "its disk is rolled back")
     node.lost.append((node.shadow, node.incarnation))
     copy.restore(to: node)
     // The restored node may have run in isolation for hours.

@@ -75,7 +75,7 @@ extension World {
       if case .afterOne = hunt.mode { hunt.mode = .off }
       guard node.boots == boots, node.boot != nil, phase == .active else { return }
       if chance.chance(70) {
-        kill(node, chance.chance(70) ? .power : .process, why: "hunted")
+        kill(node, chance.chance(70) ? .power : .process, why: "targeted fault")
         restart(node, after: chance.among(100_000..<1_500_000))
       } else {
         isolate(node, both: true, for: chance.among(500_000..<2_000_000))

@@ -131,7 +131,7 @@ extension World {
       if trial.kind == .clocksPutRight, aheadOfLog > trial.settled {
         checker.fail(
           "availability",
-          "the time that a client was told \((time - aheadOfLog) / 1_000) ms ago was refused as ahead"
+          "the time that a client fetched \((time - aheadOfLog) / 1_000) ms ago was rejected as ahead of the log"
         )
       }
     case .followerIsDeaf:
@@ -142,7 +142,7 @@ extension World {
       if leader?.position == trial.position || term != trial.term + 1 {
         checker.fail(
           "availability",
-          "a hand-over in term \(trial.term) ended with \(leader?.id.description ?? "nobody") in term \(term)"
+          "a leadership transfer in term \(trial.term) ended with \(leader?.id.description ?? "nobody") in term \(term)"
         )
       }
     }

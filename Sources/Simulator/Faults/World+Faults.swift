@@ -179,7 +179,7 @@ extension World {
     (node.harm.isWrong, node.harm.isWrongForGood) = (true, lasting)
     (node.harm.wrongAfter, node.harm.wrongSince) = (boot.coordinator.appliedIndex, time)
     boot.coordinator.corruptState(lasting: lasting)
-    let length = lasting ? "for good" : "for a while"
+    let length = lasting ? "permanently" : "temporarily"
     trace("\(node.id) has a wrong state after \(node.harm.wrongAfter), \(length)")
   }
 

@@ -71,10 +71,10 @@ extension World {
 
   private func renewProgram(_ node: SimNode) {
     mark(.programRenewed)
-    trace("\(node.id) gets the newer program")
+    trace("\(node.id) is upgraded")
     node.newestBehaviour = Behaviour.newest
     guard node.boot != nil else { return }
-    kill(node, .process, why: "for the newer program")
+    kill(node, .process, why: "for an upgrade")
     restart(node, after: chance.among(1_000..<2_000_000))
   }
 

@@ -217,7 +217,7 @@ extension World {
   func take(_ answer: Answer, _ node: SimNode) {
     guard let ticket = tickets.removeValue(forKey: answer.ticket) else {
       return checker.fail(
-        "answers", "ticket \(answer.ticket) is answered twice, or was never asked")
+        "answers", "ticket \(answer.ticket) was answered twice or never submitted")
     }
     let number = ticket.operation
     operations[number].answers.append(answer)
@@ -266,7 +266,7 @@ extension World {
 
   func take(read ticket: UInt64, _ index: UInt64, _ node: SimNode, _ boot: Boot) {
     guard let asked = tickets.removeValue(forKey: ticket) else {
-      return checker.fail("answers", "read \(ticket) is answered twice, or was never asked")
+      return checker.fail("answers", "read \(ticket) was answered twice or never submitted")
     }
     checker.see(read: index, operations[asked.operation], node, boot)
     guard operations[asked.operation].isOpen else { return }
@@ -280,7 +280,7 @@ extension World {
   func take(failedRead ticket: UInt64) {
     mark(.readFailed)
     guard let asked = tickets.removeValue(forKey: ticket) else {
-      return checker.fail("answers", "read \(ticket) failed twice, or was never asked")
+      return checker.fail("answers", "read \(ticket) failed twice or was never submitted")
     }
     let position = operations[asked.operation].client
     if clients[position].operation == asked.operation {

@@ -284,7 +284,7 @@ extension World {
   /// Clears the claim of a log whose lost entries have been restored.
   func clearSuspect(_ node: SimNode, _ boot: Boot) {
     mark(.suspectCleared)
-    trace("\(node.id) is whole again")
+    trace("\(node.id) has restored its lost entries")
     do {
       try boot.log.clearSuspect()
     } catch {

@@ -211,13 +211,14 @@ extension World {
     case .done(let index):
       if index > checker.canonical.count {
         checker.fail(
-          "members", "node \(node.id) calls a change committed at \(index), which is not")
+          "members",
+          "node \(node.id) reports a change as committed at \(index), which is not committed")
       }
       mark(.changeCommitted)
     case .refused(let why, _):
       mark(.changeRefused)
       if why.isEmpty || why.contains("\n") {
-        checker.fail("members", "a refusal is not one sentence: \(why)")
+        checker.fail("members", "a rejection is not one sentence: \(why)")
       }
     case .accepted, .notLeader, .unknown: mark(.changeUnknown)
     }
@@ -225,7 +226,7 @@ extension World {
     trace("\(node.id) answers the operator: \(answer.outcome)")
     if present.isMistake {
       if case .done = answer.outcome {
-        checker.fail("members", "the mistake \(present.request) was carried out")
+        checker.fail("members", "the invalid request \(present.request) was executed")
       }
       ask = nil
       return
@@ -255,7 +256,7 @@ extension World {
     where node.standing == .running && node.wasMember && committed.member(node.id) == nil {
       guard chance.chance(10) else { continue }
       mark(node.harm.isLost ? .lostReplaced : .memberRetired)
-      trace("\(node.id) is switched off for good")
+      trace("\(node.id) is shut down permanently")
       kill(node, .power, why: "it was removed")
       node.standing = .retired
     }

@@ -78,7 +78,8 @@ extension World {
     // The transfer is ending anyway.
     guard let isAgreed = boot.coordinator.sendsAgreed(to: peer) else { return false }
     if isAgreed, node.harm.isWrongForGood {
-      checker.fail("snapshot", "node \(node.id) sends \(peer) a wrong state that nobody compared")
+      checker.fail(
+        "snapshot", "node \(node.id) sends \(peer) a wrong state that was never compared")
       return true
     }
     if !isAgreed, node.harm.isWrong, let voice = checker.contradiction(of: node) {
@@ -112,7 +113,7 @@ extension World {
       node.snapshot = made
       boot.coordinator.snapshotMade(made.id, manifest: made.manifest)
     } catch {
-      checker.fail("snapshot", "node \(node.id) makes none: \(error)")
+      checker.fail("snapshot", "node \(node.id) cannot take a snapshot: \(error)")
     }
     wantTurn(node, boot)
   }
@@ -124,7 +125,7 @@ extension World {
     {
       checker.fail(
         "snapshot",
-        "node \(node.id) puts \(id) in the place of its state, and its log begins after \(start)")
+        "node \(node.id) installs snapshot \(id), but its log starts after \(start)")
     }
     mark(
       node.storeDamage != nil ? .storeReplaced : node.harm.isWrong ? .wrongReplaced : .lagReplaced)

@@ -101,7 +101,7 @@ package final class World {
   /// Handles the next event. Returns `false` if there is none.
   func step() -> Bool {
     guard let event = queue.pop() else { return false }
-    precondition(event.at >= time, "virtual time goes back")
+    precondition(event.at >= time, "virtual time must not go backwards")
     time = event.at
     events += 1
     mix(
