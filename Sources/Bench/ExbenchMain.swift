@@ -9,7 +9,7 @@ import ArgumentParser
 struct ExbenchMain: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "exbench",
-    abstract: "Runs against a Castle cluster, and the engine and consensus by themselves.",
+    abstract: "Benchmark a Castle cluster, or its engine and consensus in isolation.",
     subcommands: [
       LoadCommand.self, FailoverCommand.self, RepairCommand.self, ReplayCommand.self,
       RecordCommand.self, MakeMarketCommand.self, WitnessCommand.self, EngineCommand.self,

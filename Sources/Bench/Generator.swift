@@ -16,7 +16,7 @@ struct Generator: RandomNumberGenerator {
 
   /// Returns a random number in `0..<bound`.
   mutating func below(_ bound: Int) -> Int {
-    precondition(bound > 0, "an empty range has no number")
+    precondition(bound > 0, "the bound must be positive")
     return Int((next() >> 33) % UInt64(bound))
   }
 }

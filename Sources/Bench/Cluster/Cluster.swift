@@ -72,7 +72,8 @@ final class Cluster {
       }
       usleep(20_000)
     }
-    throw BenchError("the nodes were not level after \(Int(seconds)) s")
+    throw BenchError(
+      "the nodes did not become ready at the same log index within \(Int(seconds)) s")
   }
 
   /// Compares all nodes' state hashes at the same applied index. Throws if they differ.
@@ -89,7 +90,7 @@ final class Cluster {
       }
       return
     }
-    throw BenchError("the nodes never showed one applied index at the same time")
+    throw BenchError("cannot compare state hashes: the nodes never had the same applied index")
   }
 
   /// Sends an admin request to node `i`. Throws the node's error message if it is rejected.

@@ -143,7 +143,7 @@ func refuseMemoryFileSystem(_ folder: String) throws(BenchError) {
   }
   let name = fileSystem(of: folder)
   guard name != "tmpfs", name != "ramfs" else {
-    throw BenchError("\(folder) is on \(name): syncs there cost nothing; choose a folder on a disk")
+    throw BenchError("\(folder) is on \(name): syncs there are free; choose a directory on a disk")
   }
 }
 

@@ -8,16 +8,16 @@ import Wire
 /// The target nodes. Without `--spawn`, they come from the flags or `CASTLE_*` environment
 /// variables.
 struct TargetOptions: ParsableArguments {
-  @Flag(help: "Start three nodes of its own, in a new folder, and stop them at the end.")
+  @Flag(help: "Start three nodes in a new directory and stop them at the end.")
   var spawn = false
 
-  @Option(help: "Folder for spawned nodes; must be on a disk.")
+  @Option(help: "Directory for the spawned nodes' data. Must be on a disk, not tmpfs.")
   var dataDir: String = "data/bench"
 
-  @Option(help: "The exnode to spawn. Default: beside this program.")
+  @Option(help: "Path of the exnode binary to spawn. Default: next to exbench.")
   var exnode: String?
 
-  @Option(help: "Spawned nodes add this many microseconds to each sync of the log.")
+  @Option(help: "Delay that spawned nodes add to each log sync, in microseconds.")
   var addedSyncUs = 0
 
   @Option(help: "Client URLs of the nodes, comma separated. Default: $CASTLE_URLS.")
@@ -30,7 +30,7 @@ struct TargetOptions: ParsableArguments {
   var adminTokenFile: String?
 
   @Option(
-    help: "Certificates (PEM) that https URLs are trusted by. Default: $CASTLE_CA, or the system's."
+    help: "Trusted CA certificates (PEM) for https URLs. Default: $CASTLE_CA, or the system's."
   )
   var ca: String?
 
@@ -40,13 +40,13 @@ struct TargetOptions: ParsableArguments {
     let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     if spawn { return try spawnCluster(group) }
     guard let clients = (urls ?? environment("CASTLE_URLS")).flatMap({ NodeURL.list($0) }) else {
-      throw BenchError("no nodes: give --urls, set CASTLE_URLS, or use --spawn")
+      throw BenchError("no nodes specified; pass --urls, set CASTLE_URLS, or use --spawn")
     }
     guard let admins = (adminUrls ?? environment("CASTLE_ADMIN_URLS")).flatMap({ NodeURL.list($0) })
-    else { throw BenchError("no admin URLs: give --admin-urls or set CASTLE_ADMIN_URLS") }
+    else { throw BenchError("no admin URLs specified; pass --admin-urls or set CASTLE_ADMIN_URLS") }
     guard let file = adminTokenFile ?? environment("CASTLE_ADMIN_TOKEN_FILE"),
       let bytes = readFile(file)
-    else { throw BenchError("no admin token: give --admin-token-file") }
+    else { throw BenchError("no readable admin token file; pass --admin-token-file") }
     let token: String
     do throws(PlainText.Failure) {
       token = try PlainText(bytes).firstWords()

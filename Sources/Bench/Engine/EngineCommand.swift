@@ -10,21 +10,22 @@ struct EngineCommand: ParsableCommand {
     commandName: "engine",
     abstract: "Run a public order flow through the state machine; print commands per CPU second.")
 
-  @Option(help: "Commands.")
+  @Option(help: "Number of commands.")
   var commands = FlowF1.operations
 
-  @Option(help: "Commands in a log entry.")
+  @Option(help: "Commands per log entry.")
   var batch = 64
 
-  @Option(help: "Runs; each on a new state machine.")
+  @Option(help: "Number of runs, each on a new state machine.")
   var rounds = 3
 
-  @Option(help: "Microseconds of log time from command to command; decides when outcomes expire.")
+  @Option(help: "Log time between commands in microseconds. Determines when outcomes expire.")
   var pace: Int64 = 50
 
   func validate() throws {
     guard commands > 0, (1...4096).contains(batch), rounds > 0, pace > 0 else {
-      throw ValidationError("--batch is 1 to 4096, the other numbers are above 0")
+      throw ValidationError(
+        "--batch must be 1 to 4096; --commands, --rounds and --pace must be positive")
     }
   }
 

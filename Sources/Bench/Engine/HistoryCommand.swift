@@ -13,26 +13,27 @@ import Wire
 struct HistoryCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "history",
-    abstract: "Store closed orders and trades, and move them into history files day by day.")
+    abstract: "Measure the size and query time of order history in the store, files and archive.")
 
   /// One day in microseconds.
   static let day: Int64 = 86_400_000_000
 
-  @Option(help: "Where the state store is; it must not exist.")
+  @Option(help: "Directory for the state store. Must not exist.")
   var dir: String
 
-  @Option(help: "Orders; each second one trades with the one before it.")
+  @Option(help: "Number of orders. Every second order fills the previous one.")
   var orders = 1_000_000
 
-  @Option(help: "Accounts.")
+  @Option(help: "Number of accounts.")
   var accounts = 2_000
 
-  @Option(help: "Days that they are spread over.")
+  @Option(help: "Number of days over which the orders are spread.")
   var days = 15
 
   func validate() throws {
     guard accounts > 0, days > 0, orders >= 2 * days else {
-      throw ValidationError("--accounts and --days are above 0, --orders at least twice --days")
+      throw ValidationError(
+        "--accounts and --days must be positive, and --orders at least twice --days")
     }
   }
 

@@ -8,35 +8,36 @@ import ArgumentParser
 struct SizeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "size",
-    abstract: "Make a large exchange in a new state store; with --start: start from it.")
+    abstract: "Build a large exchange in a new state store, or measure startup from it.")
 
-  @Option(help: "Where the state store is; it must not exist, or with --start must.")
+  @Option(help: "Directory of the state store. Must exist with --start, and not otherwise.")
   var dir: String
 
-  @Flag(help: "Start from the store.")
+  @Flag(help: "Measure startup from an existing store.")
   var start = false
 
-  @Option(help: "Accounts.")
+  @Option(help: "Number of accounts.")
   var accounts = 1_000_000
 
-  @Option(help: "Symbols, each with a base asset of its own.")
+  @Option(help: "Number of symbols, each with its own base asset.")
   var symbols = 1_000
 
-  @Option(help: "Open orders.")
+  @Option(help: "Number of open orders.")
   var orders = 1_000_000
 
-  @Option(help: "Persons who own an account each and are logged in.")
+  @Option(help: "Number of logged-in users, each owning one account.")
   var persons = 0
 
-  @Option(help: "A folder for a snapshot of it: 'exctl snapshot restore' makes a node of that.")
+  @Option(help: "Directory in which to save a snapshot, for use with 'exctl snapshot restore'.")
   var snapshots: String?
 
   func validate() throws {
     guard (0...accounts).contains(persons) else {
-      throw ValidationError("--persons is at most --accounts")
+      throw ValidationError("--persons must be between 0 and --accounts")
     }
     guard accounts > 0, (1...9_000).contains(symbols), orders >= 0 else {
-      throw ValidationError("--accounts and --symbols (at most 9,000) are above 0")
+      throw ValidationError(
+        "--accounts must be positive, --symbols 1 to 9000 and --orders at least 0")
     }
   }
 
@@ -64,12 +65,12 @@ struct SizeCommand: ParsableCommand {
 struct SteadyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "steady",
-    abstract: "Run many commands with a steady number of open orders; print memory on the way.")
+    abstract: "Measure memory use over many commands with a constant number of open orders.")
 
-  @Option(help: "Commands.")
+  @Option(help: "Number of commands.")
   var commands = 50_000_000
 
-  @Option(help: "Open orders.")
+  @Option(help: "Number of open orders.")
   var open = 100_000
 
   func run() throws {

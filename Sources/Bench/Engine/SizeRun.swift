@@ -199,7 +199,7 @@ private final class SideReader: @unchecked Sendable {  // `result` is written be
   /// Waits for the read model. Call this only once.
   func model() throws -> ReadModel {
     done.wait()
-    guard let result else { preconditionFailure("nothing was read") }
+    guard let result else { preconditionFailure("the read model was not loaded") }
     return try result.get()
   }
 }

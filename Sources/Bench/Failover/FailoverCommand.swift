@@ -13,27 +13,27 @@ import NIOCore
 struct FailoverCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "failover",
-    abstract: "Stop the leader N times under load: gap min/median/max, acknowledged orders lost.")
+    abstract: "Stop the leader repeatedly under load; report write gaps and lost orders.")
 
   @OptionGroup var cluster: TargetOptions
 
-  @Option(help: "How often the leader is stopped.")
+  @Option(help: "Number of times to stop the leader.")
   var kills = 20
 
-  @Option(help: "kill (-9) or term.")
+  @Option(help: "Signal that stops the leader: kill (SIGKILL) or term (SIGTERM).")
   var signal = "kill"
 
-  @Option(help: "Milliseconds between two orders of a writer.")
+  @Option(help: "Interval between each writer's orders, in milliseconds.")
   var paceMs = 5
 
   @OptionGroup var format: OutputOptions
 
   func validate() throws {
     guard (1...1000).contains(kills), (1...1000).contains(paceMs) else {
-      throw ValidationError("--kills and --pace-ms are 1 to 1000")
+      throw ValidationError("--kills and --pace-ms must be 1 to 1000")
     }
     guard ["kill", "term"].contains(signal) else {
-      throw ValidationError("--signal is kill or term")
+      throw ValidationError("--signal must be kill or term, not \(signal)")
     }
   }
 
@@ -83,7 +83,7 @@ final class FailoverSession {
   }
 
   func run(kills: Int, signal: Int32) throws {
-    guard let spawned = cluster.spawned else { throw BenchError("failover needs its own nodes") }
+    guard let spawned = cluster.spawned else { throw BenchError("failover requires spawned nodes") }
     var random = Generator(seed: UInt64(wallMilliseconds()))
     var progress = ProgressLine("failover", total: kills)
     for writer in writers { writer.start() }
@@ -194,7 +194,7 @@ final class FailoverSession {
     let refused = writers.flatMap { $0.log.refused }
     let gapTexts = gaps.map { "\(($0 * 10).rounded() / 10)" }
     guard acknowledged.count > 100 * gaps.count else {
-      throw BenchError("the writers wrote too little")
+      throw BenchError("too few orders were acknowledged for a valid result")
     }
     guard lost == 0 else { throw BenchError("\(lost) acknowledged orders are lost") }
     return """

@@ -27,8 +27,8 @@ enum HTTPFailure: Error, CustomStringConvertible {
   var description: String {
     switch self {
     case .closed: "connection closed"
-    case .timedOut: "no answer in time"
-    case .malformed: "malformed answer"
+    case .timedOut: "request timed out"
+    case .malformed: "malformed response"
     }
   }
 }

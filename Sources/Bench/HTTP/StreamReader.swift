@@ -80,7 +80,7 @@ final class StreamReader: ChannelInboundHandler {
   }
 
   private func never() -> EventLoopFuture<Void> {
-    preconditionFailure("a feed is used only after it was added to a channel")
+    preconditionFailure("the stream reader has not been added to a channel")
   }
 
   // MARK: Messages

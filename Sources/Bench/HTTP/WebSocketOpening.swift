@@ -69,7 +69,7 @@ private final class UpgradeHandler: ChannelInboundHandler, RemovableChannelHandl
     let text = String(decoding: received.readableBytesView, as: UTF8.self)
     guard let end = text.firstRange(of: "\r\n\r\n") else { return }
     guard text.hasPrefix("HTTP/1.1 101") else {
-      done.fail(BenchError("no upgrade: \(text.prefix { $0 != "\r\n" })"))
+      done.fail(BenchError("WebSocket upgrade failed: \(text.prefix { $0 != "\r\n" })"))
       context.close(promise: nil)
       return
     }

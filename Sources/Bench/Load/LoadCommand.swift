@@ -17,19 +17,19 @@ struct LoadCommand: ParsableCommand {
 
   @OptionGroup var cluster: TargetOptions
 
-  @Option(help: "Open loop: orders a second. Without it: closed loop.")
+  @Option(help: "Orders per second, for an open loop. Default: a closed loop.")
   var rate: Double?
 
-  @Option(help: "Keep-alive connections, spread over the nodes.")
+  @Option(help: "Number of keep-alive connections, spread over the nodes.")
   var connections = 64
 
-  @Option(help: "Measured seconds a round.")
+  @Option(help: "Measured duration of each round, in seconds.")
   var seconds = 10.0
 
-  @Option(help: "Seconds before the measured ones.")
+  @Option(help: "Warm-up time before each measurement, in seconds.")
   var warmUp = 1.0
 
-  @Option(help: "Rounds; every figure is given for each and as the median.")
+  @Option(help: "Number of rounds. Results are reported per round and as medians.")
   var rounds = 1
 
   @Option(help: "Seed of the order flow.")
@@ -39,11 +39,12 @@ struct LoadCommand: ParsableCommand {
 
   func validate() throws {
     guard rate.map({ $0 > 0 && $0 <= 100_000 }) ?? true else {
-      throw ValidationError("--rate is above 0 and at most 100000")
+      throw ValidationError("--rate must be above 0 and at most 100000")
     }
     guard (1...10_000).contains(connections), (1...100).contains(rounds), seconds > 0, warmUp >= 0
     else {
-      throw ValidationError("--connections is 1 to 10000, --rounds 1 to 100, --seconds above 0")
+      throw ValidationError(
+        "--connections must be 1 to 10000, --rounds 1 to 100, --seconds above 0")
     }
   }
 

@@ -16,16 +16,16 @@ struct TLSCommand: ParsableCommand {
 
   @OptionGroup var cluster: TargetOptions
 
-  @Option(help: "Keep-alive connections, spread over the nodes.")
+  @Option(help: "Number of keep-alive connections, spread over the nodes.")
   var connections = 64
 
-  @Option(help: "Measured seconds a round.")
+  @Option(help: "Measured duration of each round, in seconds.")
   var seconds = 5.0
 
-  @Option(help: "Rounds of each cluster in a closed loop, and as many at --rate.")
+  @Option(help: "Number of closed-loop rounds per cluster, and of rounds at --rate.")
   var rounds = 5
 
-  @Option(help: "Orders a second where latencies are compared.")
+  @Option(help: "Orders per second in the rounds that compare latency.")
   var rate = 500.0
 
   func validate() throws {
@@ -33,7 +33,7 @@ struct TLSCommand: ParsableCommand {
       rate >= 1, rate <= 100_000
     else {
       throw ValidationError(
-        "--connections is 1 to 1000, --rounds 1 to 100, --seconds above 0 and at most 600, --rate 1 to 100000"
+        "--connections must be 1 to 1000, --rounds 1 to 100, --seconds above 0 and at most 600, --rate 1 to 100000"
       )
     }
   }
@@ -84,7 +84,7 @@ struct TLSCommand: ParsableCommand {
     try maker.start()
     maker.kill(0)
     guard readFile(certificate)?.isEmpty == false, chmod(key, 0o600) == 0 else {
-      throw BenchError("openssl made no certificate; see \(certificate).log")
+      throw BenchError("openssl did not create a certificate; see \(certificate).log")
     }
   }
 }

@@ -79,7 +79,7 @@ struct Verification {
       }
       return elements
     }
-    throw BenchError("\(path): no answer from \(client.address)")
+    throw BenchError("\(path): no response from \(client.address)")
   }
 
   /// Throws unless the node holds exactly the acknowledged orders and fills.

@@ -18,24 +18,24 @@ struct MakeMarketCommand: ParsableCommand {
   @Option(help: "API key of the maker. Default: $CASTLE_API_KEY.")
   var apiKey: String?
 
-  @Option(help: "Its secret. Default: $CASTLE_SECRET_KEY.")
+  @Option(help: "Secret key of the maker. Default: $CASTLE_SECRET_KEY.")
   var secretKey: String?
 
   @Option(help: "Symbols, comma separated.")
   var symbols = "BTCUSDT,ETHUSDT"
 
-  @Option(help: "Milliseconds between two turns.")
+  @Option(help: "Interval between quote updates, in milliseconds.")
   var turnMs = 250
 
-  @Option(help: "Orders on each side.")
+  @Option(help: "Number of quotes on each side.")
   var depth = 20
 
-  @Option(help: "Stop after this many turns (0: never).")
+  @Option(help: "Stop after this many quote updates (0: never).")
   var turns = 0
 
   func validate() throws {
     guard (10...60_000).contains(turnMs), (1...50).contains(depth), turns >= 0 else {
-      throw ValidationError("--turn-ms is 10 to 60000, --depth 1 to 50, --turns 0 or more")
+      throw ValidationError("--turn-ms must be 10 to 60000, --depth 1 to 50, --turns 0 or more")
     }
   }
 
@@ -43,10 +43,11 @@ struct MakeMarketCommand: ParsableCommand {
     func setting(_ value: String?, _ name: String) throws -> String {
       if let value { return value }
       if let value = getenv(name) { return String(cString: value) }
-      throw ValidationError("missing: set \(name) or give the flag")
+      throw ValidationError("missing setting; set \(name) or pass the corresponding flag")
     }
     guard let addresses = NodeURL.list(try setting(urls, "CASTLE_URLS")) else {
-      throw ValidationError("--urls is a list such as http://127.0.0.1:8081,http://127.0.0.1:8082")
+      throw ValidationError(
+        "--urls must be a list such as http://127.0.0.1:8081,http://127.0.0.1:8082")
     }
     let signer = Signer(
       apiKey: try setting(apiKey, "CASTLE_API_KEY"),

@@ -11,31 +11,34 @@ import Wire
 struct WitnessCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "witness",
-    abstract: "Place orders until stopped, and count on every node those that were acknowledged.")
+    abstract: "Place orders until stopped, and check that every node has the acknowledged ones.")
 
   @Option(help: "Client URLs of the nodes, comma separated. Default: $CASTLE_URLS.")
   var urls: String?
 
-  @Option(help: "Symbol whose amounts have five decimals or more.")
+  @Option(help: "Symbol to trade. Its quantities must allow at least five decimal places.")
   var symbol = "BTCUSDT"
 
-  @Option(help: "Orders a second.")
+  @Option(help: "Orders per second.")
   var rate = 10
 
-  @Option(help: "File that holds the count as JSON, written anew every second.")
+  @Option(help: "File for the JSON report, rewritten every second.")
   var output: String
 
   func validate() throws {
-    guard (1...100).contains(rate) else { throw ValidationError("--rate is 1 to 100") }
+    guard (1...100).contains(rate) else {
+      throw ValidationError("--rate must be 1 to 100, not \(rate)")
+    }
   }
 
   func run() throws {
     func setting(_ name: String) throws -> String {
-      guard let value = getenv(name) else { throw ValidationError("missing: set \(name)") }
+      guard let value = getenv(name) else { throw ValidationError("missing setting; set \(name)") }
       return String(cString: value)
     }
     guard let addresses = NodeURL.list(try urls ?? setting("CASTLE_URLS")) else {
-      throw ValidationError("--urls is a list such as http://127.0.0.1:8081,http://127.0.0.1:8082")
+      throw ValidationError(
+        "--urls must be a list such as http://127.0.0.1:8081,http://127.0.0.1:8082")
     }
     let signer = Signer(
       apiKey: try setting("CASTLE_API_KEY"), secret: try setting("CASTLE_SECRET_KEY"))

@@ -9,20 +9,20 @@ import CMatch
 struct MatchCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "match",
-    abstract: "Run the referee's workload through matching libraries in turns; print their speeds.")
+    abstract: "Compare matching libraries on a matching-engine-benchmark workload.")
 
-  @Option(help: "Workload: a file that the referee's generator wrote (orders_normal_....bin).")
+  @Option(help: "Workload file from the benchmark's generator (orders_normal_*.bin).")
   var orders: String
 
-  @Option(help: "Rounds; each library runs once a round.")
+  @Option(help: "Number of rounds. Each library runs once per round.")
   var rounds = 5
 
-  @Argument(help: "Libraries; ratios are the first one's to each of the others.")
+  @Argument(help: "Shared libraries to run. The first is compared with each of the others.")
   var libraries: [String]
 
   func validate() throws {
     guard rounds > 0, !libraries.isEmpty else {
-      throw ValidationError("--rounds is above 0, and at least one library is needed")
+      throw ValidationError("--rounds must be positive, and at least one library is required")
     }
   }
 

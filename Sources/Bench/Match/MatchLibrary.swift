@@ -18,7 +18,7 @@ struct MatchLibrary {
     self.path = path
     func symbol<T>(_ name: String, _: T.Type) throws -> T {
       guard let address = dlsym(handle, name) else {
-        throw ValidationError("\(path) has no \(name)")
+        throw ValidationError("\(path) does not export \(name)")
       }
       return unsafeBitCast(address, to: T.self)
     }

@@ -26,11 +26,11 @@ final class MatchWorkload {
     let count = try bytes.withUnsafeBytes { raw in
       guard raw.count >= Self.headerBytes, raw.starts(with: "100_WBEM".utf8),
         raw.loadUnaligned(fromByteOffset: 8, as: UInt32.self) == 1
-      else { throw ValidationError("\(path) is no workload of version 1") }
+      else { throw ValidationError("\(path) is not a version 1 workload file") }
       return Int(raw.loadUnaligned(fromByteOffset: 12, as: UInt32.self))
     }
     guard bytes.count == Self.headerBytes + count * Self.recordBytes else {
-      throw ValidationError("\(path) should hold \(count) records, and has \(bytes.count) bytes")
+      throw ValidationError("\(path) should hold \(count) records, but has \(bytes.count) bytes")
     }
     messages = .allocate(capacity: count)
     try bytes.withUnsafeBytes { raw in

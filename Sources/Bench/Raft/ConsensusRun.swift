@@ -30,7 +30,7 @@ struct ConsensusRun {
   init() {
     let members = (1...3).map { Member(id: NodeID($0), incarnation: $0) }
     guard let configuration = Configuration(voters: members) else {
-      preconditionFailure("three members make a configuration")
+      preconditionFailure("three voters must be a valid configuration")
     }
     replicas = (1...3).map { Voter($0, configuration) }
     while replicas[0].core.role != .leader {
@@ -52,7 +52,9 @@ struct ConsensusRun {
       settle()
     }
     entries += count
-    precondition(replicas.allSatisfy { $0.commit == replicas[0].commit }, "a replica lags")
+    precondition(
+      replicas.allSatisfy { $0.commit == replicas[0].commit },
+      "all replicas must reach the same commit index")
   }
 
   /// Advances every replica by `count` ticks.

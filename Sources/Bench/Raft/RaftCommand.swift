@@ -10,16 +10,16 @@ struct RaftCommand: ParsableCommand {
     commandName: "raft",
     abstract: "Run three replicas of consensus on one thread; print commands per CPU second.")
 
-  @Option(help: "Log entries.")
+  @Option(help: "Number of log entries.")
   var entries = 50_000
 
-  @Option(help: "Commands in a log entry.")
+  @Option(help: "Commands per log entry.")
   var batch = 64
 
-  @Option(help: "Bytes of a command.")
+  @Option(help: "Size of a command in bytes.")
   var bytes = 96
 
-  @Option(help: "Entries under way at once.")
+  @Option(help: "Maximum number of entries in flight.")
   var pipeline = 4
 
   func validate() throws {
@@ -27,7 +27,7 @@ struct RaftCommand: ParsableCommand {
       (1...1024).contains(pipeline)
     else {
       throw ValidationError(
-        "--entries is above 0, --batch 1 to 4096, --bytes 1 to 256, --pipeline 1 to 1024")
+        "--entries must be positive, --batch 1 to 4096, --bytes 1 to 256, --pipeline 1 to 1024")
     }
   }
 

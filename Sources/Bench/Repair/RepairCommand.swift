@@ -16,23 +16,26 @@ struct RepairCommand: ParsableCommand {
 
   @OptionGroup var cluster: TargetOptions
 
-  @Option(help: "Fill until the files of the state have so many MiB.")
+  @Option(help: "Target size of the state store, in MiB.")
   var stateMib = 1024
 
-  @Option(help: "Fill no longer than so many seconds.")
+  @Option(help: "Time limit for filling the state, in seconds.")
   var fillSeconds = 1200.0
 
-  @Option(help: "Orders a second while it is measured.")
+  @Option(help: "Orders per second during the measurements.")
   var rate = 200.0
 
-  @Option(help: "Seconds of the usual load.")
+  @Option(help: "Duration of the baseline measurement, in seconds.")
   var seconds = 20.0
 
   @OptionGroup var format: OutputOptions
 
   func validate() throws {
     guard (1...65_536).contains(stateMib), fillSeconds > 0, rate > 0, rate <= 100_000, seconds > 0
-    else { throw ValidationError("sizes, times and rates are above 0, --state-mib at most 65536") }
+    else {
+      throw ValidationError(
+        "--state-mib must be 1 to 65536, --rate above 0 and at most 100000, and times positive")
+    }
   }
 
   func run() throws {

@@ -16,7 +16,7 @@ final class RepairSession {
   private var parts: [String] = []
 
   init(cluster: Cluster, rate: Double) throws {
-    guard let spawned = cluster.spawned else { throw BenchError("repair needs its own nodes") }
+    guard let spawned = cluster.spawned else { throw BenchError("repair requires spawned nodes") }
     self.cluster = cluster
     self.spawned = spawned
     self.rate = rate
@@ -109,12 +109,12 @@ final class RepairSession {
       let node = try spawned.addNode()
       node.process.giveWay()
       let id = spawned.nodes.count
-      try eventually("the replacement is not taken", seconds: 30) {
+      try eventually("the leader did not accept the replacement", seconds: 30) {
         (try? cluster.admin(
           at: leader, "POST", "/admin/v1/members/replace", "{\"id\":\(victim + 1),\"with\":\(id)}"))
           != nil
       }
-      try eventually("the new node does not become a voter", seconds: 600) {
+      try eventually("the new node did not become a voter", seconds: 600) {
         let members = try? cluster.admin(at: leader, "GET", "/admin/v1/members").elements
         let ids = members?.filter { $0["standing"]?.text == "voter" }
           .map { $0["id"]?.integer ?? 0 }
@@ -125,7 +125,9 @@ final class RepairSession {
         clients: staying.map { cluster.clients[$0] } + [node.client],
         admins: staying.map { cluster.admins[$0] } + [node.admin], token: cluster.token,
         spawned: nil, group: cluster.group)
-      try eventually("the new node is not ready", seconds: 60) { present.state(2)?.ready ?? false }
+      try eventually("the new node did not become ready", seconds: 60) {
+        present.state(2)?.ready ?? false
+      }
       times.ready = monotonicSeconds() - start
       added = present
     }

@@ -90,7 +90,8 @@ final class Player {
           + "&newOrderRespType=FULL&newClientOrderId=\(name)")
     }
     guard let fills = reply["fills"]?.elements else {
-      throw BenchError("the IOC at \(Decimal.text(price, scale: 8)) was refused: \(message(reply))")
+      throw BenchError(
+        "the IOC at \(Decimal.text(price, scale: 8)) was rejected: \(message(reply))")
     }
     var got: [DepthLevel] = []
     for fill in fills {
@@ -251,14 +252,15 @@ final class Player {
         if settled {
           answers[at] = json
         } else if uncertain.contains(at) {
-          throw BenchError("a request of unknown outcome was repeated after its window had closed")
+          throw BenchError(
+            "a request's outcome is unknown: its recvWindow expired before the retry")
         } else {
           requests[at] = make[at](signer)
         }
       }
       if moveOn { preferred = (preferred + 1) % clients.count }
     }
-    throw BenchError("no definite answer within 60 s")
+    throw BenchError("no definite response within 60 s")
   }
 
   /// Classifies a response. `true`: it is final. `false`: the request did not run and must be

@@ -6,16 +6,18 @@ import ArgumentParser
 struct RecordCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "record",
-    abstract: "Write a generated recording (same shape as recorded Binance data).")
+    abstract: "Print a synthetic recording in the format of recorded Binance data.")
 
-  @Option(help: "Depth messages.")
+  @Option(help: "Number of depth messages.")
   var diffs = 200
 
-  @Option(help: "Seed.")
+  @Option(help: "Random seed.")
   var seed: UInt64 = 1
 
   func run() throws {
-    guard (1...100_000).contains(diffs) else { throw ValidationError("--diffs is 1 to 100000") }
+    guard (1...100_000).contains(diffs) else {
+      throw ValidationError("--diffs must be 1 to 100000, not \(diffs)")
+    }
     var generator = RecordingGenerator(seed: seed)
     print(generator.text(diffs: diffs), terminator: "")
   }

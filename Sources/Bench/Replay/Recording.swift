@@ -141,7 +141,7 @@ struct Recording {
       if count == 0 { break }
       bytes.append(contentsOf: chunk[..<count])
     }
-    guard pclose(pipe) == 0 else { throw BenchError("\(path) is no complete gzip file") }
+    guard pclose(pipe) == 0 else { throw BenchError("\(path) is not a complete gzip file") }
     return bytes
   }
 }

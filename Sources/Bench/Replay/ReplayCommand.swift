@@ -12,43 +12,44 @@ struct ReplayCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "replay",
     abstract:
-      "Drive recorded Binance messages through the cluster and compare books, tops and fills.")
+      "Replay recorded Binance data on a cluster and verify its books, tickers and fills.")
 
   @OptionGroup var cluster: TargetOptions
 
   @Argument(help: "Recordings (.jsonl or .jsonl.gz).")
   var files: [String] = []
 
-  @Option(help: "Make a recording of N diffs from the seed instead of reading a file.")
+  @Option(help: "Generate a recording with this many diffs instead of reading a file.")
   var generate: Int?
 
   @Option(help: "Seed of a generated recording.")
   var seed: UInt64 = 1
 
-  @Option(help: "Only the first N seconds of a recording (0: all).")
+  @Option(help: "Replay only this many seconds of each recording (0: all).")
   var seconds = 0
 
-  @Option(help: "Kill -9 the leader this often, for example 30s (spawned clusters only).")
+  @Option(help: "Kill the leader at this interval, for example 30s. Requires --spawn.")
   var killLeaderEvery: String?
 
   @Option(
-    help: ArgumentHelp("Break the tool on purpose, to see the checks fail.", visibility: .hidden))
+    help: ArgumentHelp("Inject a bug into the replay to test its checks.", visibility: .hidden))
   var plant: String = "none"
 
   @OptionGroup var format: OutputOptions
 
   func run() throws {
     guard let fault = PlantedFault(rawValue: plant) else {
-      throw ValidationError("--plant is one of \(PlantedFault.allCases.map(\.rawValue))")
+      throw ValidationError("--plant must be one of \(PlantedFault.allCases.map(\.rawValue))")
     }
     let interval = try killInterval()
     guard !files.isEmpty || generate != nil else {
-      throw ValidationError("give a FILE or --generate N")
+      throw ValidationError("specify a FILE or --generate N")
     }
     let cluster = try self.cluster.open()
     defer { cluster.spawned?.stop() }
     if interval != nil, cluster.spawned == nil {
-      throw ValidationError("--kill-leader-every needs --spawn: only own nodes are killed")
+      throw ValidationError(
+        "--kill-leader-every needs --spawn, because exbench kills only nodes that it started")
     }
     var results: [String] = []
     for recording in try recordings() {

@@ -12,21 +12,21 @@ struct SocketsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "sockets",
     abstract:
-      "Compare orders over one WebSocket with orders over REST; time user data. Starts its own nodes."
+      "Compare WebSocket and REST orders, and measure user data latency. Starts its own nodes."
   )
 
   @OptionGroup var cluster: TargetOptions
 
-  @Option(help: "REST connections, and orders under way on the WebSocket.")
+  @Option(help: "Number of REST connections, and of concurrent orders on the WebSocket.")
   var connections = 64
 
-  @Option(help: "Measured seconds a round.")
+  @Option(help: "Measured duration of each round, in seconds.")
   var seconds = 10.0
 
-  @Option(help: "Rounds of each way; the medians count.")
+  @Option(help: "Number of rounds per transport. The medians are compared.")
   var rounds = 3
 
-  @Option(help: "Orders a second while user data is timed.")
+  @Option(help: "Orders per second while user data latency is measured.")
   var rate = 500.0
 
   @OptionGroup var format: OutputOptions
@@ -37,7 +37,7 @@ struct SocketsCommand: ParsableCommand {
       seconds > 0, seconds <= 600, rate >= 1, rate <= 100_000
     else {
       throw ValidationError(
-        "--connections is 1 to 1000, --rounds 1 to 100, --seconds above 0 and at most 600, --rate 1 to 100000"
+        "--connections must be 1 to 1000, --rounds 1 to 100, --seconds above 0 and at most 600, --rate 1 to 100000"
       )
     }
   }
@@ -48,7 +48,7 @@ struct SocketsCommand: ParsableCommand {
     let cluster = try options.open()
     defer { cluster.spawned?.stop() }
     let session = try LoadSession(cluster: cluster, seed: 1)
-    guard let leader = cluster.leader() else { throw BenchError("no node leads") }
+    guard let leader = cluster.leader() else { throw BenchError("the cluster has no leader") }
     let node = cluster.clients[leader]
     var rest = Way()
     var socket = Way()

@@ -27,7 +27,7 @@ final class UserDataRun: @unchecked Sendable {  // bound to one event loop
       loop.execute {
         bound.value.call("userDataStream.subscribe.signature", "", by: signer) { outcome in
           if case .success(let answer) = outcome, answer.status == 200 { return promise.succeed() }
-          promise.fail(BenchError("no user data: \(outcome)"))
+          promise.fail(BenchError("cannot subscribe to user data: \(outcome)"))
         }
       }
       return promise.futureResult

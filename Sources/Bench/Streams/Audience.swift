@@ -83,7 +83,9 @@ struct Audience {
     limit.rlim_cur = max(limit.rlim_cur, min(limit.rlim_max, rlim_t(count)))
     setrlimit(files, &limit)
     guard limit.rlim_cur >= rlim_t(count) else {
-      throw BenchError("\(count) files have to be open, and the system allows \(limit.rlim_max)")
+      throw BenchError(
+        "\(count) open files are needed, but the limit is \(limit.rlim_max); raise it with ulimit -n"
+      )
     }
   }
 }

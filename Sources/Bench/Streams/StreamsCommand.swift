@@ -12,21 +12,21 @@ struct StreamsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "streams",
     abstract:
-      "Subscribe thousands of clients to the depth of one symbol on one node: delays, memory. Starts its own nodes."
+      "Measure latency and memory with thousands of depth subscribers. Starts its own nodes."
   )
 
   @OptionGroup var cluster: TargetOptions
 
-  @Option(help: "Clients of <symbol>@depth.")
+  @Option(help: "Number of subscribers to <symbol>@depth.")
   var subscribers = 10_000
 
-  @Option(help: "Clients of <symbol>@depth@100ms.")
+  @Option(help: "Number of subscribers to <symbol>@depth@100ms.")
   var fastSubscribers = 1000
 
-  @Option(help: "Changes of the book a second.")
+  @Option(help: "Order book changes per second.")
   var rate = 100.0
 
-  @Option(help: "How many seconds the book changes.")
+  @Option(help: "Duration of the measurement, in seconds.")
   var seconds = 20.0
 
   @OptionGroup var format: OutputOptions
@@ -36,10 +36,11 @@ struct StreamsCommand: ParsableCommand {
     guard subscribers > 0, fastSubscribers > 0, subscribers <= 25_000, fastSubscribers <= 25_000,
       subscribers + fastSubscribers <= 25_000
     else {
-      throw ValidationError("--subscribers and --fast-subscribers are 25000 at most together")
+      throw ValidationError(
+        "--subscribers and --fast-subscribers must be positive and total at most 25000")
     }
     guard rate >= 1, rate <= 10_000, seconds >= 1, seconds <= 600 else {
-      throw ValidationError("--rate is 1 to 10000, --seconds 1 to 600")
+      throw ValidationError("--rate must be 1 to 10000, --seconds 1 to 600")
     }
   }
 
@@ -50,7 +51,7 @@ struct StreamsCommand: ParsableCommand {
     defer { cluster.spawned?.stop() }
     let session = try LoadSession(cluster: cluster, seed: 1)
     guard let leader = cluster.leader(), let process = cluster.spawned?.nodes[leader] else {
-      throw BenchError("no node leads")
+      throw BenchError("the cluster has no leader")
     }
     let node = cluster.clients[leader]
     func memory() -> Int { SpawnedNode.residentBytes(of: process.pid) ?? 0 }
@@ -87,7 +88,9 @@ struct StreamsCommand: ParsableCommand {
       "bytesPerClient":\(perClient(after)),"bytesPerClientBeforeOrders":\(perClient(connected)),\
       "raised":"\(SpawnedCluster.raised)"}
       """)
-    guard clients.isComplete(upTo: last) else { throw BenchError("not every client got all") }
+    guard clients.isComplete(upTo: last) else {
+      throw BenchError("some clients did not receive every diff")
+    }
   }
 
   /// Doubles the rate, because the load is spread over two symbols and only one is subscribed.
@@ -99,7 +102,7 @@ struct StreamsCommand: ParsableCommand {
   private func lastUpdate(_ client: Client, _ symbol: String) throws -> Int64 {
     let reply = try client.call(publicRequest("/api/v3/depth?symbol=\(symbol)&limit=5")).get()
     guard let last = try JSONValue.parse(reply.body)["lastUpdateId"]?.integer else {
-      throw BenchError("the node shows no book")
+      throw BenchError("the node returned no order book")
     }
     return last
   }

@@ -81,7 +81,8 @@ final class Subscribers {
     let answer = String(decoding: buffer[..<count], as: UTF8.self)
     // No orders have been sent yet, so no frame follows the response head.
     guard answer.hasPrefix("HTTP/1.1 101"), answer.hasSuffix("\r\n\r\n") else {
-      throw BenchError("subscriber \(all.count + 1) got no WebSocket: '\(answer.prefix(200))'")
+      throw BenchError(
+        "subscriber \(all.count + 1) could not open a WebSocket: '\(answer.prefix(200))'")
     }
     return socket
   }
