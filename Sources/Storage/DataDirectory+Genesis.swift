@@ -49,7 +49,7 @@ extension DataDirectory {
     let joins = DiskPath.join(path, joinsName)
     if try disk.exists(joins) {
       let bytes = try disk.open(joins, writable: false).read(at: 0, count: genesisBytesMax)
-      try openExisting(path: path, disk: disk).changeOver(to: bytes)
+      try openExisting(path: path, disk: disk).switchCluster(to: bytes)
       return try founding(at: path, disk: disk)
     }
     let file = DiskPath.join(path, genesisName)
@@ -71,7 +71,7 @@ extension DataDirectory {
 
   /// Switches clusters. Every step is idempotent: a crash leaves either the old directory or the
   /// new identity with an empty log.
-  private func changeOver(to cluster: [UInt8]) throws(StorageError) {
+  private func switchCluster(to cluster: [UInt8]) throws(StorageError) {
     let hash = Array(cluster.prefix(LogIdentity.genesisHashBytes))
     if hash.count == LogIdentity.genesisHashBytes, try isLogUnused() {
       let marker = DiskPath.join(path, Self.logMarkerName)

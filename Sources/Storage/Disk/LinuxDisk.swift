@@ -108,7 +108,7 @@ public final class LinuxDisk: Disk {
 
   /// The bytes freed per step and the pause between steps in microseconds, which give 256 MiB/s. At
   /// this rate log syncs are unaffected, whereas freeing 900 MiB at once delays them by 50 ms.
-  private static let freedAtOnce = 16 << 20
+  private static let bytesFreedPerStep = 16 << 20
   private static let freePause = 62_500
 
   public func removeGently(_ path: String) throws(StorageError) {
@@ -121,10 +121,10 @@ public final class LinuxDisk: Disk {
     guard fstat(descriptor, &status) == 0, status.st_nlink == 0 else { return }
     var size = Int(status.st_size)
     while size > 0 {
-      let freed = min(size, Self.freedAtOnce)
+      let freed = min(size, Self.bytesFreedPerStep)
       size -= freed
       guard ftruncate(descriptor, off_t(size)) == 0 else { return }  // closing it frees the rest
-      usleep(UInt32(Self.freePause * freed / Self.freedAtOnce))
+      usleep(UInt32(Self.freePause * freed / Self.bytesFreedPerStep))
     }
   }
 

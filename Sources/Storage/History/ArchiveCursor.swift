@@ -3,12 +3,12 @@
 //
 // Invariant: a block is requested only when it may contain the reader's next row, so a query that
 // newer rows satisfy does not need the archive.
-// Not here: merging several files (HistoryWalk), fetching a block (Node).
+// Not here: merging several files (HistoryIterator), fetching a block (Node).
 
 import Wire
 
 /// A cursor over one archived file.
-final class ArchiveCursor: HistoryRows {
+final class ArchiveCursor: HistoryRowCursor {
   private enum Piece {
     case rows(ArraySlice<HistoryRow>)
     /// An archived block whose keys are all below `end`.

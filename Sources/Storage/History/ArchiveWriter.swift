@@ -29,7 +29,7 @@ public final class ArchiveWriter {
     case done
   }
 
-  private static let rowsAtOnce = 2000
+  private static let rowsPerStep = 2000
 
   /// The size of the history file.
   public let fileBytes: Int
@@ -61,7 +61,7 @@ public final class ArchiveWriter {
       _ = try files.take(index.path, moves: moves, isArchived: true)
       return .done
     }
-    let rows = try read(Self.rowsAtOnce)
+    let rows = try read(Self.rowsPerStep)
     for row in rows { add(row) }
     isRead = rows.isEmpty
     if isRead { endRun() }

@@ -22,7 +22,7 @@ public final class HistoryCopy {
   /// Whether the file reached its size limit. Any remaining rows go into another file.
   public private(set) var isFull = false
   /// The position of `take` in the finished file.
-  private var written: HistoryWalk?
+  private var written: HistoryIterator?
 
   /// - Parameters:
   ///   - keep: makes the source of the rows durable. Called before the file becomes visible.
@@ -57,7 +57,7 @@ public final class HistoryCopy {
     guard count > 0 else { return false }
     try writer.finish()
     try keep()
-    written = HistoryWalk([try files.take(writer.path, moves: moves)])
+    written = HistoryIterator([try files.take(writer.path, moves: moves)])
     return false
   }
 

@@ -62,7 +62,7 @@ final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
 }
 
 /// A cursor over one history file.
-final class HistoryCursor: HistoryRows {
+final class HistoryCursor: HistoryRowCursor {
   private let file: HistoryFile
   private let rows: OpaquePointer
   private var end: [UInt8] = []

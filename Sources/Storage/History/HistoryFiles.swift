@@ -77,11 +77,12 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
 
   /// Returns an iterator over a key range, or `nil` if no file has keys with a matching prefix.
   /// `isLocal` skips archived rows.
-  func walk(from: [UInt8], upTo: [UInt8], reverse: Bool, isLocal: Bool = false) -> HistoryWalk? {
+  func walk(from: [UInt8], upTo: [UInt8], reverse: Bool, isLocal: Bool = false) -> HistoryIterator?
+  {
     guard let low = from.first, let high = upTo.first, low <= high else { return nil }
     let found = files.withLock { $0.inUse }.filter { !$0.prefixes.isDisjoint(with: low...high) }
     guard !found.isEmpty else { return nil }
-    return HistoryWalk(
+    return HistoryIterator(
       found.reversed(), archive: isLocal ? nil : archive, from: from, upTo: upTo, reverse: reverse)
   }
 
@@ -126,7 +127,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
 
   /// The two newest files, newest first, if they can be merged: they hold the same number of moves
   /// and are not too large together. Otherwise empty.
-  var alike: [HistoryFile] {
+  var mergeCandidates: [HistoryFile] {
     let newest = files.withLock { $0.inUse }.suffix(2)
     guard newest.count == 2, newest.first?.moves.count == newest.last?.moves.count,
       newest.first?.isArchived == false,

@@ -57,7 +57,7 @@ struct LogScanner {
   let disk: any Disk
   let directory: String
   var log = ScannedLog()
-  private var leaps = false
+  private var skipsCorruption = false
   /// Files with a corrupt head. The scan stops at the first of them.
   private var damagedHeads: [(number: UInt64, damage: LogDamage)] = []
   /// The number of segments before the first corrupt head.
@@ -73,10 +73,10 @@ struct LogScanner {
   ///   result.
   /// - Complexity: O(bytes of the log), with one segment in memory at a time.
   static func scan(
-    disk: any Disk, directory: String, from first: UInt64 = 0, leaps: Bool = false
+    disk: any Disk, directory: String, from first: UInt64 = 0, skipsCorruption: Bool = false
   ) throws(StorageError) -> ScannedLog {
     var scanner = LogScanner(disk: disk, directory: directory)
-    scanner.leaps = leaps
+    scanner.skipsCorruption = skipsCorruption
     try scanner.run(from: first)
     return scanner.log
   }
@@ -254,7 +254,8 @@ struct LogScanner {
       case .damage where isLast && disk.planted.has(.damageTakenForTorn):
         log.tail = .torn
         break scan
-      case .damage(let bad, _) where leaps && position == 0 && leap(image, &block, bad, limit):
+      case .damage(let bad, _)
+      where skipsCorruption && position == 0 && skipCorruption(image, &block, bad, limit):
         continue
       case .damage(let bad, let reason):
         damaged(image, bad, reason)
@@ -277,7 +278,7 @@ struct LogScanner {
   /// Restarts the log after the first intact group that follows `bad`, and advances `block` past
   /// that group. Returns `false` if there is no such group, if it is an older, misplaced group, or
   /// if it carries a claim, whose details can no longer be read.
-  private mutating func leap(
+  private mutating func skipCorruption(
     _ image: SegmentImage, _ block: inout Int, _ bad: Int, _ limit: Int
   ) -> Bool {
     let expected = GroupExpectation(kind: .group, identity: log.segments[0].header.identity)

@@ -170,22 +170,22 @@ extension LogStore {
     }
   }
 
-  private static let asideSuffix = ".damaged"
+  private static let quarantineSuffix = ".damaged"
 
   /// Durably renames dropped segments to `.damaged` files. Skips any that no longer exist.
-  func putAside(_ numbers: [UInt64]) throws(StorageError) {
+  func quarantine(_ numbers: [UInt64]) throws(StorageError) {
     var isChanged = false
     for number in numbers where try disk.exists(path(number)) {
       try disk.rename(
-        path(number), to: DiskPath.join(directory, Hex.encode(number) + Self.asideSuffix))
+        path(number), to: DiskPath.join(directory, Hex.encode(number) + Self.quarantineSuffix))
       isChanged = true
     }
     if isChanged { try disk.syncDirectory(directory) }
   }
 
   /// Deletes the `.damaged` files. They are not needed once the claim is cleared.
-  func removeAside() throws(StorageError) {
-    let names = try disk.list(directory).filter { $0.hasSuffix(Self.asideSuffix) }
+  func removeQuarantined() throws(StorageError) {
+    let names = try disk.list(directory).filter { $0.hasSuffix(Self.quarantineSuffix) }
     for name in names { try disk.remove(DiskPath.join(directory, name)) }
     if !names.isEmpty { try disk.syncDirectory(directory) }
   }
@@ -193,8 +193,8 @@ extension LogStore {
   /// Keeps one blank segment as the spare, and removes other blank segments and any with a torn
   /// head.
   func tidy(_ found: ScannedLog) throws(StorageError) {
-    try putAside(found.superseded)
-    if found.claim == .none { try removeAside() }
+    try quarantine(found.superseded)
+    if found.claim == .none { try removeQuarantined() }
     var removed = found.torn
     for number in found.blank {
       let file = try disk.open(path(number), writable: true)

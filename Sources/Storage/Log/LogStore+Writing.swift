@@ -173,7 +173,7 @@ extension LogStore {
       writer.sequence = plan.sequence
       // Syncing the new head atomically switches from the corrupt log to the repaired one.
       try roll(&writer, isRepair: true)
-      try putAside(plan.aside)
+      try quarantine(plan.aside)
     }
     return recovered(tail: .clean)
   }
@@ -188,7 +188,7 @@ extension LogStore {
       var group = PendingGroup(after: writer.last)
       group.note(.none)
       try store(&group, &writer)
-      try removeAside()
+      try removeQuarantined()
     }
   }
 

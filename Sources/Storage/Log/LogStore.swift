@@ -45,7 +45,7 @@ public final class LogStore: Sendable {
     var aside: [UInt64] = []
     var sequence: UInt64 = 0
     /// The remaining log, if only a corrupt prefix is to be discarded.
-    var rest: LogRest?
+    var rest: LogRemainder?
   }
 
   /// A zeroed segment, ready for use.
@@ -217,7 +217,7 @@ public final class LogStore: Sendable {
       if let last, last > position { break }
       if sound >= segmentsMax { return (Array(numbers.prefix(sound)), true) }
       numbers.append(segment.number)
-      if isSoundBase(index.segments[i + 1].begins, index, position) { sound = numbers.count }
+      if isSafeBase(index.segments[i + 1].begins, index, position) { sound = numbers.count }
     }
     return (Array(numbers.prefix(sound)), false)
   }
@@ -225,7 +225,7 @@ public final class LogStore: Sendable {
   /// Returns whether an entry is safe to use as the log's base. An entry that was or may yet be
   /// replaced is not: if the truncation record were corrupted, it would be mistaken for a committed
   /// entry.
-  private func isSoundBase(_ id: EntryID, _ index: Index, _ position: LogIndex) -> Bool {
+  private func isSafeBase(_ id: EntryID, _ index: Index, _ position: LogIndex) -> Bool {
     id.index <= position && index.map.term(at: id.index) == id.term
   }
 

@@ -84,7 +84,7 @@ public final class SnapshotInstall {
       name = earlier.name
       path = DiskPath.join(data.path, name)
       try disk.makeDirectory(path)
-      try keepWhole()
+      try keepCompleteFiles()
       try reuse([present] + snapshotDirectories())
     } else {
       name = try StatePointer.freshName(data.path, data.disk)
@@ -270,7 +270,7 @@ public final class SnapshotInstall {
 
   /// Keeps the complete files of an earlier attempt. Each is verified again, because a file name
   /// can survive a crash without all of its data.
-  private func keepWhole() throws(StorageError) {
+  private func keepCompleteFiles() throws(StorageError) {
     for (i, file) in manifest.files.enumerated() where try disk.exists(finalPath(i)) {
       let handle = try disk.open(finalPath(i), writable: true)
       try handle.sync()

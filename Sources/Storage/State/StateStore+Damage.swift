@@ -64,7 +64,7 @@ extension StateStore {
   /// The store gets this chance because it may be the only copy.
   ///
   /// - Complexity: O(bytes of the store) if it is marked corrupt, otherwise O(1).
-  static func requireSound(_ path: String) throws(StorageError) {
+  static func requireIntact(_ path: String) throws(StorageError) {
     let disk = LinuxDisk()
     let note = DiskPath.join(path, damageName)
     guard try disk.exists(note) else { return }
@@ -97,7 +97,9 @@ extension StateStore {
     let next = cursor.next
     cursor.move(
       to: cursor.isInHistory
-        ? try noting { () throws(StorageError) in try history.read(from: next, bytes: bytes) }
+        ? try recordingCorruption { () throws(StorageError) in
+          try history.read(from: next, bytes: bytes)
+        }
         : try readBlocks(from: next, bytes: bytes))
     // Failing to remove the marker only makes the next transient error count as corruption.
     guard cursor.isAtStart else { return }

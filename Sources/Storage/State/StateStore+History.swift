@@ -7,11 +7,11 @@ import CRocksDB
 import Wire
 
 extension StateStore {
-  private static let rowsAtOnce = 2000
+  private static let rowsPerStep = 2000
 
   public func row(_ key: [UInt8]) throws(StorageError) -> [UInt8]? {
     if let value = try ownRow(key) { return value }
-    return try noting { () throws(StorageError) in try history.row(key) }
+    return try recordingCorruption { () throws(StorageError) in try history.row(key) }
   }
 
   public func scan(
@@ -29,7 +29,7 @@ extension StateStore {
   }
 
   private func scan(
-    with old: HistoryWalk?, from: [UInt8], upTo: [UInt8], reverse: Bool,
+    with old: HistoryIterator?, from: [UInt8], upTo: [UInt8], reverse: Bool,
     _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws {
     guard let old else { return try scanOwn(from: from, upTo: upTo, reverse: reverse, body) }
@@ -48,7 +48,7 @@ extension StateStore {
     }
     if let failure { throw failure }
     while goesOn, let row = try old.next() { goesOn = body(row.key, row.value) }
-    try noting { () throws(StorageError) in try old.check() }
+    try recordingCorruption { () throws(StorageError) in try old.check() }
   }
 
   /// The cache to fill when a read reports a missing block (`StorageError.missing`).
@@ -83,13 +83,15 @@ extension StateStore {
     _ hasRoom: (_ bytes: Int) -> Bool = { _ in true }
   ) throws(StorageError) -> HistoryCopy? {
     try history.removeReplaced()
-    let files = history.alike
+    let files = history.mergeCandidates
     guard let new = files.first, let old = files.last, hasRoom(new.bytes + old.bytes) else {
       return nil
     }
-    let rows = HistoryWalk(files)
+    let rows = HistoryIterator(files)
     return try HistoryCopy(history, moves: old.moves.lowerBound...new.moves.upperBound) {
-      let next = try self.noting { () throws(StorageError) in try rows.next(Self.rowsAtOnce) }
+      let next = try self.recordingCorruption { () throws(StorageError) in
+        try rows.next(Self.rowsPerStep)
+      }
       return next.isEmpty ? nil : next.map { RowChange(key: $0.key, value: $0.value) }
     }
   }
@@ -102,9 +104,9 @@ extension StateStore {
     bytesMin: Int, series: @escaping (_ key: [UInt8]) -> RowSeries?
   ) throws(StorageError) -> ArchiveWriter? {
     guard let file = history.nextToArchive(bytesMin: bytesMin) else { return nil }
-    let rows = HistoryWalk([file])
+    let rows = HistoryIterator([file])
     return try ArchiveWriter(file, of: history, series: series) { limit throws(StorageError) in
-      try self.noting { () throws(StorageError) in try rows.next(limit) }
+      try self.recordingCorruption { () throws(StorageError) in try rows.next(limit) }
     }
   }
 
@@ -126,7 +128,7 @@ extension StateStore {
 
   /// Runs a history read and records any corruption. A node that discards the store fetches the
   /// history files from a peer as well.
-  func noting<T>(_ read: () throws(StorageError) -> T) throws(StorageError) -> T {
+  func recordingCorruption<T>(_ read: () throws(StorageError) -> T) throws(StorageError) -> T {
     do throws(StorageError) { return try read() } catch {
       note(error)
       throw error
@@ -145,6 +147,6 @@ private final class OwnRows: RowReader {
   func scan(
     from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws {
-    try store.scanOwn(from: from, upTo: upTo, reverse: reverse, isKept: false, body)
+    try store.scanOwn(from: from, upTo: upTo, reverse: reverse, fillsCache: false, body)
   }
 }

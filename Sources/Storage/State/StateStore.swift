@@ -89,7 +89,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     path: String, options: StateStoreOptions = StateStoreOptions()
   ) throws(StorageError) -> StateStore {
     try requireRoom(path)
-    try requireSound(path)
+    try requireIntact(path)
     let history = try HistoryFiles(path, options: options, isReadOnly: false)
     let cache = RocksSettings.makeCache(bytes: options.cacheBytes)
     let settings = RocksSettings.make(options, cache: cache)
@@ -103,7 +103,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
       cr_room_destroy(room)
       throw error(path, "cannot open the state store", failure)
     }
-    removeNotes(path)
+    removeInfoLogs(path)
     return StateStore(
       path: path, database: database, history: history, cache: cache, room: room)
   }
@@ -112,7 +112,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
   static func isTable(_ name: String) -> Bool { name.hasSuffix(".sst") || name.hasSuffix(".idx") }
 
   /// Removes the RocksDB info logs that earlier releases left in the directory.
-  private static func removeNotes(_ path: String) {
+  private static func removeInfoLogs(_ path: String) {
     let disk = LinuxDisk()
     for name in (try? disk.list(path)) ?? [] where name.hasPrefix("LOG") {
       try? disk.remove(DiskPath.join(path, name))
@@ -217,10 +217,10 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     return value
   }
 
-  /// Scans a range, ignoring the history files. `isKept` controls whether the scan fills the block
-  /// cache.
+  /// Scans a range, ignoring the history files. `fillsCache` controls whether the scan fills the
+  /// block cache.
   func scanOwn(
-    from: [UInt8], upTo: [UInt8], reverse: Bool, isKept: Bool = true,
+    from: [UInt8], upTo: [UInt8], reverse: Bool, fillsCache: Bool = true,
     _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws {
     guard from.lexicographicallyPrecedes(upTo) else { return }
@@ -228,7 +228,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
       try upTo.withRocksBytes { high, highCount in
         let options: OpaquePointer = rocksdb_readoptions_create()
         defer { rocksdb_readoptions_destroy(options) }
-        rocksdb_readoptions_set_fill_cache(options, isKept ? 1 : 0)
+        rocksdb_readoptions_set_fill_cache(options, fillsCache ? 1 : 0)
         rocksdb_readoptions_set_iterate_lower_bound(options, low, lowCount)
         rocksdb_readoptions_set_iterate_upper_bound(options, high, highCount)
         let iterator: OpaquePointer = rocksdb_create_iterator(opened, options)

@@ -1,5 +1,5 @@
-// LogStore+Forgiving: discards a corrupt log prefix that the durable state already covers. The log
-// then starts after that prefix, as after a compaction, and needs no claim.
+// LogStore+CorruptPrefix: discards a corrupt log prefix that the durable state already covers. The
+// log then starts after that prefix, as after a compaction, and needs no claim.
 //
 // Invariants:
 //   * the remainder is a suffix of the original log: intact groups, chained to the end
@@ -11,7 +11,7 @@
 import Raft
 
 /// The part of a log that remains after its corrupt prefix is discarded.
-struct LogRest: Sendable {
+struct LogRemainder: Sendable {
   var found: ScannedLog
   /// `nil` if all remaining segments are intact. Otherwise the first is corrupt, and the entries
   /// after this one must be rewritten.
@@ -40,33 +40,36 @@ extension LogStore {
 
   /// Returns the intact segments after the corruption if the state reaches them. Otherwise returns
   /// the log from just after the corruption within its segment.
-  private func rest(after damage: UInt64, _ applied: EntryID) throws(StorageError) -> LogRest? {
+  private func rest(after damage: UInt64, _ applied: EntryID) throws(StorageError) -> LogRemainder?
+  {
     var damaged = damage
     var next: UInt64? = damage
     while let first = next {
       let found = try scan(from: first)
       guard let damage = found.damage else {
         guard found.holds(applied), let whole = found.beginning(below: applied) else { break }
-        return LogRest(found: whole == first ? found : try scan(from: whole))
+        return LogRemainder(found: whole == first ? found : try scan(from: whole))
       }
       damaged = number(of: damage, found) ?? first
       next = found.numbers.first { $0 > first && $0 >= damaged }
     }
-    let found = try scan(from: damaged, leaps: true)
+    let found = try scan(from: damaged, skipsCorruption: true)
     guard found.damage == nil, found.segments.first?.number == damaged,
       found.map.base.index <= applied.index, found.holds(applied),
       found.bytes(after: applied) <= LogOptions.segmentBytesMax
     else { return nil }
-    return LogRest(found: found, applied: applied)
+    return LogRemainder(found: found, applied: applied)
   }
 
-  private func scan(from first: UInt64, leaps: Bool = false) throws(StorageError) -> ScannedLog {
+  private func scan(from first: UInt64, skipsCorruption: Bool = false) throws(StorageError)
+    -> ScannedLog
+  {
     try LogScanner.scan(
-      disk: disk, directory: directory, from: first, leaps: leaps)
+      disk: disk, directory: directory, from: first, skipsCorruption: skipsCorruption)
   }
 
   /// Removes the corrupt prefix on disk, so that the next start finds only `rest`.
-  func begin(with rest: LogRest) throws(StorageError) {
+  func begin(with rest: LogRemainder) throws(StorageError) {
     var found = rest.found
     if let applied = rest.applied {
       let number = try rewrite(found, after: applied)

@@ -1,4 +1,4 @@
-// HistoryWalk: merges the rows of several history files in key order.
+// HistoryIterator: merges the rows of several history files in key order.
 //
 // Invariant: if several files contain a key, the newest file wins.
 // Not here: single-file cursors (HistoryFile, ArchiveCursor), the store's own rows
@@ -9,7 +9,7 @@ import Wire
 typealias HistoryRow = (key: [UInt8], value: [UInt8])
 
 /// A cursor over the rows of one file.
-protocol HistoryRows: AnyObject {
+protocol HistoryRowCursor: AnyObject {
   /// A bound on the next key: no remaining row precedes it. Empty when no rows remain.
   var key: [UInt8] { get }
 
@@ -25,9 +25,9 @@ protocol HistoryRows: AnyObject {
 }
 
 /// A merging iterator over several history files.
-struct HistoryWalk {
+struct HistoryIterator {
   /// One cursor per file, newest first.
-  private let cursors: [any HistoryRows]
+  private let cursors: [any HistoryRowCursor]
   private let isReverse: Bool
 
   /// - Parameter archive: pass `nil` to skip archived rows.
@@ -36,7 +36,7 @@ struct HistoryWalk {
     upTo: [UInt8] = [0xFF], reverse: Bool = false
   ) {
     isReverse = reverse
-    cursors = newestFirst.map { file -> any HistoryRows in
+    cursors = newestFirst.map { file -> any HistoryRowCursor in
       if file.isArchived {
         return ArchiveCursor(file, archive, from: from, upTo: upTo, reverse: reverse)
       }
@@ -51,7 +51,7 @@ struct HistoryWalk {
   /// - Throws: `StorageError` that identifies an archive block to fetch first.
   func next(before key: [UInt8]? = nil) throws(StorageError) -> HistoryRow? {
     while true {
-      var first: (any HistoryRows)?
+      var first: (any HistoryRowCursor)?
       for cursor in cursors where !cursor.key.isEmpty && precedes(cursor.key, first?.key) {
         first = cursor
       }
