@@ -35,14 +35,14 @@ package enum Simulation {
         isAtRest = world.run(upTo: healingMax) { world.isQuiet }
       }
       if world.mustHalt {
-        judgeHalt(world)
+        checkHalt(world)
       } else if !isAtRest, !world.checker.isBroken {
         world.checker.fail("liveness", "did not converge after healing: \(world.checker.stuck())")
       }
     }
     world.checker.finish()
     if options.unsurvivable { return report(world) }
-    if !world.checker.isBroken { judgeEvidence(world) }
+    if !world.checker.isBroken { checkCoverage(world) }
     return report(world)
   }
 
@@ -63,7 +63,7 @@ package enum Simulation {
   }
 
   /// Checks that nothing is committed once a majority is lost.
-  private static func judgeHalt(_ world: World) {
+  private static func checkHalt(_ world: World) {
     let before = world.checker.canonical.count
     _ = world.run(upTo: 5_000_000) { false }
     if world.checker.canonical.count > before {
@@ -71,7 +71,7 @@ package enum Simulation {
     }
   }
 
-  private static func judgeEvidence(_ world: World) {
+  private static func checkCoverage(_ world: World) {
     guard !world.options.isShort, world.options.faults == nil else { return }
     if world.time < simulatedMin || world.tally.acknowledged < acknowledgedMin
       || world.tally.kinds < kindsMin

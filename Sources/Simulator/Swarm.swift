@@ -51,7 +51,7 @@ struct Swarm {
     var transfers = 1
     /// The percentage of snapshot chunks that are corrupted when read.
     var rotPercent = 0
-    var cuts = SnapshotCuts()
+    var cuts = SnapshotChunking()
     /// The time that a node takes to swap in a received snapshot.
     var swapDelay: Range<Int64> = 500..<50_000
     /// If false, every snapshot install fails.
@@ -62,7 +62,7 @@ struct Swarm {
   }
 
   /// Baseline network conditions, before any fault.
-  struct Weather {
+  struct NetworkConditions {
     var delay: Range<Int64> = 100..<1_000
     var lossPercent = 0
     var repeatPercent = 0
@@ -91,7 +91,7 @@ struct Swarm {
   var stableTimeouts = 10
   var batching = Batching()
   var snapshots = Snapshots()
-  var network = Weather()
+  var network = NetworkConditions()
   // Disks and stores
   var diskDelay: Range<Int64> = 200..<2_000
   var storeDelay: Range<Int64> = 500..<5_000

@@ -5,24 +5,24 @@
 //   * the run fails if a bug is not caught within the seed limit, or if its code never ran
 //   * seeds are evaluated in order, so the counts do not depend on the number of jobs
 //   * the unmodified code must pass every seed that was used
-// Not here: the list of bugs (Plant), the tests that catch the remaining bugs (MutantTests,
+// Not here: the list of bugs (InjectableBug), the tests that catch the remaining bugs (MutantTests,
 // ScenarioTests).
 
 import Simulator
 
 enum Mutants {
-  static func run(_ arguments: Arguments) throws(Arguments.Mistake) -> Int32 {
-    let plants = Plant.all.filter { plant in
+  static func run(_ arguments: Arguments) throws(Arguments.UsageError) -> Int32 {
+    let plants = InjectableBug.all.filter { plant in
       guard let only = arguments.only else { return true }
       return only.split(separator: ",").contains { plant.name.hasPrefix($0) }
     }
     guard !plants.isEmpty else {
-      throw Arguments.Mistake(
+      throw Arguments.UsageError(
         "no bug matches \(arguments.only ?? ""); run exsim list to see the names")
     }
-    let standing = Plant.all.filter { !$0.isBeyond }
+    let standing = InjectableBug.all.filter { !$0.isOptional }
     guard standing.count >= 24, standing.count(where: \.isForScenarios) <= 4 else {
-      throw Arguments.Mistake(
+      throw Arguments.UsageError(
         "the required list needs at least 24 bugs, with at most 4 left to scenarios")
     }
     var survivors: [String] = []
@@ -32,13 +32,13 @@ enum Mutants {
       var own = arguments
       own.plant = plant
       // Run a few seeds even for bugs that the simulator is not expected to catch.
-      if plant.isForScenarios || plant.isBeyond {
+      if plant.isForScenarios || plant.isOptional {
         let first = own.seeds.lowerBound
         own.seeds = first...min(own.seeds.upperBound, first + 39)
       }
-      let result = hunt(own)
+      let result = runUntilCaught(own)
       Console.out(line(plant, result))
-      if plant.isForScenarios || plant.isBeyond, result.caught == nil {
+      if plant.isForScenarios || plant.isOptional, result.caught == nil {
         left.append(plant.name)
       } else if result.caught == nil || result.planted == 0 {
         survivors.append(plant.name)
@@ -65,7 +65,7 @@ enum Mutants {
     var cpuNanoseconds: Int64 = 0
   }
 
-  private static func hunt(_ arguments: Arguments) -> Result {
+  private static func runUntilCaught(_ arguments: Arguments) -> Result {
     var result = Result()
     var early: [UInt64: SeedReport] = [:]
     var next = arguments.seeds.lowerBound
@@ -88,11 +88,11 @@ enum Mutants {
     return result
   }
 
-  private static func line(_ plant: Plant, _ result: Result) -> String {
+  private static func line(_ plant: InjectableBug, _ result: Result) -> String {
     let name = plant.name + String(repeating: " ", count: max(1, 36 - plant.name.count))
     let runs = "branch ran \(result.planted) times, \(result.cpuNanoseconds / 1_000_000_000) CPU s"
     guard let caught = result.caught, let failure = caught.failure else {
-      let isLeft = plant.isForScenarios || plant.isBeyond
+      let isLeft = plant.isForScenarios || plant.isOptional
       let verdict = isLeft ? "left to tests, not caught by" : "SURVIVED"
       return "\(name) \(verdict) \(result.seeds) seeds, \(runs)"
     }

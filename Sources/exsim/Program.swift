@@ -27,7 +27,7 @@ enum Program {
       case "help", "--help", nil:
         Console.out(usage)
         return arguments.isEmpty ? 2 : 0
-      default: throw Arguments.Mistake("unknown command \(arguments[0]); try exsim help")
+      default: throw Arguments.UsageError("unknown command \(arguments[0]); try exsim help")
       }
     } catch {
       Console.error("exsim: \(error)")
@@ -37,14 +37,14 @@ enum Program {
 
   private static func list() {
     Console.out("faults: " + FaultKind.allCases.map(\.rawValue).joined(separator: " "))
-    Console.out("bugs:   " + Plant.all.map(\.name).joined(separator: " "))
+    Console.out("bugs:   " + InjectableBug.all.map(\.name).joined(separator: " "))
     Console.out("marks:  " + Marks.names.joined(separator: " "))
   }
 
   // MARK: Seeds
 
-  private static func run(_ arguments: Arguments) throws(Arguments.Mistake) -> Int32 {
-    if arguments.trace { return try tell(arguments) }
+  private static func run(_ arguments: Arguments) throws(Arguments.UsageError) -> Int32 {
+    if arguments.trace { return try runWithTrace(arguments) }
     var statistics = Statistics()
     var told = 0
     let progress = SeedCounter(total: arguments.seeds.count)
@@ -73,7 +73,7 @@ enum Program {
       "  again  exsim run --seeds \(report.seed)..\(report.seed)\(arguments.repeated) --trace")
   }
 
-  private static func tell(_ arguments: Arguments) throws(Arguments.Mistake) -> Int32 {
+  private static func runWithTrace(_ arguments: Arguments) throws(Arguments.UsageError) -> Int32 {
     var failed = false
     for seed in arguments.seeds {
       var options = try arguments.options()
@@ -89,14 +89,14 @@ enum Program {
   }
 
   /// Runs as a worker process: executes the seeds in order and reports each on standard output.
-  private static func work(_ arguments: Arguments) throws(Arguments.Mistake) -> Int32 {
+  private static func work(_ arguments: Arguments) throws(Arguments.UsageError) -> Int32 {
     let options = try arguments.options()
     for seed in arguments.seeds {
-      Console.out(Line.begin(seed))
+      Console.out(WorkerProtocol.begin(seed))
       let start = cpuNanoseconds()
       limit(start)
       let report = Simulation.run(seed: seed, options: options)
-      Console.out(Line.encode(report, cpuNanoseconds: cpuNanoseconds() - start))
+      Console.out(WorkerProtocol.encode(report, cpuNanoseconds: cpuNanoseconds() - start))
     }
     return 0
   }

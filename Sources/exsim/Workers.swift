@@ -98,7 +98,7 @@ struct Workers {
     while let end = worker.buffer.firstIndex(of: 10) {
       let line = String(decoding: worker.buffer[..<end], as: UTF8.self)
       worker.buffer.removeSubrange(...end)
-      switch Line.decode(line) {
+      switch WorkerProtocol.decode(line) {
       case .begin(let seed): worker.current = seed
       case .report(let report, let cpu):
         worker.current = nil

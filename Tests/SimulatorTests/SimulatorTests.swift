@@ -42,7 +42,7 @@ import Testing
     "replica:rowsWithoutDuplicates", "replica:freshRequestIDs", "replica:compactsBeforeFlush",
   ])
   func `a planted bug is caught`(name: String) throws {
-    let plant = try #require(Plant.all.first { $0.name == name })
+    let plant = try #require(InjectableBug.all.first { $0.name == name })
     var options = SimOptions()
     plant.apply(to: &options)
     let caught = (0..<20 as Range<UInt64>).first { seed in
@@ -54,8 +54,8 @@ import Testing
   @Test func `a report survives its line`() {
     let report = Simulation.run(seed: 4)
     guard
-      case .report(let read, cpuNanoseconds: 7) = Line.decode(
-        Line.encode(report, cpuNanoseconds: 7))
+      case .report(let read, cpuNanoseconds: 7) = WorkerProtocol.decode(
+        WorkerProtocol.encode(report, cpuNanoseconds: 7))
     else {
       Issue.record("the line cannot be read")
       return
@@ -63,7 +63,7 @@ import Testing
     #expect(read.digest == report.digest)
     #expect(read.tally.faults == report.tally.faults)
     #expect(read.tally.marks == report.tally.marks)
-    guard case .begin(9) = Line.decode(Line.begin(9)) else {
+    guard case .begin(9) = WorkerProtocol.decode(WorkerProtocol.begin(9)) else {
       Issue.record("the first line of a seed cannot be read")
       return
     }

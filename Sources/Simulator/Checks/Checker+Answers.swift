@@ -12,7 +12,7 @@ import Schema
 
 extension Checker {
   /// A reply received by a client.
-  struct Told: Equatable {
+  struct ObservedReply: Equatable {
     var reply: Reply
     var index: UInt64
     var stamp: Int64
@@ -21,7 +21,7 @@ extension Checker {
     /// deadline rejections. Such a rejection has no effect and is forgotten a minute after the
     /// deadline. If timestamps are an hour ahead it is forgotten at once, so an in-flight duplicate
     /// is rejected again.
-    func allows(_ other: Told) -> Bool {
+    func allows(_ other: ObservedReply) -> Bool {
       self == other || (reply == .rejected(.deadlinePassed) && other.reply == reply)
     }
   }
@@ -91,7 +91,7 @@ extension Checker {
       if reply == .rejected(.deadlinePassed) { world.mark(.deadlinePassed) }
       if reply == .rejected(.levelRefused) { world.mark(.behaviourFallRefused) }
       if case .rejected(.orderUnknown) = reply { world.mark(.cancelFilled) }
-      let told = Told(reply: reply, index: index, stamp: stamp)
+      let told = ObservedReply(reply: reply, index: index, stamp: stamp)
       if let earlier = replies[id], !earlier.allows(told) {
         fail(
           "exactly-once",

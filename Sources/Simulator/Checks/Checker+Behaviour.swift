@@ -42,24 +42,24 @@ extension Checker {
   private func note(rise behaviour: UInt32, _ node: SimNode) {
     world.trace("version \(behaviour) is in force on \(node.id)")
     if notRisen[behaviour] ?? 0 > 1 { world.mark(.behaviourRaised) }
-    agesAtRise[behaviour] = ages
+    supportedAtRaise[behaviour] = supportedVersions
   }
 
   /// The highest version that each node's binary supports, by incarnation.
-  private var ages: [UInt64: UInt32] {
+  private var supportedVersions: [UInt64: UInt32] {
     Dictionary(uniqueKeysWithValues: world.nodes.map { ($0.incarnation, $0.newestBehaviour) })
   }
 
   /// Records which versions the nodes support when a configuration is committed.
-  func note(members configuration: EntryID) { agesAtChange[configuration] = ages }
+  func note(members configuration: EntryID) { supportedAtChange[configuration] = supportedVersions }
 
   /// Checks that every member of the configuration before `index` supported `behaviour`.
   private func judge(rise behaviour: UInt32, at index: UInt64) {
     guard let newest = committedConfigurations.last(where: { $0.index.value < index }),
       let members = configurations[newest]?.members
     else { return }
-    for member in members where agesAtRise[behaviour]?[member.incarnation] ?? behaviour < behaviour
-    {
+    for member in members
+    where supportedAtRaise[behaviour]?[member.incarnation] ?? behaviour < behaviour {
       fail(
         "version",
         "version \(behaviour) came into force at \(index), but node \(member.id) did not support it"
@@ -73,7 +73,7 @@ extension Checker {
     let present = configurations[configuration]?.members ?? []
     let before = last.flatMap { configurations[$0]?.members } ?? present
     for member in present where !before.contains(where: { $0.incarnation == member.incarnation }) {
-      guard agesAtChange[configuration]?[member.incarnation] ?? behaviour < behaviour else {
+      guard supportedAtChange[configuration]?[member.incarnation] ?? behaviour < behaviour else {
         continue
       }
       fail(
@@ -121,7 +121,7 @@ extension Checker {
   }
 
   /// Checks that a request that was sent once and refused had no effect.
-  func check(refused operation: SimOperation, _ truth: Told?) {
+  func check(refused operation: SimOperation, _ truth: ObservedReply?) {
     guard operation.attempts == 1, let truth else { return }
     fail("version", "a version raise was rejected, but the log has \(truth)")
   }

@@ -51,7 +51,7 @@ extension Checker {
     guard let boot = node.boot else { return nil }
     let applied = boot.coordinator.appliedIndex
     countReports(upTo: applied)
-    let speaking = world.nodes.filter { $0 !== node && isSpeaking($0, applied) }
+    let speaking = world.nodes.filter { $0 !== node && hasValidReports($0, applied) }
     for other in speaking {
       let common = reports.filter { point, told in
         told[node.id].map { $0.entry <= applied } ?? false
@@ -75,7 +75,7 @@ extension Checker {
 
   /// Returns whether a node's reports count: it is a voter, and its state has not been corrupted or
   /// replaced by a snapshot since.
-  private func isSpeaking(_ node: SimNode, _ applied: UInt64) -> Bool {
+  private func hasValidReports(_ node: SimNode, _ applied: UInt64) -> Bool {
     guard committedConfiguration?.isVoter(node.id) ?? false, node.storeDamage == nil,
       !node.harm.isWrong,
       !node.harm.isLost, node.refusal == nil, node.boot?.coordinator.fence == nil

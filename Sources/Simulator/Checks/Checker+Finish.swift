@@ -49,7 +49,7 @@ extension World {
   func tendHealing() {
     guard phase == .healing else { return }
     queue.add(time + 1_000_000, .sample)
-    if time > healedAt + 10_000_000 { judgeStates(disputed: false) }
+    if time > healedAt + 10_000_000 { discardDivergedStates(disputed: false) }
     guard nodes.contains(where: { $0.harm.isWrong && $0.boot != nil }), let leader,
       let boot = leader.boot
     else { return }
@@ -59,7 +59,7 @@ extension World {
 
   /// Simulates operators who find diverged states and discard them. With `disputed`, they look only
   /// at disputes that the voters' hashes have left unresolved for a long time.
-  func judgeStates(disputed: Bool) {
+  func discardDivergedStates(disputed: Bool) {
     // A lagging node may not know yet that a majority has since agreed.
     let agreed = nodes.compactMap { $0.boot?.coordinator.agreedIndex }.max() ?? 0
     let disputes = nodes.compactMap { $0.boot?.coordinator.dispute }.filter { $0.index > agreed }
@@ -170,12 +170,12 @@ extension Checker {
     checkOrder(oracle.executed)
   }
 
-  private func check(_ operation: SimOperation, _ executed: [RequestID: Told]) {
+  private func check(_ operation: SimOperation, _ executed: [RequestID: ObservedReply]) {
     guard let request = operation.request else { return }
     let truth = executed[request.header.requestID]
     switch operation.outcome {
     case .replied(let reply, let index, let stamp):
-      let told = Told(reply: reply, index: index, stamp: stamp)
+      let told = ObservedReply(reply: reply, index: index, stamp: stamp)
       if truth.map({ !$0.allows(told) }) ?? true {
         fail(
           "exactly-once", "a client received \(told), but the log has \(String(describing: truth))")

@@ -19,7 +19,7 @@ extension Checker {
     submitted[Submitter(position: node.position, boot: node.boots), default: []].append(id)
   }
 
-  func checkOrder(_ executed: [RequestID: Told]) {
+  func checkOrder(_ executed: [RequestID: ObservedReply]) {
     let submitters = submitted.keys.sorted { ($0.position, $0.boot) < ($1.position, $1.boot) }
     for submitter in submitters {
       let ids = submitted[submitter] ?? []

@@ -37,7 +37,7 @@ package final class Checker {
   var events: [UInt64: (stamp: Int64, events: [Event])] = [:]
   /// The highest log index in any response to a client.
   var answered: UInt64 = 0
-  var replies: [UInt64: Told] = [:]
+  var replies: [UInt64: ObservedReply] = [:]
   var expired: Set<UInt64> = []
   /// The exchange's state hash after replaying the entire log.
   var replayed: UInt128?
@@ -53,8 +53,8 @@ package final class Checker {
   var notRisen: [UInt32: UInt64] = [:]
   /// The highest version that each binary supported, by incarnation, when each version took effect
   /// and when each configuration was committed.
-  var agesAtRise: [UInt32: [UInt64: UInt32]] = [:]
-  var agesAtChange: [EntryID: [UInt64: UInt32]] = [:]
+  var supportedAtRaise: [UInt32: [UInt64: UInt32]] = [:]
+  var supportedAtChange: [EntryID: [UInt64: UInt32]] = [:]
   /// The requests submitted in each boot of each node, in order.
   var submitted: [Submitter: [RequestID]] = [:]
   var submissions: [RequestID: Int] = [:]
@@ -416,7 +416,7 @@ package final class Checker {
   }
 
   /// Checks that a log whose corrupt prefix was discarded lacks only entries that the state covers.
-  func forgiven(_ node: SimNode, _ log: RecoveredLog) {
+  func discardedPrefix(_ node: SimNode, _ log: RecoveredLog) {
     if !node.harm.wasDamaged {
       fail("recovery", "the log of node \(node.id) is reported as damaged, but was never corrupted")
     }

@@ -13,7 +13,7 @@ import Wire
 
 struct Oracle: ~Copyable {
   private(set) var exchange = Exchange()
-  private(set) var executed: [RequestID: Checker.Told] = [:]
+  private(set) var executed: [RequestID: Checker.ObservedReply] = [:]
   private(set) var problems: [String] = []
   /// Each behaviour version after the first, with the index at which it took effect.
   private(set) var behaviours: [(behaviour: UInt32, index: UInt64)] = []
@@ -40,7 +40,7 @@ struct Oracle: ~Copyable {
     geneses += payload.requests.count { if case .genesis = $0.command { true } else { false } }
     for request in payload.requests where executed[request.header.requestID] == nil {
       let reply = execute(request)
-      executed[request.header.requestID] = Checker.Told(
+      executed[request.header.requestID] = Checker.ObservedReply(
         reply: reply, index: entry.index.value, stamp: stamp)
     }
     let behaviour = exchange.settings.behaviour

@@ -4,7 +4,7 @@
 //   * every lasting fault registers an action that ends it, and healing runs all of them
 //   * the fault budget: at most a minority of the voters has corrupt or unrepaired storage, so a
 //     copy of all committed data survives and every run can heal
-// Not here: faults that wait for a specific moment (Hunt).
+// Not here: faults that wait for a specific moment (TargetedFault).
 
 import Raft
 
@@ -22,7 +22,7 @@ extension World {
   func nextFault() {
     guard phase == .active else { return }
     retireGone()
-    judgeStates(disputed: true)
+    discardDivergedStates(disputed: true)
     if chance.chance(swarm.trialPercent) {
       if let pause = beginTrial() { return queue.add(time + pause, .fault) }
       // Try again later, when the cluster may be healthy.
@@ -54,11 +54,11 @@ extension World {
   func heal() {
     phase = .healing
     healedAt = time
-    hunt = Hunt()
+    targetedFault = TargetedFault()
     for key in endings.keys.sorted() { endings.removeValue(forKey: key)?() }
     swarm.network.lossPercent = 0
     swarm.network.repeatPercent = 0
-    renewPrograms()
+    upgradeBinaries()
     for node in nodes {
       node.machine.diskHangsUntil = min(node.machine.diskHangsUntil, time)
       node.disk.isFull = false
@@ -146,12 +146,12 @@ extension World {
     case .crashAfterOne:
       guard let leader, nodes.count > 2 else { return false }
       let others = nodes.filter { $0.position != leader.position }
-      hunt.mode = .afterOne(favored: chance.pick(others).position)
-      hunt.until = time + 1_500_000
+      targetedFault.mode = .afterOne(favored: chance.pick(others).position)
+      targetedFault.until = time + 1_500_000
       return true
     case .shortReigns:
-      hunt.mode = .shortReigns
-      hunt.until = time + chance.among(2_000_000..<8_000_000)
+      targetedFault.mode = .shortReigns
+      targetedFault.until = time + chance.among(2_000_000..<8_000_000)
       return true
     case .pause, .pauseLeader:
       guard let node = kind == .pause ? someone() : leader else { return false }

@@ -29,7 +29,7 @@ extension World {
     if phase == .active, time > trialEnds, clientChance.chance(15),
       let old = nodes.filter(isOld).first
     {
-      return renewProgram(old)
+      return upgradeBinary(old)
     }
     // The highest version that any node reports.
     let behaviour =
@@ -69,7 +69,7 @@ extension World {
 
   // MARK: Upgrades
 
-  private func renewProgram(_ node: SimNode) {
+  private func upgradeBinary(_ node: SimNode) {
     mark(.programRenewed)
     trace("\(node.id) is upgraded")
     node.newestBehaviour = Behaviour.newest
@@ -79,7 +79,7 @@ extension World {
   }
 
   /// Upgrades every node that runs an old binary.
-  func renewPrograms() {
-    for node in nodes where isOld(node) { renewProgram(node) }
+  func upgradeBinaries() {
+    for node in nodes where isOld(node) { upgradeBinary(node) }
   }
 }

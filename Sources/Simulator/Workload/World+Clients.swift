@@ -169,11 +169,11 @@ extension World {
     if network.lure.until > time, operations[number].request == nil, clientChance.chance(60) {
       node = nodes[network.lure.position]
     }
-    let patience = clientChance.among(700_000..<3_000_000)
+    let timeout = clientChance.among(700_000..<3_000_000)
     guard node.boot != nil, network.unreachable[node.position] == 0 else {
       return alarm(position, after: clientChance.among(20_000..<200_000))
     }
-    alarm(position, after: patience)
+    alarm(position, after: timeout)
     guard node.machine.pausedUntil > time else { return ask(number, node) }
     // The request waits in the socket until the paused process resumes.
     let boots = node.boots

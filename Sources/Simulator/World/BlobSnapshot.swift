@@ -13,7 +13,7 @@ import Storage
 import Wire
 
 /// The file and chunk sizes into which a blob is split.
-package struct SnapshotCuts: Sendable {
+package struct SnapshotChunking: Sendable {
   package var fileBytes = 64 << 10
   package var pieceBytes = 16 << 10
 
@@ -28,10 +28,10 @@ package struct BlobSnapshot {
   package let blob: [UInt8]
   /// Whether the snapshot was taken from a deliberately corrupted state.
   package var isWrong = false
-  private let cuts: SnapshotCuts
+  private let cuts: SnapshotChunking
 
   /// Returns `nil` if the store has not applied its first entry.
-  package init?(of store: MemoryStore, cuts: SnapshotCuts = SnapshotCuts()) throws {
+  package init?(of store: MemoryStore, cuts: SnapshotChunking = SnapshotChunking()) throws {
     guard let marker = try AppliedMarker.load(store), !marker.genesisHash.isEmpty else {
       return nil
     }
@@ -69,13 +69,13 @@ package struct BlobInstall {
   package let manifest: [UInt8]
   /// The behaviour version at which the snapshot was taken.
   package let behaviour: UInt32
-  private let cuts: SnapshotCuts
+  private let cuts: SnapshotChunking
   private let checksum: UInt32
   private var blob: [UInt8]
   private var missingPieces: Set<SnapshotPiece> = []
 
   package init(
-    _ id: EntryID, _ manifest: [UInt8], cuts: SnapshotCuts = SnapshotCuts()
+    _ id: EntryID, _ manifest: [UInt8], cuts: SnapshotChunking = SnapshotChunking()
   ) throws {
     self.cuts = cuts
     self.id = id

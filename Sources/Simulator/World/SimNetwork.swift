@@ -6,7 +6,7 @@ import Replica
 import Wire
 
 /// A message in flight.
-struct Flight {
+struct InFlightMessage {
   var from: Int
   var to: Int
   /// The receiver's boot number when the message was sent.
@@ -17,7 +17,7 @@ struct Flight {
 /// The simulated network. One-way links are indexed by `World.pair`.
 struct SimNetwork {
   var chance: SeededRandom
-  var flights: [Flight?] = []
+  var flights: [InFlightMessage?] = []
   var freeFlights: [Int] = []
   /// The number of faults that are blocking each link.
   var blocked: [Int]

@@ -63,7 +63,7 @@ extension World {
       mark(.damageForgiven)
       trace("\(node.id) begins its log after \(rest.base), past its damage: \(reason)")
       recovered = try log.repair()
-      checker.forgiven(node, recovered)
+      checker.discardedPrefix(node, recovered)
     } else if case .suspect(let reason) = recovered.tail {
       mark(.suspectLog)
       trace("\(node.id) repairs its log, claim \(recovered.claim): \(reason)")

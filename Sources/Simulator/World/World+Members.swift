@@ -9,7 +9,7 @@ import Raft
 import Replica
 
 /// A membership request in progress.
-struct MemberAsk {
+struct PendingMemberRequest {
   var request: MemberRequest
   var isMistake = false
   var attempts = 0
@@ -83,11 +83,11 @@ extension World {
       let present = boot.coordinator.configuration
     else { return false }
     if chance.chance(15) {
-      begin(MemberAsk(request: mistake(), isMistake: true), after: 0)
+      begin(PendingMemberRequest(request: mistake(), isMistake: true), after: 0)
       return true
     }
     guard let request = draw(present) else { return false }
-    begin(MemberAsk(request: request), after: chance.among(100_000..<1_500_000))
+    begin(PendingMemberRequest(request: request), after: chance.among(100_000..<1_500_000))
     return true
   }
 
@@ -168,7 +168,7 @@ extension World {
     }
   }
 
-  private func begin(_ new: MemberAsk, after pause: Int64) {
+  private func begin(_ new: PendingMemberRequest, after pause: Int64) {
     ask = new
     trace("an operator wants \(new.request)")
     later(pause) { [unowned self] in attemptAsk() }

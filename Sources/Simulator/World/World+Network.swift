@@ -29,7 +29,7 @@ extension World {
       tally.dropped += 1
       return
     }
-    if hunt.isOn, hunts(message, node, peer) {
+    if targetedFault.isOn, targetedFaultDrops(message, node, peer) {
       tally.dropped += 1
       return
     }
@@ -54,7 +54,8 @@ extension World {
       at = max(at, network.lastArrival[way])
       network.lastArrival[way] = at
     }
-    let flight = Flight(from: node.position, to: peer.position, boot: peer.boots, message: message)
+    let flight = InFlightMessage(
+      from: node.position, to: peer.position, boot: peer.boots, message: message)
     let slot: Int
     if let free = network.freeFlights.popLast() {
       slot = free

@@ -27,7 +27,7 @@ extension World {
       queue.add(time + diskChance.among(1_000..<300_000), .made, node.position, node.boots)
     case .read(let peer, let transfer, let id, let piece):
       var bytes = node.snapshot.flatMap { $0.id == id ? $0.read(piece) : nil }
-      if bytes != nil, node.snapshot?.isWrong == true, !mayInfect(node, boot, peer) {
+      if bytes != nil, node.snapshot?.isWrong == true, !maySendCorruptState(node, boot, peer) {
         bytes = nil
       }
       if diskChance.chance(swarm.snapshots.rotPercent) {
@@ -74,7 +74,7 @@ extension World {
   /// Sending is legal if the voters stayed silent too long, or if transient corruption ended before
   /// the comparison. But two corrupt nodes of three would form an undetectable majority, so the
   /// fault budget makes the snapshot's files unreadable instead.
-  private func mayInfect(_ node: SimNode, _ boot: Boot, _ peer: NodeID) -> Bool {
+  private func maySendCorruptState(_ node: SimNode, _ boot: Boot, _ peer: NodeID) -> Bool {
     // The transfer is ending anyway.
     guard let isAgreed = boot.coordinator.sendsAgreed(to: peer) else { return false }
     if isAgreed, node.harm.isWrongForGood {

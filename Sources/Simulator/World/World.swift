@@ -30,7 +30,7 @@ package final class World {
   var tickets: [UInt64: Ticket] = [:]
   var nextTicket: UInt64 = 0
   var operations: [SimOperation] = []
-  var ask: MemberAsk?
+  var ask: PendingMemberRequest?
   var memberAnswers: [MemberAnswer] = []
   /// The nodes that have installed a peer's snapshot, in order.
   var installs: [NodeID] = []
@@ -46,7 +46,7 @@ package final class World {
   // Faults.
   var endings: [Int: () -> Void] = [:]
   var nextEnding = 0
-  var hunt = Hunt()
+  var targetedFault = TargetedFault()
   /// The latest time at which a client fetched an exchange time that was then rejected as ahead of
   /// the log.
   var aheadOfLog: Int64 = 0

@@ -1,10 +1,10 @@
-// Line: the line-based text format in which a worker process reports seeds to its parent.
+// WorkerProtocol: the line-based text format in which a worker process reports seeds to its parent.
 //
 // Invariant: the fields used for statistics survive a round trip; no field contains a tab or
 // newline.
 // Not here: managing processes (exsim).
 
-package enum Line {
+package enum WorkerProtocol {
   /// Announces the seed that a worker is starting, so that a crash can be attributed to it.
   package static func begin(_ seed: UInt64) -> String { "B\t\(seed)" }
 
@@ -24,13 +24,13 @@ package enum Line {
   }
 
   /// A decoded line of worker output.
-  package enum Said: Sendable {
+  package enum Message: Sendable {
     case begin(UInt64)
     case report(SeedReport, cpuNanoseconds: Int64)
     case other(String)
   }
 
-  package static func decode(_ line: String) -> Said {
+  package static func decode(_ line: String) -> Message {
     let fields = line.split(separator: "\t", omittingEmptySubsequences: false).map(String.init)
     if fields.count == 2, fields[0] == "B", let seed = UInt64(fields[1]) { return .begin(seed) }
     guard fields.count >= 13, fields[0] == "R", let seed = UInt64(fields[1]),

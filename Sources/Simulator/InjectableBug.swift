@@ -1,4 +1,4 @@
-// Plant: the catalogue of injectable bugs, by module and name.
+// InjectableBug: the catalogue of injectable bugs, by module and name.
 //
 // Every bug on the required list must be caught by a seed or, in a few cases, by a scenario in
 // RaftTests.
@@ -9,13 +9,13 @@ import Replica
 import Storage
 
 /// A bug that can be injected into a simulation.
-package struct Plant: Sendable {
+package struct InjectableBug: Sendable {
   package let name: String
   /// Whether a RaftTests scenario covers the bug, because the seed limit is too low to catch it.
   package let isForScenarios: Bool
   /// Whether the bug is off the required list. Simulations do not yet reach its preconditions, so
   /// its module's tests catch it instead.
-  package let isBeyond: Bool
+  package let isOptional: Bool
   /// Faults added to every run with this bug, because it is harmless without them.
   package let focus: [FaultKind]
   private let raft: RaftBug?
@@ -27,7 +27,7 @@ package struct Plant: Sendable {
   ) {
     self.name = name
     focus = Self.focuses[name] ?? []
-    isBeyond = Self.beyond.contains(name)
+    isOptional = Self.optionalBugs.contains(name)
     isForScenarios = Self.forScenarios.contains(name)
     self.raft = raft
     self.replica = replica
@@ -52,7 +52,7 @@ package struct Plant: Sendable {
   ]
 
   /// Bugs caught by their modules' tests. Simulations are not yet required to catch them.
-  static let beyond: Set<String> = [
+  static let optionalBugs: Set<String> = [
     "raft:countRemovedLeader", "raft:keepTruncatedConfiguration",
     "raft:changeBeforeTermCommit", "raft:voteUnreadably", "raft:suspectCampaigns",
     "raft:heartbeatByIndex", "replica:learnersCountInHash",
@@ -73,9 +73,9 @@ package struct Plant: Sendable {
     .pointerBeforeFiles, .checksumNotChecked, .snapshotNotSynced,
   ]
 
-  package static let all: [Plant] =
-    RaftBug.allCases.map { Plant("raft:\($0.rawValue)", raft: $0) }
-    + ReplicaBug.allCases.map { Plant("replica:\($0.rawValue)", replica: $0) }
+  package static let all: [InjectableBug] =
+    RaftBug.allCases.map { InjectableBug("raft:\($0.rawValue)", raft: $0) }
+    + ReplicaBug.allCases.map { InjectableBug("replica:\($0.rawValue)", replica: $0) }
     + StorageBug.allCases.filter { !elsewhere.contains($0) }
-    .map { Plant("storage:\($0.rawValue)", storage: $0) }
+    .map { InjectableBug("storage:\($0.rawValue)", storage: $0) }
 }

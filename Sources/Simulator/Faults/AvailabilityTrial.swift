@@ -1,4 +1,5 @@
-// Trial: an availability test that injects one fault into a healthy cluster and limits its impact.
+// AvailabilityTrial: an availability test that injects one fault into a healthy cluster and limits
+// its impact.
 //
 // Safety checks cannot detect a cluster that is correct but makes no progress. A trial suspends all
 // other faults and injects one grey failure. Depending on the failure, clients must be served
@@ -9,7 +10,7 @@
 import Raft
 
 /// An availability trial in progress.
-struct Trial {
+struct AvailabilityTrial {
   enum Kind: CaseIterable {
     /// The leader's disk hangs while its process keeps running.
     case leaderDiskHangs
@@ -48,8 +49,8 @@ extension World {
   }
 
   /// Whether the cluster is healthy: all nodes are running, and none is blocked, slow or lagging.
-  private var isCalm: Bool {
-    endings.isEmpty && !hunt.isOn && network.blocked.allSatisfy { $0 == 0 }
+  private var isHealthy: Bool {
+    endings.isEmpty && !targetedFault.isOn && network.blocked.allSatisfy { $0 == 0 }
       && network.clogged.allSatisfy { $0 <= time } && swarm.network.lossPercent == 0
       && ask == nil
       && nodes.allSatisfy { $0.standing != .running || isMember($0) }
@@ -67,17 +68,19 @@ extension World {
   /// Starts a trial if the cluster is healthy. Returns how long other faults must wait, or `nil` if
   /// no trial started.
   func beginTrial() -> Int64? {
-    guard isCalm, let leader, let boot = leader.boot, nodes.count > 2,
+    guard isHealthy, let leader, let boot = leader.boot, nodes.count > 2,
       boot.coordinator.commitIndex > 10, boot.coordinator.ready,
       let present = boot.coordinator.configuration, !present.isJoint, present.learners.isEmpty,
       present.voters.count > 2
     else { return nil }
     let others = nodes.filter { $0.position != leader.position && $0.standing == .running }
     let other = chance.pick(others)
-    let kinds = Trial.Kind.allCases.filter { swarm.priorities.isEmpty || !$0.fixesLeader }
+    let kinds = AvailabilityTrial.Kind.allCases.filter {
+      swarm.priorities.isEmpty || !$0.fixesLeader
+    }
     let kind = chance.pick(kinds)
     let length = bound + (kind == .clocksPutRight ? 6_000_000 : 0)
-    let trial = Trial(
+    let trial = AvailabilityTrial(
       kind: kind, commit: checker.canonical.count, term: boot.coordinator.term,
       position: leader.position,
       settled: time + bound)
@@ -114,7 +117,7 @@ extension World {
     }
   }
 
-  private func judge(_ trial: Trial) {
+  private func judge(_ trial: AvailabilityTrial) {
     let term = nodes.compactMap { $0.boot?.coordinator.term }.max() ?? 0
     let served = checker.canonical.count > trial.commit
     switch trial.kind {
