@@ -24,12 +24,12 @@ struct ProgressLine {
     let width = 30
     let filled = min(width, done * width / total)
     let bar = String(repeating: "#", count: filled) + String(repeating: ".", count: width - filled)
-    say("\r\(label) [\(bar)] \(done)/\(total)", newline: done >= total)
+    printStatus("\r\(label) [\(bar)] \(done)/\(total)", newline: done >= total)
   }
 }
 
 /// Writes a line to standard error.
-func say(_ text: String, newline: Bool = true) {
+func printStatus(_ text: String, newline: Bool = true) {
   let bytes = Array((newline ? text + "\n" : text).utf8)
   _ = write(2, bytes, bytes.count)
 }

@@ -61,7 +61,7 @@ final class Cluster {
   }
 
   /// Waits until all nodes are ready and have the same applied index. Throws after `seconds`.
-  func waitUntilLevel(seconds: Double) throws(BenchError) {
+  func waitUntilCaughtUp(seconds: Double) throws(BenchError) {
     let end = monotonicSeconds() + seconds
     while monotonicSeconds() < end {
       let states = clients.indices.compactMap { state($0) }
@@ -78,7 +78,7 @@ final class Cluster {
 
   /// Compares all nodes' state hashes at the same applied index. Throws if they differ.
   func checkStateHashes() throws(BenchError) {
-    try waitUntilLevel(seconds: 30)
+    try waitUntilCaughtUp(seconds: 30)
     for _ in 0..<50 {
       let states = clients.indices.compactMap { state($0) }
       guard states.count == clients.count, Set(states.map(\.appliedIndex)).count == 1 else {

@@ -38,7 +38,7 @@ final class SpawnedCluster {
     executable: String, folder: String, nodeCount: Int, addedSyncMicroseconds: Int,
     tls: SpawnedTLS = .peers
   ) throws {
-    try refuseMemoryFileSystem(folder)
+    try rejectMemoryFileSystem(folder)
     let token = Self.randomHex()
     try writeText(folder + "/admin.token", token)
     try writeText(folder + "/cluster.secret", Self.randomHex())
@@ -137,7 +137,7 @@ func fileSystem(of path: String) -> String {
 
 /// Creates the directory and throws if it is on a memory file system, where syncs are free and the
 /// results would be meaningless.
-func refuseMemoryFileSystem(_ folder: String) throws(BenchError) {
+func rejectMemoryFileSystem(_ folder: String) throws(BenchError) {
   guard mkdir(folder, 0o700) == 0 || errno == EEXIST else {
     throw BenchError("cannot create \(folder): \(String(cString: strerror(errno)))")
   }

@@ -39,7 +39,7 @@ final class SpawnedNode {
   }
 
   /// Lowers the process to the minimum CPU priority. Threads that it starts later inherit this.
-  func giveWay() { setpriority(__priority_which_t(PRIO_PROCESS.rawValue), id_t(pid), 19) }
+  func lowerPriority() { setpriority(__priority_which_t(PRIO_PROCESS.rawValue), id_t(pid), 19) }
 
   /// Sends a signal and waits for the process to exit.
   func kill(_ signal: Int32) {

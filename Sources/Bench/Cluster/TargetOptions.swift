@@ -55,7 +55,7 @@ struct TargetOptions: ParsableArguments {
     }
     let cluster = Cluster(
       clients: clients, admins: admins, token: token, spawned: nil, group: group)
-    try cluster.waitUntilLevel(seconds: 30)
+    try cluster.waitUntilCaughtUp(seconds: 30)
     return cluster
   }
 
@@ -81,7 +81,7 @@ struct TargetOptions: ParsableArguments {
       clients: spawned.clients, admins: spawned.admins, token: spawned.token, spawned: spawned,
       group: group)
     do {
-      try cluster.waitUntilLevel(seconds: 30)
+      try cluster.waitUntilCaughtUp(seconds: 30)
     } catch {
       spawned.stop()
       throw BenchError("\(error); see \(folder)/node1.log")

@@ -59,7 +59,7 @@ struct FlowRequests {
   static let tick: Int64 = 10_000
   static let lot: Int64 = 1_000
   /// The time from a request's timestamp to its deadline, in microseconds.
-  private static let patience: Int64 = 5_000_000
+  private static let timeout: Int64 = 5_000_000
 
   private var number: UInt64 = 0
 
@@ -137,7 +137,7 @@ struct FlowRequests {
     }
     return CommandHeader(
       requestID: RequestID(word(0), word(1), word(2), word(3)), key: key,
-      timestamp: key == .admin ? 0 : stamp, deadline: stamp + Self.patience)
+      timestamp: key == .admin ? 0 : stamp, deadline: stamp + Self.timeout)
   }
 
   private static func text(_ prefix: String, _ number: UInt64) -> ShortText {

@@ -53,7 +53,7 @@ struct SizeCommand: ParsableCommand {
         snapshots: snapshots)
     }
     print(
-      "{\"residentMiB\":\(figures.residentMiB),\"peakMiB\":\(Resident.mebibytes().peak)"
+      "{\"residentMiB\":\(figures.residentMiB),\"peakMiB\":\(ResidentMemory.mebibytes().peak)"
         + ",\"openOrders\":\(figures.orders),\"persons\":\(figures.persons),\"seconds\":\(figures.seconds)"
         + ",\"cpuSeconds\":\(figures.cpuSeconds)"
         + (figures.newAccounts.map {
@@ -80,7 +80,7 @@ struct SteadyCommand: ParsableCommand {
       try run.run(commands / 10, batch: 64)
       parts.append(
         "{\"commands\":\(commands / 10 * part),\"openOrders\":\(run.openOrders)"
-          + ",\"residentMiB\":\(Resident.mebibytes().now)}")
+          + ",\"residentMiB\":\(ResidentMemory.mebibytes().now)}")
     }
     print(
       "{\"commandsPerCPUSecond\":\(Int(run.figures.perSecond))"

@@ -1,7 +1,7 @@
 // SizeRun: builds a large exchange (accounts, symbols, open orders) by applying commands, stores
 // it, and measures startup from the stored rows.
 //
-// Not here: the command line (SizeCommand), measuring memory (Resident).
+// Not here: the command line (SizeCommand), measuring memory (ResidentMemory).
 
 import Dispatch
 import Market
@@ -53,7 +53,7 @@ struct SizeRun: ~Copyable {
     for person in 0..<persons { try logIn(person) }
     try flush()
     try store.flush()
-    let resident = Resident.mebibytes().now
+    let resident = ResidentMemory.mebibytes().now
     guard machine.exchangeOpenOrders == orders else {
       throw SizeFault.orders(machine.exchangeOpenOrders)
     }
@@ -167,13 +167,13 @@ struct SizeRun: ~Copyable {
     let cpuBefore = EngineClock.threadTime()
     let store = try StateStore.open(path: directory)
     let accounts = AccountRegister()
-    let side = SideReader(store, accounts)
+    let side = ReadModelLoader(store, accounts)
     var machine = try StateMachine(loading: store, accounts: accounts)
     let model = try side.model()
     let seconds = Double(EngineClock.now() - before) / 1e9
     let cpuSeconds = Double(EngineClock.threadTime() - cpuBefore) / 1e9
     // Measure memory now. The state machine is used below, so it is still alive.
-    let resident = Resident.mebibytes()
+    let resident = ResidentMemory.mebibytes()
     let orders = machine.exchangeOpenOrders
     let persons = model.catalog.directory.persons(after: nil, limit: .max).count
     let more = try NewAccounts(&machine, model, store)
@@ -185,7 +185,7 @@ struct SizeRun: ~Copyable {
 }
 
 /// Loads the publisher's read model on a background thread.
-private final class SideReader: @unchecked Sendable {  // `result` is written before `done`
+private final class ReadModelLoader: @unchecked Sendable {  // `result` is written before `done`
   private var result: Result<ReadModel, any Error>?
   private let done = DispatchSemaphore(value: 0)
 

@@ -79,7 +79,7 @@ final class FailoverSession {
         number: i, signer: signer, symbol: symbol, addresses: cluster.clients,
         pace: .milliseconds(Int64(paceMilliseconds)), tag: tag, loop: cluster.group.any())
     }
-    try cluster.waitUntilLevel(seconds: 30)
+    try cluster.waitUntilCaughtUp(seconds: 30)
   }
 
   func run(kills: Int, signal: Int32) throws {
@@ -99,7 +99,7 @@ final class FailoverSession {
       progress.show(kill + 1)
     }
     for writer in writers { try writer.stop().wait() }
-    try cluster.waitUntilLevel(seconds: 30)
+    try cluster.waitUntilCaughtUp(seconds: 30)
   }
 
   private func waitForLeader() -> Int? {

@@ -10,12 +10,12 @@ import NIOWebSocket
 import Wire
 
 /// A client of `/ws-api/v3`. Use it only on its event loop.
-final class APISocket: ChannelInboundHandler, RequestLine {
+final class APISocket: ChannelInboundHandler, OrderTransport {
   typealias InboundIn = WebSocketFrame
   typealias OutboundOut = WebSocketFrame
-  typealias Completion = (Result<OrderAnswer, HTTPFailure>) -> Void
+  typealias Completion = (Result<OrderResponse, HTTPFailure>) -> Void
 
-  private static let patience = TimeAmount.seconds(12)
+  private static let timeout = TimeAmount.seconds(12)
 
   private(set) var isOpen = true
   /// Receives the events of subscribed accounts.
@@ -59,7 +59,7 @@ final class APISocket: ChannelInboundHandler, RequestLine {
     _ method: String, _ parameters: String, by signer: Signer, _ completion: @escaping Completion
   ) {
     guard isOpen, let context else { return completion(.failure(.closed)) }
-    if waiting.isEmpty { deadline = .now() + Self.patience }
+    if waiting.isEmpty { deadline = .now() + Self.timeout }
     waiting[nextID] = completion
     var text = ByteBuffer(string: "{\"id\":\(nextID),\"method\":\"\(method)\",\"params\":")
     text.writeBytes(signer.parameters(parameters))
@@ -114,7 +114,7 @@ final class APISocket: ChannelInboundHandler, RequestLine {
     guard let id = json["id"]?.integer, let completion = waiting.removeValue(forKey: id),
       let status = json["status"]?.integer, let result = json["result"] ?? json["error"]
     else { return fail(.malformed) }
-    deadline = .now() + Self.patience
-    completion(.success(OrderAnswer(status: Int(status), json: result)))
+    deadline = .now() + Self.timeout
+    completion(.success(OrderResponse(status: Int(status), json: result)))
   }
 }

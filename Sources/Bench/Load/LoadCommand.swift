@@ -96,25 +96,25 @@ final class LoadSession {
           "load-\(stamp)-\(i)", funds: [("BTC", "10000"), ("USDT", "30000000")]))
     }
     self.signers = signers
-    try cluster.waitUntilLevel(seconds: 30)
+    try cluster.waitUntilCaughtUp(seconds: 30)
   }
 
   /// Creates a round and opens its connections, without starting it.
   func prepare(
     _ plan: LoadRun.Plan, number: Int, clients: [NodeURL]
-  ) throws -> (LoadRun, [NIOLoopBound<any RequestLine>]) {
+  ) throws -> (LoadRun, [NIOLoopBound<any OrderTransport>]) {
     let loop = cluster.group.any()
-    var connections: [NIOLoopBound<any RequestLine>] = []
+    var connections: [NIOLoopBound<any OrderTransport>] = []
     if plan.isPipelined {
       let socket = try APISocket.open(clients[0], on: loop)
-        .map { NIOLoopBound<any RequestLine>($0.value, eventLoop: loop) }.wait()
+        .map { NIOLoopBound<any OrderTransport>($0.value, eventLoop: loop) }.wait()
       connections = Array(repeating: socket, count: plan.connections)
     }
     while connections.count < plan.connections {
       let address = clients[connections.count % clients.count]
       connections.append(
         try Connection.open(address, on: loop)
-          .map { NIOLoopBound<any RequestLine>($0.value, eventLoop: loop) }.wait())
+          .map { NIOLoopBound<any OrderTransport>($0.value, eventLoop: loop) }.wait())
     }
     let flow = OrderFlow(seed: seed &+ UInt64(number), tag: "\(tag)-\(number)")
     return (
@@ -122,7 +122,7 @@ final class LoadSession {
     )
   }
 
-  func close(_ connections: [NIOLoopBound<any RequestLine>]) {
+  func close(_ connections: [NIOLoopBound<any OrderTransport>]) {
     for bound in connections { cluster.group.any().execute { bound.value.close() } }
   }
 
@@ -153,7 +153,7 @@ final class LoadSession {
 
   /// Verifies the acknowledged orders and fills on every node.
   func verify() throws(BenchError) {
-    try cluster.waitUntilLevel(seconds: 30)
+    try cluster.waitUntilCaughtUp(seconds: 30)
     let verification = Verification(signers: signers, symbols: symbols)
     let fills = rounds.reduce(0) { $0 + $1.fills }
     for address in cluster.clients {

@@ -50,7 +50,7 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
     var seconds: Double
     var warmUpSeconds: Double
     /// Whether to keep every acknowledged order for later verification.
-    var remembers = true
+    var keepsOrders = true
   }
 
   private let plan: Plan
@@ -58,8 +58,8 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
   private let symbols: [String]
   private let loop: any EventLoop
   private var flow: OrderFlow
-  private var idle: [any RequestLine] = []
-  private var all: [any RequestLine] = []
+  private var idle: [any OrderTransport] = []
+  private var all: [any OrderTransport] = []
   /// The due times of requests that are waiting for a free connection (open loop only).
   private var due: [NIODeadline] = []
   private var dueHead = 0
@@ -83,10 +83,12 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
   }
 
   /// Runs the round on `connections` and waits for it to finish.
-  func run(_ connections: [NIOLoopBound<any RequestLine>]) throws { try begin(connections).wait() }
+  func run(_ connections: [NIOLoopBound<any OrderTransport>]) throws {
+    try begin(connections).wait()
+  }
 
   /// Starts the round. The future succeeds when it finishes.
-  func begin(_ connections: [NIOLoopBound<any RequestLine>]) -> EventLoopFuture<Void> {
+  func begin(_ connections: [NIOLoopBound<any OrderTransport>]) -> EventLoopFuture<Void> {
     loop.execute { self.start(connections.map(\.value)) }
     return done.futureResult
   }
@@ -96,7 +98,7 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
     loop.execute { self.measured.to = min(self.measured.to, .now()) }
   }
 
-  private func start(_ connections: [any RequestLine]) {
+  private func start(_ connections: [any OrderTransport]) {
     all = connections
     idle = connections
     started = .now()
@@ -136,7 +138,7 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
     }
   }
 
-  private func send(on connection: any RequestLine, due: NIODeadline) {
+  private func send(on connection: any OrderTransport, due: NIODeadline) {
     let (intent, method, parameters) = flow.next()
     let (account, symbol) =
       switch intent {
@@ -162,7 +164,7 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
   }
 
   private func answer(
-    _ intent: Intent, _ outcome: Result<OrderAnswer, HTTPFailure>, due: NIODeadline
+    _ intent: Intent, _ outcome: Result<OrderResponse, HTTPFailure>, due: NIODeadline
   ) {
     let now = NIODeadline.now()
     guard case .success(let reply) = outcome else { return result.fail("\(outcome)") }
@@ -180,7 +182,7 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
       result.placed += 1
       if !fills.isEmpty { result.traded += 1 }
       result.fills += fills.count
-      if plan.remembers {
+      if plan.keepsOrders {
         acknowledged.append(
           AcknowledgedOrder(
             account: account, symbol: symbol, id: id, clientID: clientID, answeredAt: now))

@@ -29,8 +29,8 @@ struct MarketMaker {
   }
 
   /// The number of iterations between reloads of the open orders, which other clients can fill.
-  private static let lookEvery = 40
-  private static let newAtOnce = 8
+  private static let reloadInterval = 40
+  private static let newQuotesMax = 8
 
   private let symbol: String
   private let depth: Int
@@ -58,7 +58,7 @@ struct MarketMaker {
   /// Moves the price slightly, trades the quotes that it reaches and refills both sides.
   mutating func turn(_ signer: Signer, _ clients: [Client]) {
     turns += 1
-    if turns % Self.lookEvery == 0 { quotes = nil }
+    if turns % Self.reloadInterval == 0 { quotes = nil }
     guard var sides = quotes ?? standing(signer, clients) else { return }
     quotes = nil
     if random.below(200) == 0 { drift = Int64(random.below(Int(pace / 2) + 1)) - pace / 4 }
@@ -108,7 +108,7 @@ struct MarketMaker {
     var wanted: [(price: Int64, amount: Int64)] = []
     let ladder = quotes.prefix { $0.amount < wall }
     var best = ladder.first?.price ?? middle
-    while wanted.count < Self.newAtOnce, (best - middle) * side.away > pace {
+    while wanted.count < Self.newQuotesMax, (best - middle) * side.away > pace {
       let room = (best - middle) * side.away
       best = middle + side.away * max(1, room - 1 - Int64(random.below(Int(2 * pace))))
       wanted.append((best, size()))

@@ -1,7 +1,7 @@
 // WitnessCommand: `exbench witness` continuously places small orders and checks every node for each
 // acknowledged one, so that a user can kill a node and see the effect.
 //
-// Not here: placing and checking the orders (Witness).
+// Not here: placing and checking the orders (OrderVerifier).
 
 import ArgumentParser
 import Glibc
@@ -44,7 +44,7 @@ struct WitnessCommand: ParsableCommand {
       apiKey: try setting("CASTLE_API_KEY"), secret: try setting("CASTLE_SECRET_KEY"))
     let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     let clients = addresses.map { Client($0, on: group.any()) }
-    var witness = Witness(signer: signer, symbol: symbol, clients: clients)
+    var witness = OrderVerifier(signer: signer, symbol: symbol, clients: clients)
     while true {
       for _ in 0..<rate {
         let start = wallMilliseconds()

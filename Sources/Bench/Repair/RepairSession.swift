@@ -38,7 +38,7 @@ final class RepairSession {
   func fill(mebibytes: Int, seconds: Double) throws {
     let start = monotonicSeconds()
     let plan = LoadRun.Plan(
-      rate: nil, connections: 128, seconds: seconds, warmUpSeconds: 0, remembers: false)
+      rate: nil, connections: 128, seconds: seconds, warmUpSeconds: 0, keepsOrders: false)
     var progress = ProgressLine("fill (MiB)", total: mebibytes)
     let result = try during(plan, nodes: [0, 1, 2]) {
       while monotonicSeconds() - start < seconds {
@@ -48,7 +48,7 @@ final class RepairSession {
         usleep(500_000)
       }
     }
-    try cluster.waitUntilLevel(seconds: 60)
+    try cluster.waitUntilCaughtUp(seconds: 60)
     parts.append(
       """
       "fill":{"stateMib":\(stateBytes() >> 20),"orders":\(result.placed),\
@@ -107,7 +107,7 @@ final class RepairSession {
     let result = try during(steady, nodes: staying) {
       let start = monotonicSeconds()
       let node = try spawned.addNode()
-      node.process.giveWay()
+      node.process.lowerPriority()
       let id = spawned.nodes.count
       try eventually("the leader did not accept the replacement", seconds: 30) {
         (try? cluster.admin(
@@ -145,7 +145,7 @@ final class RepairSession {
   // MARK: Helpers
 
   private var steady: LoadRun.Plan {
-    LoadRun.Plan(rate: rate, connections: 32, seconds: 3600, warmUpSeconds: 0, remembers: false)
+    LoadRun.Plan(rate: rate, connections: 32, seconds: 3600, warmUpSeconds: 0, keepsOrders: false)
   }
 
   /// Runs `body` while some of the nodes are under load. Throws if any request fails.

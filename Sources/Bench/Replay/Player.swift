@@ -12,7 +12,7 @@ import Gateway
 import NIOCore
 
 /// A bug injected into the player, to prove that the checks detect it.
-enum PlantedFault: String, CaseIterable {
+enum InjectedBug: String, CaseIterable {
   case none
   case droppedCancel = "dropped-cancel"
   case ignoredTrade = "ignored-trade"
@@ -53,13 +53,13 @@ final class Player {
   private var touched: [Bool: Set<Int64>] = [true: [], false: []]
   private let clients: [Client]
   private var preferred = 0
-  private let fault: PlantedFault
+  private let fault: InjectedBug
   private var faultLeft = 1
   /// A counter for client order IDs. A resent order is recognised as a duplicate only if it has an
   /// ID.
   private var ordersMade = 0
 
-  init(symbol: String, maker: Signer, taker: Signer, clients: [Client], fault: PlantedFault) {
+  init(symbol: String, maker: Signer, taker: Signer, clients: [Client], fault: InjectedBug) {
     self.symbol = symbol
     self.maker = maker
     self.taker = taker

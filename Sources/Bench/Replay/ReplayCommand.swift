@@ -38,8 +38,8 @@ struct ReplayCommand: ParsableCommand {
   @OptionGroup var format: OutputOptions
 
   func run() throws {
-    guard let fault = PlantedFault(rawValue: plant) else {
-      throw ValidationError("--plant must be one of \(PlantedFault.allCases.map(\.rawValue))")
+    guard let fault = InjectedBug(rawValue: plant) else {
+      throw ValidationError("--plant must be one of \(InjectedBug.allCases.map(\.rawValue))")
     }
     let interval = try killInterval()
     guard !files.isEmpty || generate != nil else {
@@ -89,7 +89,7 @@ struct ReplayCommand: ParsableCommand {
 struct ReplayRun {
   let cluster: Cluster
   let killEvery: Double?
-  let fault: PlantedFault
+  let fault: InjectedBug
 
   /// Replays and checks a recording, and returns the result as JSON. Throws on the first mismatch.
   func play(_ recording: Recording) throws(BenchError) -> String {
@@ -150,7 +150,7 @@ struct ReplayRun {
     let funds = [("BTC", "10000000"), ("USDT", "3000000000")]
     let maker = try cluster.openAccount("replay-maker-\(stamp)", funds: funds)
     let taker = try cluster.openAccount("replay-taker-\(stamp)", funds: funds)
-    try cluster.waitUntilLevel(seconds: 30)
+    try cluster.waitUntilCaughtUp(seconds: 30)
     return Player(
       symbol: symbol, maker: maker, taker: taker,
       clients: cluster.clients.map { Client($0, on: cluster.group.any(), width: 16) }, fault: fault)
@@ -213,6 +213,6 @@ struct LeaderKiller {
   mutating func finish() throws(BenchError) {
     if let down, let spawned = cluster.spawned { try spawned.nodes[down.node].start() }
     down = nil
-    if every != nil { try cluster.waitUntilLevel(seconds: 60) }
+    if every != nil { try cluster.waitUntilCaughtUp(seconds: 60) }
   }
 }

@@ -50,8 +50,8 @@ struct SocketsCommand: ParsableCommand {
     let session = try LoadSession(cluster: cluster, seed: 1)
     guard let leader = cluster.leader() else { throw BenchError("the cluster has no leader") }
     let node = cluster.clients[leader]
-    var rest = Way()
-    var socket = Way()
+    var rest = TransportResults()
+    var socket = TransportResults()
     var progress = ProgressLine("sockets", total: 2 * rounds + 1)
     for round in 0..<rounds {
       for isPipelined in [false, true] {
@@ -81,7 +81,7 @@ struct SocketsCommand: ParsableCommand {
 }
 
 /// The results for one transport.
-private struct Way {
+private struct TransportResults {
   var speeds: [Double] = []
   /// Server CPU seconds per 1,000 orders, summed over all nodes.
   var cpu: [Double] = []

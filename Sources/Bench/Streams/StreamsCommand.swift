@@ -2,7 +2,7 @@
 // changing order book.
 //
 // It also checks that every subscriber received every diff, up to the book's last change.
-// Not here: the subscribers (Audience), the orders (LoadSession).
+// Not here: the subscribers (SubscriberPool), the orders (LoadSession).
 
 import ArgumentParser
 import Gateway
@@ -61,11 +61,11 @@ struct StreamsCommand: ParsableCommand {
     try session.round(plan(seconds: 5), number: 0, clients: [node])
     usleep(1_000_000)
     let before = memory()
-    let clients = Audience(of: node)
+    let clients = SubscriberPool(of: node)
     let stream = session.symbols[0].lowercased() + "@depth"
     try clients.open(subscribers, of: stream)
     try clients.open(fastSubscribers, of: stream + "@100ms")
-    say("\(clients.count) clients are connected")
+    printStatus("\(clients.count) clients are connected")
     let connected = memory()
 
     let (run, connections) = try session.prepare(
@@ -96,7 +96,7 @@ struct StreamsCommand: ParsableCommand {
   /// Doubles the rate, because the load is spread over two symbols and only one is subscribed.
   private func plan(seconds: Double) -> LoadRun.Plan {
     LoadRun.Plan(
-      rate: 2 * rate, connections: 16, seconds: seconds, warmUpSeconds: 0, remembers: false)
+      rate: 2 * rate, connections: 16, seconds: seconds, warmUpSeconds: 0, keepsOrders: false)
   }
 
   private func lastUpdate(_ client: Client, _ symbol: String) throws -> Int64 {

@@ -3,8 +3,8 @@
 // They stand in for remote clients but share the node's CPUs. Arrival times therefore come from the
 // kernel (SO_TIMESTAMPNS), so a late read does not affect them.
 // Invariant: every subscriber checks the update IDs of its diffs and records any gap.
-// Not here: assigning clients to threads (Audience), changing the book and checking the results
-// (StreamsCommand).
+// Not here: assigning clients to threads (SubscriberPool), changing the book and checking the
+// results (StreamsCommand).
 
 import Glibc
 import Histogram
@@ -66,9 +66,9 @@ final class Subscribers {
     target.sin_family = sa_family_t(AF_INET)
     target.sin_port = UInt16(address.port).bigEndian
     target.sin_addr.s_addr = inet_addr(address.host)
-    var (on, patience) = (Int32(1), timeval(tv_sec: 5, tv_usec: 0))
+    var (on, timeout) = (Int32(1), timeval(tv_sec: 5, tv_usec: 0))
     setsockopt(socket, SOL_SOCKET, SO_TIMESTAMPNS, &on, socklen_t(MemoryLayout<Int32>.size))
-    setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &patience, socklen_t(MemoryLayout<timeval>.size))
+    setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &timeout, socklen_t(MemoryLayout<timeval>.size))
     let connected = withUnsafePointer(to: &target) { pointer in
       pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { generic in
         connect(socket, generic, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0

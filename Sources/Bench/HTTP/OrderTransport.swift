@@ -1,4 +1,4 @@
-// RequestLine: the transport that carries benchmark orders to a node: an HTTP or WebSocket API
+// OrderTransport: the transport that carries benchmark orders to a node: an HTTP or WebSocket API
 // connection.
 //
 // Not here: generating the load (LoadRun).
@@ -7,7 +7,7 @@ import Gateway
 import NIOCore
 
 /// A node's response to an order, over either transport.
-struct OrderAnswer {
+struct OrderResponse {
   var status: Int
   var json: JSONValue
 
@@ -18,28 +18,28 @@ struct OrderAnswer {
 }
 
 /// A connection that can send orders. Use it only on its event loop.
-protocol RequestLine: AnyObject {
+protocol OrderTransport: AnyObject {
   var isOpen: Bool { get }
   /// Places (`POST`) or cancels (`DELETE`) an order for an account. Calls `completion` once.
   func order(
     _ method: String, _ parameters: String, by signer: Signer,
-    _ completion: @escaping (Result<OrderAnswer, HTTPFailure>) -> Void)
+    _ completion: @escaping (Result<OrderResponse, HTTPFailure>) -> Void)
   /// Closes the connection if a response has timed out. Call this from a timer.
   func expire(now: NIODeadline)
   func close()
 }
 
-extension Connection: RequestLine {
+extension Connection: OrderTransport {
   func order(
     _ method: String, _ parameters: String, by signer: Signer,
-    _ completion: @escaping (Result<OrderAnswer, HTTPFailure>) -> Void
+    _ completion: @escaping (Result<OrderResponse, HTTPFailure>) -> Void
   ) {
     let request = signer.request(method, "/api/v3/order", parameters)
     send(request, timeout: .seconds(12)) { outcome in
       completion(
         outcome.flatMap { reply in
           guard let json = try? JSONValue.parse(reply.body) else { return .failure(.malformed) }
-          return .success(OrderAnswer(status: reply.status, json: json))
+          return .success(OrderResponse(status: reply.status, json: json))
         })
     }
   }

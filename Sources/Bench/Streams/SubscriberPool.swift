@@ -1,5 +1,5 @@
-// Audience: the stream subscribers of one node: a crowd that generates load, and a small sample
-// whose latency is measured.
+// SubscriberPool: the stream subscribers of one node: a crowd that generates load, and a small
+// sample whose latency is measured.
 //
 // One thread cannot read thousands of clients within one update interval, and its lag would be
 // mistaken for the node's latency. The sample is therefore read by a separate, high-priority
@@ -11,7 +11,7 @@ import NIOPosix
 import Wire
 
 /// All stream clients of one node.
-struct Audience {
+struct SubscriberPool {
   /// The maximum number of measured clients per stream.
   private static let sampleMax = 100
 

@@ -1,4 +1,4 @@
-// Witness: places small market orders and checks that every running node has all acknowledged
+// OrderVerifier: places small market orders and checks that every running node has all acknowledged
 // orders.
 //
 // Invariants:
@@ -13,18 +13,18 @@ import NIOCore
 import Wire
 
 /// Tracks the acknowledged orders and the nodes that have them.
-struct Witness {
+struct OrderVerifier {
   /// The verification state of one node.
   private struct Node {
     let client: Client
     /// The acknowledged orders that the node has not returned yet, in ascending order.
     var missing: ArraySlice<Int64> = []
     /// Whether the node responded to the last check.
-    var isThere = false
+    var isReachable = false
   }
 
   /// The number of recent orders to check again after a node was unreachable.
-  private static let askedAgain = 10_000
+  private static let recheckCount = 10_000
   private static let page = 1_000
 
   private let signer: Signer
@@ -73,14 +73,16 @@ struct Witness {
   /// Queries each node for the orders that it has not returned yet.
   mutating func count() {
     for at in nodes.indices {
-      let wasThere = nodes[at].isThere
-      nodes[at].isThere = look(&nodes[at])
-      if wasThere, !nodes[at].isThere { nodes[at].missing = acknowledged.suffix(Self.askedAgain) }
+      let wasReachable = nodes[at].isReachable
+      nodes[at].isReachable = fetchMissing(&nodes[at])
+      if wasReachable, !nodes[at].isReachable {
+        nodes[at].missing = acknowledged.suffix(Self.recheckCount)
+      }
     }
   }
 
   /// Fetches a node's unconfirmed orders. Returns whether the node responded.
-  private func look(_ node: inout Node) -> Bool {
+  private func fetchMissing(_ node: inout Node) -> Bool {
     var from = node.missing.first
     while let first = from {
       let request = signer.request(
@@ -104,14 +106,14 @@ struct Witness {
     var writer = JSONWriter(capacity: 256)
     writer.object { w in
       w.field("acknowledged", acknowledged.count)
-      w.field("lost", nodes.filter(\.isThere).map(\.missing.count).max() ?? 0)
+      w.field("lost", nodes.filter(\.isReachable).map(\.missing.count).max() ?? 0)
       w.field("longestGap", longestGap)
       w.key("nodes")
       w.array { w in
         for node in nodes {
           w.object {
             $0.field("address", "\(node.client.address)")
-            $0.field("there", node.isThere)
+            $0.field("there", node.isReachable)
             $0.field("found", acknowledged.count - node.missing.count)
           }
         }

@@ -1,8 +1,8 @@
-// Resident: reads this process's resident memory size from the kernel.
+// ResidentMemory: reads this process's resident memory size from the kernel.
 
 import Glibc
 
-enum Resident {
+enum ResidentMemory {
   /// Returns the current and peak resident size in MiB.
   static func mebibytes() -> (now: Int, peak: Int) {
     (kilobytes("VmRSS:") / 1024, kilobytes("VmHWM:") / 1024)
