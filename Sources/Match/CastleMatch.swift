@@ -31,14 +31,14 @@ private struct Driver: ~Copyable {
   }
 
   mutating func place(_ order: cm_new_order) {
-    tell(
+    emit(
       Report.orderAck, order.sequence_number, order.order_id, order.side, order.price_ticks,
       order.quantity)
     let left = match(
       order.order_id, order.sequence_number, order.side, order.price_ticks, order.quantity,
       rests: order.ioc == 0)
     if left > 0, order.ioc != 0 {
-      tell(
+      emit(
         Report.cancelAck, order.sequence_number, order.order_id, order.side, order.price_ticks,
         left)
     }
@@ -46,10 +46,10 @@ private struct Driver: ~Copyable {
 
   mutating func cancel(_ cancel: cm_cancel) {
     guard let rest = book.cancel(cancel.order_id) else {
-      tell(Report.cancelReject, cancel.sequence_number, cancel.order_id, 0, 0, 0)
+      emit(Report.cancelReject, cancel.sequence_number, cancel.order_id, 0, 0, 0)
       return
     }
-    tell(
+    emit(
       Report.cancelAck, cancel.sequence_number, cancel.order_id, rest.isBuy ? 0 : 1, rest.price,
       UInt32(rest.quantity))
   }
@@ -58,11 +58,11 @@ private struct Driver: ~Copyable {
   // priority.
   mutating func modify(_ modify: cm_modify) {
     guard let rest = book.cancel(modify.order_id) else {
-      tell(Report.modifyReject, modify.sequence_number, modify.order_id, 0, 0, 0)
+      emit(Report.modifyReject, modify.sequence_number, modify.order_id, 0, 0, 0)
       return
     }
     let side: UInt8 = rest.isBuy ? 0 : 1
-    tell(
+    emit(
       Report.modifyAck, modify.sequence_number, modify.order_id, side, modify.new_price_ticks,
       modify.new_quantity)
     _ = match(
@@ -91,7 +91,7 @@ private struct Driver: ~Copyable {
     return UInt32(done.left)
   }
 
-  private mutating func tell(
+  private mutating func emit(
     _ type: UInt8, _ sequence: UInt64, _ id: UInt64, _ side: UInt8, _ price: Int64,
     _ quantity: UInt32
   ) {
