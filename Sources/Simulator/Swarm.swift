@@ -4,7 +4,7 @@
 // This is swarm testing. Enabling every fault at once hides bugs that a few faults alone would
 // expose, so each seed omits most of them.
 // Invariant: the parameters depend only on the seed and are generated before anything else.
-// Not here: the effect of each fault (Faults).
+// Not here: the effect of each fault (World+Faults).
 
 import Raft
 import Replica

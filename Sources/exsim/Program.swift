@@ -9,10 +9,13 @@ import Simulator
 
 enum Program {
   static let usage = """
-    exsim run [--seeds A..B | --seeds N] [--jobs N] [--faults a,b] [--focus a,b] [--plant MODULE:BUG]
-              [--unsurvivable] [--stop] [--trace] [--commit ID]      runs seeds; --trace prints every step
-    exsim mutants [--seeds N] [--jobs N] [--only MODULE:BUG,MODULE:]   injects each bug and counts the seeds needed to catch it
-    exsim list                                      lists the faults, bugs and coverage marks
+    exsim run [--seeds A..B | --seeds N] [--jobs N] [--faults a,b] [--focus a,b]
+              [--plant MODULE:BUG] [--unsurvivable] [--stop] [--trace] [--commit ID]
+        Run seeds. --trace prints every step.
+    exsim mutants [--seeds N] [--jobs N] [--only MODULE:BUG,MODULE:]
+        Inject each known bug and count the seeds needed to catch it.
+    exsim list
+        List the faults, bugs and coverage marks.
     """
 
   static func run(_ arguments: [String]) -> Int32 {
