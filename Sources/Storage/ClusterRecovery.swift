@@ -12,7 +12,7 @@
 //   * the old log stays in place
 //   * the new log starts after the stored state and lists no member of the old cluster, so a
 //     joining node never replays an old configuration, which the new one could not follow
-//     (Configuration.maySucceed)
+//     (Configuration.allowsTransition)
 //   * the new lineage is greater than the old one, which shows which cluster is newer
 // Not here: prompting the operator (exctl), checking whether a restart would be enough
 // (ClusterRecovery+Ages).

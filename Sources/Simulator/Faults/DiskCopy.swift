@@ -2,7 +2,7 @@
 // from a backup.
 //
 // The node has unknowingly lost votes and acknowledged entries. Its peers remember a later age of
-// its directory (Replica.Directories), and must reject it until it is replaced.
+// its directory (Replica.RollbackDetector), and must reject it until it is replaced.
 // Not here: when the fault occurs (World+Faults).
 
 import Raft
