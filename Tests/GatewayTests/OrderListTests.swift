@@ -136,6 +136,10 @@ import Testing
       "-1102 Param 'belowStopPrice' or 'belowTrailingDelta' must be sent, but both were empty/null!"
     ),
     (
+      "oco", oco + "&aboveTimeInForce=GTC",
+      "-1106 Parameter 'aboveTimeInForce' sent when not required."
+    ),
+    (
       "oco", oco.replacing("TimeInForce=GTC", with: "TimeInForce=IOC") + "&belowIcebergQty=0.1",
       "-1160 Parameter 'belowIcebergQty' is not supported if aboveTimeInForce/belowTimeInForce is "
         + "not GTC."

@@ -128,11 +128,11 @@ import Testing
     ),
     (
       "\(base)&type=MARKET&quantity=1&timeInForce=GTC",
-      "-1114 TimeInForce parameter sent when not required."
+      "-1106 Parameter 'timeInForce' sent when not required."
     ),
     (
       "\(base)&type=LIMIT_MAKER&quantity=1&price=1&timeInForce=GTC",
-      "-1114 TimeInForce parameter sent when not required."
+      "-1106 Parameter 'timeInForce' sent when not required."
     ),
     ("\(base)&type=MARKET&quantity=1&price=1", "-1106 Parameter 'price' sent when not required."),
     (

@@ -77,7 +77,7 @@ import Testing
     ),
     (
       base + "&type=STOP_LOSS&stopPrice=1&timeInForce=GTC",
-      "-1114 TimeInForce parameter sent when not required."
+      "-1106 Parameter 'timeInForce' sent when not required."
     ),
     (
       base + "&type=STOP_LOSS&stopPrice=0.0000001",

@@ -224,8 +224,6 @@ extension APIError {
   static let invalidSide = APIError(400, -1117, "Invalid side.")
   static let invalidOrderType = APIError(400, -1116, "Invalid orderType.")
   static let invalidTimeInForce = APIError(400, -1115, "Invalid timeInForce.")
-  static let timeInForceNotRequired = APIError(
-    400, -1114, "TimeInForce parameter sent when not required.")
   static let strategyType = APIError(400, -1134, "strategyType was less than 1000000.")
   static let cancelRestrictions = APIError(400, -1145, "Invalid cancelRestrictions")
 }

@@ -156,7 +156,7 @@ struct OrderParser {
       guard let value = TimeInForce(text: text) else { throw .invalidTimeInForce }
       return value
     case .market, .limitMaker, .stopLoss, .takeProfit:
-      guard text == nil else { throw .timeInForceNotRequired }
+      guard text == nil else { throw .notRequired(names.timeInForce) }
       return .gtc
     }
   }
