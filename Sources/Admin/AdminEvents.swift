@@ -112,6 +112,9 @@ extension AdminContext {
     case .orderAmended(let amendment):
       write("orderAmended", amendment.order, catalog, to: &w)
       w.field("origClientOrderId", amendment.originalClientOrderID)
+    case .orderRejected(let order, let reason):
+      write("orderRejected", order, catalog, to: &w)
+      w.field("reason", "\(reason)")
     case .trade(let trade): write(trade, catalog, to: &w)
     case .matchPrevented(let match):
       w.field("type", "matchPrevented")

@@ -40,6 +40,8 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   case amendLosesPlace
   /// A cancel-replace goes on after its cancel failed, whatever its mode.
   case replaceGoesOn
+  /// An all-or-nothing replace cancels the old order without checking the new one.
+  case replaceUnchecked
   /// Pending legs are placed although the first leg was not filled.
   case pendingAnyway
   /// A stop fires only beyond its price.

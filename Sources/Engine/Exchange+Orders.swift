@@ -330,6 +330,9 @@ extension Exchange {
       updatedAt: stamp, workingAt: admission?.phase == .working ? stamp : -1,
       makerRate: rates.maker, takerRate: rates.taker, strategyID: order.strategyID,
       strategyType: order.strategyType)
+    if order.quoteOrderQuantity > 0, isAt(Behaviour.plannedQuantity), let admission {
+      view.quantity = admission.quantity
+    }
     if discount.isOn {
       view.extras.discount = frozenDiscount(order.account, order.side, symbol)
     }
@@ -402,17 +405,9 @@ extension Exchange {
     accounts.states[account].openOrders += 1
   }
 
-  // Takes a closed order out of its queue, its sheet and its maps; reserves its client id; drops
-  // its row.
-  mutating func close(_ slot: Int32, side: Side, _ stamp: Int64) {
-    let record = book.orders[slot]
-    // By its terms, as when it was added: an iceberg that hides nothing has no conditional half.
-    if book.orders.hasTerms(slot) { count(conditional: slot, by: -1) }
-    if record.conditional < 0 {
-      book.dequeue(slot, side: side, &symbols.states[record.symbol])
-    } else {
-      detach(slot, record.conditional, side)
-    }
+  // Removes an order from the account's open orders on the symbol. The order keeps its own links.
+  @inline(__always)
+  mutating func removeFromSheet(_ record: OrderRecord) {
     let sheet = accounts.openSheet(record.account, record.symbol)
     if record.sheetOlder >= 0 {
       book.orders[record.sheetOlder].sheetNewer = record.sheetNewer
@@ -426,6 +421,20 @@ extension Exchange {
     }
     accounts.sheets[sheet].count -= 1
     accounts.states[record.account].openOrders -= 1
+  }
+
+  // Takes a closed order out of its queue, its sheet and its maps; reserves its client id; drops
+  // its row.
+  mutating func close(_ slot: Int32, side: Side, _ stamp: Int64) {
+    let record = book.orders[slot]
+    // By its terms, as when it was added: an iceberg that hides nothing has no conditional half.
+    if book.orders.hasTerms(slot) { count(conditional: slot, by: -1) }
+    if record.conditional < 0 {
+      book.dequeue(slot, side: side, &symbols.states[record.symbol])
+    } else {
+      detach(slot, record.conditional, side)
+    }
+    removeFromSheet(record)
     deleteRow(ofOrder: slot)
     let fingerprint = book.orders.remove(slot)
     if planted.has(.slotLeaked) { book.orders.forgetFree() }

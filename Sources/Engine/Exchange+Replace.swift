@@ -1,11 +1,10 @@
-// Exchange+Replace: cancelling one order and placing another in one step.
+// Cancels one order and places another in one step.
 //
-// Filters and order limits are checked before the cancel, the old order counted: bands, MAX_ASSET,
-// MAX_POSITION, counts of open orders. What the book, funds and ids say is checked after it, and a
-// pegged order's price then. Under STOP_ON_FAILURE nothing is tried once the cancel fails; under
-// ALLOW_FAILURE the new order is tried anyhow.
-// Invariant: an order whose cancel fails is left as it is, bit for bit.
-// Not here: HTTP's view of the outcomes (Gateway).
+// Binance's modes check filters and order limits before the cancel, with the old order still counted:
+// bands, MAX_ASSET, MAX_POSITION, counts of open orders. The book, the funds and a pegged order's price
+// are checked after it, so the old order can be lost. ALL_OR_NOTHING runs every check before the cancel,
+// as if the old order were gone (Exchange+AssumedCancel).
+// Invariant: an order whose cancel fails, or whose command is rejected, is unchanged.
 
 import Schema
 
@@ -21,15 +20,13 @@ extension Exchange {
     guard symbols.states[symbol].status == .trading else { throw .marketClosed }
     try checkFeature(.cancelReplace)
     try checkFeatures(order)
-    let terms = try terms(of: order, account, symbol, stamp)
-    try checkRules(order, account, symbol, stamp)
-    _ = try mode(of: order, symbol)
+    if replace.mode == .allOrNothing {
+      let slot = try checkAllOrNothing(replace, account, symbol, stamp)
+      return cancelAndPlace(replace, slot, overLimit: nil, account, stamp, &events)
+    }
     var overLimit: Rejection?
     do throws(Rejection) {
-      try checkCounts(account, symbol, rests: terms.rests, stamp)
-      if !order.conditional.isPlain {
-        try checkConditionalCounts(account, symbol, ConditionalCounts(of: order))
-      }
+      try checkFiltersAndCounts(order, account, symbol, stamp)
     } catch {
       guard replace.overLimit == .cancelOnly,
         error == .tooManyOrders10Seconds || error == .tooManyOrdersDay
@@ -44,6 +41,61 @@ extension Exchange {
       report(&events)
       return .replaced(replaced)
     }
+    if isAt(Behaviour.atomicReplace), overLimit == nil {
+      try checkID(order, replacing: slot, account, symbol, stamp)
+    }
+    return cancelAndPlace(replace, slot, overLimit: overLimit, account, stamp, &events)
+  }
+
+  /// Returns the slot of the old order if both halves will succeed. Leaves the state unchanged.
+  private mutating func checkAllOrNothing(
+    _ replace: CancelReplace, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+  ) throws(Rejection) -> Int32 {
+    guard isAt(Behaviour.atomicReplace) else { throw .levelRefused }
+    guard replace.overLimit == .doNothing else { throw .combinationNotSupported }
+    let slot = try find(replace.cancel, account)
+    try checkID(replace.order, replacing: slot, account, symbol, stamp)
+    if planted.has(.replaceUnchecked) { return slot }
+    let closing = ordersClosed(byCancelling: slot)
+    hide(closing)
+    defer { restore(closing) }
+    try checkFiltersAndCounts(replace.order, account, symbol, stamp)
+    _ = try evaluate(replace.order, account, stamp)
+    return slot
+  }
+
+  private func checkFiltersAndCounts(
+    _ order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+  ) throws(Rejection) {
+    let terms = try terms(of: order, account, symbol, stamp)
+    try checkRules(order, account, symbol, stamp)
+    _ = try mode(of: order, symbol)
+    try checkCounts(account, symbol, rests: terms.rests, stamp)
+    if !order.conditional.isPlain {
+      try checkConditionalCounts(account, symbol, ConditionalCounts(of: order))
+    }
+  }
+
+  /// Rejects a client order id that is in use, unless the cancel frees it.
+  private func checkID(
+    _ order: PlaceOrder, replacing slot: Int32, _ account: Int32, _ symbol: Int32, _ stamp: Int64
+  ) throws(Rejection) {
+    let id = order.clientOrderID
+    if !clientIDs.retainsIDs,
+      ordersClosed(byCancelling: slot).contains(where: { book.orders[view: $0].clientOrderID == id }
+      )
+    {
+      return
+    }
+    try checkID(
+      order, ShortText.fingerprint(order.account, order.symbol, id), account, symbol, stamp)
+  }
+
+  private mutating func cancelAndPlace(
+    _ replace: CancelReplace, _ slot: Int32, overLimit: Rejection?, _ account: Int32,
+    _ stamp: Int64, _ events: inout EventBatch
+  ) -> Reply {
+    let symbol = book.orders[slot].symbol
     let cancelled: ReplaceCancel
     let cancelID = replace.cancel.cancelClientOrderID
     if let conditional = conditional(slot), conditional.list >= 0 {
@@ -51,10 +103,29 @@ extension Exchange {
     } else {
       cancelled = .cancelled(end(slot, cancelID, stamp, &events))
     }
-    let placed = overLimit.map { .failed($0) } ?? attempt(order, account, stamp, &events)
+    let placed = overLimit.map { .failed($0) } ?? attempt(replace.order, account, stamp, &events)
+    if case .failed(let reason) = placed, isAt(Behaviour.atomicReplace) {
+      events.append(.orderRejected(rejectedView(replace.order, symbol, stamp), reason: reason))
+    }
     runActivations(symbol, stamp, &events)
     report(&events)
     return .replaced(Replaced(cancel: cancelled, order: placed))
+  }
+
+  /// Describes a rejected order, which uses no order id.
+  private func rejectedView(_ order: PlaceOrder, _ symbol: Int32, _ stamp: Int64) -> OrderView {
+    let isPegged = order.conditional.peg != .none
+    var view = OrderView(
+      symbol: order.symbol, id: OrderID(-1), account: order.account,
+      clientOrderID: order.clientOrderID, side: order.side, type: order.type,
+      timeInForce: order.timeInForce,
+      selfTradePrevention: order.selfTradePrevention ?? symbols.states[symbol].selfTrade.standard,
+      status: .rejected, price: isPegged ? 0 : order.price, quantity: order.quantity,
+      quoteOrderQuantity: order.quoteOrderQuantity, createdAt: stamp, updatedAt: stamp,
+      workingAt: -1, strategyID: order.strategyID, strategyType: order.strategyType)
+    view.extras.terms = order.conditional
+    if isPegged { view.extras.sentPrice = order.price }
+    return view
   }
 
   // The cancel failed, and the old order is as it was.

@@ -32,6 +32,8 @@ public struct Catalog: Sendable {
   private var termed: [SymbolID: [AccountID]] = [:]
   /// What commission may be paid in.
   public private(set) var discount = DiscountSettings.none
+  /// The behaviour version in force.
+  public private(set) var behaviour = Behaviour.first
 
   /// An empty catalog.
   public init() { directory = Directory(accounts: nil) }
@@ -52,8 +54,10 @@ public struct Catalog: Sendable {
       put(entry)
     }
     networks = try rows.collect(prefix: EngineRows.networkPrefix, EngineRows.decodeNetwork)
-    if let settings = try rows.row(EngineRows.settingsKey) {
-      discount = try EngineRows.decodeSettings(value: settings).discount
+    if let row = try rows.row(EngineRows.settingsKey) {
+      let settings = try EngineRows.decodeSettings(value: row)
+      discount = settings.discount
+      behaviour = settings.behaviour
     }
     try directory.load(rows)
   }
@@ -74,6 +78,7 @@ public struct Catalog: Sendable {
       return false
     case .commissionChanged(let entry): put(entry)
     case .discountChanged(let discount): self.discount = discount
+    case .settingsChanged(let settings): behaviour = settings.behaviour
     case .money(.networkChanged(let network)): put(network)
     default: return false
     }

@@ -104,6 +104,7 @@ public struct MarketState {
       history.moved(funds, index: entry.index, ordinal: ordinal, into: &rows)
     case .symbolChanged(let info): if positions[info.id] == nil { add(SymbolMarket(info)) }
     case .orderTriggered(let order): history.note(order)
+    case .orderRejected: break
     case .matchPrevented(let match): history.prevented(match, into: &rows)
     case .orderAmended(let amendment): history.amended(amendment, into: &rows)
     case .listChanged(let list): history.changed(list, into: &rows)

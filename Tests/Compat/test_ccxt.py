@@ -99,6 +99,18 @@ def test_refusals_become_ccxts_exceptions(exchange):
         exchange.create_order("BTC/USDT", "limit", "buy", 0.01, 50000, {"stopPrice": 51000})
 
 
+def test_a_rejected_edit_keeps_the_order(exchange):
+    order = exchange.create_order("BTC/USDT", "limit", "buy", 0.01, 50000, {"clientOrderId": "edited"})
+    with pytest.raises(ccxt.InvalidOrder, match="Duplicate order sent"):
+        exchange.edit_order(order["id"], "BTC/USDT", "limit", "buy", 0.01, 50001, {"clientOrderId": "edited"})
+    atomic = {"cancelReplaceMode": "ALL_OR_NOTHING"}
+    with pytest.raises(ccxt.InsufficientFunds):
+        exchange.edit_order(order["id"], "BTC/USDT", "limit", "buy", 500, 50001, atomic)
+    assert exchange.fetch_order(order["id"], "BTC/USDT")["status"] == "open"
+    edited = exchange.edit_order(order["id"], "BTC/USDT", "limit", "buy", 0.02, 50001, atomic)
+    assert [o["id"] for o in exchange.cancel_all_orders("BTC/USDT")] == [edited["id"]]
+
+
 def orders_of(call):
     """ccxt's calls as Binance's; `call` takes the name of one, so that its other surfaces fit too."""
     def place(**p):

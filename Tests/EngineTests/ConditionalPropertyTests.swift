@@ -11,11 +11,15 @@ import Wire
     var run = ConditionalRun(seed)
     run.world.exchange.planted = Planted(bug)
     var commands = RandomCommands(seed: seed &+ 7_000, clientIDs: seed % 2 == 0 ? 60 : 400)
+    var replaces = RandomCommands(seed: seed &+ 9_000)
     for step in 0..<steps {
       run.world.stamp += commands.pause()
       run.run(commands.random.chance(5) ? commands.movement() : commands.nextConditional())
       if commands.random.chance(15), let amend = run.amendment(commands.random.next()) {
         run.run(amend)
+      }
+      if replaces.random.chance(10), case let open = run.openOrders, !open.isEmpty {
+        run.run(replaces.replacement(of: open))
       }
       if !run.violated.isEmpty, bug != .none { break }
       if bug == .none, step % 20 == 0 {
@@ -41,7 +45,7 @@ import Wire
     }
     for what in [
       "trades", "fired", "pending legs", "slices", "prevented", "amended", "improved",
-      "failed cancels", "trails", "fired together",
+      "failed cancels", "trails", "fired together", "whole replaces", "rejected replaces",
     ] {
       #expect(tally[what, default: 0] > 0, "\(what): \(tally)")
     }
@@ -49,6 +53,7 @@ import Wire
 
   @Test(arguments: [
     (EngineBug.improvementKept, 4), (.amendLosesPlace, 8), (.replaceGoesOn, 11),
+    (.replaceUnchecked, 11),
     (.pendingAnyway, 12), (.stopLate, 13), (.trailingBack, 13), (.activationsReversed, 13),
     (.selfTradeAllowed, 14), (.sliceWhole, 16),
     (.transferAstray, 29), (.levelUntold, 30), (.openIDTaken, 32),

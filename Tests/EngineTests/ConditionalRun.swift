@@ -51,6 +51,11 @@ struct ConditionalRun: ~Copyable {
     world.collect()
   }
 
+  /// The open orders, in the order of their ids.
+  var openOrders: [OrderView] {
+    known.values.map(\.view).sorted { ($0.symbol, $0.id) < ($1.symbol, $1.id) }
+  }
+
   /// Halves what one of the open orders in the book has left.
   func amendment(_ number: UInt64) -> Command? {
     let open = known.values.filter { $0.isWorking && $0.left >= 20 }.sorted {
@@ -257,6 +262,15 @@ struct ConditionalRun: ~Copyable {
   private mutating func watch(_ command: Command, _ earlier: [NaiveName: NaiveBalance]) {
     switch command {
     case .placeOrder(let order): checkImprovement(order, earlier)
+    case .cancelReplace(let replace) where replace.mode == .allOrNothing:
+      if case .replaced(let both) = world.lastReply {
+        tally["whole replaces", default: 0] += 1
+        if case .failed = both.cancel { fail(11, "only the new order succeeded") }
+        if case .failed = both.order { fail(11, "only the cancel succeeded") }
+      } else {
+        tally["rejected replaces", default: 0] += 1
+        if !world.lastEvents.isEmpty { fail(11, "a rejected replace had events") }
+      }
     case .cancelReplace(let replace):
       guard case .replaced(let replaced) = world.lastReply, case .failed = replaced.cancel else {
         return

@@ -40,6 +40,7 @@ import Wire
       Amendment(
         order: order(9), originalClientOrderID: ShortText("was") ?? .empty, originalQuantity: 10,
         execution: ExecutionID(11), stamp: stamp)),
+    .orderRejected(order(-1, plain: false), reason: .insufficientBalance),
     .listChanged(
       OrderListView(
         id: OrderListID(1), account: AccountID(1001), symbol: SymbolID(1), kind: .oco,

@@ -303,6 +303,17 @@ extension NaiveExchange {
     if symbols[s].info.status != .trading { throw .marketClosed }
     if settings.refused.contains(.cancelReplace) { throw .featureRefused }
     try checkFeatures(order)
+    if replace.mode == .allOrNothing {
+      if settings.behaviour < 7 { throw .levelRefused }
+      if replace.overLimit == .cancelOnly { throw .combinationNotSupported }
+      // `apply` undoes the cancel if the new order is rejected.
+      let wasTaken = isReserved(order, stamp)
+      let cancelled = try cancelHalf(replace, stamp)
+      if wasTaken, horizon.duration > 0 || isReserved(order, stamp) {
+        throw .duplicateClientOrderID
+      }
+      return Replaced(cancel: cancelled, order: .placed(try place(order, stamp)))
+    }
     try checkTerms(order, s, stamp)
     try checkRules(order, s, stamp)
     _ = try mode(order, s)
@@ -316,20 +327,22 @@ extension NaiveExchange {
       over = error
     }
     var result = Replaced(cancel: .failed(.orderUnknown), order: .notAttempted)
+    let wasTaken = isReserved(order, stamp)
+    var isCancelled = true
     do throws(Rejection) {
-      result.cancel =
-        switch try self.cancel(replace.cancel, stamp) {
-        case .cancelledList(let list): .cancelledList(list)
-        case .cancelled(let one): .cancelled(one)
-        default: preconditionFailure("not the answer of a cancel")
-        }
+      result.cancel = try cancelHalf(replace, stamp)
     } catch {
+      isCancelled = false
       result.cancel = .failed(error)
       if replace.mode == .stopOnFailure {
         if over == nil { counted[order.account, default: []].append((stamp, 1)) }
         if let over, settings.behaviour >= 5 { result.order = .failed(over) }
         return result
       }
+    }
+    let followsVersion7 = isCancelled && settings.behaviour >= 7
+    if followsVersion7, over == nil, wasTaken, horizon.duration > 0 || isReserved(order, stamp) {
+      throw .duplicateClientOrderID
     }
     let before = self
     do throws(Rejection) {
@@ -338,9 +351,33 @@ extension NaiveExchange {
     } catch {
       self = before
       result.order = .failed(error)
+      if followsVersion7 {
+        events.append(.orderRejected(rejectedView(order, s, stamp), reason: error))
+      }
     }
     runActivations(s, stamp)
     return result
+  }
+
+  private mutating func cancelHalf(
+    _ replace: CancelReplace, _ stamp: Int64
+  ) throws(Rejection) -> ReplaceCancel {
+    switch try self.cancel(replace.cancel, stamp) {
+    case .cancelledList(let list): .cancelledList(list)
+    case .cancelled(let one): .cancelled(one)
+    default: preconditionFailure("not the answer of a cancel")
+    }
+  }
+
+  private func rejectedView(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) -> OrderView {
+    var view = newView(order, nil, s, stamp)
+    view.id = OrderID(-1)
+    view.status = .rejected
+    view.timeInForce = order.timeInForce
+    if order.conditional.peg == .none { view.price = order.price }
+    (view.makerRate, view.takerRate) = (0, 0)
+    view.extras.discount = .none
+    return view
   }
 
   mutating func amend(_ amend: AmendOrder, _ stamp: Int64) throws(Rejection) -> Amended {

@@ -90,6 +90,9 @@ extension NaiveExchange {
       quantity: order.quantity, quoteOrderQuantity: order.quoteOrderQuantity, createdAt: stamp,
       updatedAt: stamp, workingAt: plan?.state == .book ? stamp : -1, makerRate: rates.maker,
       takerRate: rates.taker, strategyID: order.strategyID, strategyType: order.strategyType)
+    if order.quoteOrderQuantity > 0, settings.behaviour >= 7, let plan {
+      view.quantity = Int64(plan.quantity)
+    }
     view.extras.discount = discountTerms(order.account, order.side, info)
     view.extras.terms = order.conditional
     if order.conditional.peg != .none { view.extras.sentPrice = order.price }

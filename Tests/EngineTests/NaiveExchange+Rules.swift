@@ -13,6 +13,7 @@ extension NaiveExchange {
   mutating func applySetting(_ command: Command) throws(Rejection) -> Reply {
     switch command {
     case .setSymbolFilters(let set):
+      guard set.filters.rules.maxPosition >= 0 else { throw .invalidDefinition }
       symbols[Int(set.symbol.value) - 1].info.filters = set.filters
     case .setAssetLimit(let set): orderMax[set.asset] = set.orderMax
     case .setExchangeLimits(let limits): settings.limits = limits
@@ -21,7 +22,7 @@ extension NaiveExchange {
       return try applyDiscount(command)
     case .setFeatures(let features): settings.refused = features
     case .setBehaviour(let set):
-      guard set.version >= settings.behaviour, set.version <= 6 else { throw .levelRefused }
+      guard set.version >= settings.behaviour, set.version <= 7 else { throw .levelRefused }
       settings.behaviour = set.version
     default: preconditionFailure("not a command of the naive engine")
     }

@@ -50,7 +50,9 @@ extension NaiveExchange {
       var side = isMaker ? maker.view : view
       side.executed += Int64(quantity)
       side.executedQuote += Int64(quote)
-      if side.quoteOrderQuantity > 0 { side.quantity = side.executed + side.extras.prevented }
+      if side.quoteOrderQuantity > 0, settings.behaviour < 7 {
+        side.quantity = side.executed + side.extras.prevented
+      }
       let isDone = isMaker ? maker.left == 0 : left == 0 && !ranDry
       side.status = isDone ? .filled : .partiallyFilled
       side.updatedAt = stamp
@@ -128,7 +130,9 @@ extension NaiveExchange {
       var side = isMaker ? maker.view : view
       side.extras.prevented += Int64(loss)
       side.extras.preventedMatch = id
-      if side.quoteOrderQuantity > 0 { side.quantity = side.executed + side.extras.prevented }
+      if side.quoteOrderQuantity > 0, settings.behaviour < 7 {
+        side.quantity = side.executed + side.extras.prevented
+      }
       if isMaker ? maker.left == 0 : left == 0 { side.status = .expiredInMatch }
       side.updatedAt = stamp
       if isMaker { maker.view = side } else { view = side }

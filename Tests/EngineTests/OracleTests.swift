@@ -80,6 +80,8 @@ import Wire
     var leftActivations = 0
     var refusedAfterActivations = 0
     var silentOrders = 0
+    /// The outcomes of all-or-nothing replaces.
+    var replaces: Set<String> = []
   }
 
   @Test(arguments: 301...304)
@@ -104,6 +106,27 @@ import Wire
         && reached.refusedAfterActivations > 0, "\(reached)")
   }
 
+  @Test(arguments: 51...53)
+  func `the engine agrees with the naive engine on all-or-nothing replaces`(part: UInt64) throws {
+    var reached = Reached()
+    for seed in (part * 10)..<(part * 10 + 8) {
+      var filters = World.filters(step: 10)
+      filters.maxOpenOrders = seed % 3 == 0 ? 5 : 0
+      let unretained = ClientIDHorizon(duration: 0, perAccountMax: 0, totalMax: 0)
+      try compare(
+        seed, filters: filters, funds: seed % 4 < 2 ? 1_500 : 40_000,
+        horizon: seed % 4 == 0 ? unretained : Self.horizon,
+        limits: OrderLimits(per10Seconds: 60, perDay: 1_000_000), withSettings: seed % 2 == 0,
+        withDiscounts: false, withConditionals: true, withAmendments: false, withReplaces: true,
+        activations: seed % 2 == 1 ? 1 : Exchange.activationsPerCommandMax, &reached)
+    }
+    let expected: Set = [
+      "order", "list", "levelRefused", "insufficientBalance", "duplicateClientOrderID",
+      "wouldTakeImmediately", "wouldTriggerImmediately", "liquidityTooLowForPeg",
+    ]
+    #expect(expected.subtracting(reached.replaces) == [])
+  }
+
   private func compare(
     _ seed: UInt64, filters: SymbolFilters, funds: Int64, horizon: ClientIDHorizon,
     limits: OrderLimits = OrderLimits(per10Seconds: 1_000, perDay: 1_000_000),
@@ -122,8 +145,8 @@ import Wire
   private func compare(
     _ seed: UInt64, filters: SymbolFilters, funds: Int64, horizon: ClientIDHorizon,
     limits: OrderLimits, withSettings: Bool, withDiscounts: Bool, withConditionals: Bool,
-    withAmendments: Bool, withCountdowns: Bool = false, activations: Int,
-    _ reached: inout Reached
+    withAmendments: Bool, withCountdowns: Bool = false, withReplaces: Bool = false,
+    activations: Int, _ reached: inout Reached
   ) throws {
     var world = World(horizon: horizon)
     world.begin(World.setUp(accounts: 4, funds: funds, filters: filters, limits: limits))
@@ -135,8 +158,7 @@ import Wire
     var commands = RandomCommands(seed: seed)
     commands.symbols = withDiscounts ? 3 : 2
     commands.position = funds
-    var trades = 0
-    var paidSo = 0
+    var (trades, paidSo) = (0, 0)
     var refusals: [String: Int] = [:]
     let enough = withSettings || withConditionals ? 5 : 20
     // A stream whose market stood still for long goes on until it has traded.
@@ -149,9 +171,10 @@ import Wire
       let command =
         withCountdowns && (step == 0 || commands.random.chance(6))
         ? commands.countdown(step)
-        : next(
-          &commands, naive, step, withSettings: withSettings, withDiscounts: withDiscounts,
-          withConditionals: withConditionals, withAmendments: withAmendments)
+        : (withReplaces ? replacement(&commands, naive, step) : nil)
+          ?? next(
+            &commands, naive, step, withSettings: withSettings, withDiscounts: withDiscounts,
+            withConditionals: withConditionals, withAmendments: withAmendments)
       world.stamp += commands.pause()
       reached.silentOrders += try passTime(&world, &naive, "seed \(seed) before step \(step)")
       let hash = world.collect()
@@ -169,7 +192,7 @@ import Wire
       let broken = world.exchange.checkInvariants()
       #expect(broken.isEmpty, "seed \(seed) step \(step): \(broken)")
       if let reason = reply.rejection { refusals["\(reason)", default: 0] += 1 }
-      reached.note(world.lastEvents, naive)
+      reached.note(command, reply, world.lastEvents, naive)
       for case .trade(let trade) in world.lastEvents {
         trades += 1
         if trade.makerFee + trade.takerFee > 0, trade.isDiscounted(naive) { paidSo += 1 }
@@ -198,6 +221,14 @@ import Wire
     naive.passTime(world.stamp)
     try expectSameEvents(world.lastEvents, &naive, before, place)
     return naive.events.count
+  }
+
+  private func replacement(
+    _ commands: inout RandomCommands, _ naive: NaiveExchange, _ step: Int
+  ) -> Command? {
+    if step == 40 { return .setBehaviour(SetBehaviour(version: Behaviour.atomicReplace)) }
+    let open = naive.symbols.flatMap { $0.orders.map { $0.view } }
+    return !open.isEmpty && commands.random.chance(30) ? commands.replacement(of: open) : nil
   }
 
   private func next(
@@ -231,7 +262,7 @@ import Wire
     for event in events {
       switch event {
       case .orderAccepted, .trade, .orderClosed, .matchPrevented, .orderTriggered, .orderAmended,
-        .listChanged:
+        .orderRejected, .listChanged:
         orders.append(event)
       case .levelChanged(let change):
         let s = Int(change.symbol.value) - 1
@@ -263,7 +294,15 @@ import Wire
 }
 
 extension OracleTests.Reached {
-  mutating func note(_ events: [Event], _ naive: NaiveExchange) {
+  mutating func note(_ command: Command, _ reply: Reply, _ events: [Event], _ naive: NaiveExchange)
+  {
+    if case .cancelReplace(let replace) = command, replace.mode == .allOrNothing {
+      if case .replaced(let both) = reply, case .cancelledList = both.cancel {
+        replaces.insert("list")
+      } else {
+        replaces.insert(reply.rejection.map { "\($0)" } ?? "order")
+      }
+    }
     if naive.symbols.contains(where: { !$0.activations.isEmpty }) { leftActivations += 1 }
     for case .orderAmended(let amendment) in events {
       let view = amendment.order

@@ -171,7 +171,7 @@ import Wire
           commission: Commission(
             standard: CommissionRates(maker: value(&random), taker: value(&random)),
             special: CommissionRates(buyer: value(&random)))))
-    case 14: return .setBehaviour(SetBehaviour(version: UInt32(random.pick(0...5))))
+    case 14: return .setBehaviour(SetBehaviour(version: UInt32(random.pick(0...7))))
     default:
       return .setFeatures(
         random.chance(80) ? [] : Features(rawValue: UInt32(truncatingIfNeeded: random.next())))
@@ -242,7 +242,7 @@ extension PoisonTests {
             cancelClientOrderID: World.text("c"),
             restriction: random.chance(70) ? .none : .onlyNew),
           order: order(account, random.chance(95) ? symbol : SymbolID(9), &random),
-          mode: random.chance(50) ? .stopOnFailure : .allowFailure,
+          mode: ReplaceMode.allCases[Int(random.pick(0...2))],
           overLimit: random.chance(50) ? .doNothing : .cancelOnly))
     case 3...4:
       return .amendOrder(

@@ -67,6 +67,28 @@ extension RandomCommands {
         clientOrderID: random.chance(50) ? order.clientOrderID : clientID()))
   }
 
+  /// Replaces one of these open orders, mostly all or nothing, by an order of any kind on either side.
+  mutating func replacement(of orders: [OrderView]) -> Command {
+    let old = orders[Int(random.pick(0...Int64(orders.count - 1)))]
+    var order = order()
+    order.account = old.account
+    order.symbol = old.symbol
+    if random.chance(10) { order.clientOrderID = old.clientOrderID }
+    if random.chance(30), old.quantity > 0 {
+      // The same order again needs exactly the funds and counts that the old one frees.
+      (order.side, order.type, order.timeInForce) = (old.side, old.type, old.timeInForce)
+      (order.quantity, order.quoteOrderQuantity) = (old.quantity, 0)
+      (order.price, order.conditional) = (old.price, old.extras.terms)
+    }
+    let cancel = CancelOrder(
+      account: old.account, symbol: old.symbol, orderID: old.id, originalClientOrderID: .empty,
+      cancelClientOrderID: World.text("replace"), restriction: random.chance(90) ? .none : .onlyNew)
+    return .cancelReplace(
+      CancelReplace(
+        cancel: cancel, order: order, mode: random.chance(80) ? .allOrNothing : .stopOnFailure,
+        overLimit: random.chance(95) ? .doNothing : .cancelOnly))
+  }
+
   // An order id that may be open.
   private mutating func recent() -> Int64 {
     max(1, Int64(count) - random.pick(0...60))

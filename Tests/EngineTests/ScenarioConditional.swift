@@ -58,7 +58,7 @@ extension ScenarioVenue {
 
   /// `MODE [cancelOnly] SYMBOL #ID|id TEXT [restriction] with buy|sell ORDER`.
   mutating func replace(_ account: AccountID, _ words: inout Words) throws -> [String] {
-    let name = try words.word("stopOnFailure or allowFailure")
+    let name = try words.word("stopOnFailure, allowFailure or allOrNothing")
     guard let mode = ReplaceMode.allCases.first(where: { "\($0)" == name }) else {
       throw words.fail("\(name) is no mode of cancel-replace")
     }

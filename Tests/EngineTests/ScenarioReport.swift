@@ -63,6 +63,7 @@ extension ScenarioVenue {
     case .orderAmended(let amendment):
       let view = amendment.order
       lines.append("#\(view.id.value) amended to \(base(view.quantity, view.symbol))")
+    case .orderRejected(let view, let reason): lines.append("\(word(view.status)) \(reason)")
     case .listChanged(let list):
       let legs = list.legs.map { " #\($0.order.value)" }.joined()
       lines.append("list \(list.id.value) \(list.kind) \(list.status):\(legs)")

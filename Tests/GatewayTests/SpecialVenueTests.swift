@@ -270,6 +270,54 @@ import Testing
     }
   }
 
+  @Test func `an all-or-nothing replace keeps the old order when it is rejected`() throws {
+    let venue = try Venue()
+    let path = "/api/v3/order/cancelReplace"
+    _ = venue.send("POST", "/api/v3/order", Self.sell)
+    let request = Self.sell + "&cancelReplaceMode=ALL_OR_NOTHING&cancelOrderId=1"
+    try venue.administer(.setBehaviour(SetBehaviour(version: 6)))
+    let entries = venue.runs.count
+    #expect(venue.send("POST", path, request).failure.hasPrefix("400 -1020 "))
+    #expect(venue.runs.count == entries, "older nodes cannot decode the mode")
+    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.atomicReplace)))
+    for (parameters, error) in [
+      (
+        request.replacing("quantity=0.5", with: "quantity=50"),
+        "-2010 Account has insufficient balance for requested action."
+      ),
+      (request + "9", "-2011 Unknown order sent."),
+      (
+        request + "&orderRateLimitExceededMode=CANCEL_ONLY",
+        "-1128 Combination of optional parameters invalid."
+      ),
+    ] {
+      #expect(venue.send("POST", path, parameters).failure == "400 " + error)
+    }
+    let all = venue.send("POST", path, request.replacing("quantity=0.5", with: "quantity=10"))
+    #expect(all.status == 200, "\(all.text)")
+    #expect(field(all, "cancelResponse", "orderId") == "1")
+    #expect(field(all, "newOrderResponse", "orderId") == "2")
+  }
+
+  @Test(arguments: ["STOP_ON_FAILURE", "ALLOW_FAILURE", "ALL_OR_NOTHING"])
+  func `a cancel-replace rejects a used client order id before the cancel`(mode: String) throws {
+    let venue = try Venue()
+    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.atomicReplace)))
+    for id in ["own", "open", "closed"] {
+      #expect(
+        venue.send("POST", "/api/v3/order", Self.sell + "&newClientOrderId=\(id)").status == 200)
+    }
+    #expect(venue.send("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=3").status == 200)
+    for id in ["own", "open", "closed"] {
+      let response = venue.send(
+        "POST", "/api/v3/order/cancelReplace",
+        Self.sell + "&cancelReplaceMode=\(mode)&cancelOrderId=1&newClientOrderId=\(id)")
+      #expect(response.failure == "400 -2010 Duplicate order sent.")
+    }
+    #expect(
+      field(venue.send("GET", "/api/v3/order", "symbol=BTCUSDT&orderId=1"), "status") == "NEW")
+  }
+
   @Test func `a cancel-replace over the order limit does nothing, or only cancels`() throws {
     let venue = try Venue()
     let path = "/api/v3/order/cancelReplace"

@@ -90,6 +90,76 @@ import Testing
       ])
   }
 
+  @Test(arguments: [
+    (UInt32(6), ["0.00000000", "1.00000000", "1.50000000"]),
+    (UInt32(7), ["1.50000000", "1.50000000", "1.50000000"]),
+  ])
+  func `q of an order by quote quantity is constant from version 7`(
+    version: UInt32, quantities: [String]
+  ) throws {
+    let venue = try Venue()
+    try venue.administer(.setBehaviour(SetBehaviour(version: version)))
+    for _ in 0..<2 { _ = venue.send("POST", "/api/v3/order", Self.place + "&side=SELL") }
+    let skipped = venue.runs.count
+    _ = venue.send(
+      "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quoteOrderQty=90000",
+      key: Venue.bobKey)
+    let reports = try Self.heard(venue, 1002, skipped: skipped).filter { $0["x"] != nil }
+    #expect(Self.fields(reports, "q") == quantities)
+  }
+
+  @Test(arguments: [
+    ("type=LIMIT_MAKER&price=60000&quantity=1", "WOULD_MATCH_IMMEDIATELY"),
+    ("type=LIMIT_MAKER&price=50000&quantity=100", "INSUFFICIENT_BALANCES"),
+    ("type=STOP_LOSS&stopPrice=50000&quantity=0.1", "STOP_PRICE_WOULD_TRIGGER_IMMEDIATELY"),
+    ("type=LIMIT_MAKER&pegPriceType=PRIMARY_PEG&quantity=0.1", "OTHER"),
+  ])
+  func `a cancel-replace reports its rejected new order from version 7`(
+    order: String, reason: String
+  ) throws {
+    for version: UInt32 in [6, 7] {
+      let venue = try Venue()
+      try venue.administer(.setBehaviour(SetBehaviour(version: version)))
+      _ = venue.send("POST", "/api/v3/order", Self.place + "&side=SELL", key: Venue.bobKey)
+      _ = venue.send("POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=0.1")
+      _ = venue.send(
+        "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=LIMIT_MAKER&price=50000&quantity=1")
+      let skipped = venue.runs.count
+      let response = venue.send(
+        "POST", "/api/v3/order/cancelReplace",
+        "symbol=BTCUSDT&side=BUY&cancelReplaceMode=STOP_ON_FAILURE&cancelOrderId=3"
+          + "&cancelNewClientOrderId=gone&newClientOrderId=next&" + order)
+      #expect(response.status == 409, "\(response.text)")
+      let reports = try Self.heard(venue, 1001, skipped: skipped).filter { $0["x"] != nil }
+      let rejected = version < 7 ? [] : ["REJECTED REJECTED \(reason) next -1 false"]
+      #expect(
+        Self.fields(reports, "x", "X", "r", "c", "i", "w")
+          == ["CANCELED CANCELED NONE gone 3 false"] + rejected)
+    }
+  }
+
+  @Test(arguments: [
+    ("EXPIRE_TAKER", "3", ["3.00000000 1.00000000 60000.00000000"]),
+    ("EXPIRE_MAKER", "0.5", ["1.00000000 0.50000000 30000.00000000"]),
+    (
+      "EXPIRE_BOTH", "3",
+      ["3.00000000 1.00000000 60000.00000000", "1.00000000 1.00000000 60000.00000000"]
+    ),
+  ])
+  func `pl and pY describe the prevented trade, B the expired quantity`(
+    mode: String, quantity: String, expected: [String]
+  ) throws {
+    let venue = try Venue()
+    _ = venue.send("POST", "/api/v3/order", Self.place + "&side=SELL")
+    let response = venue.send(
+      "POST", "/api/v3/order",
+      "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=\(quantity)&selfTradePreventionMode=\(mode)")
+    #expect(response.status == 200, "\(response.text)")
+    let reports = try Self.heard(venue, 1001, skipped: 0)
+      .filter { $0["x"]?.text == "TRADE_PREVENTION" }
+    #expect(Self.fields(reports, "B", "pl", "pY") == expected)
+  }
+
   @Test func `deposits tell their change, and lists their state before their orders`() throws {
     let venue = try Venue()
     let start = try Self.heard(venue, 1001, skipped: 0)

@@ -88,6 +88,16 @@ struct Ledger: ~Copyable {
     change(account, asset, free: amount, locked: -amount)
   }
 
+  /// Moves `amount` from locked to free without an event or a row, for a check of funds. The caller must
+  /// move it back with the negated amount before anything else changes.
+  mutating func assumeReleased(_ account: Int32, _ asset: AssetID, amount: Int64) {
+    guard amount != 0 else { return }
+    let index = balances.find(blocks[account], Int32(truncatingIfNeeded: asset.value))
+    precondition(index >= 0, "a hold without a balance")
+    balances[index].free += amount
+    balances[index].locked -= amount
+  }
+
   /// One leg of a trade: the payer gives `amount`, out of `fromLocked` that is unlocked for it
   /// (what is unlocked and not needed becomes free) or, if nothing is unlocked, out of its free
   /// money; the payee gets it less the fee.

@@ -145,7 +145,7 @@ extension OrderView {
   mutating func fill(_ quantity: Int64, _ quote: Int64, isDone: Bool, _ stamp: Int64) {
     executed += quantity
     executedQuote += quote
-    if quoteOrderQuantity > 0 { self.quantity = executed + extras.prevented }
+    if quoteOrderQuantity > 0 { self.quantity = max(self.quantity, executed + extras.prevented) }
     status = isDone ? .filled : .partiallyFilled
     updatedAt = stamp
   }

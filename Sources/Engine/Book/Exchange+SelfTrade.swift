@@ -79,7 +79,9 @@ extension Exchange {
     guard loss > 0 else { return }
     view.extras.preventedMatch = id
     view.extras.prevented += loss
-    if view.quoteOrderQuantity > 0 { view.quantity = view.executed + view.extras.prevented }
+    if view.quoteOrderQuantity > 0 {
+      view.quantity = max(view.quantity, view.executed + view.extras.prevented)
+    }
     if isEnded { view.status = .expiredInMatch }
     view.updatedAt = stamp
   }

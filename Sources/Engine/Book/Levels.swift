@@ -143,15 +143,28 @@ struct Levels: ~Copyable {
     precondition(
       level.count == 0 && level.quantity == 0 && level.hidden == 0, "removal of a level with orders"
     )
+    unlink(&ladder, level)
+    ladder.count -= 1
+    uproot(&ladder, node: level.leaf, digit: UInt32(truncatingIfNeeded: level.tick & 63))
+    records.release(slot)
+  }
+
+  /// Removes a level from the price order of its side. It stays in the trie and keeps its own links.
+  @inline(__always)
+  mutating func unlink(_ ladder: inout Ladder, _ level: Level) {
     if level.better >= 0 {
       records[level.better].worse = level.worse
     } else {
       ladder.best = level.worse
     }
     if level.worse >= 0 { records[level.worse].better = level.better }
-    ladder.count -= 1
-    uproot(&ladder, node: level.leaf, digit: UInt32(truncatingIfNeeded: level.tick & 63))
-    records.release(slot)
+  }
+
+  /// Reverses the latest `unlink`.
+  mutating func relink(_ ladder: inout Ladder, _ slot: Int32) {
+    let level = records[slot]
+    if level.better >= 0 { records[level.better].worse = slot } else { ladder.best = slot }
+    if level.worse >= 0 { records[level.worse].better = slot }
   }
 
   // The level next to `tick` on the better side, or -1 if `tick` would be the best.

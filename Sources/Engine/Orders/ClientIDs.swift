@@ -65,6 +65,9 @@ struct ClientIDs: ~Copyable {
 
   init(horizon: ClientIDHorizon) { self.horizon = horizon }
 
+  /// False if an id can be reused as soon as its order is closed.
+  var retainsIDs: Bool { horizon.duration > 0 && horizon.perAccountMax > 0 && horizon.totalMax > 0 }
+
   /// Kept entries.
   var count: Int { entries.used }
 
@@ -85,7 +88,7 @@ struct ClientIDs: ~Copyable {
   mutating func close(
     _ fingerprint: UInt64, account: Int32, at stamp: Int64, accounts: inout Slab<AccountState>
   ) {
-    guard horizon.duration > 0, horizon.perAccountMax > 0, horizon.totalMax > 0 else { return }
+    guard retainsIDs else { return }
     if let earlier = find(fingerprint, account) { evict(earlier, &accounts) }
     // Two for one: the table shrinks as fast as orders close, and no command pays for many.
     for _ in 0..<2 where oldest >= 0 && hasExpired(entries[oldest], at: stamp) {

@@ -3,11 +3,15 @@
 //
 // Not here: bytes (CommandCodec+Orders), what they do (Exchange+Replace, +Amend, +Lists, +Admin).
 
-/// Whether a new order is placed although the cancel before it failed (Binance's
-/// `cancelReplaceMode`).
+/// How a cancel-replace handles the failure of one half (Binance's `cancelReplaceMode`).
 public enum ReplaceMode: UInt8, Sendable, CaseIterable {
+  /// The new order is placed only if the cancel succeeds.
   case stopOnFailure = 1
+  /// The new order is placed even if the cancel fails.
   case allowFailure = 2
+  /// Both halves succeed, or the command is rejected and the old order is unchanged. Requires
+  /// `Behaviour.atomicReplace` and `ReplaceOverLimit.doNothing`.
+  case allOrNothing = 3
 }
 
 /// What becomes of a cancel-replace whose new order would exceed the order limits (Binance's

@@ -111,6 +111,8 @@ public enum Event: Hashable, Sendable {
   /// A parked order began to work, or a trailing one to follow the price.
   case orderTriggered(OrderView)
   case orderAmended(Amendment)
+  /// A cancel-replace cancelled its old order and rejected the new one, whose id is -1.
+  case orderRejected(OrderView, reason: Rejection)
   /// A list was placed, changed or ended; before the events of the orders that this concerns.
   case listChanged(OrderListView)
   /// One per changed price level and command, in update-id order, after the command's order and

@@ -16,6 +16,10 @@ extension EventCodec {
     case .orderAmended(let amendment):
       w.u8(Kind.amended.rawValue)
       ReplyCodec.encode(Amended(amendment: amendment, list: nil), stamp, into: &w)
+    case .orderRejected(let order, let reason):
+      w.u8(Kind.rejected.rawValue)
+      OrderViewCodec.encode(order, at: stamp, into: &w)
+      w.u16(reason.rawValue)
     case .listChanged(let list):
       w.u8(Kind.list.rawValue)
       OrderListCodec.encode(list, into: &w)
@@ -64,6 +68,9 @@ extension EventCodec {
     case .triggered: return .orderTriggered(try OrderViewCodec.decode(&r, at: stamp))
     case .prevented: return .matchPrevented(try match(&r, stamp))
     case .amended: return .orderAmended(try ReplyCodec.amended(&r, stamp).amendment)
+    case .rejected:
+      return .orderRejected(
+        try OrderViewCodec.decode(&r, at: stamp), reason: try ReplyCodec.rejection(&r))
     case .list: return .listChanged(try OrderListCodec.decode(&r))
     case .funds:
       return .fundsMoved(

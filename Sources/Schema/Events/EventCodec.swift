@@ -16,6 +16,7 @@ public enum EventCodec {
     case prevented = 4
     case triggered = 5
     case amended = 6
+    case rejected = 28
     case list = 7
     case balance = 8
     case funds = 9

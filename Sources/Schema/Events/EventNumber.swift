@@ -109,7 +109,8 @@ extension Event {
   @inline(__always)
   public func forEachAccount(_ body: (AccountID) -> Void) {
     switch self {
-    case .orderAccepted(let order), .orderClosed(let order, _), .orderTriggered(let order):
+    case .orderAccepted(let order), .orderClosed(let order, _), .orderTriggered(let order),
+      .orderRejected(let order, _):
       body(order.account)
     case .trade(let trade):
       body(trade.taker.account)

@@ -80,8 +80,12 @@ public enum Behaviour {
   /// withdrawals, and an approved withdrawal can be rejected.
   @inlinable public static var custodyChecks: UInt32 { 7 }
 
-  /// An order can be replaced atomically, and a cancel-replace reports a rejected new order.
+  /// A cancel-replace can be all-or-nothing, checks the new client order id before the cancel, and
+  /// reports a rejected new order.
   @inlinable public static var atomicReplace: UInt32 { 7 }
+
+  /// An order by quote quantity has its base quantity from the moment it is accepted.
+  @inlinable public static var plannedQuantity: UInt32 { 7 }
 
   /// A symbol can be listed halted, and its tick and step sizes can change until its first order.
   @inlinable public static var symbolCorrections: UInt32 { 7 }

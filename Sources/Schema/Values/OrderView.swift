@@ -2,8 +2,7 @@
 // references.
 //
 // It is what events, replies and history rows carry.
-// Invariant: 0 <= executed + prevented <= quantity (unless the order is by quote quantity, where
-// quantity grows with its fills).
+// Invariant: 0 <= executed + prevented <= quantity.
 // Not here: the order's place in the book (Book), and its text forms (Gateway).
 
 /// A snapshot of an order. Amounts are integers in units of the asset (10^-scale); times are
@@ -22,7 +21,8 @@ public struct OrderView: Hashable, Sendable {
   /// Limit price in quote units for one whole base unit; 0 for MARKET. For a pegged order: the
   /// price that it was given, or 0 until then.
   public var price: Int64
-  /// Ordered quantity in base units. For an order by quote quantity: what was executed.
+  /// Ordered quantity in base units. For an order by quote quantity: the quantity that the book offered
+  /// for it. Before `Behaviour.plannedQuantity` that starts at 0 and grows with each fill.
   public var quantity: Int64
   /// Ordered quantity in quote units, or 0.
   public var quoteOrderQuantity: Int64

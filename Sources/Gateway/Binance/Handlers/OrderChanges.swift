@@ -1,7 +1,7 @@
 // OrderChanges: cancel-replace, and lowering a quantity in place.
 //
 // A cancel-replace has two halves, and its status tells how many of them succeeded; a failed half is the error
-// that it would have been alone.
+// that it would have been alone. In the mode ALL_OR_NOTHING, which Binance does not have, a failure is a plain error.
 // Not here: what the halves do (Engine), parsing a new order (OrderParser).
 
 import Market
@@ -23,6 +23,11 @@ enum OrderChanges {
     let command = CancelReplace(
       cancel: cancel, order: order.command, mode: try mode(parameters),
       overLimit: try overLimit(parameters))
+    if command.mode == .allOrNothing {
+      guard command.overLimit == .doNothing else { throw .combination }
+      // Until the version is raised, the cluster may have nodes that cannot decode this mode.
+      guard catalog.behaviour >= Behaviour.atomicReplace else { throw .allOrNothingUnavailable }
+    }
     let answer = ReplaceAnswer(
       orders: OrderJSON(order.symbol, catalog, parameters.timeUnit), response: order.response,
       group: caller.account.tradeGroup, assets: CommissionAssets(catalog),
@@ -74,6 +79,7 @@ enum OrderChanges {
     case nil: throw .missing("cancelReplaceMode")
     case "STOP_ON_FAILURE": .stopOnFailure
     case "ALLOW_FAILURE": .allowFailure
+    case "ALL_OR_NOTHING": .allOrNothing
     default: throw .invalid("cancelReplaceMode")
     }
   }
@@ -85,6 +91,13 @@ enum OrderChanges {
     default: throw .invalid("orderRateLimitExceededMode")
     }
   }
+}
+
+extension APIError {
+  fileprivate static let allOrNothingUnavailable = APIError(
+    400, -1020,
+    "cancelReplaceMode ALL_OR_NOTHING requires behaviour version \(Behaviour.atomicReplace). "
+      + "Use STOP_ON_FAILURE until the exchange has been upgraded.")
 }
 
 /// The answer to a cancel-replace.

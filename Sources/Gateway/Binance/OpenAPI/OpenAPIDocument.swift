@@ -81,6 +81,12 @@ enum OpenAPIDocument {
 
   private static func description(of operation: Operation) -> String {
     if operation.endpoint.answer == nil { return "Known to clients of Binance, and not served." }
+    if operation.endpoint == .cancelReplace {
+      return
+        "Needs an API key that may trade, and a signature. With cancelReplaceMode ALL_OR_NOTHING, "
+        + "which Binance does not have, a rejected request leaves the old order unchanged. In the other "
+        + "modes, error -2021 can mean that the old order is cancelled and the new one rejected."
+    }
     return switch operation.security {
     case .none: "Open to everybody."
     case .key: "Needs an API key."

@@ -60,7 +60,7 @@ enum ParameterForms {
     "interestBNBBurn": .flag,
     "newOrderRespType": .choice(["ACK", "RESULT", "FULL"]),
     "selfTradePreventionMode": .choice(SelfTradePrevention.allCases.map(\.text)),
-    "cancelReplaceMode": .choice(["STOP_ON_FAILURE", "ALLOW_FAILURE"]),
+    "cancelReplaceMode": .choice(["STOP_ON_FAILURE", "ALLOW_FAILURE", "ALL_OR_NOTHING"]),
     "cancelRestrictions": .choice(["ONLY_NEW", "ONLY_PARTIALLY_FILLED"]),
     "orderRateLimitExceededMode": .choice(["DO_NOTHING", "CANCEL_ONLY"]),
   ]

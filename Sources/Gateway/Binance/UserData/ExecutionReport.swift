@@ -12,6 +12,7 @@ struct ExecutionReport {
     case new
     case canceled(by: ShortText)
     case replaced(Amendment)
+    case rejected(Rejection)
     case trade(Trade, isMaker: Bool)
     case expired
     case prevented(PreventedMatch, isMaker: Bool)
@@ -21,6 +22,7 @@ struct ExecutionReport {
       case .new: "NEW"
       case .canceled: "CANCELED"
       case .replaced: "REPLACED"
+      case .rejected: "REJECTED"
       case .trade: "TRADE"
       case .expired: "EXPIRED"
       case .prevented: "TRADE_PREVENTION"
@@ -59,7 +61,7 @@ struct ExecutionReport {
     json.field("C", original)
     json.field("x", kind.text)
     json.field("X", order.status.text)
-    json.field("r", "NONE")
+    json.field("r", rejectReason)
     json.field("i", order.id.value)
     execution(base, quote, catalog, unit, into: &json)
     prevention(symbol, base, quote, into: &json)
@@ -95,6 +97,17 @@ struct ExecutionReport {
     case .canceled: order.clientOrderID
     case .replaced(let amendment): amendment.originalClientOrderID
     default: .empty
+    }
+  }
+
+  /// Binance names three reasons for a single order. The response to the request has the exact error.
+  private var rejectReason: String {
+    switch kind {
+    case .rejected(.insufficientBalance): "INSUFFICIENT_BALANCES"
+    case .rejected(.wouldTriggerImmediately): "STOP_PRICE_WOULD_TRIGGER_IMMEDIATELY"
+    case .rejected(.wouldTakeImmediately): "WOULD_MATCH_IMMEDIATELY"
+    case .rejected: "OTHER"
+    default: "NONE"
     }
   }
 
@@ -153,9 +166,10 @@ struct ExecutionReport {
     if match.group != .none { json.field("u", match.group.value) }
     json.field("U", isMaker ? match.taker.id.value : match.maker.id.value)
     json.field("Cs", symbol.name)
-    json.field("pl", decimal: lost, scale: base)
+    let traded = match.tradableQuantity
+    json.field("pl", decimal: traded, scale: base)
     json.field("pL", decimal: match.price, scale: quote)
-    let worth = Amounts.scaled(match.price, times: lost, over: Amounts.unit(scale: UInt8(base)))
+    let worth = Amounts.scaled(match.price, times: traded, over: Amounts.unit(scale: UInt8(base)))
     json.field("pY", decimal: worth ?? 0, scale: quote)
   }
 
@@ -171,5 +185,18 @@ struct ExecutionReport {
       if order.price > 0 { json.field("gp", decimal: order.price, scale: quote) }
     }
     if order.expiryReason != .none { json.field("eR", order.expiryReason.text) }
+  }
+}
+
+extension PreventedMatch {
+  /// The quantity that would have traded without self-trade prevention.
+  ///
+  /// The event does not record how much of an iceberg's slice was left, so a maker counts with a full slice.
+  fileprivate var tradableQuantity: Int64 {
+    if mode == .decrement || mode == .transfer { return makerQuantity }
+    let makerLeft = maker.quantity - maker.executed - maker.extras.prevented + makerQuantity
+    let takerLeft = taker.quantity - taker.executed - taker.extras.prevented + takerQuantity
+    // 0 means no bound: no iceberg, or a quote order from before `Behaviour.plannedQuantity`.
+    return [takerLeft, maker.extras.terms.icebergQuantity].filter { $0 > 0 }.reduce(makerLeft, min)
   }
 }

@@ -86,6 +86,8 @@ public struct UserDataRenderer {
       report(ExecutionReport(order, cancelID.isEmpty ? .expired : .canceled(by: cancelID)), number)
     case .orderAmended(let amendment):
       report(ExecutionReport(amendment.order, .replaced(amendment)), number)
+    case .orderRejected(let order, let reason):
+      report(ExecutionReport(order, .rejected(reason)), number)
     case .trade(let trade):
       report(ExecutionReport(trade.taker, .trade(trade, isMaker: false)), number)
       report(ExecutionReport(trade.maker, .trade(trade, isMaker: true)), number.next)

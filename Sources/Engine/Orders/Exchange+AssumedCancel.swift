@@ -1,0 +1,105 @@
+// Hides open orders from the admission checks, so that an all-or-nothing replace can check its new
+// order against the state that the cancel would leave.
+//
+// A hidden order keeps its slot and its own links, and no row, level or balance is marked as changed.
+// Restoring the orders in reverse therefore gives back exactly the previous state.
+// Invariant: only read-only checks run between `hide` and `restore`.
+
+import Schema
+
+extension Exchange {
+  /// Returns the orders that cancelling `slot` closes: the order, or all open legs of its list.
+  func ordersClosed(byCancelling slot: Int32) -> [Int32] {
+    guard let list = conditional(slot)?.list, list >= 0 else { return [slot] }
+    return (0..<3).map { lists[list].slots[$0] }.filter { $0 >= 0 }
+  }
+
+  /// Removes the result of `ordersClosed(byCancelling:)` from the book, the account's counts and its holds.
+  mutating func hide(_ slots: [Int32]) {
+    for slot in slots {
+      let record = book.orders[slot]
+      if phase(slot) == .working {
+        book.hide(slot, left: left(slot), &symbols.states[record.symbol])
+      }
+      removeFromSheet(record)
+      if book.orders.hasTerms(slot) { count(conditional: slot, by: -1) }
+    }
+    assumeHoldsReleased(slots, sign: 1)
+  }
+
+  /// Reverses `hide`.
+  mutating func restore(_ slots: [Int32]) {
+    assumeHoldsReleased(slots, sign: -1)
+    for slot in slots.reversed() {
+      let symbol = book.orders[slot].symbol
+      if book.orders.hasTerms(slot) { count(conditional: slot, by: 1) }
+      restoreToSheet(slot)
+      if phase(slot) == .working { book.restore(slot, left: left(slot), &symbols.states[symbol]) }
+    }
+  }
+
+  private mutating func assumeHoldsReleased(_ slots: [Int32], sign: Int64) {
+    let first = book.orders[slots[0]]
+    for slot in slots {
+      let asset = heldAsset(book.orders[slot].side, first.symbol)
+      ledger.assumeReleased(first.account, asset, amount: sign * held(slot))
+    }
+    guard let list = conditional(slots[0])?.list, list >= 0 else { return }
+    ledger.assumeReleased(
+      first.account, symbols.states[first.symbol].base, amount: sign * lists[list].proceeds)
+    if lists[list].isPair {
+      ledger.assumeReleased(
+        first.account, heldAsset(first.side, first.symbol), amount: sign * pairHold(list))
+    }
+  }
+
+  private mutating func restoreToSheet(_ slot: Int32) {
+    let record = book.orders[slot]
+    let sheet = accounts.openSheet(record.account, record.symbol)
+    if record.sheetOlder >= 0 {
+      book.orders[record.sheetOlder].sheetNewer = slot
+    } else {
+      accounts.sheets[sheet].head = slot
+    }
+    if record.sheetNewer >= 0 {
+      book.orders[record.sheetNewer].sheetOlder = slot
+    } else {
+      accounts.sheets[sheet].tail = slot
+    }
+    accounts.sheets[sheet].count += 1
+    accounts.states[record.account].openOrders += 1
+  }
+}
+
+extension Book {
+  /// `left` includes the hidden quantity of an iceberg.
+  fileprivate mutating func hide(_ slot: Int32, left: Int64, _ state: inout SymbolState) {
+    let record = orders[slot]
+    unlink(record)
+    levels[record.level].quantity -= record.remaining
+    levels[record.level].hidden -= left - record.remaining
+    let level = levels[record.level]
+    guard level.count == 0 else { return }
+    if record.side == .buy {
+      levels.unlink(&state.bids, level)
+    } else {
+      levels.unlink(&state.asks, level)
+    }
+  }
+
+  fileprivate mutating func restore(_ slot: Int32, left: Int64, _ state: inout SymbolState) {
+    let record = orders[slot]
+    let level = record.level
+    if record.older >= 0 { orders[record.older].newer = slot } else { levels[level].head = slot }
+    if record.newer >= 0 { orders[record.newer].older = slot } else { levels[level].tail = slot }
+    levels[level].quantity += record.remaining
+    levels[level].hidden += left - record.remaining
+    levels[level].count += 1
+    guard levels[level].count == 1 else { return }
+    if record.side == .buy {
+      levels.relink(&state.bids, level)
+    } else {
+      levels.relink(&state.asks, level)
+    }
+  }
+}
