@@ -55,6 +55,9 @@ static const unsigned char js_market_account_js[] = {
 static const unsigned char js_market_alerts_js[] = {
 #embed "site/js/market/alerts.js"
 };
+static const unsigned char js_market_amend_js[] = {
+#embed "site/js/market/amend.js"
+};
 static const unsigned char js_market_book_js[] = {
 #embed "site/js/market/book.js"
 };
@@ -193,6 +196,9 @@ static const unsigned char js_pages_withdraw_js[] = {
 static const unsigned char js_text_account_js[] = {
 #embed "site/js/text/account.js"
 };
+static const unsigned char js_text_change_js[] = {
+#embed "site/js/text/change.js"
+};
 static const unsigned char js_text_en_js[] = {
 #embed "site/js/text/en.js"
 };
@@ -262,6 +268,9 @@ static const unsigned char js_views_signin_js[] = {
 static const unsigned char js_views_slider_js[] = {
 #embed "site/js/views/slider.js"
 };
+static const unsigned char js_views_submit_js[] = {
+#embed "site/js/views/submit.js"
+};
 static const unsigned char js_views_tape_js[] = {
 #embed "site/js/views/tape.js"
 };
@@ -290,6 +299,7 @@ static const cweb_file files[] = {
   {"js/main.js", js_main_js, sizeof js_main_js},
   {"js/market/account.js", js_market_account_js, sizeof js_market_account_js},
   {"js/market/alerts.js", js_market_alerts_js, sizeof js_market_alerts_js},
+  {"js/market/amend.js", js_market_amend_js, sizeof js_market_amend_js},
   {"js/market/book.js", js_market_book_js, sizeof js_market_book_js},
   {"js/market/candles.js", js_market_candles_js, sizeof js_market_candles_js},
   {"js/market/draft.js", js_market_draft_js, sizeof js_market_draft_js},
@@ -336,6 +346,7 @@ static const cweb_file files[] = {
   {"js/pages/wallet.js", js_pages_wallet_js, sizeof js_pages_wallet_js},
   {"js/pages/withdraw.js", js_pages_withdraw_js, sizeof js_pages_withdraw_js},
   {"js/text/account.js", js_text_account_js, sizeof js_text_account_js},
+  {"js/text/change.js", js_text_change_js, sizeof js_text_change_js},
   {"js/text/en.js", js_text_en_js, sizeof js_text_en_js},
   {"js/text/operator.js", js_text_operator_js, sizeof js_text_operator_js},
   {"js/text/trail.js", js_text_trail_js, sizeof js_text_trail_js},
@@ -359,6 +370,7 @@ static const cweb_file files[] = {
   {"js/views/orders.js", js_views_orders_js, sizeof js_views_orders_js},
   {"js/views/signin.js", js_views_signin_js, sizeof js_views_signin_js},
   {"js/views/slider.js", js_views_slider_js, sizeof js_views_slider_js},
+  {"js/views/submit.js", js_views_submit_js, sizeof js_views_submit_js},
   {"js/views/tape.js", js_views_tape_js, sizeof js_views_tape_js},
   {"js/views/ticket.js", js_views_ticket_js, sizeof js_views_ticket_js},
   {"operator.html", operator_html, sizeof operator_html},

@@ -1,8 +1,8 @@
 """Somebody trades: what they do shows in the table, the book, the chart and the balances, and agrees with the API."""
 
-from castle import until
+from castle import Cluster, until
 from desk import MODULES, PAINTED, Desk, Venue
-from playwright.sync_api import expect
+from playwright.sync_api import BrowserContext, expect
 
 
 def test_an_order_is_seen_filled_bit_by_bit_and_cancelled(desk: Desk, venue: Venue) -> None:
@@ -79,6 +79,95 @@ def test_an_order_is_changed_in_its_place_or_anew(desk: Desk, venue: Venue) -> N
         until(30, desk.rows, lambda shown=shown: any(shown in row for row in desk.rows()))
         order = customer.get("/api/v3/openOrders")[0]
         assert (order["orderId"] == first) == (price == "50000"), "only a smaller amount keeps the place"
+
+
+def change(desk: Desk, price: str, amount: str) -> None:
+    desk.page.get_by_role("button", name="Change", exact=True).click()
+    desk.page.locator("dialog").get_by_label("Price").fill(price)
+    desk.page.locator("dialog").get_by_label("Amount").fill(amount)
+    desk.page.locator("dialog").get_by_role("button", name="Change").click()
+
+
+def test_a_rejected_change_keeps_the_order_or_says_that_it_is_gone(desk: Desk, venue: Venue) -> None:
+    customer = venue.customer()
+    desk.log_in(customer)
+    note = desk.page.locator(".note")
+    stop = customer.order("BTCUSDT", "SELL", "STOP_LOSS_LIMIT", timeInForce="GTC", price="50000", stopPrice="50010",
+                          quantity="6")
+    change(desk, "50000", "11")
+    expect(note).to_have_text("Not changedYour balance is too small.×")
+    assert [order["orderId"] for order in customer.get("/api/v3/openOrders")] == [stop["orderId"]]
+    change(desk, "50000", "10")
+    expect(note).to_have_text("Order changedSell 10 BTC/USDT at 50,000.00×")
+    until(30, desk.rows, lambda: "10.00000" in desk.rows()[0])
+
+    # The order ends while the dialog is open.
+    desk.page.get_by_role("button", name="Change", exact=True).click()
+    customer.send("DELETE", "/api/v3/openOrders", {"symbol": "BTCUSDT"})
+    desk.page.locator("dialog").get_by_label("Price").fill("50001")
+    desk.answer()
+    expect(note).to_contain_text("Order no longer open")
+
+
+def test_below_version_7_a_change_asks_first_and_reports_a_lost_order(context: BrowserContext) -> None:
+    cluster = Cluster(1)
+    with cluster.environment(lambda _: {"EXNODE_DRILL_NEWEST_LEVEL": "6"}), cluster:
+        venue = Venue(cluster, cluster.client_ports[0])
+        customer = venue.customer()
+        desk = Desk(context.new_page(), venue.url).open().log_in(customer)
+        customer.order("BTCUSDT", "SELL", price="70000", quantity="6")
+        change(desk, "70000", "11")
+        expect(desk.page.locator("dialog")).to_contain_text("yours stays cancelled")
+        desk.answer(".quiet")
+        assert len(customer.get("/api/v3/openOrders")) == 1
+        change(desk, "70000", "11")
+        desk.page.get_by_role("button", name="Cancel and replace").click()
+        desk.told("Order cancelled, not replacedThe new order was rejected. Your balance is too small.")
+        assert len(desk.notes()) == 1 and not customer.get("/api/v3/openOrders") and not desk.complaints
+
+
+def test_a_double_click_places_one_order_and_its_confirmation_replaces_an_error(desk: Desk, venue: Venue) -> None:
+    customer = venue.customer()
+    desk.log_in(customer)
+    desk.page.get_by_label("Post only").check()
+    desk.place("BUY", "60015", "0.1")
+    desk.told("Not placed")
+    desk.field("Price", "50000")
+    desk.page.locator(".ticket-go").dblclick()
+    desk.told("Order placedBuy 0.1 BTC/USDT at 50,000.00")
+    assert desk.page.locator(".note.bad").count() == 0
+    desk.place("BUY", "50001", "0.1")
+    desk.told("at 50,001.00")
+    assert [order["price"] for order in customer.orders("BTCUSDT")] == ["50000.00000000", "50001.00000000"]
+    # The same order can be placed again on purpose.
+    until(30, desk.rows, lambda: desk.page.locator(".ticket-go").click() or len(desk.rows()) > 2)
+    customer.send("DELETE", "/api/v3/openOrders", {"symbol": "BTCUSDT"})
+
+
+def test_an_open_page_shows_a_halt_and_its_end(desk: Desk, venue: Venue) -> None:
+    desk.log_in(venue.customer())
+    button = desk.page.locator(".ticket-go")
+    venue.change("symbols/BTCUSDT/status", {"status": "HALT"})
+    try:
+        expect(desk.page.locator(".header-link")).to_have_text("Halted")
+        expect(button).to_have_text("Trading halted")
+        assert button.is_disabled() and "buying" not in button.get_attribute("class")
+    finally:
+        venue.change("symbols/BTCUSDT/status", {"status": "TRADING"})
+    expect(button).to_have_text("Buy BTC")
+    desk.live()
+
+
+def test_the_estimate_of_a_market_buy_by_total_is_what_arrives(desk: Desk, venue: Venue) -> None:
+    customer = venue.customer()
+    desk.log_in(customer)
+    desk.page.get_by_role("tab", name="Market", exact=True).click()
+    desk.field("Total", "10")
+    expect(desk.page.locator(".ticket-form .facts")).to_contain_text("You receive0.00015984 BTC")
+    desk.page.locator(".ticket-go").click()
+    desk.answer(".buying")
+    desk.told("Filled")
+    assert customer.balances()["BTC"][0] == "10.00015984"
 
 
 # The height at which the chart offers to take an order's line.

@@ -98,4 +98,7 @@ test('an order at market meets the best first', () => {
   assert.deepEqual(book.meet('BUY', { amount: 9n }, 1n), { amount: 3n, total: 307n, worst: 103n, isWhole: false });
   assert.deepEqual(book.meet('BUY', { total: 204n }, 1n), { amount: 2n, total: 204n, worst: 103n, isWhole: true });
   assert.deepEqual(book.meet('SELL', { amount: 5n }, 1n), { amount: 5n, total: 500n, worst: 100n, isWhole: true });
+  const inSteps = (step) => book.meet('BUY', { total: 307n, step }, 1n);
+  assert.deepEqual(inSteps(2n), { amount: 2n, total: 204n, worst: 103n, isWhole: true });
+  assert.equal(inSteps(5n).amount, 0n);
 });

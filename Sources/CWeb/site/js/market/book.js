@@ -138,11 +138,12 @@ export class Book {
   /**
    * What an order at market would meet.
    * @param {'BUY' | 'SELL'} side
-   * @param {{ amount?: bigint, total?: bigint }} order in the one or the other asset
+   * @param {{ amount?: bigint, total?: bigint, step?: bigint }} order in the one or the other asset; an order by total
+   *   trades a multiple of `step`
    * @param {bigint} one how many units are a whole
    * @returns {{ amount: bigint, total: bigint, worst: bigint, isWhole: boolean }}
    */
-  meet(side, { amount, total }, one) {
+  meet(side, { amount, total, step = 1n }, one) {
     const { prices, amounts } = side === 'BUY' ? this.asks : this.bids;
     const found = { amount: 0n, total: 0n, worst: 0n, isWhole: false };
     for (let i = 0; i < prices.length && !found.isWhole; i += 1) {
@@ -153,6 +154,7 @@ export class Book {
       found.total += (taken * prices[i]) / one;
       found.worst = prices[i];
     }
-    return found;
+    const excess = amount === undefined ? found.amount % step : 0n;
+    return excess ? { ...this.meet(side, { amount: found.amount - excess }, one), isWhole: found.isWhole } : found;
   }
 }

@@ -147,6 +147,12 @@ export function faultsOf(draft, market, free, last) {
 }
 
 /**
+ * Returns the size of a market order in the form that `Book.meet` takes.
+ * @param {Partial<Draft>} draft @param {Market} market
+ */
+export const sizeOf = ({ amount = 0n, total }, market) => (total ? { total, step: market.marketStep } : { amount });
+
+/**
  * The largest amount that a balance pays for.
  * @param {Market} market @param {bigint} free in the quote asset @param {bigint} price
  */

@@ -11,6 +11,7 @@ import { keepSocket, socketURL } from '../net/socket.js';
 import { candleOf, carry, put, toldCandle } from './candles.js';
 import { marketOf } from './rules.js';
 import { choose, store } from './state.js';
+import { followMarkets } from './venue.js';
 
 const { state, mark, markStreamed } = store;
 
@@ -58,7 +59,7 @@ export async function start() {
   const wanted = state.markets.get(state.choices.symbol) ?? state.markets.values().next().value;
   if (wanted) await show(wanted.symbol);
   await fetchTickers();
-  setInterval(() => void refreshMarkets(), 60_000);
+  followMarkets();
   setInterval(() => void setClock().catch(() => {}), 600_000);
 }
 
@@ -282,16 +283,4 @@ function takeTickers(events) {
     });
   }
   markStreamed('tickers');
-}
-
-/** Markets open, halt and change their rules while a page is open. */
-async function refreshMarkets() {
-  const { body } = await read('/api/v3/exchangeInfo?showPermissionSets=false').catch(() => ({ body: undefined }));
-  if (!body) return;
-  for (const one of body.symbols) {
-    const market = state.markets.get(one.symbol);
-    if (market) Object.assign(market, marketOf(one));
-    else state.markets.set(one.symbol, marketOf(one));
-  }
-  mark('markets', 'market');
 }

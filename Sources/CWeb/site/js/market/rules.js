@@ -12,6 +12,7 @@ import { decimalsOf, floor, times, units } from '../core/decimal.js';
  * @property {boolean} isOpen
  * @property {bigint} tick
  * @property {bigint} step
+ * @property {bigint} marketStep the amount step of market orders
  * @property {bigint} least the smallest amount
  * @property {bigint} most
  * @property {bigint} worth the smallest total
@@ -39,6 +40,7 @@ export function marketOf(one) {
     isOpen: one.status === 'TRADING',
     tick,
     step,
+    marketStep: units(filters.MARKET_LOT_SIZE?.stepSize ?? '0') || step,
     least: units(filters.LOT_SIZE.minQty),
     most: units(filters.LOT_SIZE.maxQty),
     worth: units(filters.NOTIONAL?.minNotional ?? filters.MIN_NOTIONAL?.minNotional ?? '0'),

@@ -1,9 +1,9 @@
-// trade: places, changes and cancels orders, and finds out what became of each.
+// trade: places and cancels orders, and finds out what became of each.
 //
 // An order has its id before it is sent, and keeps it: whatever dies on the way, it is placed once or not at all. What
 // is not known yet is also noted in the tab, without anything secret, so that a page that was loaded anew goes on to
 // ask.
-// Not here: the request (market/draft), repeating it (net/outcome), texts (views/).
+// Not here: the request (market/draft), changes (market/amend), repeating it (net/outcome), texts (views/).
 
 import { plain, units } from '../core/decimal.js';
 import { Refused, Unanswered, settle } from '../net/outcome.js';
@@ -21,7 +21,8 @@ const MEMORY = 'castle.sent';
  *   { result: 'unknown', id: string }} Outcome
  */
 
-function newID() {
+/** Returns a new client order id. */
+export function newID() {
   const bytes = crypto.getRandomValues(new Uint8Array(10));
   return `web-${[...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('')}`;
 }
@@ -162,7 +163,7 @@ export const dismiss = (id) => forget(id);
 // MARK: Open orders
 
 /** @param {string} method @param {string} path @param {Record<string, string>} params */
-async function change(method, path, params) {
+export async function change(method, path, params) {
   if (!state.session) throw new Error('nobody has logged in');
   return send(await state.session.prepare(method, path, params));
 }
@@ -189,33 +190,3 @@ export const cancelAll = (symbol) => change('DELETE', '/api/v3/openOrders', { sy
  * @param {Order} order
  */
 export const canChange = (order) => order.price > 0n && order.list < 0 && !!state.markets.get(order.symbol)?.canReplace;
-
-/**
- * Changes an order. With a smaller amount alone it keeps its place in the queue; else another takes its place, if it
- * can be cancelled.
- * @param {Order} order @param {bigint} price @param {bigint} amount
- */
-export function amend(order, price, amount) {
-  const own = { symbol: order.symbol, newClientOrderId: newID() };
-  if (price === order.price && amount < order.amount) {
-    return change('PUT', '/api/v3/order/amend/keepPriority', {
-      ...own,
-      orderId: String(order.id),
-      newQty: plain(amount),
-    });
-  }
-  /** @type {Record<string, string>} */
-  const params = {
-    ...own,
-    side: order.side,
-    type: order.type,
-    quantity: plain(amount - order.filled),
-    price: plain(price),
-    cancelReplaceMode: 'STOP_ON_FAILURE',
-    cancelOrderId: String(order.id),
-  };
-  if (order.type !== 'LIMIT_MAKER') params.timeInForce = order.force;
-  if (order.stop > 0n) params.stopPrice = plain(order.stop);
-  if (order.shown > 0n) params.icebergQty = plain(order.shown);
-  return change('POST', '/api/v3/order/cancelReplace', params);
-}

@@ -1,11 +1,16 @@
-// venue: what the exchange offers to who has no login, and what its operators announce.
-// Not here: its markets (market/feed).
+// venue: polls what no stream reports: sign-up options, announcements, and the status and rules of markets.
+// Not here: market data (market/feed).
 
-import { now, read } from '../net/cluster.js';
+import { Refused, now, read } from '../net/cluster.js';
+import { marketOf } from './rules.js';
 import { store } from './state.js';
 
 const { state, mark } = store;
 const PAUSE = 60_000;
+/** Milliseconds between two checks of the shown market's status. */
+const STATUS_INTERVAL = 3000;
+/** The error code for a symbol that does not have the requested status. */
+const STATUS_MISMATCH = -1220;
 
 /** Asks now, and each minute. */
 export async function followVenue() {
@@ -16,4 +21,34 @@ export async function followVenue() {
     mark('venue');
   }
   setTimeout(followVenue, PAUSE);
+}
+
+/** Keeps the status and rules of the markets current. */
+export function followMarkets() {
+  setInterval(() => void refreshMarkets(), PAUSE);
+  setTimeout(pollStatus, STATUS_INTERVAL);
+}
+
+/** Detects that the shown market halted or resumed. It asks for a ticker, which weighs a tenth of exchangeInfo. */
+async function pollStatus() {
+  const { market } = state;
+  if (market && !document.hidden && state.link === 'live') {
+    const isOpen = await read(`/api/v3/ticker/price?symbol=${market.symbol}&symbolStatus=TRADING`).then(
+      () => true,
+      (error) => (error instanceof Refused && error.code === STATUS_MISMATCH ? false : market.isOpen),
+    );
+    if (isOpen !== market.isOpen) await refreshMarkets();
+  }
+  setTimeout(pollStatus, STATUS_INTERVAL);
+}
+
+async function refreshMarkets() {
+  const { body } = await read('/api/v3/exchangeInfo?showPermissionSets=false').catch(() => ({ body: undefined }));
+  if (!body) return;
+  for (const one of body.symbols) {
+    const market = state.markets.get(one.symbol);
+    if (market) Object.assign(market, marketOf(one));
+    else state.markets.set(one.symbol, marketOf(one));
+  }
+  mark('markets', 'market');
 }

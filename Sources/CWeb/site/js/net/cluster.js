@@ -22,6 +22,8 @@ export class Refused extends Error {
     this.status = answer.status;
     /** @type {number | string} Binance's number, or Castle's word */
     this.code = answer.body?.code ?? 0;
+    /** @type {any} the result of each half of a cancel-replace */
+    this.data = answer.body?.data;
     this.retryAfter = Number(answer.headers.get('Retry-After') ?? 0);
   }
 }

@@ -167,6 +167,7 @@ export const words = {
     receive: 'You receive',
     logIn: 'Log in to trade',
     waiting: 'Waiting for prices',
+    halted: 'Trading halted',
     go: {
       /** @param {string} asset */ BUY: (asset) => `Buy ${asset}`,
       /** @param {string} asset */ SELL: (asset) => `Sell ${asset}`,
@@ -268,19 +269,19 @@ export const words = {
   /** @param {number} count @param {string} market */
   cancelAllText: (count, market) =>
     `${count === 1 ? 'One open order' : `${count} open orders`} of ${market} will be cancelled.`,
-  /** @param {'BUY' | 'SELL'} side @param {string} market */
-  changeOrder: (side, market) => `Change: ${side === 'BUY' ? 'buy' : 'sell'} ${market}`,
-  keepsPlace: 'With a smaller amount alone it keeps its place in the queue.',
-  meetsOthers: 'At this price it trades at once.',
-  losesPlace: 'It is cancelled and placed anew, behind the others at its price.',
 
   filled: 'Filled',
   filledPart: (/** @type {string} */ part) => `Filled ${part}`,
   /** @param {'BUY' | 'SELL'} side @param {string} amount @param {string} market @param {string} price */
   fillText: (side, amount, market, price) =>
     `${side === 'BUY' ? 'Buy' : 'Sell'} ${amount} ${market} at ${price} on average`,
+  placed: 'Order placed',
+  /** @param {'BUY' | 'SELL'} side @param {string} amount @param {string} market @param {string} price may be empty */
+  orderText: (side, amount, market, price) =>
+    `${side === 'BUY' ? 'Buy' : 'Sell'} ${amount} ${market}${price ? ` at ${price}` : ''}`,
   notPlaced: 'Not placed',
   notChanged: 'Not changed',
+  notCancelled: 'Not cancelled',
   expired: 'Nobody offered that at this price.',
   refusal,
   unknown: {

@@ -3,6 +3,7 @@
 
 import { ONE, over, text, times } from '../core/decimal.js';
 import { el } from '../core/dom.js';
+import { sizeOf } from '../market/draft.js';
 import { choose, store } from '../market/state.js';
 import { usual } from '../market/worth.js';
 import { words } from '../text/en.js';
@@ -32,7 +33,7 @@ export function doubtsOf(draft, market, last) {
     if (isBuying ? off > FAR : off < -FAR) doubts.push(words.doubts.price(percent(off), isBuying));
   }
   if (draft.kind === 'market') {
-    const met = state.book.meet(draft.side, draft.total ? { total: draft.total } : { amount: draft.amount ?? 0n }, ONE);
+    const met = state.book.meet(draft.side, sizeOf(draft, market), ONE);
     const off = last > 0n && met.worst > 0n ? over(met.worst - last, last) : 0n;
     if (off > WORST || off < -WORST) doubts.push(words.doubts.worst(percent(off)));
     if (!met.isWhole) doubts.push(words.doubts.book);
@@ -47,8 +48,7 @@ export function doubtsOf(draft, market, last) {
 export function confirmOrder(draft, market, doubts) {
   const never = el('input', { type: 'checkbox' });
   const amount = draft.total ? `${text(draft.total)} ${market.quote}` : `${text(draft.amount)} ${market.base}`;
-  const size = draft.total ? { total: draft.total } : { amount: draft.amount };
-  const met = state.book.meet(draft.side, size, ONE);
+  const met = state.book.meet(draft.side, sizeOf(draft, market), ONE);
   const about = met.amount ? `${text(over(met.total, met.amount), market.priceDecimals)} ${market.quote}` : '';
   const price =
     draft.kind === 'market' ? words.atMarket(about) : `${text(draft.price, market.priceDecimals)} ${market.quote}`;
@@ -84,6 +84,8 @@ export function confirmOrder(draft, market, doubts) {
  */
 export function ask({ title, body, yes, tone = '' }) {
   return new Promise((resolve) => {
+    // The second click of the double click that opened the dialog must not answer it.
+    const agree = (/** @type {MouseEvent} */ event) => void (event.detail < 2 && dialog.close('yes'));
     const dialog = el(
       'dialog',
       {
@@ -100,7 +102,7 @@ export function ask({ title, body, yes, tone = '' }) {
         'div',
         { class: 'confirm-choice' },
         el('button', { class: 'button quiet', onclick: () => dialog.close('no') }, words.back),
-        el('button', { class: `button ${tone}`, autofocus: true, onclick: () => dialog.close('yes') }, yes),
+        el('button', { class: `button ${tone}`, autofocus: true, onclick: agree }, yes),
       ),
     );
     document.body.append(dialog);

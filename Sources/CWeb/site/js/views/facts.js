@@ -4,6 +4,7 @@
 
 import { ONE, over, plain, text, times } from '../core/decimal.js';
 import { el, say } from '../core/dom.js';
+import { sizeOf } from '../market/draft.js';
 import { store } from '../market/state.js';
 import { usual } from '../market/worth.js';
 import { words } from '../text/en.js';
@@ -44,8 +45,7 @@ export function estimate() {
      */
     update(draft, market, price) {
       const isBuying = draft.side === 'BUY';
-      const size = draft.total ? { total: draft.total } : { amount: draft.amount };
-      const met = draft.kind === 'market' ? state.book.meet(draft.side, size, ONE) : undefined;
+      const met = draft.kind === 'market' ? state.book.meet(draft.side, sizeOf(draft, market), ONE) : undefined;
       const { amount, total } = met ?? { amount: draft.amount, total: times(draft.amount, price) };
       const [asset, decimals, all] = isBuying ? [market.base, 8, amount] : [market.quote, market.quoteDecimals, total];
       const fee = times(all, state.fees.taker);

@@ -65,13 +65,14 @@ export function header({ pages, onaccount }) {
     account,
   );
 
-  store.on(['link', 'account'], () => {
+  store.on(['link', 'account', 'market'], () => {
     say(name, state.about.name);
     if (state.about.hasLogo && home.querySelector('svg')) {
       home.firstChild?.replaceWith(el('img', { src: LOGO, alt: '', height: 24 }));
     }
-    mood(dot, { 'header-live': state.link === 'live', 'header-gone': state.link === 'lost' });
-    say(link, words.link[state.link]);
+    const isHalted = state.link === 'live' && state.market?.isOpen === false;
+    mood(dot, { 'header-live': state.link === 'live' && !isHalted, 'header-gone': state.link === 'lost' });
+    say(link, isHalted ? words.halted : words.link[state.link]);
     say(account, state.session ? words.logOut : words.logIn);
   });
   store.on(['choices'], () => {

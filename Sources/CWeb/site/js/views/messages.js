@@ -13,17 +13,23 @@ import { alertPrice, marketName } from './lists.js';
 
 const { state, mark } = store;
 const LIFE = 6000;
+/** For an outcome that is not known. */
+export const WARNING = 60_000;
 /** For what somebody waited for, and may come back to. */
-const LONG = 3_600_000;
+export const LONG = 3_600_000;
+/** The subject of a note about the user's latest action. A success removes the previous error this way. */
+const RESULT = 'result';
 let count = 0;
 
 /** @typedef {import('../market/state.js').Note} Note */
+/** @typedef {import('../market/state.js').Market} Market */
+/** @typedef {import('../market/trade.js').Outcome} Outcome */
 
 /**
  * @param {Note['tone']} tone @param {string} title @param {string} [body] @param {number} [life] milliseconds
  * @param {string} [about] takes the place of an earlier note about the same
  */
-export function note(tone, title, body = '', life = LIFE, about = '') {
+export function note(tone, title, body = '', life = LIFE, about = tone === 'plain' ? '' : RESULT) {
   const one = { id: ++count, tone, title, text: body, about };
   state.notes = [...state.notes.filter((old) => !about || old.about !== about).slice(-2), one];
   mark('notes');
@@ -97,27 +103,43 @@ export function messages() {
  */
 export const later = (opening) => opening.catch(() => note('bad', words.nobody));
 
-/**
- * Says what became of an order, where its row does not.
- * @param {import('../market/draft.js').Draft} draft
- * @param {import('../market/state.js').Market} market
- * @param {import('../market/trade.js').Outcome} outcome
- */
-export function tellOutcome(draft, market, outcome) {
-  if (outcome.result === 'refused') return note('bad', words.notPlaced, words.refusal(outcome.error, market), 10_000);
-  if (outcome.result === 'unknown') return note('bad', words.unknown.title, words.unknown.text(outcome.id), 60_000);
-  const status = outcome.body?.status;
-  if (status === 'EXPIRED' && outcome.body.executedQty && !Number(outcome.body.executedQty)) {
-    note('bad', words.states.EXPIRED, words.expired);
-  }
+/** Removes the note about the previous action, after a success that the page shows in another way. */
+export function clearResult() {
+  for (const one of state.notes) if (one.about === RESULT) dismiss(one.id);
 }
 
 /**
- * Says why a change has no effect.
- * @param {import('../market/trade.js').Outcome} outcome @param {string} [done]
+ * Reports an order that the exchange accepted. Its fills have their own notes.
+ * @param {string} title @param {{ side: 'BUY' | 'SELL', amount: bigint, price: bigint, stop: bigint }} order
+ * @param {Market} market @param {any} response has no status for stop orders and lists
  */
-export function tellChange(outcome, done) {
-  if (outcome.result === 'refused') note('bad', words.notChanged, words.refusal(outcome.error));
-  else if (outcome.result === 'unknown') note('bad', words.unknown.title, words.unknown.change);
-  else if (done) note('plain', done);
+export function tellAccepted(title, order, market, response) {
+  const status = response?.status;
+  if (status?.startsWith('EXPIRED') && !Number(response.executedQty)) {
+    return note('bad', words.states[status], status === 'EXPIRED' ? words.expired : '');
+  }
+  if (status === 'FILLED' || status?.startsWith('EXPIRED')) return clearResult();
+  const price = order.price || order.stop;
+  const at = price ? text(price, market.priceDecimals) : '';
+  note('good', title, words.orderText(order.side, text(order.amount), marketName(market.symbol), at));
+}
+
+/**
+ * Reports the result of placing an order.
+ * @param {import('../market/draft.js').Draft} draft @param {Market} market @param {Outcome} outcome
+ */
+export function tellOutcome(draft, market, outcome) {
+  if (outcome.result === 'done') return tellAccepted(words.placed, draft, market, outcome.body);
+  if (outcome.result === 'refused') return note('bad', words.notPlaced, words.refusal(outcome.error, market), 10_000);
+  note('bad', words.unknown.title, words.unknown.text(outcome.id), WARNING, outcome.id);
+}
+
+/**
+ * Reports a cancel that failed. The table shows one that succeeded.
+ * @param {Outcome} outcome
+ */
+export function tellCancel(outcome) {
+  if (outcome.result === 'refused') note('bad', words.notCancelled, words.refusal(outcome.error));
+  else if (outcome.result === 'unknown') note('bad', words.unknown.title, words.unknown.change, WARNING, 'cancel');
+  else clearResult();
 }

@@ -14,7 +14,7 @@ import { canChange, cancel, cancelAll, dismiss } from '../market/trade.js';
 import { words } from '../text/en.js';
 import { ask } from './confirm.js';
 import { fillRow, marketName, pastRow, row, saySide, table, tables, totalText } from './lists.js';
-import { later, tellChange } from './messages.js';
+import { later, tellCancel } from './messages.js';
 
 const { state } = store;
 /** So many past ones stand beside the chart. */
@@ -54,9 +54,11 @@ function openRow(first) {
     'button',
     {
       class: 'link',
-      onclick: async () => {
+      onclick: async (/** @type {MouseEvent} */ event) => {
+        // The second click of a double click can land on the next row, which has moved up.
+        if (event.detail > 1) return;
         end.disabled = true;
-        tellChange(await cancel(order));
+        tellCancel(await cancel(order));
         end.disabled = false;
       },
     },
@@ -160,7 +162,7 @@ export function orders() {
     const count = [...state.orders.values()].filter((order) => order.symbol === symbol).length;
     const question = words.cancelAllText(count, marketName(symbol));
     if (await ask({ title: words.cancelAll, body: [el('p', {}, question)], yes: words.cancelAll, tone: 'selling' })) {
-      tellChange(await cancelAll(symbol));
+      tellCancel(await cancelAll(symbol));
     }
   }
 

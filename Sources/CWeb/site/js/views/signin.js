@@ -25,9 +25,9 @@ export function begin(session) {
   resume((sent, outcome) => {
     const market = state.markets.get(sent.symbol);
     const name = market ? `${market.base}/${market.quote}` : sent.symbol;
-    if (outcome.result === 'done') note('good', words.found.placed, name);
+    if (outcome.result === 'done') note('good', words.found.placed, name, undefined, sent.id);
     else if (outcome.result === 'refused') note('plain', words.found.never, name);
-    else note('bad', words.unknown.title, words.unknown.text(sent.id), 60_000);
+    else note('bad', words.unknown.title, words.unknown.text(sent.id), 60_000, sent.id);
   });
 }
 

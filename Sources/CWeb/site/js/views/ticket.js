@@ -4,16 +4,15 @@
 
 import { ONE, floor, over, text, times } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
-import { FIELDS, affordable, faultsOf, kindsOf } from '../market/draft.js';
-import { place } from '../market/trade.js';
+import { FIELDS, affordable, faultsOf, kindsOf, sizeOf } from '../market/draft.js';
 import { store } from '../market/state.js';
 import { usual } from '../market/worth.js';
 import { words } from '../text/en.js';
 import { confirmOrder, doubtsOf } from './confirm.js';
 import { estimate, freeText, marketFacts } from './facts.js';
 import { amountField, choiceField } from './field.js';
-import { tellOutcome } from './messages.js';
 import { slider } from './slider.js';
+import { submitButton } from './submit.js';
 
 const { state } = store;
 const NAMES = /** @type {const} */ (['stop', 'price', 'below', 'trail', 'amount', 'shown', 'total']);
@@ -86,7 +85,7 @@ export function ticket({ onlogin }) {
   );
   const outlook = estimate();
   const halted = el('p', { class: 'doubt', role: 'status', hidden: true }, words.marketHalted);
-  const button = el('button', { class: 'button ticket-go' });
+  const button = submitButton(draft, () => followsMarket);
   const form = el(
     'form',
     { class: 'ticket-form', novalidate: true, onsubmit: submit },
@@ -98,8 +97,10 @@ export function ticket({ onlogin }) {
     options,
     outlook.element,
     halted,
-    button,
+    button.element,
   );
+  // A held Enter key would place one order after another.
+  form.addEventListener('keydown', (event) => event.key === 'Enter' && event.repeat && event.preventDefault());
   const element = el('section', { class: 'ticket', 'aria-label': words.ticket.name }, form, marketFacts());
 
   // MARK: What people do
@@ -186,8 +187,9 @@ export function ticket({ onlogin }) {
     const total = fields.total.value();
     const at = price();
     if (basis === 'amount') fields.total.set(amount ? times(amount, at) : undefined, usual(market.quote));
-    else if (total) fields.amount.set(floor((total * ONE) / (at || 1n), market.step));
-    else fields.amount.set(undefined);
+    else if (!total) fields.amount.set(undefined);
+    else if (kind === 'market') fields.amount.set(state.book.meet(side, sizeOf({ total }, market), ONE).amount);
+    else fields.amount.set(floor((total * ONE) / (at || 1n), market.step));
     const free = balance();
     const spent = side === 'SELL' ? fields.amount.value() : fields.total.value();
     portion.set(free && spent ? Math.min(100, Number((over(spent, free) * 100n + ONE / 2n) / ONE)) : 0);
@@ -199,9 +201,9 @@ export function ticket({ onlogin }) {
     sides.forEach((one, i) => one.setAttribute('aria-pressed', String((i === 0) === (side === 'BUY'))));
     common.forEach((one, i) => one.setAttribute('aria-selected', String(kind === (i ? 'market' : 'limit'))));
     for (const name of NAMES) fields[name].element.hidden = !FIELDS[kind].includes(name);
-    mood(button, { buying: side === 'BUY', selling: side === 'SELL' });
+    button.paint();
     // The form has its shape before the markets are known.
-    if (!market) return say(button, words.ticket.logIn);
+    if (!market) return;
     const kinds = kindsOf(market);
     const others = kinds.filter((one) => one !== 'limit' && one !== 'market');
     if (more.childElementCount !== others.length + 1) {
@@ -222,11 +224,6 @@ export function ticket({ onlogin }) {
     /** @type {HTMLElement} */ (postOnly.parentElement).hidden = kind !== 'limit';
     force.select.hidden = postOnly.checked && kind === 'limit';
     outlook.update({ ...draft(), amount: fields.amount.value() ?? 0n }, market, price());
-    say(
-      button,
-      !state.session ? words.ticket.logIn : state.isOld ? words.ticket.waiting : words.ticket.go[side](market.base),
-    );
-    button.disabled = !!state.session && state.isOld;
   }
 
   // MARK: Placing
@@ -236,7 +233,7 @@ export function ticket({ onlogin }) {
     event.preventDefault();
     const { market } = state;
     if (!state.session) return onlogin();
-    if (!market || state.isOld) return;
+    if (!market?.isOpen || state.isOld || button.isRepeat(event)) return;
     const one = draft();
     const faults = faultsOf(one, market, balance(), last());
     const unread = NAMES.find((name) => FIELDS[kind].includes(name) && fields[name].value() === undefined);
@@ -250,16 +247,15 @@ export function ticket({ onlogin }) {
       return fields[FIELDS[kind].includes(first) ? first : 'amount'].input.focus();
     }
     const doubts = doubtsOf(one, market, last());
-    if (!market.isOpen) doubts.unshift(words.marketHalted);
     if ((doubts.length || (kind === 'market' && state.choices.confirm)) && !(await confirmOrder(one, market, doubts)))
       return;
-    tellOutcome(one, market, await place(one, market));
+    await button.send(one, market);
   }
 
   /** @type {unknown} */
   let present;
   store.on(['market'], () => {
-    if (present === state.market) return;
+    if (present === state.market) return paint();
     present = state.market;
     followsMarket = true;
     basis = 'amount';

@@ -1,0 +1,59 @@
+// submit: the button of the order form. It shows why no order can be placed, and sends a repeated submit only once.
+
+import { el, mood, say } from '../core/dom.js';
+import { store } from '../market/state.js';
+import { place } from '../market/trade.js';
+import { words } from '../text/en.js';
+import { tellOutcome } from './messages.js';
+
+const { state } = store;
+/** For so many milliseconds after its response, submitting the same order again counts as a double click. */
+const REPEAT_WINDOW = 700;
+
+/** @typedef {import('../market/draft.js').Draft} Draft */
+
+/** @param {() => Draft} draft returns the order in the form @param {() => boolean} followsMarket */
+export function submitButton(draft, followsMarket) {
+  const element = el('button', { class: 'button ticket-go' });
+  /** The latest order, and the time until which it is not submitted again. */
+  let latest = { input: '', until: 0 };
+
+  /** Identifies the order by what the user entered: derived values can change between two clicks. */
+  function input() {
+    const one = draft();
+    const entered = { ...one, amount: one.total ? 0n : one.amount, price: followsMarket() ? 0n : one.price };
+    return [state.market?.symbol, ...Object.values(entered)].join();
+  }
+
+  function paint() {
+    const { market, session, isOld } = state;
+    const { side } = draft();
+    const isHalted = market?.isOpen === false;
+    mood(element, { buying: !isHalted && side === 'BUY', selling: !isHalted && side === 'SELL', quiet: isHalted });
+    if (!session || !market) say(element, words.ticket.logIn);
+    else if (isOld) say(element, words.ticket.waiting);
+    else if (isHalted) say(element, words.ticket.halted);
+    else if (latest.until === Infinity && latest.input === input()) say(element, words.sent.sending);
+    else say(element, words.ticket.go[side](market.base));
+    element.disabled = !!session && (isOld || isHalted);
+  }
+
+  return {
+    element,
+    paint,
+    /** @param {Event} event a submit */
+    isRepeat: (event) => latest.input === input() && event.timeStamp < latest.until,
+    /** @param {Draft} order @param {import('../market/state.js').Market} market */
+    async send(order, market) {
+      const attempt = { input: input(), until: Infinity };
+      latest = attempt;
+      paint();
+      try {
+        tellOutcome(order, market, await place(order, market));
+      } finally {
+        attempt.until = performance.now() + REPEAT_WINDOW;
+        paint();
+      }
+    },
+  };
+}
