@@ -223,6 +223,19 @@ def test_verify_fails_on_a_corrupt_log_or_a_gap_and_the_next_backup_closes_the_g
     assert history.restore(place=copy)[1]["index"] == point["index"]
 
 
+def test_a_first_backup_archives_the_log_after_snapshots_that_were_saved_by_hand(history):
+    place = history.cluster.folder / "by-hand"
+    indexes = []
+    for _ in range(2):
+        indexes.append(ok(history.cluster, "snapshot", "save", "--to", str(place))["index"])
+        history.customer.order("BTCUSDT", "BUY", quantity="0.001", price="19000.00")
+    history.cluster.wait_level()
+    ok(history.cluster, "backup", "once", "--to", str(place))
+    point, _ = verify(place, DONE)
+    assert point["index"] > indexes[1] > indexes[0] + 1
+    assert history.restore("--to-index", indexes[0] + 1, place=place)[1]["index"] == indexes[0] + 1
+
+
 def test_a_snapshot_that_is_newer_than_the_point_is_not_taken(history):
     assert "oldest snapshot" in history.restore("--to-index", 1, expect=FAILED)
 

@@ -27,6 +27,8 @@ struct BackupKeeper {
 
   private var archive: LogArchive?
   private var newest: BackupSnapshot?
+  /// The indexes of the snapshots that the last look found.
+  private var snapshotIndexes: [UInt64] = []
   private var nextLook = 0
   /// The last index that the backup is known to cover.
   private(set) var archivedIndex: UInt64?
@@ -61,7 +63,7 @@ struct BackupKeeper {
 
   private mutating func archiveLog() throws(CtlFailure) -> LogArchive.Followed? {
     guard var archive else { return nil }
-    let followed = try archive.follow(client, snapshot: newest?.index ?? 0)
+    let followed = try archive.follow(client, snapshot: newest?.index ?? 0, others: snapshotIndexes)
     self.archive = archive
     if case .upTo(let index) = followed, newest != nil { archivedIndex = index }
     return followed
@@ -76,7 +78,8 @@ struct BackupKeeper {
     }
     if archive?.exchange != exchange { archive = LogArchive(place: place, exchange: exchange) }
     let previous = newest
-    newest = try snapshots(of: exchange).last
+    let found = try snapshots(of: exchange)
+    (newest, snapshotIndexes) = (found.last, found.map(\.index))
     var saved: SnapshotSaving.Saved?
     // Another run may already have saved the snapshot that was needed.
     if (isNeeded && newest == previous) || age(newest) >= every {
@@ -103,7 +106,8 @@ struct BackupKeeper {
   private mutating func follow(after snapshot: UInt64) {
     guard var archive else { return }
     // What fails here is tried again, and told, after the snapshot.
-    if (try? archive.follow(client, snapshot: snapshot)) != nil { self.archive = archive }
+    let followed = try? archive.follow(client, snapshot: snapshot, others: snapshotIndexes)
+    if followed != nil { self.archive = archive }
   }
 
   private func snapshots(of exchange: String) throws(CtlFailure) -> [BackupSnapshot] {

@@ -68,15 +68,19 @@ struct LogArchive {
   /// Archives the entries that are committed at the time of the call. Later ones wait for the next call, because a
   /// busy exchange always has more.
   ///
-  /// - Parameter snapshot: the index of the newest snapshot in the place, after which a new archive begins.
+  /// - Parameters:
+  ///   - snapshot: the index of the newest snapshot.
+  ///   - others: the indexes of the snapshots in the place. A new archive begins, and an interrupted one resumes, after
+  ///     the oldest snapshot whose log a node still has, so that it leaves no avoidable gap.
   mutating func follow(
-    _ client: AdminClient, snapshot: UInt64
+    _ client: AdminClient, snapshot: UInt64, others: [UInt64]
   ) throws(CtlFailure) -> Followed {
     let now = time(nil)
     if next == nil || now - lookedAt > Self.pause { try look() }
     lookedAt = now
     let (client, commitIndex) = try Self.source(client)
-    var from = next ?? snapshot + 1
+    let starts = others.filter { $0 < snapshot }.sorted() + [snapshot]
+    var from = next ?? starts[0] + 1
     var progress = ProgressPrinter()
     while from <= commitIndex {
       let bytes: [UInt8]
@@ -85,8 +89,8 @@ struct LogArchive {
       } catch {
         guard error.refusal == "cut" else { throw error }
         // A newer snapshot closes the gap.
-        guard snapshot >= from else { return .needsSnapshot }
-        from = snapshot + 1
+        guard let start = starts.first(where: { $0 >= from }) else { return .needsSnapshot }
+        from = start + 1
         continue
       }
       if bytes.isEmpty { break }
