@@ -2,7 +2,7 @@
 //
 // Invariants: nothing is done or told without the admin token or an operator's session; every error is
 // `{"error": "one sentence"}`; a session counts only after a look at the state that is as new as the request.
-// Not here: the port itself, `/metrics` and `/health` (Node); what the commands do, and who may send them (Engine).
+// Not here: the routes (AdminRoutes); the port itself, `/metrics` and `/health` (Node); what the commands do (Engine).
 
 import Gateway
 import Market
@@ -122,131 +122,6 @@ struct AdminContext {
   let caller: AdminCaller
   let door: OperatorDoor?
   let vault: Vault?
-
-  /// The action of the route that path and method name.
-  func route() throws(AdminRefusal) -> AdminAction {
-    let noPath = AdminFailure(404, "no such path: \(request.path.prefix(100))")
-    guard request.path.hasPrefix(AdminAPI.prefix) else { throw .failure(noPath) }
-    let parts = request.path.dropFirst(AdminAPI.prefix.count)
-      .split(separator: "/", omittingEmptySubsequences: false).map(String.init)
-    try permit(parts)
-    if let request = try route(control: parts) { return .control(request) }
-    if parts[0] == "snapshots" { return try copySnapshot(parts, orThrow: .failure(noPath)) }
-    return .exchange(try route(exchange: parts, orThrow: .failure(noPath)))
-  }
-
-  private func route(control parts: [String]) throws(AdminRefusal) -> ControlRequest? {
-    switch (parts[0], parts.count, parts.last) {
-    case ("leader", 2, "transfer"): return try method(post: transferLeadership)
-    case ("members", 2, "add"), ("members", 2, "promote"), ("members", 2, "remove"),
-      ("members", 2, "replace"):
-      return try method(post: { () throws(AdminRefusal) in try changeMembers(parts[1]) })
-    case ("nodes", 3, "drain"), ("nodes", 3, "undrain"):
-      return try method(post: { () throws(AdminRefusal) in
-        try drain(parts[1], parts[2] == "drain")
-      })
-    case ("snapshots", 1, _): return try method(post: { .saveSnapshot })
-    case ("log", 1, _): return try method(get: readLog)
-    case ("verify", 1, _): return try method(post: { .cluster(.verify) })
-    default: return nil
-    }
-  }
-
-  private func route(
-    exchange parts: [String], orThrow noPath: AdminRefusal
-  ) throws(AdminRefusal) -> Action {
-    let second = parts.count > 1 ? parts[1] : ""
-    let third = parts.count > 2 ? parts[2] : ""
-    if let action = try route(symbol: parts) { return action }
-    if let action = try route(settings: parts) { return action }
-    if let action = try route(nodes: parts) { return action }
-    if let action = try route(people: parts) { return action }
-    if let action = try route(money: parts) { return action }
-    switch (parts[0], parts.count, second, third) {
-    case ("status", 1, _, _):
-      var status = status
-      status.trail = catalog.directory.trail
-      return try method(get: { .respond(Response(body: status.json())) })
-    case ("accounts", 1, _, _): return try method(get: listAccounts, post: createAccount)
-    case ("accounts", 2, _, _):
-      return try method(get: { () throws(AdminRefusal) in try showAccount(second) })
-    case ("accounts", 3, _, "limits"):
-      return try method(post: { () throws(AdminRefusal) in try setLimits(second) })
-    case ("accounts", 3, _, "discount"):
-      return try method(post: { () throws(AdminRefusal) in try setAccountDiscount(second) })
-    case ("accounts", 3, _, "trade-group"):
-      return try method(post: { () throws(AdminRefusal) in try setTradeGroup(second) })
-    case ("accounts", 3, _, "statement"):
-      return try method(get: { () throws(AdminRefusal) in try showStatement(second) })
-    case ("reports", 2, "fees", _): return try method(get: listFees)
-    case ("accounts", 3, _, "transfers"):
-      return try method(get: { () throws(AdminRefusal) in try listTransfers(second) })
-    case ("keys", 1, _, _): return try method(post: createKey)
-    case ("keys", 2, "revoke", _): return try method(post: revokeKey)
-    case ("keys", 2, "reseal", _): return try method(post: reseal)
-    case ("deposits", 1, _, _):
-      return try method(
-        get: listDeposits, post: { () throws(AdminRefusal) in try moveFunds(deposit: true) })
-    case ("withdrawals", 1, _, _):
-      return try method(
-        get: listWithdrawals,
-        post: { () throws(AdminRefusal) in try moveFunds(deposit: false) })
-    case ("withdrawals", 2, "request", _): return try method(post: requestWithdrawal)
-    case ("withdrawals", 2, _, _):
-      guard let state = Self.steps[second] else { throw noPath }
-      return try method(post: { () throws(AdminRefusal) in try moveWithdrawal(to: state) })
-    case ("transfers", 1, _, _): return try method(post: transfer)
-    case ("assets", 1, _, _): return try method(get: listAssets, post: addAsset)
-    case ("events", 1, _, _): return try method(get: listEvents)
-    case ("members", 1, _, _):
-      return try method(get: { .respond(Response(body: status.membersJSON())) })
-    default: throw noPath
-    }
-  }
-
-  private func route(symbol parts: [String]) throws(AdminRefusal) -> Action? {
-    guard parts[0] == "symbols" else { return nil }
-    if parts.count == 1 { return try method(get: listSymbols, post: addSymbol) }
-    let name = parts[1]
-    if parts.count == 2 {
-      return try method(get: { () throws(AdminRefusal) in try showSymbol(name) })
-    }
-    guard parts.count == 3 else { return nil }
-    switch parts[2] {
-    case "status":
-      return try method(post: { () throws(AdminRefusal) in try setSymbolStatus(name) })
-    case "filters": return try method(post: { () throws(AdminRefusal) in try setFilters(name) })
-    case "self-trade":
-      return try method(post: { () throws(AdminRefusal) in try setSelfTrade(name) })
-    case "commission":
-      return try method(post: { () throws(AdminRefusal) in try setCommission(name) })
-    case "discount":
-      return try method(post: { () throws(AdminRefusal) in try setSymbolDiscount(name) })
-    default: return nil
-    }
-  }
-
-  private func route(settings parts: [String]) throws(AdminRefusal) -> Action? {
-    switch (parts[0], parts.count) {
-    case ("settings", 1): return try method(get: showSettings)
-    case ("behaviour", 1), ("level", 1): return try method(post: raiseBehaviour)
-    case ("features", 1): return try method(post: setFeatures)
-    case ("limits", 1): return try method(post: setExchangeLimits)
-    case ("discount", 1): return try method(post: setDiscount)
-    case ("assets", 3) where parts[2] == "limit":
-      return try method(post: { () throws(AdminRefusal) in try setAssetLimit(parts[1]) })
-    default: return nil
-    }
-  }
-
-  func method<T>(
-    get: (() throws(AdminRefusal) -> T)? = nil, post: (() throws(AdminRefusal) -> T)? = nil
-  ) throws(AdminRefusal) -> T {
-    if request.method == "GET", let get { return try get() }
-    if request.method == "POST", let post { return try post() }
-    let allowed = [get == nil ? nil : "GET", post == nil ? nil : "POST"].compactMap { $0 }
-    throw .wrongMethod(allowed: allowed.joined(separator: ", "))
-  }
 
   // MARK: Names
 

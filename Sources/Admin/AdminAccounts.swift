@@ -42,14 +42,19 @@ extension AdminContext {
     let command = CreateAccount(
       name: name, permissions: permissions, limits: limits, apiKey: key,
       sealedSecret: secrets.seal(Array(secret.utf8)), parent: parent)
-    return write(.createAccount(command)) { reply, w in
-      guard case .account(let account, _) = reply else { return }
-      w.field("accountId", account.value)
+    let members: @Sendable (inout JSONWriter) -> Void = { w in
       w.field("name", name)
       w.field("apiKey", key)
       w.field("secretKey", secret)
       Self.write(permissions, to: &w)
     }
+    return write(
+      .createAccount(command),
+      answer: { reply, w in
+        guard case .account(let account, _) = reply else { return }
+        w.field("accountId", account.value)
+        members(&w)
+      }, proposed: { _, w in members(&w) })
   }
 
   /// `{per10Seconds, perDay}` -> the same with the account.

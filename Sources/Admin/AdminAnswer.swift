@@ -20,14 +20,22 @@ enum AdminAnswer {
   }
 
   /// What became of a command. `answer` writes the members of the object for a reply that is no refusal.
+  /// `proposed` writes additional members if the command waits for approval.
   static func of(
-    _ outcome: WriteOutcome, _ answer: (Reply, inout JSONWriter) -> Void
+    _ outcome: WriteOutcome, _ answer: (Reply, inout JSONWriter) -> Void,
+    proposed: (UInt64, inout JSONWriter) -> Void = { _, _ in }
   ) -> Response {
     switch outcome {
     case .reply(.rejected(let rejection), let index, _):
       return at(index, error(failure(of: rejection)))
     case .reply(.proposed(let number), let index, _):
-      return at(index, .json(status: 202) { w in w.object { $0.field("proposal", number) } })
+      let response = Response.json(status: 202) { w in
+        w.object { w in
+          w.field("proposal", number)
+          proposed(number, &w)
+        }
+      }
+      return at(index, response)
     case .reply(let reply, let index, _):
       return at(index, .json { w in w.object { answer(reply, &$0) } })
     case .expired:
@@ -106,7 +114,7 @@ enum AdminAnswer {
     case .proposalUnknown: AdminFailure(404, "no such proposal: it was decided, or has ended")
     case .proposalOutdated:
       AdminFailure(
-        409, "these terms have changed since it was proposed: refuse it, and propose it again")
+        409, "these terms or credentials changed after the proposal: refuse it and propose again")
     case .sessionUnknown: AdminFailure(401, "your login has ended: log in", code: "login")
     case .networkClosed:
       AdminFailure(409, "the network is closed, or nothing of the asset is allowed at this level")

@@ -8,20 +8,21 @@ import Schema
 enum AdminEntry {
   /// `nil` for any other request.
   static func action(_ request: HTTPRequest, _ door: OperatorDoor, at time: Int64) -> Action? {
-    guard request.method == "POST" else { return nil }
-    do throws(AdminFailure) {
-      switch request.path {
-      case AdminAPI.prefix + "login": return try login(request, door, at: time)
-      case AdminAPI.prefix + "accept": return try accept(request, door, at: time)
-      default: return nil
-      }
+    guard request.path.hasPrefix(AdminAPI.prefix),
+      case .found(let route, _) = AdminRoute.anonymous.match(
+        request.method, request.path.dropFirst(AdminAPI.prefix.count)),
+      case .anonymous(let handler) = route.access
+    else { return nil }
+    do {
+      return try handler(request, door, time)
     } catch {
-      return .respond(AdminAnswer.error(error))
+      let failure = error as? AdminFailure ?? AdminFailure(500, "internal error: \(error)")
+      return .respond(AdminAnswer.error(failure))
     }
   }
 
   /// `{name, password, code}` -> `{token, ends, person, roles}`. The token takes the admin token's place.
-  private static func login(
+  static func login(
     _ request: HTTPRequest, _ door: OperatorDoor, at time: Int64
   ) throws(AdminFailure) -> Action {
     var fields = try AdminFields(parsing: request.body)
@@ -48,7 +49,7 @@ enum AdminEntry {
   }
 
   /// `{token, password}`, and then also `{setup, code}`: see `OperatorDoor.accept`.
-  private static func accept(
+  static func accept(
     _ request: HTTPRequest, _ door: OperatorDoor, at time: Int64
   ) throws(AdminFailure) -> Action {
     var fields = try AdminFields(parsing: request.body)

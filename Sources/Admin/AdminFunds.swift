@@ -10,12 +10,6 @@ import Wire
 extension AdminContext {
   private static let withdrawalsPerPageMax: Int64 = 1_000
 
-  /// Where each verb takes a withdrawal.
-  static let steps: [String: WithdrawalState] = [
-    "approve": .approved, "reject": .rejected, "sent": .sent, "confirm": .confirmed,
-    "fail": .failed, "cancel": .cancelled,
-  ]
-
   // MARK: Writes
 
   /// `{from, to, asset, amount, id}` -> the same with `free` of the payer afterwards, and `repeated`.

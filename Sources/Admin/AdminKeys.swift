@@ -30,13 +30,15 @@ extension AdminContext {
     let command = CreateKey(
       account: account.id, permissions: permissions, apiKey: key,
       sealedSecret: secret.map { secrets.seal(Array($0.utf8)) } ?? [], terms: terms)
-    return write(.createKey(command)) { _, w in
+    let members: @Sendable (inout JSONWriter) -> Void = { w in
       w.field("accountId", account.id.value)
       w.field("apiKey", key)
       if let secret { w.field("secretKey", secret) }
       Self.write(permissions, to: &w)
       Self.write(terms, to: &w)
     }
+    return write(
+      .createKey(command), answer: { _, w in members(&w) }, proposed: { _, w in members(&w) })
   }
 
   /// `{apiKey}` -> `{apiKey, revoked: true}`.

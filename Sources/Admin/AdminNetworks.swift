@@ -8,23 +8,6 @@ import Schema
 import Wire
 
 extension AdminContext {
-  func route(money parts: [String]) throws(AdminRefusal) -> Action? {
-    switch (parts[0], parts.count, parts.count > 1 ? parts[1] : "") {
-    case ("networks", 1, _): return try method(get: listNetworks, post: setNetwork)
-    case ("allowances", 1, _): return try method(get: listAllowances, post: setAllowances)
-    case ("custody", 2, "withdrawals"): return try method(get: listPayments)
-    case ("custody", 2, "addresses"): return try method(get: listStock, post: addAddresses)
-    case ("custody", 2, "deposits"): return try method(post: reportDeposit)
-    case ("custody", 2, "holdings"): return try method(get: listHoldings, post: reportHolding)
-    case ("custody", 2, "reversals"): return try method(get: listReversals)
-    case ("custody", 3, "reversals") where parts[2] == "clear":
-      return try method(post: clearReversal)
-    case ("withdrawals", 2, "claim"): return try method(post: claim)
-    case ("withdrawals", 2, "release"): return try method(post: release)
-    default: return nil
-    }
-  }
-
   // MARK: Networks
 
   /// `{"networks": [...]}`, in the order of assets.

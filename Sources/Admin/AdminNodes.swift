@@ -46,26 +46,20 @@ public struct Demo: Sendable {
 }
 
 extension AdminContext {
-  func route(nodes parts: [String]) throws(AdminRefusal) -> Action? {
-    switch (parts[0], parts.count) {
-    case ("nodes", 1): return try method(get: { .respond(status.nodes) })
-    case ("node", 2) where parts[1] == "settings":
-      return try method(get: { .respond(status.settingsAnswer) })
-    case ("node", 2) where parts[1] == "log":
-      return try method(get: { .respond(status.logAnswer) })
-    case ("figures", 1): return try method(get: { .respond(status.figuresAnswer) })
-    case ("demo", 1):
-      guard let demo = status.demo else { return nil }
-      let count = demo.count()
-      return try method(get: { .respond(Response(body: count.isEmpty ? Array("{}".utf8) : count)) })
-    case ("demo", 2) where parts[1] == "kill":
-      guard let demo = status.demo else { return nil }
-      return try method(post: { () throws(AdminRefusal) in try kill(demo) })
-    default: return nil
-    }
+  func showStatus() -> Action {
+    var status = status
+    status.trail = catalog.directory.trail
+    return .respond(Response(body: status.json()))
   }
 
-  private func kill(_ demo: Demo) throws(AdminRefusal) -> Action {
+  func showDemo() throws(AdminRefusal) -> Action {
+    guard let demo = status.demo else { throw noPath }
+    let count = demo.count()
+    return .respond(Response(body: count.isEmpty ? Array("{}".utf8) : count))
+  }
+
+  func killDemoNode() throws(AdminRefusal) -> Action {
+    guard let demo = status.demo else { throw noPath }
     let id = try reading { fields throws(AdminFailure) in
       UInt64(try fields.integer("id", in: 1...Int64.max))
     }
@@ -123,13 +117,13 @@ extension NodeStatus {
     }
   }
 
-  fileprivate var logAnswer: Response {
+  var logAnswer: Response {
     var answer = Response(body: Array(lines().map { $0 + "\n" }.joined().utf8))
     answer.type = "text/plain; charset=utf-8"
     return answer
   }
 
-  fileprivate var settingsAnswer: Response {
+  var settingsAnswer: Response {
     .json(capacity: 2048) { w in
       w.object { w in
         w.key("settings")

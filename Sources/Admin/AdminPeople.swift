@@ -13,30 +13,6 @@ extension AdminContext {
   /// How many profiles an operator opens a day.
   static let profilesPerDay = 200
 
-  func route(people parts: [String]) throws(AdminRefusal) -> Action? {
-    let second = parts.count > 1 ? parts[1] : ""
-    switch (parts[0], parts.count) {
-    case ("whoami", 1): return try method(get: showCaller)
-    case ("logout", 1): return try method(post: logout)
-    case ("people", 1): return try method(get: listPeople, post: invite)
-    case ("people", 2):
-      return try method(get: { () throws(AdminRefusal) in try showPerson(second) })
-    case ("people", 3):
-      return try method(post: { () throws(AdminRefusal) in try change(second, parts[2]) })
-    case ("policy", 1): return try method(get: showPolicy, post: setPolicy)
-    case ("services", 1): return try method(post: createService)
-    case ("proposals", 1): return try method(get: listProposals)
-    case ("proposals", 3):
-      return try method(post: { () throws(AdminRefusal) in try decide(second, parts[2]) })
-    case ("notice", 1): return try method(get: showNotice, post: setNotice)
-    case ("mail", 2) where second == "test": return try method(post: testMail)
-    case ("audit", 1): return try method(get: listRecords)
-    case ("orders", 1): return try method(get: listOrders)
-    case ("orders", 2) where second == "cancel": return try method(post: cancelOrders)
-    default: return nil
-    }
-  }
-
   func peopleDoor() throws(AdminRefusal) -> OperatorDoor {
     guard let door else {
       throw .failure(
@@ -231,7 +207,7 @@ extension AdminContext {
   }
 
   /// Operators know each other; of customers only the beginning is shown, and where the mail goes.
-  private static func shownName(
+  static func shownName(
     of person: Person, _ model: ReadModel, _ door: OperatorDoor
   ) throws -> String {
     let name = try profile(of: person, model, door)?.login ?? ""

@@ -92,7 +92,7 @@ extension AdminContext {
               w.key("link")
               let address = person.isOperator ? token : "\(door.site)/#\(purpose.word)=\(token)"
               if byMail { w.null() } else { w.string(address) }
-              w.field("starts", link.start)
+              w.field("starts", person.isOperator ? max(link.start, person.heldUntil) : link.start)
               w.field("ends", link.end)
             }
           })
@@ -110,82 +110,86 @@ extension AdminContext {
       }, failure: AdminAnswer.error(AdminFailure(503, "done, but the link could not be made")))
   }
 
-  // MARK: Verbs
+  // MARK: Changes
 
-  /// `POST people/P/VERB`; what changes somebody takes a `note`, which says why.
-  func change(_ name: String, _ verb: String) throws(AdminRefusal) -> Action {
+  /// `{note?}`: applies a change that has no parameters. The note gives the reason.
+  func change(_ name: String, _ change: SetPerson.Change) throws(AdminRefusal) -> Action {
+    try set(name, change, try reading(Self.reason))
+  }
+
+  /// `{roles, note?}`.
+  func setRoles(_ name: String) throws(AdminRefusal) -> Action {
+    let (roles, note) = try reading { fields throws(AdminFailure) in
+      guard let roles = try Self.roles(&fields) else { throw fields.missing("roles") }
+      return (roles, try Self.reason(&fields))
+    }
+    return try set(name, .roles(roles), note)
+  }
+
+  /// `{level, days?, until?, note?}`.
+  func setLevel(_ name: String) throws(AdminRefusal) -> Action {
+    let (level, until, note) = try reading { fields throws(AdminFailure) in
+      (
+        try fields.integer("level", in: 0...Int64(Person.levelMax)), try end(&fields),
+        try Self.reason(&fields)
+      )
+    }
+    // Whole days, with the one on which it ends.
+    let ends = until == 0 ? 0 : UInt16(clamping: (until - 1) / Person.day + 1)
+    return try set(name, .level(UInt8(level), ends: ends), note)
+  }
+
+  /// `{watched, note?}`.
+  func setWatched(_ name: String) throws(AdminRefusal) -> Action {
+    let (isWatched, note) = try reading { fields throws(AdminFailure) in
+      (try fields.flag("watched"), try Self.reason(&fields))
+    }
+    return try set(name, .isWatched(isWatched), note)
+  }
+
+  func erase(_ name: String) throws(AdminRefusal) -> Action {
+    let id = try target(name).id
+    return write(.people(.erasePerson(id))) { _, w in w.field("person", id.value) }
+  }
+
+  func endSessions(_ name: String) throws(AdminRefusal) -> Action {
+    let id = try target(name).id
+    return write(.people(.endSessions(EndSessions(person: id, which: .all)))) { _, w in
+      w.field("person", id.value)
+    }
+  }
+
+  /// Returns the user named by a request whose body must be an empty object.
+  func target(_ name: String) throws(AdminRefusal) -> Person {
+    try reading { _ throws(AdminFailure) in }
+    return try person(name)
+  }
+
+  /// Resolves the name after the body was validated, so that an invalid body cannot probe for names unaudited.
+  private func set(
+    _ name: String, _ change: SetPerson.Change, _ note: String
+  ) throws(AdminRefusal) -> Action {
+    let id = try person(name).id
+    return write(.people(.setPerson(SetPerson(person: id, change: change, note: note)))) { _, w in
+      w.field("person", id.value)
+    }
+  }
+
+  // MARK: Links
+
+  /// `{mail?}`: issues a new invitation to an invited user, and a password link to anybody else.
+  func sendLink(_ name: String) throws(AdminRefusal) -> Action {
+    let byMail = try reading { fields throws(AdminFailure) in
+      try fields.optionalFlag("mail") ?? false
+    }
     let person = try person(name)
-    if let change = Self.plainChanges[verb] {
-      return set(person, change, try reading(Self.reason))
-    }
-    switch verb {
-    case "roles":
-      let (roles, note) = try reading { fields throws(AdminFailure) in
-        guard let roles = try Self.roles(&fields) else { throw fields.missing("roles") }
-        return (roles, try Self.reason(&fields))
-      }
-      return set(person, .roles(roles), note)
-    case "level":
-      let (level, until, note) = try reading { fields throws(AdminFailure) in
-        (
-          try fields.integer("level", in: 0...Int64(Person.levelMax)), try end(&fields),
-          try Self.reason(&fields)
-        )
-      }
-      // Whole days, with the one on which it ends.
-      let ends = until == 0 ? 0 : UInt16(clamping: (until - 1) / Person.day + 1)
-      return set(person, .level(UInt8(level), ends: ends), note)
-    case "watch":
-      let (isWatched, note) = try reading { fields throws(AdminFailure) in
-        (try fields.flag("watched"), try Self.reason(&fields))
-      }
-      return set(person, .isWatched(isWatched), note)
-    case "erase":
-      try reading { _ throws(AdminFailure) in }
-      return write(.people(.erasePerson(person.id))) { _, w in w.field("person", person.id.value) }
-    case "end-sessions":
-      try reading { _ throws(AdminFailure) in }
-      return write(.people(.endSessions(EndSessions(person: person.id, which: .all)))) { _, w in
-        w.field("person", person.id.value)
-      }
-    case "profile":
-      try reading { _ throws(AdminFailure) in }
-      return try openProfile(person)
-    case "link", "password-link":
-      let byMail = try reading { fields throws(AdminFailure) in
-        try fields.optionalFlag("mail") ?? false
-      }
-      return try sendLink(person, byMail: byMail)
-    default:
-      throw .failure(AdminFailure(404, "no such verb: \(verb.prefix(40))"))
-    }
-  }
-
-  private static let plainChanges: [String: SetPerson.Change] = [
-    "lock": .state(.locked), "unlock": .state(.active), "close": .state(.closed),
-    "end-factors": .factorEnds(true), "keep-factors": .factorEnds(false),
-    "lift-hold": .heldUntil(0),
-  ]
-
-  private func set(_ person: Person, _ change: SetPerson.Change, _ note: String) -> Action {
-    write(.people(.setPerson(SetPerson(person: person.id, change: change, note: note)))) { _, w in
-      w.field("person", person.id.value)
-    }
-  }
-
-  /// A new link for who was invited, and one for another password for everybody else.
-  private func sendLink(_ person: Person, byMail: Bool) throws(AdminRefusal) -> Action {
     let door = try peopleDoor()
     // Whoever sends an operator's link could take the login over, were it not for the second factor; and whoever sends
     // an invitation to an account that was there before, what is in it.
     let account = catalog.directory.account(person.account)
     let hasPast =
       person.state == .invited && account.map { $0.createdAt < person.createdAt } ?? false
-    if person.isOperator || hasPast, case .person(let login) = caller,
-      !login.person.roles.contains(.admin)
-    {
-      throw .failure(AdminFailure(403, "only an admin sends this link", code: "role"))
-    }
+    if person.isOperator || hasPast { try require(anyOf: [.sendAdminLink]) }
     guard [.invited, .active, .pending].contains(person.state) else {
       throw .failure(AdminFailure(409, "this person is \(person.state.text)"))
     }
@@ -195,15 +199,49 @@ extension AdminContext {
     }
     // One operator alone must not get into an account that only a password guards.
     // The second factor must not end while the link lasts.
-    let isGuarded =
-      byMail || person.isOperator || person.needsCode(at: time + Link.Purpose.password.life)
+    let needsCode = person.needsCode(at: time + Link.Purpose.password.life)
+    let isGuarded = byMail || person.isOperator || needsCode
     let purpose: Link.Purpose =
       person.state == .invited ? .invitation : isGuarded ? .password : .laterPassword
     let from = purpose.wait > 0 ? " from=\(time + purpose.wait)" : ""
     let note = AuditNote(
       subject: person.id, action: "person.link", details: "for=\(purpose.word)\(from)")
-    return submit(.people(.note(note))) { _, _ in
+    let issue = submit(.people(.note(note))) { _, _ in
       link(purpose, for: person.id, door, byMail: byMail)
+    }
+    guard !byMail, !needsCode, purpose.wait == 0 else { return issue }
+    return restrictToRequester(issue, of: person)
+  }
+
+  /// With two-person approval on, gives a link that opens a login by itself only to the operator who requested the
+  /// invitation or the removal of the second factor. Otherwise any admin could take over a colleague's pending
+  /// invitation and approve their own proposals.
+  private func restrictToRequester(_ issue: Action, of person: Person) -> Action {
+    guard catalog.directory.policy.others > 0, case .person(let login) = caller else {
+      return issue
+    }
+    let action = person.state == .invited ? "person.add" : "person.factorEnds"
+    return Self.look { model in
+      guard try model.settings().behaviour >= Behaviour.strictApprovals,
+        try Self.lastActor(of: action, on: person.id, model) != login.person.id
+      else { return issue }
+      let reason =
+        "only the operator who invited this user, or proposed ending their second factor, can print"
+        + " this link; for a customer, use --mail"
+      return .respond(AdminAnswer.error(AdminFailure(403, reason, code: "role")))
+    }
+  }
+
+  /// Returns the operator in the newest audit record of `action` about `subject`.
+  private static func lastActor(
+    of action: String, on subject: PersonID, _ model: ReadModel
+  ) throws -> PersonID? {
+    var before: UInt64?
+    while true {
+      let page = try model.records(of: subject, before: before, limit: 500)
+      let found = page.first { $0.note.action == action && $0.note.subject == subject }
+      guard found == nil, let last = page.last else { return found?.person }
+      before = last.number
     }
   }
 

@@ -74,7 +74,7 @@ extension AdminContext {
   // MARK: Services
 
   /// `{name, role, addresses?}` -> `{person, name, token}`: the token takes the admin token's place in the service,
-  /// until its sessions are ended, at these addresses. It is shown this once.
+  /// until its sessions are ended, at these addresses. It is shown this once, also in the 202 response of a proposal.
   func createService() throws(AdminRefusal) -> Action {
     let door = try peopleDoor()
     let (typed, role, addresses) = try reading { fields throws(AdminFailure) in
@@ -88,17 +88,46 @@ extension AdminContext {
     }
     try checkFree(name, door)
     let (add, seal) = AddPerson.draw(name, .none, .active, roles, level: 0, door.vault)
-    return submit(.people(.addPerson(add))) { [time] reply, _ in
-      guard case .person(let id, _) = reply else { return .respond(Self.unreadable) }
-      return door.open(service: id, seal, from: addresses, at: time) { token in
-        .json {
-          $0.object {
-            $0.field("person", id.value)
-            $0.field("name", name.text)
-            $0.field("token", token.text)
+    let credentials = ServiceCredentials(addresses, seal)
+    let service = AddService(
+      person: add, token: credentials.hash, addresses: addresses, device: credentials.device)
+    return Self.look { model in
+      guard try model.settings().behaviour >= Behaviour.strictApprovals else {
+        return submit(.people(.addPerson(add))) { reply, _ in
+          guard case .person(let id, _) = reply else { return .respond(Self.unreadable) }
+          return door.open(service: id, credentials, at: time) {
+            Self.showService(name, session: $0, credentials)
           }
         }
       }
+      return submit(
+        .people(.addService(service)),
+        then: { reply, _ in
+          guard case .key(let session) = reply else { return .respond(Self.unreadable) }
+          return Self.showService(name, session: session, credentials)
+        },
+        proposed: { number, w in
+          w.field("name", name.text)
+          w.field("token", credentials.token(KeyID(openedIn: number)))
+        })
+    }
+  }
+
+  private static func showService(
+    _ name: LoginName, session: KeyID, _ credentials: ServiceCredentials
+  ) -> Action {
+    look { model in
+      guard let id = model.catalog.directory.session(session)?.person else {
+        return .respond(unreadable)
+      }
+      return .respond(
+        .json { w in
+          w.object { w in
+            w.field("person", id.value)
+            w.field("name", name.text)
+            w.field("token", credentials.token(session))
+          }
+        })
     }
   }
 }

@@ -1,27 +1,23 @@
-// AdminProposals: what one operator asked for, and others have to agree to.
+// AdminProposals: lists the commands that wait for approval, and approves or rejects them.
 //
-// Not here: what takes more people, and running it (Engine).
+// Invariant: a proposal is rendered from its stored command, so the approver sees exactly what will run.
+// Not here: which commands need approval (Schema's Privilege), running them (Engine).
 
 import Gateway
 import Market
 import Schema
 
 extension AdminContext {
-  /// `{"proposals": [{number, person, action, details, agreed, ends}]}`, the oldest first.
+  /// `{"proposals": [{number, person, action, details, command, fields, agreed, ends}]}`, oldest first. `fields` holds
+  /// `{name, value}`, and `current` where the command replaces a different value. `details` is the same as one line.
   func listProposals() throws(AdminRefusal) -> Action {
-    .read(linearizable: true) { [time] model in
+    .read(linearizable: true) { model in
       do {
-        let found = try model.proposals().filter { $0.end > time }
-          .map { ($0, try model.record($0.number)?.note) }
+        let found = try model.proposals().filter { $0.end > time }.map {
+          ($0, try model.record($0.number)?.note, try fields(of: $0.command, model))
+        }
         return AdminAnswer.list("proposals", found, at: model.appliedIndex) { item, w in
-          let (proposal, note) = item
-          w.field("number", proposal.number)
-          w.field("person", proposal.person.value)
-          w.field("action", note?.action ?? "")
-          w.field("details", note?.details ?? "")
-          w.key("agreed")
-          w.array { w in for person in proposal.agreed { w.int(person.value) } }
-          w.field("ends", proposal.end)
+          Self.write(item.0, item.1, item.2, model.catalog, to: &w)
         }
       } catch {
         return Self.unreadable
@@ -30,12 +26,99 @@ extension AdminContext {
   }
 
   /// `POST proposals/N/approve`, `.../refuse` -> `{number}`.
-  func decide(_ text: String, _ verb: String) throws(AdminRefusal) -> Action {
-    guard let number = UInt64(text), let agrees = ["approve": true, "refuse": false][verb] else {
-      throw .failure(AdminFailure(404, "a proposal has a number, and can be approved or refused"))
+  func decide(_ text: String, agrees: Bool) throws(AdminRefusal) -> Action {
+    guard let number = UInt64(text) else {
+      throw .failure(AdminFailure(404, "no such proposal: \(text.prefix(20)); give its number"))
     }
     return write(.people(.decide(Decide(proposal: number, agrees: agrees)))) { _, w in
       w.field("number", number)
     }
+  }
+
+  // MARK: Rendering
+
+  /// Returns the command's fields, plus the names and personal data that the audit log omits.
+  private func fields(of command: Command, _ model: ReadModel) throws -> CommandFields {
+    let catalog = model.catalog
+    var fields = CommandFields(
+      command, assets: catalog.assets, symbols: catalog.symbols,
+      withdrawal: try command.withdrawalID.flatMap { try model.withdrawal($0) },
+      reversal: try command.reversalID.flatMap { try model.reversal($0) })
+    for (name, value) in fields.all {
+      guard let id = UInt64(value) else { continue }
+      if ["account", "to", "parent"].contains(name) {
+        fields.add(name + "Name", catalog.accountName(AccountID(id)))
+      } else if name == "person", let door, let person = catalog.directory.person(PersonID(id)) {
+        fields.add("login", try Self.shownName(of: person, model, door))
+      }
+    }
+    switch command {
+    case .createKey(let create):
+      let ranges = create.terms.addresses.map(\.description).joined(separator: ",")
+      fields.add("addresses", ranges.isEmpty ? "any" : ranges)
+      fields.add("label", create.terms.label)
+    case .people(.addPerson(let add)): fields.add("login", login(of: add))
+    case .people(.addService(let add)): fields.add("login", login(of: add.person))
+    default: break
+    }
+    return fields
+  }
+
+  /// Returns the login name of a proposed user. A customer's is masked unless the caller can approve.
+  private func login(of add: AddPerson) -> String {
+    let name = door.flatMap { PersonSeal(add.secrets, $0.vault) }?.profile(add.profile).login ?? ""
+    guard add.roles.isEmpty, (try? require(anyOf: [.decide])) == nil else { return name }
+    return Self.masked(name)
+  }
+
+  /// Returns a command that would restore the values that `command` replaces, where these matter to an approver.
+  private static func current(_ command: Command, _ catalog: Catalog) -> Command? {
+    switch command {
+    case .money(.setNetwork(var network)):
+      if let old = catalog.network(network.asset, network.name) { return .money(.setNetwork(old)) }
+      // A new asset's shared address replaces that of every other asset on its chain.
+      guard !network.sharedAddress.isEmpty,
+        let sibling = catalog.networks.first(where: { $0.name == network.name })
+      else { return nil }
+      network.sharedAddress = sibling.sharedAddress
+      return .money(.setNetwork(network))
+    case .people(.setPolicy): return .people(.setPolicy(catalog.directory.policy))
+    case .people(.setPerson(let set)):
+      guard case .roles = set.change, let person = catalog.directory.person(set.person) else {
+        return nil
+      }
+      return .people(.setPerson(SetPerson(person: person.id, change: .roles(person.roles))))
+    default: return nil
+    }
+  }
+
+  private static func write(
+    _ proposal: Proposal, _ note: AuditNote?, _ fields: CommandFields, _ catalog: Catalog,
+    to w: inout JSONWriter
+  ) {
+    // The audit record starts with `proposal=N action=NAME`.
+    let start = (note?.details ?? "").split(separator: " ").prefix(2)
+    let before = current(proposal.command, catalog).map {
+      CommandFields($0, assets: catalog.assets, symbols: catalog.symbols)
+    }
+    w.field("number", proposal.number)
+    w.field("person", proposal.person.value)
+    w.field("action", note?.action ?? "")
+    w.field("details", fields.appended(to: start.joined(separator: " ")))
+    w.field("command", String(start.last?.dropFirst("action=".count) ?? ""))
+    w.key("fields")
+    w.array { w in
+      for (name, value) in fields.all {
+        let old = before?.all.first { $0.name == name }?.value
+        w.object { w in
+          w.field("name", name)
+          w.field("value", value)
+          if let old, old != value { w.field("current", old) }
+        }
+      }
+    }
+    w.key("agreed")
+    w.array { w in for person in proposal.agreed { w.int(person.value) } }
+    w.field("ends", proposal.end)
   }
 }

@@ -51,7 +51,8 @@ extension AdminContext {
     }
   }
 
-  private static func look(_ then: @escaping @Sendable (ReadModel) throws -> Action) -> Action {
+  /// Continues with the current state, and responds with 500 if it cannot be read.
+  static func look(_ then: @escaping @Sendable (ReadModel) throws -> Action) -> Action {
     .look(then: { (try? then($0)) ?? .respond(unreadable) }, failure: unreadable)
   }
 }

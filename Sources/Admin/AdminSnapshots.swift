@@ -11,29 +11,24 @@ import Replica
 import Schema
 
 extension AdminContext {
-  func copySnapshot(
-    _ parts: [String], orThrow noPath: AdminRefusal
-  ) throws(AdminRefusal) -> AdminAction {
-    guard parts.count > 2, let snapshot = UInt64(parts[1]) else { throw noPath }
-    switch (parts[2], parts.count) {
-    case ("manifest", 3):
-      let step = ControlRequest.copySnapshot(.manifest(snapshot: snapshot))
-      let note = AuditNote(
-        subject: .nobody, action: "snapshot.copy",
-        details: "snapshot=\(snapshot) node=\(status.replica.id.value)")
-      return try method(get: {
-        guard let noting = request(.people(.note(note))) else { return .control(step) }
-        return .noted(noting, then: step)
-      })
-    case ("files", 4):
-      guard let file = Int(parts[3]), file >= 0 else { throw noPath }
-      let offset = Int(try number("from", in: 0...Int64.max) ?? 0)
-      return try method(get: {
-        .control(.copySnapshot(.piece(snapshot: snapshot, file: file, offset: offset)))
-      })
-    case ("copied", 3):
-      return try method(post: { .control(.copySnapshot(.done(snapshot: snapshot))) })
-    default: throw noPath
-    }
+  func snapshotManifest(_ text: String) throws(AdminRefusal) -> AdminAction {
+    guard let snapshot = UInt64(text) else { throw noPath }
+    let step = ControlRequest.copySnapshot(.manifest(snapshot: snapshot))
+    let note = AuditNote(
+      subject: .nobody, action: "snapshot.copy",
+      details: "snapshot=\(snapshot) node=\(status.replica.id.value)")
+    guard let noting = request(.people(.note(note))) else { return .control(step) }
+    return .noted(noting, then: step)
+  }
+
+  func snapshotChunk(_ text: String, file: String) throws(AdminRefusal) -> ControlRequest {
+    guard let snapshot = UInt64(text), let file = Int(file), file >= 0 else { throw noPath }
+    let offset = Int(try number("from", in: 0...Int64.max) ?? 0)
+    return .copySnapshot(.piece(snapshot: snapshot, file: file, offset: offset))
+  }
+
+  func snapshotCopied(_ text: String) throws(AdminRefusal) -> ControlRequest {
+    guard let snapshot = UInt64(text) else { throw noPath }
+    return .copySnapshot(.done(snapshot: snapshot))
   }
 }

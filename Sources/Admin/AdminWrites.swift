@@ -21,13 +21,18 @@ enum AdminCaller: Sendable {
 }
 
 extension AdminContext {
+  /// Writes additional members of the 202 response, given the proposal's number. Only the proposer sees that response,
+  /// so it delivers secrets that start to work once the proposal is approved.
+  typealias ProposalMembers = @Sendable (UInt64, inout JSONWriter) -> Void
+
   /// Submits a command, and answers what `answer` writes of a reply that is no refusal.
   func write(
-    _ command: Command, answer: @escaping @Sendable (Reply, inout JSONWriter) -> Void
+    _ command: Command, answer: @escaping @Sendable (Reply, inout JSONWriter) -> Void,
+    proposed: @escaping ProposalMembers = { _, _ in }
   ) -> Action {
     proving(command) { command in
       guard let request = self.request(command) else { return Self.tooLong }
-      return .write(request) { self.response($0, answer) }
+      return .write(request) { self.response($0, answer, proposed) }
     }
   }
 
@@ -35,7 +40,8 @@ extension AdminContext {
   /// `refused` knows how to go on.
   func submit(
     _ command: Command, refused: @escaping @Sendable (Rejection) -> Action? = { _ in nil },
-    then: @escaping @Sendable (Reply, UInt64) -> Action
+    then: @escaping @Sendable (Reply, UInt64) -> Action,
+    proposed: @escaping ProposalMembers = { _, _ in }
   ) -> Action {
     proving(command) { command in
       guard let request = self.request(command) else { return Self.tooLong }
@@ -49,7 +55,7 @@ extension AdminContext {
           default: return then(reply, index)
           }
         }
-        return .respond(self.response(outcome) { _, _ in })
+        return .respond(self.response(outcome, { _, _ in }, proposed))
       }
     }
   }
@@ -87,7 +93,8 @@ extension AdminContext {
   }
 
   private func response(
-    _ outcome: WriteOutcome, _ answer: (Reply, inout JSONWriter) -> Void
+    _ outcome: WriteOutcome, _ answer: (Reply, inout JSONWriter) -> Void,
+    _ proposed: ProposalMembers
   ) -> Response {
     if case .overloaded = outcome, !status.ready {
       return AdminAnswer.error(AdminFailure(503, "not executed: \(status.reason)"))
@@ -97,7 +104,7 @@ extension AdminContext {
     {
       return AdminAnswer.at(index, AdminAnswer.error(failure))
     }
-    return AdminAnswer.of(outcome, answer)
+    return AdminAnswer.of(outcome, answer, proposed: proposed)
   }
 
   /// What a refusal means to this caller, where that is more than it means to all.

@@ -2,7 +2,7 @@
 //
 // Each line has what people read, the record's own bytes, the hash of the line before it and its own hash over both:
 // whoever changes or takes out a line would have to find other bytes with the same SHA-256.
-// Not here: reading records (Market), who may (AdminPermits).
+// Not here: reading records (Market), who may (AdminRoutes).
 
 import Gateway
 import Schema

@@ -120,9 +120,13 @@ struct ClusterOptions: ParsableArguments {
   ) throws {
     let answer = try client(patience: patience).send(try call())
     if let number = answer["proposal"]?.integer {
-      return printing.show(answer) {
+      let waiting =
         "Others have to agree: this is proposal \(number) now (exctl proposal approve \(number))"
+      let secrets = ["apiKey", "secretKey", "token"].compactMap { name in
+        answer[name]?.text.map { "\(name)  \($0)" }
       }
+      let advice = secrets.isEmpty ? [] : ["Save these now. They work once it is approved:"]
+      return printing.show(answer) { ([waiting] + advice + secrets).joined(separator: "\n") }
     }
     guard let table else { return printing.show(answer) }
     printing.show(answer) { table(answer) }

@@ -3,6 +3,7 @@
 import base64
 import concurrent.futures
 import json
+import re
 import subprocess
 
 import pytest
@@ -188,3 +189,29 @@ def test_what_takes_two_runs_with_the_second_yes(cluster):
     second.proven(f"proposals/{number}/approve", node=1)
     assert cluster.admin("GET", "/admin/v1/accounts/paid")["balances"][0]["free"] == "42.00000000"
     assert second.ask("GET", "proposals")[1]["proposals"] == []
+
+
+def test_a_proposed_service_works_only_after_approval(cluster, tmp_path):
+    maker, checker = invited(cluster, "maker", "admin"), invited(cluster, "checker", "risk")
+    cluster.admin("POST", "/admin/v1/policy", {"others": 1})
+
+    def exctl(operator, *words):
+        login = tmp_path / operator.name
+        login.write_text(operator.token)
+        login.chmod(0o600)
+        done = subprocess.run(
+            [BUILD / "exctl", *words, "--admin-urls", f"http://127.0.0.1:{cluster.admin_ports[1]}",
+             "--admin-token-file", login, "--code", operator.app.code()], capture_output=True, text=True, timeout=60)
+        assert done.returncode == DONE, done.stderr
+        return done.stdout
+
+    def whoami():
+        return exchange(cluster.admin_ports[2], "GET", "/admin/v1/whoami", b"", {"Authorization": f"Bearer {token}"})[0]
+
+    proposed = exctl(maker, "service", "create", "hot-9", "--role", "custody", "--address", "127.0.0.1")
+    number, token = re.search(r"proposal (\d+).*\ntoken +(\S+)", proposed, re.S).groups()
+    listed = exctl(checker, "proposal", "list")
+    assert re.search(r"roles +custody\n +addresses +127.0.0.1\S*\n +login +hot-9", listed), listed
+    assert token not in listed and whoami() == 401
+    exctl(checker, "proposal", "approve", number)
+    assert whoami() == 200

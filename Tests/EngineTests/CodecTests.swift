@@ -36,6 +36,7 @@ import Wire
       .setDiscount(.none),
       .setSymbolDiscount(SetSymbolDiscount(symbol: World.second, isOffered: true)),
       .setAccountDiscount(SetAccountDiscount(account: World.account(2), isUsed: true)),
+      ApprovalVenue.service(1),
     ] + orderCommands() + personalCommands()
   }
 

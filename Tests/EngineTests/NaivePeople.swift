@@ -125,7 +125,24 @@ struct NaivePeople {
       let isService = person.roles == .custody || person.roles == .identity
       try check(!permit.roles.isDisjoint(with: person.roles))
       try check(isProven || isService || !permit.code)
+      if behaviour >= Behaviour.strictApprovals { try checkStrictRoles(command, person) }
     }
+  }
+
+  /// Only risk and admin choose a level, and only an admin acts on another operator or a service.
+  private func checkStrictRoles(_ command: Command, _ actor: Person) throws {
+    let target: PersonID
+    switch command {
+    case .people(.addPerson(let add)) where add.level > 0:
+      return try check(!actor.roles.isDisjoint(with: [.risk, .admin]))
+    case .people(.endSessions(let end)): target = end.person
+    case .people(.setPerson(let set)):
+      if case .isWatched = set.change { return }
+      target = set.person
+    default: return
+    }
+    try check(
+      target == actor.id || persons[try at(target)].roles.isEmpty || actor.roles.contains(.admin))
   }
 
   private typealias Rule = (
@@ -305,7 +322,7 @@ struct NaivePeople {
       if sent.count == 3 { return .wait(until: sent.last + Self.hour) }
       tries[subject] = Tries(count: sent.count + 1, last: stamp)
       return .wait(until: 0)
-    case .setProfile, .note, .decide, .noteMailed, .setNotice: throw Refused()
+    case .addService, .setProfile, .note, .decide, .noteMailed, .setNotice: throw Refused()
     }
     return .done
   }

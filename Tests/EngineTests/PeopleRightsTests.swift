@@ -56,7 +56,7 @@ import Wire
     }
   }
 
-  @Test func `a service waits for nobody else, because its token cannot`() {
+  @Test func `at version 6 a service needs no approval`() {
     setPolicy()
     let service = Command.people(PeopleTests.add(ShortHash(bits: 201), .none, .custody))
     #expect(world.run(service, key: sessions[0]) == .rejected(.proofMissing))

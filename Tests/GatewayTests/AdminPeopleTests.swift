@@ -197,7 +197,9 @@ import Wire
     }
   }
 
-  @Test func `a service has a token and one role`() throws {
+  @Test(arguments: [Behaviour.people, Behaviour.newest])
+  func `a service has a token and one role`(version: UInt32) throws {
+    let desk = try OperatorDesk(version: version)
     let made = desk.post("services", #"{"name":"hot-1","role":"custody"}"#)
     let token = try #require(field(made, "token"), "\(made.text)")
     #expect(desk.get("withdrawals", as: token).status == 200)

@@ -181,7 +181,9 @@ import Testing
           MoveWithdrawal(account: .operator, id: "a/b", state: state, note: "0x1")),
         #"{"id":"a/b","state":"\#(state)"}"#)
     }
-    #expect(AdminContext.steps.count == steps.count)
+    let routes = AdminRoute.all.map(\.path).filter { $0.hasPrefix("withdrawals/") }
+    let others = ["request", "claim", "release"]
+    #expect(Set(routes) == Set((steps.map(\.0) + others).map { "withdrawals/" + $0 }))
   }
 
   @Test(arguments: [

@@ -21,12 +21,12 @@ final class OperatorDesk {
   /// The second factors of those who have accepted an invitation.
   private var factors: [String: TOTP] = [:]
 
-  init() throws {
+  init(version: UInt32 = Behaviour.newest) throws {
     venue = try Venue()
     api = try #require(AdminAPI(token: Array(Self.token.utf8)))
     secrets = LoginSecretsTests.secrets
     start(with: secrets)
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
+    try venue.administer(.setBehaviour(SetBehaviour(version: version)))
   }
 
   /// The node begins anew, with these secrets of the cluster.

@@ -88,7 +88,7 @@ extension Exchange {
       guard !withdrawal.approvers.contains(person) || planted.has(.approvalTwice) else {
         return answer(move.id, nil, isRepeated: true)
       }
-      withdrawal.approvers.append(person)
+      withdrawal.approvers = validApprovers(withdrawal.approvers) + [person]
     }
     let isEnough = withdrawal.approvers.count >= Int(withdrawal.needed)
     withdrawal.state =

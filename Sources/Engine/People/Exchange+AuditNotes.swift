@@ -3,7 +3,8 @@
 // Orders of customers are not in it, nor what happens all the time: tries, sessions in use.
 // Invariant: details are `name=value` in printable ASCII, without secrets and without anything that tells who somebody
 // is.
-// Not here: numbers and hashes (Trail), money (Exchange+MoneyNotes).
+// From `Behaviour.strictApprovals` on, the remaining fields of the command follow the text that this file produces.
+// Not here: those fields (CommandFields), numbers and hashes (Trail), money (Exchange+MoneyNotes).
 
 import Schema
 
@@ -39,7 +40,7 @@ extension Exchange {
     case .bookAttempt(let book):
       (people.find(book.subject) ?? people.find(book.subject.ofOperator)).map { people[$0].id }
         ?? .nobody
-    case .addPerson: people.nextPerson
+    case .addPerson, .addService: people.nextPerson
     case .setCredentials(let set): set.person
     case .openSession(let open): open.person
     case .endSessions(let end): end.person
@@ -57,23 +58,51 @@ extension Exchange {
     return owner >= 0 ? people[owner].id : .nobody
   }
 
-  /// What the trail says of an accepted command; `nil`: nothing.
-  func note(of command: Command, _ reply: Reply, subject: PersonID) -> AuditNote? {
-    if case .people(let command) = command { return note(of: command, reply, subject) }
-    guard let (action, details) = words(command, reply) else { return nil }
-    return AuditNote(subject: subject, action: action, details: Self.cut(details))
+  /// Returns the command's fields for its audit record, or `nil` below version 7. Call it before the command runs,
+  /// because a withdrawal that ends leaves memory.
+  func auditFields(of command: Command) -> CommandFields? {
+    guard isAt(Behaviour.strictApprovals) else { return nil }
+    let index = command.withdrawalID.flatMap { withdrawals.index(of: $0) }
+    return CommandFields(
+      command, assets: symbols.assets, symbols: symbols.infos,
+      withdrawal: index.map { withdrawals.all[$0] },
+      reversal: command.reversalID.flatMap { money.reversals.all[$0] })
   }
 
-  /// What the trail says of a command that waits for others.
-  func note(proposing command: Command, _ number: UInt64, subject: PersonID) -> AuditNote {
-    let inner = note(of: command, .done, subject: subject)
+  /// Returns the audit note of an accepted command, or `nil` if the command is not recorded.
+  func note(
+    of command: Command, _ reply: Reply, subject: PersonID, _ fields: CommandFields?
+  ) -> AuditNote? {
+    var found: AuditNote?
+    if case .people(let command) = command {
+      found = note(of: command, reply, subject)
+    } else if let (action, details) = words(command, reply) {
+      found = AuditNote(subject: subject, action: action, details: cut(details))
+    }
+    guard let fields, var complete = found else { return found }
+    complete.details = cut(fields.appended(to: complete.details))
+    return complete
+  }
+
+  /// Returns the audit note of a command that waits for approval.
+  func note(
+    proposing command: Command, _ number: UInt64, subject: PersonID, _ fields: CommandFields?
+  ) -> AuditNote {
+    let inner = note(of: command, .done, subject: subject, nil)
+    let start = "proposal=\(number) action=\(inner?.action ?? "")"
+    guard let fields else {
+      let details = cut("\(start) \(inner?.details ?? "")")
+      return AuditNote(subject: subject, action: "proposal.make", details: details)
+    }
+    // A proposed user has no id yet: the next one may go to somebody else.
     return AuditNote(
-      subject: subject, action: "proposal.make",
-      details: Self.cut("proposal=\(number) action=\(inner?.action ?? "") \(inner?.details ?? "")"))
+      subject: people.index(of: subject) == nil ? .nobody : subject, action: "proposal.make",
+      details: cut(fields.appended(to: start)), sealed: inner?.sealed ?? [])
   }
 
-  private static func cut(_ details: String) -> String {
-    String(details.prefix(AuditNote.detailsMax))
+  private func cut(_ details: String) -> String {
+    let isComplete = isAt(Behaviour.strictApprovals)
+    return String(details.prefix(isComplete ? AuditNote.recordedDetailsMax : AuditNote.detailsMax))
   }
 
   /// Enough of an API key to know it by.
@@ -145,13 +174,8 @@ extension Exchange {
         attempt.until > attempt.last
       else { return nil }
       return note("login.wait", "tries=\(attempt.count) until=\(attempt.until)")
-    case .addPerson(let add):
-      var details = "state=\(add.state)"
-      if !add.roles.isEmpty { details += " roles=\(Self.words(add.roles))" }
-      if case .person(_, let account) = reply, account != .operator {
-        details += " account=\(account.value)"
-      }
-      return note("person.add", details)
+    case .addPerson(let add): return note("person.add", details(of: add, reply))
+    case .addService(let add): return note("person.add", sealed: add.device)
     case .setCredentials(let set):
       return switch set.change {
       case .password: note("person.password")
@@ -176,7 +200,7 @@ extension Exchange {
       let why = Self.why(set.note)
       return switch set.change {
       case .state(let state): note("person.state", "state=\(state)" + why)
-      case .roles(let roles): note("person.roles", "roles=\(Self.words(roles))" + why)
+      case .roles(let roles): note("person.roles", "roles=\(roles.list)" + why)
       case .level(let level, let ends):
         note("person.level", "level=\(level)" + Self.until(ends) + why)
       case .heldUntil(let time): note("person.hold", "until=\(time)" + why)
@@ -207,8 +231,15 @@ extension Exchange {
     day == 0 ? "" : " until=\(Int64(day) * Attempt.day)"
   }
 
-  private static func words(_ roles: Roles) -> String {
-    Roles.names.filter { roles.contains($0.0) }.map(\.1).joined(separator: ",")
+  private func details(of add: AddPerson, _ reply: Reply) -> String {
+    var details = "state=\(add.state)"
+    if !add.roles.isEmpty { details += " roles=\(add.roles.list)" }
+    guard case .person(let id, let account) = reply else { return details }
+    if account != .operator { details += " account=\(account.value)" }
+    if let index = people.index(of: id), people[index].heldUntil > 0 {
+      details += " delayedUntil=\(people[index].heldUntil)"
+    }
+    return details
   }
 
   func name(_ asset: AssetID) -> String { symbols.asset(asset)?.name ?? "" }
@@ -219,12 +250,7 @@ extension Exchange {
 
   /// An amount as people write it, without zeros at its end.
   func amount(_ units: Int64, _ asset: AssetID) -> String {
-    let scale = Int(symbols.asset(asset)?.scale ?? 0)
-    var digits = String(units)
-    digits = String(repeating: "0", count: max(0, scale + 1 - digits.utf8.count)) + digits
-    var part = digits.suffix(scale)
-    while part.last == "0" { part.removeLast() }
-    return digits.dropLast(scale) + (part.isEmpty ? "" : "." + part)
+    CommandFields.decimal(units, scale: Int(symbols.asset(asset)?.scale ?? 0))
   }
 }
 

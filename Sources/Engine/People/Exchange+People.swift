@@ -13,7 +13,8 @@ extension Exchange {
   ) throws(Rejection) -> Reply {
     switch command {
     case .bookAttempt(let book): return try self.book(book, stamp, &events)
-    case .addPerson(let add): return try addPerson(add, stamp, &events)
+    case .addPerson(let add): return try addPerson(add, actor, stamp, &events)
+    case .addService(let add): return try addService(add, actor, stamp, &events)
     case .setCredentials(let set): return try setCredentials(set, actor, stamp, &events)
     case .openSession(let open): return try openSession(open, stamp, &events)
     case .useSession: return try useSession(actor.key, stamp, &events)
@@ -39,7 +40,7 @@ extension Exchange {
   // MARK: Adding
 
   private mutating func addPerson(
-    _ add: AddPerson, _ stamp: Int64, _ events: inout EventBatch
+    _ add: AddPerson, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard add.name != .none, add.secrets.isValid, add.profile.count <= PersonSecrets.profileMax,
       add.level <= Person.levelMax, add.roles.isValid, add.roles.isEmpty != (add.owner == .none),
@@ -52,6 +53,7 @@ extension Exchange {
       id: people.nextPerson, name: add.name, state: add.state, roles: add.roles, level: add.level,
       createdAt: stamp)
     take(add.secrets, &person)
+    if recoveryDelay > 0, isRecovery(add, actor) { person.heldUntil = stamp + recoveryDelay }
     switch add.owner {
     case .none: break
     case .account(let account):
@@ -74,6 +76,21 @@ extension Exchange {
     }
     events.append(.people(.personChanged(person)))
     return .person(person.id, person.account)
+  }
+
+  private mutating func addService(
+    _ add: AddService, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard isAt(Behaviour.strictApprovals) else { throw .levelRefused }
+    guard add.person.state == .active, !add.person.roles.isDisjoint(with: .services) else {
+      throw .invalidDefinition
+    }
+    guard people.sessionCount < PeopleTable.sessionsMax else { throw .limitReached }
+    let session = Session(
+      id: KeyID(openedIn: actor.proposal ?? trail.number + 1), person: people.nextPerson,
+      scope: .service, token: add.token, openedAt: stamp, usedAt: stamp)
+    _ = try addPerson(add.person, actor, stamp, &events)
+    return start(session, &events)
   }
 
   private mutating func openAccount(
@@ -106,6 +123,7 @@ extension Exchange {
     var person = people[index]
     guard person.state.mayLogIn || person.state == .invited else { throw .personStateRefused }
     guard set.version == person.version else { throw .proofOutdated }
+    guard !person.isOperator || person.heldUntil <= stamp else { throw .invitationDelayed }
     try check(set.secret)
     let old = person
     person.version += 1
@@ -427,10 +445,6 @@ extension PersonState {
 }
 
 extension Roles {
-  static let services: Roles = [.custody, .identity]
-  /// Who may agree to what takes more than one.
-  static let deciding: Roles = [.risk, .treasury, .admin]
-
   /// Known ones; a service has one alone.
   var isValid: Bool {
     Roles.all.isSuperset(of: self)

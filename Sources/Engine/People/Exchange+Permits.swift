@@ -3,7 +3,7 @@
 //
 // Invariants: a refusal is decided before the first change; a code is used up only with an accepted command; below
 // `Behaviour.people` nothing here happens.
-// Not here: the table of who may do what (Permits), what commands do.
+// Not here: the privilege that a command needs (Permits), what commands do.
 
 import Schema
 import Wire
@@ -16,6 +16,8 @@ struct Actor {
   var person: Int32 = -1
   /// As whom the command runs: operators as the venue itself.
   var acting: KeyID
+  /// The number of the approved proposal that is running, if any.
+  var proposal: UInt64?
 }
 
 extension Exchange {
@@ -39,7 +41,8 @@ extension Exchange {
       if case .money(.withdraw) = command, case .recovery = proof.factor { throw .withdrawalsHeld }
     }
     let subject = subject(of: command)
-    let isProposal = needsOthers(command, actor)
+    let fields = auditFields(of: command)
+    let isProposal = needsOthers(privilege(for: command, actor).permit, actor)
     let reply =
       isProposal
       ? try propose(command, actor, stamp) : try carryOut(command, actor, stamp, &events)
@@ -48,13 +51,17 @@ extension Exchange {
       forget(BookAttempt.subject(of: key))
     }
     if case .proposed(let number) = reply, isProposal {
-      record(note(proposing: command, number, subject: subject), actor, stamp, &events)
-    } else if var note = note(of: command, reply, subject: subject) {
+      record(note(proposing: command, number, subject: subject, fields), actor, stamp, &events)
+    } else if var note = note(of: command, reply, subject: subject, fields) {
       // Nobody else's key opens it.
       if note.sealed.isEmpty, prover >= 0, people[prover].id == subject { note.sealed = device }
       record(note, actor, stamp, &events)
     } else {
       return reply
+    }
+    switch command {
+    case .people(.setPerson), .people(.decide): dropOrphanedProposals(stamp, &events)
+    default: break
     }
     forgetOld(stamp, &events)
     return reply
@@ -72,47 +79,39 @@ extension Exchange {
   private func permit(
     _ command: Command, _ key: KeyID, isProven: Bool, _ stamp: Int64
   ) throws(Rejection) -> Actor {
-    let permit = Permits.of(command)
+    let actor = try identify(key, stamp)
+    let permit = privilege(for: command, actor).permit
     if key == .admin {
-      guard permit.token || !policy.requiresPeople || isInvitationBack(command) else {
+      guard permit.token || !policy.requiresPeople else {
         throw .roleMissing
       }
-      return Actor(key: key, acting: key)
-    }
-    if key == .edge {
+    } else if key == .edge {
       guard permit.edge else { throw .permissionMissing }
-      return Actor(key: key, acting: key)
-    }
-    guard key.isSession else {
+    } else if actor.person < 0 {
       // API keys: what was theirs before there were persons.
       guard permit.customers, command.isForKeys else { throw .permissionMissing }
-      return Actor(key: key, acting: key)
-    }
-    let login = people.sessions[try login(key, stamp)].session
-    guard let index = people.index(of: login.person) else { throw .sessionUnknown }
-    let person = people[index]
-    guard person.isOperator else {
+    } else if !people[actor.person].isOperator {
       guard permit.customers else { throw .roleMissing }
       guard isProven || !permit.customersProve else { throw .proofMissing }
-      return Actor(key: key, person: index, acting: key)
+    } else {
+      let roles = people[actor.person].roles
+      guard !permit.roles.isDisjoint(with: roles) || planted.has(.rolesIgnored) else {
+        throw .roleMissing
+      }
+      // Services have no authenticator.
+      let needsCode =
+        roles.isDisjoint(with: .services) && (permit.operatorsProve || needsOthers(permit, actor))
+      guard isProven || !needsCode else { throw .proofMissing }
     }
-    guard !permit.roles.isDisjoint(with: person.roles) || planted.has(.rolesIgnored) else {
-      throw .roleMissing
-    }
-    // Services have no codes.
-    guard isProven || !permit.operatorsProve || login.scope == .service else {
-      throw .proofMissing
-    }
-    return Actor(key: key, person: index, acting: .admin)
+    return actor
   }
 
-  /// Where nobody is left who could let an operator in, or too few to agree to it, the token invites one.
-  private func isInvitationBack(_ command: Command) -> Bool {
-    guard case .people(.addPerson(let add)) = command, add.roles == .admin else { return false }
-    let hasAdmin = people.operators.contains {
-      people[$0].state == .active && people[$0].roles.contains(.admin)
-    }
-    return !hasAdmin || deciders.count <= Int(policy.others)
+  /// Returns the actor behind a key. Rejects a session that has ended.
+  private func identify(_ key: KeyID, _ stamp: Int64) throws(Rejection) -> Actor {
+    guard key.isSession else { return Actor(key: key, acting: key) }
+    let session = people.sessions[try login(key, stamp)].session
+    guard let index = people.index(of: session.person) else { throw .sessionUnknown }
+    return Actor(key: key, person: index, acting: people[index].isOperator ? .admin : key)
   }
 
   // MARK: Cancels
@@ -133,7 +132,7 @@ extension Exchange {
     _ command: Command, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch
   ) {
     guard isAt(Behaviour.people), let actor = try? venueActor(key, stamp),
-      let note = note(of: command, .done, subject: subject(of: command))
+      let note = note(of: command, .done, subject: subject(of: command), auditFields(of: command))
     else { return }
     record(note, actor, stamp, &events)
   }

@@ -2,7 +2,7 @@
 //
 // Invariants: neither who proposed nor who has agreed can agree; it runs with all its checks, as if its proposer sent
 // it then; if it is refused, nothing happened, the yes included; it undoes nothing that was set since it was made.
-// Not here: which commands take more people (Permits).
+// Not here: which commands need approval (Schema's Privilege).
 
 import Schema
 import Wire
@@ -19,17 +19,12 @@ struct ProposalTable {
 }
 
 extension Exchange {
-  /// Whether others have to agree before the actor's command runs.
-  func needsOthers(_ command: Command, _ actor: Actor) -> Bool {
-    guard policy.others > 0, actor.person >= 0, Permits.of(command).others else { return false }
+  /// Returns whether other operators must approve before the actor uses a privilege with this permit.
+  func needsOthers(_ permit: Permit, _ actor: Actor) -> Bool {
+    guard policy.others > 0, actor.person >= 0, let version = permit.approvalFrom, isAt(version)
+    else { return false }
     let person = people[actor.person]
     guard person.isOperator, person.roles.isDisjoint(with: .services) else { return false }
-    // Letting in who signed up is no way around anything.
-    if case .people(.setPerson(let set)) = command, set.change == .state(.active),
-      let index = people.index(of: set.person), people[index].state == .pending
-    {
-      return false
-    }
     return !planted.has(.approvalAlone)
   }
 
@@ -58,8 +53,28 @@ extension Exchange {
         ShortHash(SHA256.of(EngineRows.row($0)))
       } ?? .none
     case .people(.setPolicy): ShortHash(SHA256.of(EngineRows.row(policy)))
+    case .people(.setPerson(let set)) where isAt(Behaviour.strictApprovals): base(of: set)
     default: .none
     }
+  }
+
+  /// Ties a proposal that restores access to the user's credentials and hold. Otherwise an old proposal could lift a
+  /// hold that a later takeover caused.
+  private func base(of set: SetPerson) -> ShortHash {
+    guard let index = people.index(of: set.person) else { return .none }
+    let person = people[index]
+    return switch set.change {
+    case .heldUntil: ShortHash(SHA256.of("\(person.version) \(person.heldUntil)".utf8))
+    case .state(.active), .factorEnds(true): ShortHash(SHA256.of("\(person.version)".utf8))
+    default: ShortHash.none
+    }
+  }
+
+  /// Returns whether the state that the proposal was based on has changed.
+  private func isOutdated(_ proposal: Proposal) -> Bool {
+    // A change to a user that was proposed before version 7 has no base.
+    if case .people(.setPerson) = proposal.command, proposal.base == .none { return false }
+    return proposal.base != base(of: proposal.command)
   }
 
   mutating func decide(
@@ -79,26 +94,66 @@ extension Exchange {
     guard person != proposal.person,
       !proposal.agreed.contains(person) || planted.has(.approvalTwice)
     else { throw .roleMissing }
-    if proposal.agreed.count + 1 < Int(policy.others) {
-      let key = EngineRows.proposalKey(proposal.number)
-      let old = RowHash.of(key: key, value: EngineRows.row(proposal))
-      proposal.agreed.append(person)
-      proposals.replace(index, proposal)
-      write(key, EngineRows.row(proposal), replacing: old)
+    proposal.agreed = validApprovers(proposal.agreed) + [person]
+    if proposal.agreed.count < Int(policy.others) {
+      replace(proposal: index, with: proposal)
       return .done
     }
-    guard let proposer = people.index(of: proposal.person), people[proposer].state == .active,
-      !people[proposer].roles.isDisjoint(with: Permits.of(proposal.command).roles)
-    else { throw .roleMissing }
-    guard proposal.base == base(of: proposal.command) else { throw .proposalOutdated }
-    let sender = Actor(key: proposal.key, person: proposer, acting: .admin)
+    guard let sender = proposer(of: proposal) else { throw .roleMissing }
+    guard !isOutdated(proposal) else { throw .proposalOutdated }
     let subject = subject(of: proposal.command)
+    var fields = auditFields(of: proposal.command)
+    fields?.add("proposal", String(proposal.number))
     let reply = try carryOut(proposal.command, sender, stamp, &events)
     end(proposal: index)
-    if let note = note(of: proposal.command, reply, subject: subject) {
+    if let note = note(of: proposal.command, reply, subject: subject, fields) {
       record(note, sender, stamp, &events)
     }
     return reply
+  }
+
+  /// Returns the proposer, if they are active and still hold the command's privilege.
+  private func proposer(of proposal: Proposal) -> Actor? {
+    guard let index = people.index(of: proposal.person), people[index].state == .active else {
+      return nil
+    }
+    let actor = Actor(key: proposal.key, person: index, acting: .admin, proposal: proposal.number)
+    let roles = privilege(for: proposal.command, actor).permit.roles
+    return roles.isDisjoint(with: people[index].roles) ? nil : actor
+  }
+
+  /// Returns the approvers whose approval still counts: those who are active and hold an approving role.
+  func validApprovers(_ approvers: [PersonID]) -> [PersonID] {
+    guard isAt(Behaviour.strictApprovals) else { return approvers }
+    return approvers.filter { id in
+      guard let index = people.index(of: id) else { return false }
+      return people[index].state == .active && !people[index].roles.isDisjoint(with: .deciding)
+    }
+  }
+
+  /// Removes the proposals and approvals of operators who were locked, closed or lost their role. A thief may have made
+  /// them, so unlocking the operator must not revive them.
+  mutating func dropOrphanedProposals(_ stamp: Int64, _ events: inout EventBatch) {
+    guard isAt(Behaviour.strictApprovals) else { return }
+    for index in proposals.all.indices.reversed() where proposals.all[index].end > stamp {
+      var proposal = proposals.all[index]
+      guard proposer(of: proposal) != nil else {
+        end(proposal: index)
+        let note = AuditNote(
+          subject: proposal.person, action: "proposal.drop", details: "proposal=\(proposal.number)")
+        record(note, Actor(key: .edge, acting: .edge), stamp, &events)
+        continue
+      }
+      proposal.agreed = validApprovers(proposal.agreed)
+      if proposal.agreed != proposals.all[index].agreed { replace(proposal: index, with: proposal) }
+    }
+  }
+
+  private mutating func replace(proposal index: Int, with proposal: Proposal) {
+    let key = EngineRows.proposalKey(proposal.number)
+    let old = RowHash.of(key: key, value: EngineRows.row(proposals.all[index]))
+    proposals.replace(index, proposal)
+    write(key, EngineRows.row(proposal), replacing: old)
   }
 
   private mutating func end(proposal index: Int) {

@@ -69,6 +69,11 @@ extension Exchange {
     let session = Session(
       id: KeyID(openedIn: trail.number + 1), person: open.person, scope: open.scope,
       token: open.token, openedAt: stamp, usedAt: stamp)
+    return start(session, &events)
+  }
+
+  /// Stores a new session and returns its id.
+  mutating func start(_ session: Session, _ events: inout EventBatch) -> Reply {
     people.add(session)
     write(EngineRows.sessionKey(session.id), EngineRows.row(session), replacing: 0)
     events.append(.people(.sessionChanged(session)))

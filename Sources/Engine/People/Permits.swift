@@ -1,135 +1,152 @@
-// Permits: who may send which command: one table for operators, services, customers, the admin token and the nodes.
+// Permits: maps each command to the privilege that it needs.
 //
-// Orders do not stand here: they are for API keys and customers' sessions, each for its own account. Customers may do
-// what is marked for them with what is theirs; the command itself looks whose it is.
-// Not here: states of persons and codes (Exchange+Permits), what is shown to whom (Admin).
+// The switches have no default case, so a new command does not compile until it has a privilege.
+// Invariant: distinctions introduced by `Behaviour.strictApprovals` apply only from that version on.
+// Not here: who holds a privilege (Schema's Privilege), enforcing it (Exchange+Permits).
 
 import Schema
 
-/// Who may do something, and what it takes.
-struct Permit {
-  /// Operators and services with one of these.
-  var roles: Roles = []
-  /// The admin token once people are required; before, it may do everything.
-  var token = false
-  /// Nodes by themselves.
-  var edge = false
-  /// Customers, for what is theirs.
-  var customers = false
-  /// A fresh code from customers, and from operators.
-  var customersProve = false
-  var operatorsProve = false
-  /// More people agree (`PeoplePolicy.others`).
-  var others = false
+extension Exchange {
+  private var isStrict: Bool { isAt(Behaviour.strictApprovals) }
 
-  /// Money, rights and what else one person should not do unseen.
-  static func shared(_ roles: Roles, edge: Bool = false) -> Permit {
-    Permit(roles: roles, edge: edge, operatorsProve: true, others: true)
-  }
-}
-
-enum Permits {
-  private static let desk: Roles = [.support, .risk, .admin]
-  private static let market: Roles = [.risk, .admin]
-  private static let money: Roles = [.treasury]
-
-  static func of(_ command: Command) -> Permit {
+  /// Returns the privilege that `actor` needs for `command` in the current state.
+  func privilege(for command: Command, _ actor: Actor) -> Privilege {
     switch command {
     case .placeOrder, .cancelReplace, .amendOrder, .placeOrderList, .setCountdown, .endListening:
-      Permit()
-    case .cancelOrder, .cancelAllOrders, .cancelOrderList: Permit(roles: desk)
+      .trade
+    case .cancelOrder, .cancelAllOrders, .cancelOrderList: .cancelOrders
 
-    case .createAccount: Permit(roles: .admin, operatorsProve: true)
-    case .createKey:
-      Permit(roles: .admin, customers: true, customersProve: true, operatorsProve: true)
-    case .revokeKey: Permit(roles: desk, customers: true)
-    case .setOrderLimits, .setTradeGroup: Permit(roles: market)
-    case .setAccountDiscount: Permit(roles: .admin, customers: true)
+    // The creator receives a key to an account that belongs to the parent's owner.
+    case .createAccount(let create): create.parent == .operator ? .createAccount : .createSubAccount
+    case .createKey: .createKey
+    case .revokeKey: .revokeKey
+    case .setOrderLimits, .setTradeGroup: .limitCustomer
+    case .setAccountDiscount: .setAccountDiscount
 
-    case .deposit, .withdraw: .shared(money)
-    case .transfer:
-      Permit(roles: money, customers: true, operatorsProve: true, others: true)
-    case .requestWithdrawal:
-      Permit(
-        roles: money, customers: true, customersProve: true, operatorsProve: true, others: true)
-    case .moveWithdrawal(let move): of(move.state)
+    case .deposit, .withdraw: .bookFunds
+    case .transfer: .transfer
+    case .requestWithdrawal: .requestWithdrawal
+    case .moveWithdrawal(let move): move.state.privilege
 
-    case .setSymbolStatus, .setFeatures: Permit(roles: market, token: true)
+    case .setSymbolStatus, .setFeatures: .haltMarkets
     case .addAsset, .addSymbol, .setSelfTradeRules, .setSymbolFilters, .setAssetLimit,
-      .setExchangeLimits, .setCommission, .setDiscount, .setSymbolDiscount:
-      Permit(roles: .admin)
-    case .setBehaviour: Permit(roles: .admin, token: true)
-    case .genesis: Permit(token: true)
+      .setExchangeLimits, .setDiscount, .setSymbolDiscount:
+      .configureMarkets
+    case .setCommission: .setCommission
+    case .setBehaviour: .operateCluster
+    case .genesis: .genesis
 
-    case .people(let command): of(command)
-    case .money(let command): of(command)
-    case .proven(let proven): of(proven.command)
+    case .people(let command): privilege(for: command, actor)
+    case .money(let command): privilege(for: command)
+    case .proven(let proven): privilege(for: proven.command, actor)
     }
   }
 
-  private static func of(_ state: WithdrawalState) -> Permit {
-    switch state {
-    case .approved: Permit(roles: [.risk, .treasury], operatorsProve: true)
-    case .rejected: Permit(roles: [.support, .risk, .treasury, .admin])
-    case .cancelled: Permit(roles: desk, customers: true)
-    case .failed: .shared([.treasury, .custody])
-    default: Permit(roles: [.treasury, .custody])
-    }
-  }
-
-  private static func of(_ command: MoneyCommand) -> Permit {
+  private func privilege(for command: MoneyCommand) -> Privilege {
     switch command {
-    case .setNetwork, .setAllowances: .shared(.admin)
-    // Whoever names an address for deposits gets the money.
-    case .addAddresses: .shared([.treasury, .custody])
-    case .takeAddress: Permit(roles: [.support, .treasury], customers: true)
-    case .reportDeposit, .reportHolding, .claim: Permit(roles: .custody)
-    case .addPayee, .withdraw: Permit(customers: true, customersProve: true)
-    case .removePayee: Permit(customers: true)
-    case .release: .shared(.treasury)
-    case .clearReversal: .shared([.risk, .treasury])
+    case .setNetwork, .setAllowances: .configureNetworks
+    case .addAddresses: .addAddresses
+    case .takeAddress: .takeAddress
+    case .reportDeposit, .reportHolding, .claim: .runConnector
+    case .addPayee, .withdraw: .payOut
+    case .removePayee: .removePayee
+    case .release: .releaseWithdrawal
+    case .clearReversal: .clearReversal
     }
   }
 
-  private static func of(_ command: PeopleCommand) -> Permit {
+  private func privilege(for command: PeopleCommand, _ actor: Actor) -> Privilege {
     switch command {
-    case .bookAttempt, .bookMail, .noteMailed, .openSession: Permit(edge: true)
-    case .useSession, .note: Permit(roles: .all, edge: true, customers: true)
-    case .addPerson(let add): of(add)
-    case .setCredentials:
-      Permit(
-        roles: .all, edge: true, customers: true, customersProve: true, operatorsProve: true)
-    case .setProfile: Permit(roles: .all, edge: true, customers: true)
-    case .endSessions: Permit(roles: .all, edge: true, customers: true)
-    case .setPerson(let set): of(set.change)
-    case .erasePerson, .setPolicy: .shared(.admin)
-    case .decide: Permit(roles: .deciding, operatorsProve: true)
-    case .setNotice: Permit(roles: desk, token: true)
-    case .setSecret, .reseal: Permit(roles: .admin, token: true)
+    case .bookAttempt, .bookMail, .noteMailed, .openSession: .runNode
+    case .useSession, .note, .setProfile: .useLogin
+    case .addPerson(let add): privilege(for: add, actor)
+    case .addService: .createService
+    case .setCredentials: .setCredentials
+    case .endSessions(let end): privilege(for: end, actor)
+    case .setPerson(let set): privilege(for: set, actor)
+    case .erasePerson: .erase
+    case .setPolicy: .setPolicy
+    case .decide: .decide
+    case .setNotice: .setNotice
+    case .setSecret, .reseal: .operateCluster
     }
   }
 
-  private static func of(_ add: AddPerson) -> Permit {
-    switch add.owner {
-    case .newAccount: Permit(roles: desk, edge: true)
-    // Whoever gets the link has all that is in the account.
-    case .account: .shared(.admin)
-    // A service gets its token in the same request, which cannot wait for others.
-    case .none where !add.roles.isDisjoint(with: .services):
-      Permit(roles: .admin, operatorsProve: true)
-    case .none: .shared(.admin)
+  private func privilege(for add: AddPerson, _ actor: Actor) -> Privilege {
+    if isRecovery(add, actor) { return .recoverAdmin }
+    return switch add.owner {
+    case .newAccount: isStrict && add.level > 0 ? .inviteWithLevel : .inviteCustomer
+    case .account: .assignOwner
+    case .none: add.roles.isDisjoint(with: .services) ? .manageOperators : .createService
     }
   }
 
-  private static func of(_ change: SetPerson.Change) -> Permit {
-    switch change {
-    case .state(.locked): Permit(roles: desk, edge: true, customers: true)
-    case .state(.closed):
-      Permit(roles: desk, customers: true, customersProve: true, operatorsProve: true)
-    case .state, .heldUntil, .factorEnds: .shared(desk)
-    case .roles: .shared(.admin)
-    case .level: Permit(roles: [.risk, .admin, .identity])
-    case .isWatched: Permit(roles: market)
+  private func privilege(for end: EndSessions, _ actor: Actor) -> Privilege {
+    guard isStrict, actor.person < 0 || people[actor.person].id != end.person else {
+      return .useLogin
+    }
+    return otherOperator(end.person, actor) == nil ? .endCustomerSessions : .lockOperator
+  }
+
+  private func privilege(for set: SetPerson, _ actor: Actor) -> Privilege {
+    let state = people.index(of: set.person).map { people[$0].state }
+    let colleague = isStrict ? otherOperator(set.person, actor) : nil
+    switch set.change {
+    case .state(.locked):
+      guard let colleague else { return .lockCustomer }
+      return isLastApprover(colleague) ? .lockLastApprover : .lockOperator
+    case .state(.closed) where isStrict && state == .invited:
+      return colleague == nil ? .cancelInvitation : .cancelOperatorInvitation
+    case .state(.closed): return colleague == nil ? .closeCustomer : .manageOperators
+    case .state(.active) where state == .pending && colleague == nil: return .approveSignUp
+    case .state, .heldUntil, .factorEnds:
+      return colleague == nil ? .restoreAccess : .manageOperators
+    case .roles: return .manageOperators
+    case .level: return .setLevel
+    case .isWatched: return .limitCustomer
+    }
+  }
+
+  /// Returns the operator or service with this id, unless it is the actor.
+  private func otherOperator(_ id: PersonID, _ actor: Actor) -> Person? {
+    guard let index = people.index(of: id), index != actor.person, people[index].isOperator else {
+      return nil
+    }
+    return people[index]
+  }
+
+  /// Returns whether no proposal could pass without `person`.
+  private func isLastApprover(_ person: Person) -> Bool {
+    let approvers = deciders
+    return policy.others > 0 && approvers.count == Int(policy.others) + 1
+      && approvers.contains { $0.id == person.id }
+  }
+
+  /// Returns whether the admin token invites an admin because none is active, or too few approvers are left.
+  func isRecovery(_ add: AddPerson, _ actor: Actor) -> Bool {
+    guard actor.key == .admin, policy.requiresPeople, add.roles == .admin else { return false }
+    // Any other state would skip the acceptance, which enforces the delay.
+    guard add.state == .invited || recoveryDelay == 0 else { return false }
+    let hasAdmin = people.operators.contains {
+      people[$0].state == .active && people[$0].roles.contains(.admin)
+    }
+    return !hasAdmin || deciders.count <= Int(policy.others)
+  }
+
+  /// How long an admin whom the token invited waits before accepting, in microseconds. It applies even when no admin
+  /// is active, because one admin can lock all the others and then their own login.
+  var recoveryDelay: Int64 { isStrict && policy.others > 0 ? Person.day : 0 }
+}
+
+extension WithdrawalState {
+  /// The privilege needed to move a withdrawal to this state.
+  fileprivate var privilege: Privilege {
+    switch self {
+    case .approved: .approveWithdrawal
+    case .rejected: .rejectWithdrawal
+    case .cancelled: .cancelWithdrawal
+    case .failed: .failWithdrawal
+    case .requested, .sending, .sent, .confirmed: .settleWithdrawal
     }
   }
 }

@@ -66,9 +66,12 @@ extension Letters {
   /// To operators whose role it is to do something now.
   private func duties(_ record: AuditRecord, _ model: ReadModel) throws -> [Mail] {
     guard let (roles, event, verb) = try Self.duty(record, model) else { return [] }
+    // The holder of the token may have locked the operators who would object to a delayed invitation.
+    let isDelayed = Self.details(of: record.note)["delayedUntil"] != nil
+    let states: [PersonState] = isDelayed ? [.active, .locked] : [.active]
     return try model.catalog.directory.operators
       .filter {
-        $0.state == .active && !$0.roles.isDisjoint(with: roles) && $0.id != record.person
+        states.contains($0.state) && !$0.roles.isDisjoint(with: roles) && $0.id != record.person
       }
       .compactMap { person in
         guard let seal = PersonSeal(try model.secrets(of: person.id), vault),
@@ -105,6 +108,11 @@ extension Letters {
     case "deposit.vanished":
       return (
         [.risk, .treasury], "A credited deposit is no longer confirmed", "exctl reversal list"
+      )
+    case "person.add" where details["delayedUntil"] != nil:
+      return (
+        .staff, "The admin token has invited an admin, who can log in after 24 hours",
+        "exctl person list --operators; an admin cancels it with exctl person close"
       )
     case "person.add" where record.actor == .admin && details["roles"] != nil:
       return (

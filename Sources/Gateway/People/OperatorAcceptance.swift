@@ -43,6 +43,11 @@ extension OperatorDoor {
       guard person.isOperator else {
         throw PeopleError.input("This link is a customer's: open it in a browser.")
       }
+      guard person.heldUntil <= time else {
+        throw PeopleError.input(
+          "The admin token issued this invitation, so it can be accepted only from "
+            + "\(CivilTime.text(person.heldUntil)) UTC.")
+      }
       if let objection = PasswordRules.objection(to: sent.password, of: name, isOperator: true) {
         throw PeopleError.input(objection)
       }

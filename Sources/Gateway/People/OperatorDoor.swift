@@ -65,23 +65,42 @@ public struct OperatorDoor: Sendable {
     }
   }
 
-  /// Opens the session of a service that was just added. It has neither password nor code, and lasts until it is ended.
-  /// `addresses`: where its token counts; empty: anywhere.
+  /// Opens the session of a service that was just added. Used below `Behaviour.strictApprovals`, which has no
+  /// `AddService` command.
   public func open(
-    service id: PersonID, _ seal: PersonSeal, from addresses: [AddressRange], at time: Int64,
-    answer: @escaping @Sendable (SessionToken) -> Response
+    service id: PersonID, _ credentials: ServiceCredentials, at time: Int64,
+    then: @escaping @Sendable (KeyID) -> Action
   ) -> Action {
-    let secret = SessionToken.drawSecret(for: addresses)
-    // Operators who open the profile see them.
-    let device = Device(
-      address: addresses.first?.description ?? "",
-      program: addresses.dropFirst().map(\.description).joined(separator: " "))
     let command = OpenSession(
       person: id, proof: Proof(version: 1, factor: .password), scope: .service,
-      token: SessionToken.hash(of: secret), device: seal.seal(device), subject: .none)
+      token: credentials.hash, device: credentials.device, subject: .none)
     return PeopleSteps(time: time).submit(.people(.openSession(command)), as: .edge) { reply, _ in
       guard case .key(let session) = reply else { return PeopleSteps.fail(.unclear) }
-      return .respond(answer(SessionToken(session: session, secret: secret)))
+      return then(session)
     }
+  }
+}
+
+/// The secret of a new service's token. A service has neither password nor code, and its session does not expire.
+public struct ServiceCredentials: Sendable {
+  private let secret: [UInt8]
+  /// The encrypted address ranges, which the service's profile shows.
+  public let device: [UInt8]
+
+  /// Generates a secret that works from `addresses`, or from everywhere if there are none.
+  public init(_ addresses: [AddressRange], _ seal: PersonSeal) {
+    secret = SessionToken.drawSecret(for: addresses)
+    device = seal.seal(
+      Device(
+        address: addresses.first?.description ?? "",
+        program: addresses.dropFirst().map(\.description).joined(separator: " ")))
+  }
+
+  /// The value for `Session.token`.
+  public var hash: ShortHash { SessionToken.hash(of: secret) }
+
+  /// Returns the bearer token for the service's session.
+  public func token(_ session: KeyID) -> String {
+    SessionToken(session: session, secret: secret).text
   }
 }

@@ -121,6 +121,8 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case proposalOutdated = 179
   /// The time is not over for which data is kept about who has left.
   case personKept = 169
+  /// The admin token issued this invitation, and its delay has not passed (`Person.heldUntil`).
+  case invitationDelayed = 200
 
   // Money of customers
   /// The network takes none at present, or nothing is allowed of the asset at the customer's level.

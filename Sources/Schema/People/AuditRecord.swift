@@ -13,13 +13,16 @@ public struct AuditNote: Hashable, Sendable {
   public var subject: PersonID
   /// What happened, `thing.verb` in lower case, 1 to `actionMax` bytes, for example `withdrawal.approve`.
   public var action: String
-  /// `name=value` with spaces between, printable ASCII, at most `detailsMax` bytes.
+  /// `name=value` with spaces between, printable ASCII, at most `detailsMax` bytes in a command and
+  /// `recordedDetailsMax` in a record.
   public var details: String
   /// Sealed under the subject's key, at most `sealedMax` bytes.
   public var sealed: [UInt8]
 
   public static let actionMax = 40
   public static let detailsMax = 300
+  /// Fits the complete description of any command, recorded from `Behaviour.strictApprovals` on.
+  public static let recordedDetailsMax = 2_048
   public static let sealedMax = 512
 
   public init(subject: PersonID, action: String, details: String, sealed: [UInt8] = []) {

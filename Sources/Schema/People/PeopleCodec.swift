@@ -10,6 +10,7 @@ enum PeopleCodec {
   private enum Kind: UInt8 {
     case bookAttempt = 1
     case addPerson = 2
+    case addService = 18
     case setCredentials = 3
     /// `setCredentials` followed by its `confirmedStep`.
     case setConfirmedCredentials = 21
@@ -38,6 +39,9 @@ enum PeopleCodec {
     case .addPerson(let add):
       w.u8(Kind.addPerson.rawValue)
       encode(add, into: &w)
+    case .addService(let add):
+      w.u8(Kind.addService.rawValue)
+      encode(add, into: &w)
     case .setCredentials(let set): encode(set, into: &w)
     case .openSession(let open):
       w.u8(Kind.openSession.rawValue)
@@ -45,16 +49,7 @@ enum PeopleCodec {
     case .useSession: w.u8(Kind.useSession.rawValue)
     case .endSessions(let end):
       w.u8(Kind.endSessions.rawValue)
-      w.u64(end.person.value)
-      switch end.which {
-      case .all: w.u8(0)
-      case .one(let id):
-        w.u8(1)
-        w.u64(id.value)
-      case .allBut(let id):
-        w.u8(2)
-        w.u64(id.value)
-      }
+      encode(end, into: &w)
     case .setPerson(let set):
       w.u8(Kind.setPerson.rawValue)
       w.u64(set.person.value)
@@ -104,6 +99,7 @@ enum PeopleCodec {
       book.session = KeyID(try r.u64())
       return .bookAttempt(book)
     case .addPerson: return .addPerson(try addPerson(&r))
+    case .addService: return .addService(try addService(&r))
     case .setCredentials, .setConfirmedCredentials:
       return .setCredentials(try setCredentials(&r, hasStep: kind == .setConfirmedCredentials))
     case .openSession: return .openSession(try openSession(&r))
@@ -169,6 +165,19 @@ enum PeopleCodec {
       secrets: try r.secrets(), profile: try r.blob16(limit: PersonSecrets.profileMax))
   }
 
+  private static func encode(_ add: AddService, into w: inout ByteWriter) {
+    encode(add.person, into: &w)
+    w.shortHash(add.token)
+    w.addressRanges(add.addresses)
+    w.blob16(add.device)
+  }
+
+  private static func addService(_ r: inout ByteReader) throws(WireError) -> AddService {
+    AddService(
+      person: try addPerson(&r), token: try r.shortHash(), addresses: try r.addressRanges(),
+      device: try r.blob16(limit: AuditNote.sealedMax))
+  }
+
   private static func encode(_ set: SetCredentials, into w: inout ByteWriter) {
     w.u8((set.confirmedStep == 0 ? Kind.setCredentials : .setConfirmedCredentials).rawValue)
     w.u64(set.person.value)
@@ -217,6 +226,19 @@ enum PeopleCodec {
         try r.shortHash(), profile: try r.blob16(limit: PersonSecrets.profileMax),
         before: try r.blob16(limit: AuditNote.sealedMax))
     default: throw .invalid("credentials")
+    }
+  }
+
+  private static func encode(_ end: EndSessions, into w: inout ByteWriter) {
+    w.u64(end.person.value)
+    switch end.which {
+    case .all: w.u8(0)
+    case .one(let id):
+      w.u8(1)
+      w.u64(id.value)
+    case .allBut(let id):
+      w.u8(2)
+      w.u64(id.value)
     }
   }
 

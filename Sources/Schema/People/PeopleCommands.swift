@@ -3,6 +3,8 @@
 // All of them need `Behaviour.people`.
 // Not here: their bytes (PeopleCodec), what they do and who may (Engine/People).
 
+import Wire
+
 /// That somebody has just proven who they are. The edge compares, `apply` consumes: a code works once in the cluster.
 public struct Proof: Hashable, Sendable {
   /// What was shown.
@@ -47,6 +49,8 @@ public enum PeopleCommand: Hashable, Sendable {
   case bookAttempt(BookAttempt)
   /// Answers `Reply.person`.
   case addPerson(AddPerson)
+  /// Adds a service and opens its session. Returns `Reply.key`. Needs `Behaviour.strictApprovals`.
+  case addService(AddService)
   case setCredentials(SetCredentials)
   /// Answers `Reply.key` with the id of the session.
   case openSession(OpenSession)
@@ -139,6 +143,28 @@ public struct AddPerson: Hashable, Sendable {
     self.name = name
     self.secrets = secrets
     self.profile = profile
+  }
+}
+
+/// Adds a service together with its session, so that both can wait in one proposal.
+///
+/// The session is numbered after the audit record of the request: the proposal's, if there is one. The requester can
+/// therefore receive the token at once, although it works only after the command has run.
+public struct AddService: Hashable, Sendable {
+  /// An active user with one service role and no account.
+  public var person: AddPerson
+  /// `Session.token`.
+  public var token: ShortHash
+  /// The ranges that the token is bound to, shown to approvers; empty if it works everywhere.
+  public var addresses: [AddressRange]
+  /// The same ranges, encrypted like `OpenSession.device`.
+  public var device: [UInt8]
+
+  public init(person: AddPerson, token: ShortHash, addresses: [AddressRange], device: [UInt8]) {
+    self.person = person
+    self.token = token
+    self.addresses = addresses
+    self.device = device
   }
 }
 
@@ -261,9 +287,9 @@ public struct PeoplePolicy: Hashable, Sendable {
   public var signUp: SignUp
   /// Every customer needs a second factor.
   public var requiresFactor: Bool
-  /// The admin token may only do what `Permits` leaves it: people do the rest.
+  /// The admin token may only do what `Privilege` leaves it: people do the rest.
   public var requiresPeople: Bool
-  /// How many more people agree to what is listed in `Permits`; 0 to 2.
+  /// How many more people agree to what is listed in `Privilege`; 0 to 2.
   public var others: UInt8
   /// How long after its entry an address of the address book can be used; 0 to 168.
   public var newAddressHours: UInt16

@@ -103,10 +103,10 @@ extension ByteReader {
       stops: try bool())
   }
 
-  mutating func auditNote() throws(WireError) -> AuditNote {
+  mutating func auditNote(detailsMax: Int = AuditNote.detailsMax) throws(WireError) -> AuditNote {
     AuditNote(
       subject: PersonID(try u64()), action: try text(limit: AuditNote.actionMax),
-      details: try text(limit: AuditNote.detailsMax),
+      details: try text(limit: detailsMax),
       sealed: try blob16(limit: AuditNote.sealedMax))
   }
 }

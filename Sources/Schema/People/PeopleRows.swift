@@ -190,7 +190,8 @@ public enum AuditCodec {
     try r.rowVersion()
     let record = AuditRecord(
       number: try r.u64(), stamp: try r.i64(), actor: KeyID(try r.u64()),
-      person: PersonID(try r.u64()), note: try r.auditNote(),
+      person: PersonID(try r.u64()),
+      note: try r.auditNote(detailsMax: AuditNote.recordedDetailsMax),
       hash: try r.raw(AuditRecord.hashBytes))
     try r.finish()
     return record

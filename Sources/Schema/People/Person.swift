@@ -31,7 +31,7 @@ public enum PersonState: UInt8, Sendable, CaseIterable {
   case erased = 6
 }
 
-/// What an operator, or a service that logs in, may do (`Permits` in Engine).
+/// What an operator, or a service that logs in, may do (`Privilege`).
 public struct Roles: OptionSet, Hashable, Sendable {
   public let rawValue: UInt16
   public init(rawValue: UInt16) { self.rawValue = rawValue }
@@ -67,6 +67,7 @@ public struct Person: Hashable, Sendable {
   /// The time step of the last code that was taken. Only codes of later ones are.
   public var lastStep: Int64 = 0
   /// Withdrawals are refused before this time, in microseconds since 1970, because login details changed.
+  /// An invited operator cannot accept the invitation before it.
   public var heldUntil: Int64 = 0
   /// When the second factor ends because its owner has lost it; 0: it stays. A login with it keeps it.
   public var factorEnds: Int64 = 0

@@ -61,6 +61,7 @@ extension Command {
     case .setCountdown: Behaviour.countdowns
     case .endListening: Behaviour.endedListenKeys
     case .people(.setCredentials(let set)) where set.confirmedStep != 0: Behaviour.accountRecovery
+    case .people(.addService): Behaviour.strictApprovals
     case .people, .money: Behaviour.people
     case .moveWithdrawal(let move) where move.state == .sending: Behaviour.people
     case .proven(let proven): max(Behaviour.people, proven.command.behaviour)
@@ -74,12 +75,16 @@ extension ByteWriter {
     u8(terms.kind.rawValue)
     blob16(terms.publicKey)
     text(terms.label)
-    u8(UInt8(clamping: terms.addresses.count))
-    for range in terms.addresses {
+    addressRanges(terms.addresses)
+    i64(terms.end)
+  }
+
+  mutating func addressRanges(_ ranges: [AddressRange]) {
+    u8(UInt8(clamping: ranges.count))
+    for range in ranges {
       u128(range.first.bits)
       u8(range.length)
     }
-    i64(terms.end)
   }
 }
 
@@ -90,19 +95,25 @@ extension ByteReader {
     var terms = KeyTerms(
       kind: kind, publicKey: try blob16(limit: CommandCodec.Limit.publicKey),
       label: try text(limit: CommandCodec.Limit.label))
+    terms.addresses = try addressRanges()
+    terms.end = try i64()
+    guard terms != .plain else { throw .invalid("terms of a key") }
+    return terms
+  }
+
+  mutating func addressRanges() throws(WireError) -> [AddressRange] {
     let count = Int(try u8())
     guard count <= KeyTerms.rangesMax else {
       throw .tooLong(length: count, limit: KeyTerms.rangesMax)
     }
+    var ranges: [AddressRange] = []
     for _ in 0..<count {
       let first = IPAddress(bits: try u128())
       guard let range = AddressRange(first, length: try u8()), range.first == first else {
         throw .invalid("address range")
       }
-      terms.addresses.append(range)
+      ranges.append(range)
     }
-    terms.end = try i64()
-    guard terms != .plain else { throw .invalid("terms of a key") }
-    return terms
+    return ranges
   }
 }

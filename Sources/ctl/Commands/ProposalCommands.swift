@@ -9,19 +9,30 @@ struct ProposalCommand: ParsableCommand {
     subcommands: [List.self, Approve.self, Refuse.self])
 
   struct List: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "List what waits for a yes.")
+    static let configuration = CommandConfiguration(
+      abstract: "List the pending proposals with all their fields.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
       try cluster.show(.get("proposals")) { answer in
-        var table = Table("PROPOSAL", "BY PERSON", "AGREED", "UNTIL", "WHAT")
-        for item in answer["proposals"]?.elements ?? [] {
-          table.add(
-            item.cell("number"), item.cell("person"), item.cell("agreed"), item.time("ends"),
-            "\(item.cell("action")) \(item.cell("details"))")
-        }
-        return table.text
+        let proposals = answer["proposals"]?.elements ?? []
+        guard !proposals.isEmpty else { return "No proposals are waiting." }
+        return proposals.map(Self.text).joined(separator: "\n\n")
       }
+    }
+
+    /// Formats a proposal as a heading and one line per field, so that no value is cut off.
+    private static func text(_ item: JSONValue) -> String {
+      var table = Table(
+        "Proposal \(item.cell("number"))", item["command"]?.text ?? item.cell("details"))
+      table.add("  proposed by", "person \(item.cell("person"))")
+      table.add("  approved by", item.cell("agreed"))
+      table.add("  expires", item.time("ends"))
+      for field in item["fields"]?.elements ?? [] {
+        let current = field["current"]?.text.map { "  (currently \($0.isEmpty ? "empty" : $0))" }
+        table.add("  " + field.cell("name"), field.cell("value") + (current ?? ""))
+      }
+      return table.text
     }
   }
 

@@ -1,0 +1,426 @@
+// CommandFields: renders every field of a command as `name=value`, for proposals and the audit log.
+//
+// Invariants: values are printable ASCII without spaces. Secrets and personal data (login names, and the labels and IP
+// ranges of API keys) are omitted, because the audit log cannot be erased. The text is hashed into the audit log, so
+// changing it requires a new behaviour version.
+// Not here: action names and results (Engine's Exchange+AuditNotes), personal data for approvers (AdminProposals).
+
+import Wire
+
+/// The fields of one command, in a fixed order.
+package struct CommandFields {
+  package private(set) var all: [(name: String, value: String)] = []
+  private let assets: [AssetInfo]
+  private let symbols: [SymbolInfo]
+
+  /// Renders `command`. `withdrawal` and `reversal` are those that it names by `withdrawalID` and `reversalID`.
+  package init(
+    _ command: Command, assets: [AssetInfo], symbols: [SymbolInfo], withdrawal: Withdrawal? = nil,
+    reversal: DepositReversal? = nil
+  ) {
+    self.assets = assets
+    self.symbols = symbols
+    if let withdrawal {
+      add(withdrawal.account, withdrawal.asset, withdrawal.amount, withdrawal.id)
+      add("network", withdrawal.network)
+      add("address", withdrawal.address)
+      add(optional: "tag", withdrawal.tag)
+    }
+    if let reversal {
+      add(reversal.account, reversal.asset, reversal.amount, reversal.id)
+      add("status", "\(reversal.status)")
+      add("network", reversal.network)
+      add("transaction", reversal.transaction)
+    }
+    add(command)
+  }
+
+  /// Returns `details` followed by the fields whose names it does not contain yet.
+  package func appended(to details: String) -> String {
+    let pairs = details.split(separator: " ").map(String.init)
+    let missing = all.filter { field in !pairs.contains { $0.hasPrefix(field.name + "=") } }
+    return (pairs + missing.map { "\($0.name)=\($0.value)" }).joined(separator: " ")
+  }
+
+  /// Adds a field unless one has this name. Spaces and bytes outside printable ASCII are percent-encoded.
+  package mutating func add(_ name: String, _ value: String) {
+    guard !all.contains(where: { $0.name == name }) else { return }
+    let bytes = value.utf8.flatMap { byte -> [UInt8] in
+      byte > 0x20 && byte < 0x7F ? [byte] : Array(("%" + Hex.encode([byte])).utf8)
+    }
+    all.append((name, String(decoding: bytes, as: UTF8.self)))
+  }
+
+  /// Formats `units` of 10^-`scale` without trailing zeros.
+  package static func decimal(_ units: Int64, scale: Int) -> String {
+    var digits = String(units)
+    digits = String(repeating: "0", count: max(0, scale + 1 - digits.utf8.count)) + digits
+    var part = digits.suffix(scale)
+    while part.last == "0" { part.removeLast() }
+    return digits.dropLast(scale) + (part.isEmpty ? "" : "." + part)
+  }
+
+  // MARK: Commands
+
+  private mutating func add(_ command: Command) {
+    switch command {
+    case .createAccount(let create):
+      add("name", create.name)
+      if create.parent != .operator { add("parent", create.parent.value) }
+      add(key: create.apiKey, create.permissions)
+      add(create.limits)
+    case .createKey(let create): add(create)
+    case .revokeKey(let revoke): add("key", revoke.apiKey.prefix(8) + "...")
+    case .setOrderLimits(let set):
+      add("account", set.account.value)
+      add(set.limits)
+    case .setTradeGroup(let set):
+      add("account", set.account.value)
+      add("group", set.group.value)
+    case .setAccountDiscount(let set):
+      add("account", set.account.value)
+      add("used", set.isUsed)
+    case .deposit(let funds), .withdraw(let funds):
+      add(funds.account, funds.asset, funds.amount, funds.id)
+    case .transfer(let transfer):
+      add(transfer.from, transfer.asset, transfer.amount, transfer.id)
+      add("to", transfer.to.value)
+    case .requestWithdrawal(let request):
+      add(request.account, request.asset, request.amount, request.id)
+      add("fee", request.fee, of: request.asset)
+      add("network", request.network)
+      add("address", request.address)
+    case .moveWithdrawal(let move):
+      if move.account != .operator { add("account", move.account.value) }
+      add("id", move.id)
+      add("state", "\(move.state)")
+      add(optional: "note", move.note)
+    case .cancelOrder(let cancel):
+      if let id = cancel.orderID { add("order", id.value) }
+    case .cancelOrderList(let cancel):
+      if let id = cancel.list { add("list", id.value) }
+    case .people(let command): add(command)
+    case .money(let command): add(command)
+    case .proven(let proven): add(proven.command)
+    case .addAsset, .addSymbol, .setSymbolStatus, .setSelfTradeRules, .setSymbolFilters,
+      .setAssetLimit, .setExchangeLimits, .setCommission, .setDiscount, .setSymbolDiscount,
+      .setBehaviour, .setFeatures:
+      add(setting: command)
+    case .placeOrder, .cancelAllOrders, .cancelReplace, .amendOrder, .placeOrderList, .setCountdown,
+      .endListening, .genesis:
+      break
+    }
+  }
+
+  private mutating func add(_ create: CreateKey) {
+    add("account", create.account.value)
+    add(key: create.apiKey, create.permissions)
+    add("kind", "\(create.terms.kind)")
+    if !create.terms.publicKey.isEmpty {
+      add("publicKeySha256", Hex.encode(SHA256.of(create.terms.publicKey)))
+    }
+    add("ranges", create.terms.addresses.count)
+    if create.terms.end != 0 { add("until", create.terms.end) }
+  }
+
+  private mutating func add(key: String, _ permissions: Permissions) {
+    let names: [(Permissions, String)] = [
+      (.trade, "trade"), (.withdraw, "withdraw"), (.transfer, "transfer"),
+    ]
+    let granted = names.filter { permissions.contains($0.0) }.map(\.1)
+    add("key", key.prefix(8) + "...")
+    add("permissions", granted.isEmpty ? "read" : granted.joined(separator: ","))
+  }
+
+  private mutating func add(_ limits: OrderLimits) {
+    add("per10s", limits.per10Seconds)
+    add("perDay", limits.perDay)
+  }
+
+  // MARK: Money
+
+  private mutating func add(_ command: MoneyCommand) {
+    switch command {
+    case .setNetwork(let network): add(network)
+    case .setAllowances(let allowances):
+      if let first = allowances.first { add(asset: first.asset) }
+      add("level", allowances.map { String($0.level) }.joined(separator: ","))
+      let amounts = allowances.map { Self.decimal($0.amount, scale: scale($0.asset)) }
+      add("amount", amounts.joined(separator: ","))
+    case .addAddresses(let stock):
+      add("network", stock.network)
+      for (index, address) in stock.addresses.enumerated() { add("address\(index + 1)", address) }
+    case .reportDeposit(let report):
+      add(asset: report.asset)
+      add("amount", report.amount, of: report.asset)
+      add(destination: report.network, report.address, report.tag)
+      add("transaction", report.transaction)
+      add("output", report.output)
+      add("confirmations", report.confirmations)
+      if report.isGone { add("gone", true) }
+    case .addPayee(let payee):
+      add("account", payee.account.value)
+      add(asset: payee.asset)
+      add(destination: payee.network, payee.address, payee.tag)
+    case .removePayee(let account, let number):
+      add("account", account.value)
+      add("payee", number)
+    case .withdraw(let pay):
+      add(pay.account, pay.asset, pay.amount, pay.id)
+      add(destination: pay.network, pay.address, pay.tag)
+    case .claim(let id): add("id", id)
+    case .release(let id, let note), .clearReversal(let id, let note):
+      add("id", id)
+      add(optional: "note", note)
+    // The audit log does not record these.
+    case .takeAddress, .reportHolding: break
+    }
+  }
+
+  private mutating func add(_ network: Network) {
+    add(asset: network.asset)
+    add("network", network.name)
+    add("sharedAddress", network.sharedAddress)
+    add("deposits", network.takesDeposits)
+    add("withdrawals", network.takesWithdrawals)
+    add("default", network.isDefault)
+    // As in the admin API, 0 means no limit.
+    let most = network.withdrawalMax == Amounts.amountMax ? 0 : network.withdrawalMax
+    let amounts = [
+      ("fee", network.fee), ("min", network.withdrawalMin), ("max", most),
+      ("step", network.step), ("aloneMax", network.aloneMax), ("oneMax", network.oneMax),
+      ("depositMin", network.depositMin),
+    ]
+    for (name, units) in amounts { add(name, units, of: network.asset) }
+    add("confirmations", network.confirmations)
+    add("addressPattern", network.addressPattern)
+    add("tagPattern", network.tagPattern)
+    add("needsTag", network.needsTag)
+  }
+
+  private mutating func add(_ account: AccountID, _ asset: AssetID, _ units: Int64, _ id: String) {
+    add("account", account.value)
+    add(asset: asset)
+    add("amount", units, of: asset)
+    add("id", id)
+  }
+
+  private mutating func add(destination network: String, _ address: String, _ tag: String) {
+    add("network", network)
+    add("address", address)
+    add(optional: "tag", tag)
+  }
+
+  // MARK: Users
+
+  private mutating func add(_ command: PeopleCommand) {
+    switch command {
+    case .addPerson(let person): add(person)
+    case .addService(let service):
+      add(service.person)
+      let ranges = service.addresses.map(\.description).joined(separator: ",")
+      add("addresses", ranges.isEmpty ? "any" : ranges)
+    case .setPerson(let set): add(set)
+    case .erasePerson(let id): add("person", id.value)
+    case .setPolicy(let policy):
+      add("signUp", "\(policy.signUp)")
+      add("factor", policy.requiresFactor)
+      add("people", policy.requiresPeople)
+      add("others", policy.others)
+      add("newAddressHours", policy.newAddressHours)
+      add("keepDays", policy.keepDays)
+      add("auditDays", policy.auditDays)
+      add("movementsMax", policy.movementsMax)
+    case .setNotice(let notice):
+      guard let notice else { return }
+      add("begins", notice.begins)
+      add("ends", notice.ends)
+      add("stops", notice.stops)
+      add("text", notice.text)
+    // These hold only secrets, or fields that their audit record already has.
+    case .bookAttempt, .setCredentials, .openSession, .useSession, .endSessions, .setProfile, .note,
+      .decide, .bookMail, .noteMailed, .setSecret, .reseal:
+      break
+    }
+  }
+
+  private mutating func add(_ person: AddPerson) {
+    add("state", "\(person.state)")
+    switch person.owner {
+    case .none: break
+    case .newAccount: add("account", "new")
+    case .account(let account): add("account", account.value)
+    }
+    if person.roles.isEmpty { add("level", person.level) } else { add("roles", person.roles.list) }
+  }
+
+  private mutating func add(_ set: SetPerson) {
+    add("person", set.person.value)
+    switch set.change {
+    case .state(let state): add("state", "\(state)")
+    case .roles(let roles): add("roles", roles.list)
+    case .level(let level, let ends):
+      add("level", level)
+      if ends != 0 { add("until", Int64(ends) * Person.day) }
+    case .heldUntil(let time): add("until", time)
+    case .isWatched(let isOn), .factorEnds(let isOn): add("on", isOn)
+    }
+    add(optional: "note", set.note)
+  }
+
+  // MARK: Markets
+
+  private mutating func add(setting command: Command) {
+    switch command {
+    case .addAsset(let asset):
+      add("asset", asset.name)
+      add("scale", asset.scale)
+    case .addSymbol(let symbol): add(symbol)
+    case .setSymbolStatus(let set):
+      add(symbol: set.symbol)
+      add("status", "\(set.status)")
+    case .setSelfTradeRules(let set):
+      add(symbol: set.symbol)
+      let allowed = SelfTradePrevention.allCases.filter { set.rules.allows($0) }
+      add("allowed", allowed.map { "\($0)" }.joined(separator: ","))
+      add("standard", "\(set.rules.standard)")
+    case .setSymbolFilters(let set):
+      add(symbol: set.symbol)
+      let symbol = symbols.first { $0.id == set.symbol }
+      add(set.filters, base: scale(symbol?.base), quote: scale(symbol?.quote))
+    case .setAssetLimit(let set):
+      add(asset: set.asset)
+      add("max", set.orderMax, of: set.asset)
+    case .setExchangeLimits(let limits):
+      add("maxOrders", limits.maxOrders)
+      add("maxAlgoOrders", limits.maxAlgoOrders)
+      add("maxIcebergOrders", limits.maxIcebergOrders)
+      add("maxOrderLists", limits.maxOrderLists)
+    case .setCommission(let set): add(set)
+    case .setDiscount(let discount):
+      add(asset: discount.asset)
+      add("factor", discount.factor, scale: 8)
+    case .setSymbolDiscount(let set):
+      add(symbol: set.symbol)
+      add("offered", set.isOffered)
+    case .setBehaviour(let set): add("level", set.version)
+    case .setFeatures(let refused): add("features", refused.rawValue)
+    default: break
+    }
+  }
+
+  private mutating func add(_ symbol: AddSymbol) {
+    add("symbol", symbol.name)
+    add("base", symbol.base)
+    add("quote", symbol.quote)
+    add("halted", symbol.isHalted)
+    add("makerFee", symbol.makerRate, scale: 8)
+    add("takerFee", symbol.takerRate, scale: 8)
+    let scales = [symbol.base, symbol.quote].map { name in
+      scale(assets.first { $0.name == name }?.id)
+    }
+    add(symbol.filters, base: scales[0], quote: scales[1])
+  }
+
+  private mutating func add(_ set: AccountCommission) {
+    add(symbol: set.symbol)
+    add("account", set.account == .operator ? "all" : String(set.account.value))
+    let terms = set.commission
+    guard terms != .ended else { return add("none", true) }
+    let layers = [("standard", terms.standard), ("tax", terms.tax), ("special", terms.special)]
+    for (layer, rates) in layers where layer == "standard" || rates != .none {
+      add(layer + "Maker", rates.maker, scale: 8)
+      add(layer + "Taker", rates.taker, scale: 8)
+      add(layer + "Buyer", rates.buyer, scale: 8)
+      add(layer + "Seller", rates.seller, scale: 8)
+    }
+  }
+
+  /// Adds the filters that are switched on.
+  private mutating func add(_ filters: SymbolFilters, base: Int, quote: Int) {
+    let (rules, trailing) = (filters.rules, filters.rules.trailing)
+    let amounts: [(String, Int64, Int)] = [
+      ("minPrice", filters.minPrice, quote), ("maxPrice", filters.maxPrice, quote),
+      ("tickSize", filters.tickSize, quote), ("minQuantity", filters.minQuantity, base),
+      ("maxQuantity", filters.maxQuantity, base), ("stepSize", filters.stepSize, base),
+      ("marketMinQuantity", filters.marketMinQuantity, base),
+      ("marketMaxQuantity", filters.marketMaxQuantity, base),
+      ("marketStepSize", filters.marketStepSize, base), ("minNotional", filters.minNotional, quote),
+      ("maxNotional", filters.maxNotional, quote), ("maxPosition", rules.maxPosition, base),
+    ]
+    for (name, units, scale) in amounts where units != 0 { add(name, units, scale: scale) }
+    add("applyMinToMarket", filters.applyMinToMarket)
+    add("applyMaxToMarket", filters.applyMaxToMarket)
+    let counts: [(String, UInt32)] = [
+      ("averagePriceMinutes", filters.averagePriceMinutes),
+      ("maxOpenOrders", filters.maxOpenOrders), ("icebergParts", rules.icebergParts),
+      ("maxAlgoOrders", rules.maxAlgoOrders), ("maxIcebergOrders", rules.maxIcebergOrders),
+      ("maxOrderLists", rules.maxOrderLists), ("maxOrderAmends", rules.maxOrderAmends),
+      ("minTrailingAbove", trailing.minAbove), ("maxTrailingAbove", trailing.maxAbove),
+      ("minTrailingBelow", trailing.minBelow), ("maxTrailingBelow", trailing.maxBelow),
+    ]
+    for (name, count) in counts where count != 0 { add(name, count) }
+    let bands: [(String, PriceBand)] = [
+      ("percentPrice", rules.percentPrice), ("percentPriceBid", rules.percentPriceBid),
+      ("percentPriceAsk", rules.percentPriceAsk), ("executionBid", rules.executionBid),
+      ("executionAsk", rules.executionAsk),
+    ]
+    for (name, band) in bands where !band.isOpen {
+      add(name + "Up", Int64(band.up), scale: 4)
+      add(name + "Down", Int64(band.down), scale: 4)
+    }
+  }
+
+  // MARK: Values
+
+  private mutating func add(_ name: String, _ value: Bool) { add(name, String(value)) }
+
+  private mutating func add(_ name: String, _ value: some BinaryInteger) {
+    add(name, String(value))
+  }
+
+  private mutating func add(optional name: String, _ value: String) {
+    if !value.isEmpty { add(name, value) }
+  }
+
+  private mutating func add(_ name: String, _ units: Int64, scale: Int) {
+    add(name, Self.decimal(units, scale: scale))
+  }
+
+  private mutating func add(_ name: String, _ units: Int64, of asset: AssetID) {
+    add(name, units, scale: scale(asset))
+  }
+
+  private mutating func add(asset id: AssetID) {
+    add("asset", assets.first { $0.id == id }?.name ?? String(id.value))
+  }
+
+  private mutating func add(symbol id: SymbolID) {
+    add("symbol", symbols.first { $0.id == id }?.name ?? String(id.value))
+  }
+
+  private func scale(_ id: AssetID?) -> Int { Int(assets.first { $0.id == id }?.scale ?? 0) }
+}
+
+extension Command {
+  /// The id of the existing withdrawal that the command changes.
+  package var withdrawalID: String? {
+    switch self {
+    case .moveWithdrawal(let move): move.id
+    case .money(.claim(let id)), .money(.release(let id, _)): id
+    default: nil
+    }
+  }
+
+  /// The id of the deposit reversal that the command clears.
+  package var reversalID: String? {
+    if case .money(.clearReversal(let id, _)) = self { id } else { nil }
+  }
+}
+
+extension Roles {
+  /// The names of the roles, separated by commas.
+  package var list: String {
+    Roles.names.filter { contains($0.0) }.map(\.1).joined(separator: ",")
+  }
+}

@@ -1,0 +1,135 @@
+// Privilege: declares every permission once, for engine commands and admin routes alike.
+//
+// The engine maps each command to one privilege, and each admin route lists the privileges that it needs. A test
+// generates the permission table in docs/OPERATOR.md from this file.
+// Invariant: permits decide how log entries apply, so changing one requires a new behaviour version.
+// Not here: the mapping of commands (Engine's Permits) and of routes (Admin's AdminRoutes).
+
+/// Who holds a privilege, and what using it requires. Everything that is not granted is denied.
+package struct Permit: Sendable {
+  /// Operators and services with any of these roles.
+  package var roles: Roles = []
+  /// The admin token once `PeoplePolicy.requiresPeople` is set. Until then the token holds every privilege.
+  package var token = false
+  /// A node acting by itself.
+  package var edge = false
+  /// Customers, for their own accounts. The command checks the ownership.
+  package var customers = false
+  /// Whether customers need a fresh authenticator code.
+  package var customersProve = false
+  /// Whether operators always need a fresh code. A proposal needs one in any case.
+  package var operatorsProve = false
+  /// The behaviour version from which `PeoplePolicy.others` more operators must approve; `nil` if none must.
+  package var approvalFrom: UInt32?
+}
+
+/// An action that is granted as a whole.
+package enum Privilege: CaseIterable, Sendable {
+  case viewStatus, viewCustomers, viewFunds, viewAudit, viewEvents, openProfile, endOwnSessions
+
+  case inviteCustomer, inviteWithLevel, assignOwner, sendLink, sendAdminLink, approveSignUp
+  case lockCustomer, endCustomerSessions, restoreAccess, cancelInvitation, closeCustomer, erase
+  case setLevel, limitCustomer, cancelOrders
+
+  case createAccount, createSubAccount, createKey, revokeKey, setAccountDiscount
+
+  case bookFunds, transfer, requestWithdrawal, approveWithdrawal, rejectWithdrawal, cancelWithdrawal
+  case settleWithdrawal, failWithdrawal, releaseWithdrawal
+  case configureNetworks, addAddresses, takeAddress, runConnector, clearReversal
+
+  case manageOperators, createService, lockOperator, lockLastApprover, cancelOperatorInvitation
+  case recoverAdmin, setPolicy, decide
+
+  case haltMarkets, configureMarkets, setCommission, setNotice, operateCluster
+
+  case useLogin, setCredentials, trade, payOut, removePayee, runNode, genesis
+
+  /// Returns who holds the privilege.
+  package var permit: Permit {
+    let (desk, strict) = (Roles.desk, Behaviour.strictApprovals)
+    return switch self {
+    case .viewStatus: Permit(roles: .all, token: true)
+    case .viewCustomers, .endOwnSessions: Permit(roles: .staff)
+    case .viewFunds: Permit(roles: Roles.staff.union(.custody))
+    case .viewAudit: Permit(roles: [.risk, .admin, .auditor])
+    // Event consumers run unattended.
+    case .viewEvents: Permit(roles: [.risk, .treasury, .admin, .auditor], token: true)
+    case .openProfile, .sendLink, .cancelOrders: Permit(roles: desk)
+    case .sendAdminLink, .configureMarkets: Permit(roles: .admin)
+
+    case .inviteCustomer: Permit(roles: desk, edge: true)
+    case .inviteWithLevel: Permit(roles: [.risk, .admin], edge: true)
+    case .approveSignUp, .cancelInvitation: Permit(roles: desk, operatorsProve: true)
+    case .lockCustomer, .endCustomerSessions: Permit(roles: desk, edge: true, customers: true)
+    case .restoreAccess: Self.twoPerson(desk)
+    case .closeCustomer:
+      Permit(
+        roles: desk, customers: true, customersProve: true, operatorsProve: true,
+        approvalFrom: strict)
+    case .setLevel: Permit(roles: [.risk, .admin, .identity])
+    case .limitCustomer: Permit(roles: [.risk, .admin])
+
+    case .createAccount, .cancelOperatorInvitation: Permit(roles: .admin, operatorsProve: true)
+    case .createSubAccount, .createService:
+      Permit(roles: .admin, operatorsProve: true, approvalFrom: strict)
+    case .createKey:
+      Permit(
+        roles: .admin, customers: true, customersProve: true, operatorsProve: true,
+        approvalFrom: strict)
+    case .revokeKey, .cancelWithdrawal: Permit(roles: desk, customers: true)
+    case .setAccountDiscount: Permit(roles: .admin, customers: true)
+
+    case .bookFunds, .releaseWithdrawal: Self.twoPerson(.treasury)
+    case .transfer: Self.twoPerson(.treasury, customers: true)
+    case .requestWithdrawal: Self.twoPerson(.treasury, customers: true, customersProve: true)
+    case .approveWithdrawal: Permit(roles: [.risk, .treasury], operatorsProve: true)
+    case .rejectWithdrawal: Permit(roles: desk.union(.treasury))
+    case .settleWithdrawal: Permit(roles: [.treasury, .custody], approvalFrom: strict)
+    case .failWithdrawal, .addAddresses: Self.twoPerson([.treasury, .custody])
+    case .takeAddress: Permit(roles: [.support, .treasury], customers: true)
+    case .runConnector: Permit(roles: .custody)
+    case .clearReversal: Self.twoPerson([.risk, .treasury])
+
+    case .assignOwner, .erase, .configureNetworks, .manageOperators, .setPolicy:
+      Self.twoPerson(.admin)
+    case .lockOperator: Permit(roles: .admin, edge: true)
+    case .lockLastApprover: Permit(roles: .admin, edge: true, operatorsProve: true)
+    case .recoverAdmin, .genesis: Permit(token: true)
+    case .decide: Permit(roles: .deciding, operatorsProve: true)
+
+    case .haltMarkets: Permit(roles: [.risk, .admin], token: true)
+    case .setCommission: Permit(roles: .admin, approvalFrom: strict)
+    case .setNotice: Permit(roles: desk, token: true)
+    case .operateCluster: Permit(roles: .admin, token: true)
+
+    case .useLogin: Permit(roles: .all, edge: true, customers: true)
+    case .setCredentials:
+      Permit(roles: .all, edge: true, customers: true, customersProve: true, operatorsProve: true)
+    // Orders are authorised by the key of their account.
+    case .trade: Permit()
+    case .payOut: Permit(customers: true, customersProve: true)
+    case .removePayee: Permit(customers: true)
+    case .runNode: Permit(edge: true)
+    }
+  }
+
+  /// Returns a permit that has needed a code and approval since operators first had logins.
+  private static func twoPerson(
+    _ roles: Roles, customers: Bool = false, customersProve: Bool = false
+  ) -> Permit {
+    Permit(
+      roles: roles, customers: customers, customersProve: customersProve, operatorsProve: true,
+      approvalFrom: Behaviour.people)
+  }
+}
+
+extension Roles {
+  /// The roles of programs.
+  package static let services: Roles = [.custody, .identity]
+  /// The roles of human operators.
+  package static let staff: Roles = [.support, .risk, .treasury, .admin, .auditor]
+  /// The roles that look after customers.
+  package static let desk: Roles = [.support, .risk, .admin]
+  /// The roles that may approve a proposal.
+  package static let deciding: Roles = [.risk, .treasury, .admin]
+}

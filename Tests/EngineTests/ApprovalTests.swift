@@ -1,0 +1,251 @@
+// ApprovalTests: the permissions, proposals and audit text of behaviour version 7, beside those of version 6.
+//
+// Not here: random attacks (LoneOperatorTests), the admin API (GatewayTests.AdminApprovalTests).
+
+import Engine
+import Schema
+import Testing
+import Wire
+
+@Suite struct ApprovalTests {
+  private typealias Venue = ApprovalVenue
+
+  private static let deposit = Command.deposit(
+    Funds(account: World.account(0), asset: World.base, amount: 5, id: "proposed"))
+
+  /// The commands that need approval from version 7 on, and whether they needed a code before.
+  private static let newlyShared: [(Command, Bool)] = [
+    (.people(.addPerson(Venue.user(1, .none, .custody, .active))), true),
+    (
+      .createKey(
+        CreateKey(account: World.account(0), permissions: .trade, apiKey: "k", sealedSecret: [])),
+      true
+    ),
+    (
+      .createAccount(
+        CreateAccount(
+          name: "below", permissions: .trade, limits: .standard, apiKey: "k", sealedSecret: [],
+          parent: World.account(0))), true
+    ),
+    (Venue.set(Venue.customer, .state(.closed)), true),
+    (Venue.set(Venue.support, .state(.closed)), true),
+    (Venue.move("approved", .sent), false), (Venue.move("sent", .confirmed), false),
+    (
+      .setCommission(
+        AccountCommission(
+          account: World.account(0), symbol: World.first, commission: Commission(standard: .none))),
+      false
+    ),
+  ]
+
+  private func propose(
+    _ command: Command, _ venue: Venue, as id: PersonID = Venue.insider
+  ) throws -> UInt64 {
+    let reply = try venue.send(command, as: id)
+    if case .proposed(let number) = reply { return number }
+    Issue.record("not proposed: \(reply)")
+    return 0
+  }
+
+  @discardableResult
+  private func approve(_ number: UInt64, _ venue: Venue, as id: PersonID) throws -> Reply {
+    try venue.send(.people(.decide(Decide(proposal: number, agrees: true))), as: id)
+  }
+
+  @Test(arguments: newlyShared)
+  func `approval and its code are needed only at version 7 with others above 0`(
+    command: Command, hadCode: Bool
+  ) throws {
+    for venue in [try Venue(version: Behaviour.people), try Venue(others: 0)] {
+      let reply = try venue.send(command, as: Venue.insider, withCode: hadCode)
+      #expect(reply.rejection == nil && venue.records.last?.note.action != "proposal.make")
+    }
+    let venue = try Venue()
+    #expect(try venue.send(command, as: Venue.insider, withCode: false) == .rejected(.proofMissing))
+    let number = try propose(command, venue)
+    #expect(try approve(number, venue, as: Venue.admin).rejection == nil)
+    #expect(venue.records.first?.note.details.hasSuffix("proposal=\(number)") == true)
+  }
+
+  @Test(arguments: [
+    Command.people(.addPerson(ApprovalVenue.user(1, .newAccount, level: 3))),
+    .people(.endSessions(EndSessions(person: ApprovalVenue.connector, which: .all))),
+    .people(.endSessions(EndSessions(person: ApprovalVenue.admin, which: .all))),
+    ApprovalVenue.set(ApprovalVenue.admin, .factorEnds(true)),
+  ])
+  func `support sets no level and has no power over operators or services`(command: Command) throws
+  {
+    let old = try Venue(version: Behaviour.people, others: 0)
+    #expect(try old.send(command, as: Venue.support).rejection == nil)
+    let venue = try Venue(others: 0)
+    #expect(try venue.send(command, as: Venue.support) == .rejected(.roleMissing))
+    #expect(try venue.send(command, as: Venue.insider).rejection == nil)
+  }
+
+  @Test func `a connector settles what it claimed without approval`() throws {
+    let venue = try Venue()
+    for state in [WithdrawalState.sent, .confirmed] {
+      let reply = try venue.send(Venue.move("sending", state), as: Venue.connector, withCode: false)
+      #expect(reply == .done)
+    }
+  }
+
+  @Test func `a proposed service gets the session that is numbered after its proposal`() throws {
+    let old = try Venue(version: Behaviour.people)
+    #expect(try old.send(Venue.service(1), as: Venue.admin) == .rejected(.levelRefused))
+    let venue = try Venue()
+    let session = KeyID(openedIn: try propose(Venue.service(1), venue))
+    #expect(venue.records.last?.note.subject == .nobody)
+    let report = Command.money(.reportHolding(asset: World.base, amount: 1))
+    #expect(venue.world.run(report, key: session) == .rejected(.sessionUnknown))
+    #expect(try approve(session.openingRecord, venue, as: Venue.admin) == .key(session))
+    #expect(venue.world.run(report, key: session) == .done)
+    let hash = venue.world.collect()
+    let twin = try Exchange(loading: venue.world.rows)
+    #expect(twin.stateHash == hash)
+  }
+
+  @Test(arguments: [false, true])
+  func `an admin whom the token invites waits 24 hours`(isAnyAdminActive: Bool) throws {
+    let venue = try Venue()
+    func lock(_ id: PersonID, withCode: Bool = false) throws -> Reply {
+      try venue.send(Venue.set(id, .state(.locked)), as: Venue.insider, withCode: withCode)
+    }
+    #expect(try lock(Venue.admin) == .done)
+    #expect(try lock(Venue.treasurer) == .rejected(.proofMissing))
+    #expect(try lock(Venue.treasurer, withCode: true) == .done)
+    if !isAnyAdminActive { #expect(try lock(Venue.insider) == .done) }
+    let active = Venue.user(1, .none, .admin, .active)
+    #expect(venue.world.run(.people(.addPerson(active))) == .rejected(.roleMissing))
+    let id = PersonID(8)
+    let invitation = Command.people(.addPerson(Venue.user(1, .none, .admin)))
+    #expect(venue.world.run(invitation) == .person(id, .operator))
+    venue.world.stamp += Person.day - 1
+    #expect(try venue.useLink(of: id) == .rejected(.invitationDelayed))
+    venue.world.stamp += 1
+    guard isAnyAdminActive else {
+      #expect(try venue.useLink(of: id) == .done)
+      return
+    }
+    #expect(try venue.send(Venue.set(id, .state(.closed)), as: Venue.insider) == .done)
+    #expect(try venue.useLink(of: id) == .rejected(.personStateRefused))
+  }
+
+  @Test func `a lock drops the operator's proposals for good`() throws {
+    let venue = try Venue()
+    let number = try propose(Self.deposit, venue)
+    try venue.send(Venue.set(Venue.insider, .state(.locked)), as: Venue.admin)
+    #expect(venue.records.map(\.note.action) == ["person.state", "proposal.drop"])
+    let unlock = try propose(Venue.set(Venue.insider, .state(.active)), venue, as: Venue.admin)
+    #expect(try approve(unlock, venue, as: Venue.treasurer) == .done)
+    #expect(try approve(number, venue, as: Venue.admin) == .rejected(.proposalUnknown))
+  }
+
+  @Test func `the approvals of a locked operator do not count`() throws {
+    let venue = try Venue(others: 2)
+    let number = try propose(Self.deposit, venue, as: Venue.treasurer)
+    try approve(number, venue, as: Venue.insider)
+    try venue.send(Venue.move("large", .approved), as: Venue.insider)
+    try venue.send(Venue.set(Venue.insider, .state(.locked)), as: Venue.admin)
+    #expect(try approve(number, venue, as: Venue.admin) == .done, "the deposit is not booked")
+    try venue.send(Venue.move("large", .approved), as: Venue.treasurer)
+    #expect(venue.records.last?.note.details.hasPrefix("id=large agreed=1 needed=2") == true)
+    let hash = venue.world.collect()
+    #expect(venue.world.rows.hash == hash)
+  }
+
+  @Test func `a proposal does not lift a hold that came later`() throws {
+    let venue = try Venue()
+    let number = try propose(Venue.set(Venue.customer, .heldUntil(0)), venue)
+    #expect(try venue.useLink(of: Venue.customer) == .done)
+    #expect(try approve(number, venue, as: Venue.admin) == .rejected(.proposalOutdated))
+  }
+
+  @Test func `the audit log has the complete command from version 7 on`() throws {
+    let addresses = (1...7).map { String(repeating: "\($0)", count: CommandCodec.Limit.address) }
+    let command = Command.money(
+      .addAddresses(AddAddresses(network: MoneyTests.network.name, addresses: addresses)))
+    let old = try Venue(version: Behaviour.people)
+    let first = try propose(command, old)
+    #expect(
+      old.records.last?.note.details
+        == "proposal=\(first) action=address.add network=BASE-1 count=7")
+    let venue = try Venue()
+    let number = try propose(command, venue)
+    let proposed = try #require(venue.records.last)
+    try approve(number, venue, as: Venue.admin)
+    for record in [proposed, try #require(venue.records.first)] {
+      let values = record.note.details.split(separator: " ").map { $0.split(separator: "=")[1] }
+      #expect(addresses.allSatisfy { values.contains($0[...]) })
+      #expect(try AuditCodec.decode(AuditCodec.encode(record)) == record)
+    }
+    _ = try propose(Venue.move("sent", .confirmed), venue)
+    #expect(
+      venue.records.last?.note.details.hasSuffix(
+        "account=1002 asset=BASE amount=0.005 id=sent network=BASE-1 address=home state=confirmed")
+        == true)
+  }
+
+  /// Flips each byte of each command that can be proposed: only secrets and personal data may leave the text unchanged.
+  @Test func `every field of a proposal is rendered`() throws {
+    let commands =
+      Self.newlyShared.map(\.0) + [
+        Self.deposit, Venue.service(1), .money(.setNetwork(MoneyTests.network)),
+        .money(.setAllowances([Allowance(asset: World.base, level: 1, amount: 7)])),
+        .money(.addAddresses(AddAddresses(network: "N", addresses: ["a", "b"]))),
+        .money(.release(id: "w", note: "n")), .people(.setPolicy(.standard)),
+        .people(.erasePerson(Venue.customer)), Venue.set(Venue.support, .roles(.admin)),
+        .people(.addPerson(Venue.user(1, .account(World.account(1))))),
+        .transfer(
+          InternalTransfer(
+            from: World.account(0), to: World.account(1), asset: World.base, amount: 1, id: "t")),
+        .requestWithdrawal(
+          RequestWithdrawal(
+            account: World.account(0), asset: World.base, amount: 5, fee: 1, network: "N",
+            address: "a", id: "w")),
+      ]
+    func text(_ command: Command) -> String {
+      CommandFields(command, assets: [], symbols: []).appended(to: "")
+    }
+    for command in commands {
+      var writer = ByteWriter()
+      CommandCodec.encode(inner: command, into: &writer)
+      // The first four bytes are the kind and layout, which the action names.
+      for at in 4..<writer.count {
+        var bytes = writer.bytes
+        bytes[at] ^= 1
+        var reader = ByteReader(bytes)
+        guard let other = try? CommandCodec.inner(&reader), reader.left == 0,
+          Self.redacted(other) != Self.redacted(command)
+        else { continue }
+        #expect(text(other) != text(command), "\(other)")
+      }
+    }
+  }
+
+  private static func redacted(_ command: Command) -> Command {
+    func redacted(_ add: AddPerson) -> AddPerson {
+      // Operators have no verification level, and unknown roles are rejected.
+      Venue.user(
+        1, add.owner, add.roles.intersection(.all), add.state,
+        level: add.roles.isEmpty ? add.level : 0)
+    }
+    switch command {
+    case .people(.addPerson(let add)): return .people(.addPerson(redacted(add)))
+    case .people(.addService(let add)):
+      let plain = AddService(
+        person: redacted(add.person), token: .none, addresses: add.addresses, device: [])
+      return .people(.addService(plain))
+    case .createKey(var create):
+      create.permissions.formIntersection([.trade, .withdraw, .transfer])
+      return .createKey(create)
+    case .createAccount(var create):
+      create.permissions.formIntersection([.trade, .withdraw, .transfer])
+      return .createAccount(create)
+    case .people(.setPerson(var set)):
+      if case .roles(let roles) = set.change { set.change = .roles(roles.intersection(.all)) }
+      return .people(.setPerson(set))
+    default: return command
+    }
+  }
+}

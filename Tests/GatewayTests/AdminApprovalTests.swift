@@ -1,0 +1,106 @@
+// AdminApprovalTests: two-person approval on the admin API, with the real engine behind it.
+//
+// Not here: the engine's rules (EngineTests.ApprovalTests), the route table (AdminRouteTests).
+
+import Market
+import Schema
+import Testing
+import Wire
+
+@testable import Admin
+@testable import Gateway
+
+@Suite struct AdminApprovalTests {
+  private let desk: OperatorDesk
+  private let logins: [String: String]
+
+  init() throws {
+    desk = try OperatorDesk()
+    logins = [
+      "ann": try desk.enter("ann", "admin,treasury"), "ben": try desk.enter("ben", "admin"),
+    ]
+    #expect(desk.post("networks", #"{"asset":"BTC","network":"BTC"}"#).status == 200)
+    #expect(desk.post("policy", #"{"others":1,"requiresPeople":true}"#).status == 200)
+  }
+
+  private func post(_ path: String, _ body: String = "{}", by name: String) throws -> Response {
+    desk.post(path, body, as: logins[name], code: try desk.code(of: name))
+  }
+
+  private func approve(_ proposed: Response) throws {
+    let number = try #require(field(proposed, "proposal"), "\(proposed.text)")
+    let answer = try post("proposals/\(number)/approve", by: "ben")
+    #expect(answer.text == #"{"number":\#(number)}"#)
+  }
+
+  @Test func `only the proposer receives a service's token, which works after approval`() throws {
+    let proposed = try post("services", #"{"name":"hot-1","role":"custody"}"#, by: "ann")
+    #expect(proposed.status == 202)
+    let token = try #require(field(proposed, "token"))
+    #expect(desk.get("withdrawals", as: token).status == 401)
+    let listed = desk.get("proposals", as: logins["ben"]).text
+    #expect(listed.contains("roles=custody addresses=any login=hot-1") && !listed.contains(token))
+    try approve(proposed)
+    #expect(field(desk.get("whoami", as: token), "name") == "hot-1")
+  }
+
+  @Test(arguments: [
+    ("keys", #"{"account":"alice"}"#), ("accounts", #"{"name":"below","parent":"alice"}"#),
+  ])
+  func `only the proposer receives a key's secret`(path: String, body: String) throws {
+    let proposed = try post(path, body, by: "ann")
+    let key = try #require(field(proposed, "apiKey"))
+    let secret = try #require(field(proposed, "secretKey"))
+    let listed = desk.get("proposals", as: logins["ben"]).text
+    #expect(listed.contains("Name=alice") && !listed.contains(key) && !listed.contains(secret))
+    #expect(desk.venue.model.catalog.directory.key(named: key) == nil)
+    try approve(proposed)
+    let stored = try #require(desk.venue.model.catalog.directory.key(named: key))
+    #expect(
+      SecretBox(desk.secrets, for: "api secrets").open(stored.sealedSecret) == Array(secret.utf8))
+  }
+
+  @Test func `a proposal shows the address, the account and the user`() throws {
+    for (path, body) in [
+      ("networks", #"{"asset":"BTC","network":"BTC","sharedAddress":"ELSEWHERE"}"#),
+      ("people", #"{"name":"ada@example.com","account":"alice"}"#),
+      ("people/ben/roles", #"{"roles":["treasury"]}"#),
+    ] {
+      #expect(try post(path, body, by: "ann").status == 202)
+    }
+    let listed = desk.get("proposals", as: logins["ben"]).text
+    for part in [
+      #""command":"network.set""#, #"{"name":"sharedAddress","value":"ELSEWHERE","current":""}"#,
+      "accountName=alice login=ada@example.com", "roles=treasury login=ben",
+      #"{"name":"roles","value":"treasury","current":"admin"}"#,
+    ] {
+      #expect(listed.contains(part), "\(listed)")
+    }
+    let audit = desk.get("audit", as: logins["ben"]).text
+    #expect(audit.contains("sharedAddress=ELSEWHERE") && !audit.contains("ada@"))
+  }
+
+  @Test(arguments: [#""roles":["admin"]"#, #""account":"alice""#])
+  func `only the inviter can print a pending invitation`(owner: String) throws {
+    try approve(try post("people", #"{"name":"dan@example.com",\#(owner)}"#, by: "ann"))
+    #expect(desk.post("people/dan@example.com/link", as: logins["ben"]).status == 403)
+    #expect(field(desk.post("people/dan@example.com/link", as: logins["ann"]), "link") != nil)
+  }
+
+  @Test func `the token's invitation is accepted only after 24 hours`() throws {
+    let body = #"{"name":"eve","roles":["admin"]}"#
+    #expect(desk.post("people", body).status == 403)
+    #expect(try post("people/ben/lock", by: "ann").status == 200)
+    let invited = desk.post("people", body)
+    let link = try #require(field(invited, "link"), "\(invited.text)")
+    let starts = try #require(field(invited, "starts").flatMap { Int64($0) })
+    #expect((starts - desk.venue.time + 1_000_000) / 3_600_000_000 == 24)
+    #expect(desk.post("people/eve/link", as: logins["ann"]).status == 403)
+    let early = desk.post(
+      "accept", #"{"token":"\#(link)","password":"\#(OperatorDesk.password)"}"#, as: nil)
+    #expect(early.status == 400 && early.text.contains("only from"), "\(early.text)")
+    desk.venue.time = starts
+    try desk.accept("eve", link)
+    #expect(field(desk.get("whoami", as: try desk.login("eve")), "name") == "eve")
+  }
+}

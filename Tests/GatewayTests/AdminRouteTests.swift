@@ -1,0 +1,158 @@
+// AdminRouteTests: the admin route table denies by default, and the manual's permission table is generated from it.
+//
+// `PERMISSIONS_REWRITE=1` rewrites the table in docs/OPERATOR.md.
+// Not here: what the handlers do (AdminAPITests and its neighbours).
+
+import Foundation
+import Schema
+import Testing
+
+@testable import Admin
+@testable import Gateway
+
+@Suite struct AdminRouteTests {
+  private static let manual = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
+    .deletingLastPathComponent().deletingLastPathComponent().appending(path: "docs/OPERATOR.md")
+
+  /// Returns the route's path with `argument` in each placeholder.
+  private func path(_ route: AdminRoute, _ argument: String) -> String {
+    route.path.split(separator: "/").map { $0.hasPrefix("{") ? argument : String($0) }
+      .joined(separator: "/")
+  }
+
+  @Test func `every route is reachable, and only login and accept need no privilege`() {
+    #expect(AdminRoute.all.filter { $0.privileges == nil }.map(\.path) == ["login", "accept"])
+    #expect(Set(AdminRoute.all.map { "\($0.method) \($0.path)" }).count == AdminRoute.all.count)
+    for route in AdminRoute.all where route.privileges != nil {
+      guard
+        case .found(let found, _) = AdminRoute.privileged.match(route.method, path(route, "1")[...])
+      else {
+        Issue.record("\(route.path) is not found")
+        continue
+      }
+      #expect(found.path == route.path && route.privileges?.isEmpty == false)
+    }
+  }
+
+  @Test(arguments: ["custody", "identity"])
+  func `a service cannot tell who is a customer`(role: String) throws {
+    let desk = try OperatorDesk()
+    #expect(desk.post("people", #"{"name":"ada@example.com","account":"new"}"#).status == 200)
+    let token = try #require(
+      field(desk.post("services", #"{"name":"service","role":"\#(role)"}"#), "token"))
+    for route in AdminRoute.all where route.privileges != nil && route.path != "logout" {
+      let isUser = route.path.hasPrefix("people")
+      let answers = (isUser ? ["ada@example.com", "bob@example.com"] : ["alice", "bob"]).map {
+        let body =
+          isUser && route.path != "people" ? "{}" : #"{"name":"\#($0)","account":"\#($0)"}"#
+        return desk.send(route.method, path(route, $0), body, as: token).status
+      }
+      #expect(answers[0] == answers[1], "\(route.method) \(route.path)")
+    }
+  }
+
+  @Test func `an auditor changes nothing`() throws {
+    let desk = try OperatorDesk()
+    let auditor = try desk.enter("ann", "auditor")
+    let own = ["logout", "people/{user}/end-sessions"]
+    for route in AdminRoute.all where route.method == "POST" && route.privileges != nil {
+      guard !own.contains(route.path) else { continue }
+      #expect(desk.post(path(route, "1"), as: auditor).status == 403, "\(route.path)")
+    }
+  }
+
+  @Test func `the manual's permission table matches the code`() throws {
+    var lines = try String(contentsOf: Self.manual, encoding: .utf8).components(separatedBy: "\n")
+    let start = try #require(lines.firstIndex { $0.hasPrefix("| Action | Who |") })
+    let range = start..<(lines[start...].firstIndex { $0.isEmpty } ?? lines.count)
+    let table =
+      ["| Action | Who | Code | Approval | Routes |", "|---|---|---|---|---|"]
+      + Privilege.allCases.compactMap(row)
+    if ProcessInfo.processInfo.environment["PERMISSIONS_REWRITE"] == "1" {
+      lines.replaceSubrange(range, with: table)
+      try lines.joined(separator: "\n").write(to: Self.manual, atomically: true, encoding: .utf8)
+    } else {
+      #expect(Array(lines[range]) == table, "run this test with PERMISSIONS_REWRITE=1")
+    }
+  }
+
+  /// Returns the table row of a privilege, or `nil` if no admin route uses it.
+  private func row(_ privilege: Privilege) -> String? {
+    let routes = AdminRoute.all.filter { $0.privileges?.contains(privilege) == true }
+    guard !routes.isEmpty else { return nil }
+    let permit = privilege.permit
+    var who = Roles.names.filter { permit.roles.contains($0.0) }.map(\.1)
+    if permit.roles.isSuperset(of: .staff) {
+      who.replaceSubrange(..<Roles.staff.rawValue.nonzeroBitCount, with: ["every operator"])
+    }
+    if permit.token { who.append("token") }
+    let isShared = permit.approvalFrom != nil
+    let paths = ["GET", "POST"].compactMap { method -> String? in
+      let paths = routes.filter { $0.method == method }.map { "`\($0.path)`" }
+      return paths.isEmpty ? nil : "\(method) \(paths.joined(separator: ", "))"
+    }
+    let cells = [
+      Self.titles[privilege] ?? "\(privilege)", who.joined(separator: ", "),
+      permit.operatorsProve ? "yes" : isShared ? "with approval" : "", isShared ? "yes" : "",
+      paths.joined(separator: "; "),
+    ]
+    return "| \(cells.joined(separator: " | ")) |"
+  }
+
+  private static let titles: [Privilege: String] = [
+    .viewStatus: "View the status, markets and settings; log out",
+    .viewCustomers: "View users (customers' names masked), accounts, orders and proposals",
+    .viewFunds: "View deposits, withdrawals and holdings",
+    .viewAudit: "Read the audit log",
+    .viewEvents: "Read [events](#events-for-other-systems)",
+    .openProfile: "Open a profile (audited, 200 a day)",
+    .endOwnSessions: "End your own sessions",
+    .inviteCustomer: "Invite a customer to a new account at level 0",
+    .inviteWithLevel: "Invite a customer to a new account at a higher level",
+    .assignOwner: "Invite a customer to an existing account",
+    .sendLink: "Issue a customer's password link or invitation",
+    .sendAdminLink: "Issue an operator's link, or an invitation to an existing account",
+    .approveSignUp: "Approve a sign-up",
+    .lockCustomer: "Lock a customer",
+    .endCustomerSessions: "End a customer's sessions",
+    .restoreAccess: "Unlock a customer, lift a hold, end or keep a second factor",
+    .cancelInvitation: "Cancel a customer's invitation",
+    .closeCustomer: "Close a customer",
+    .erase: "Erase a user",
+    .setLevel: "Set a verification level",
+    .limitCustomer: "Watch a customer; set order limits and trade groups",
+    .cancelOrders: "Cancel orders",
+    .createAccount: "Create an empty account with its first key",
+    .createSubAccount: "Create a sub-account with its first key",
+    .createKey: "Create an API key",
+    .revokeKey: "Revoke an API key",
+    .setAccountDiscount: "Switch an account's fee discount",
+    .bookFunds: "Book a deposit or withdrawal by hand",
+    .transfer: "Transfer between accounts",
+    .requestWithdrawal: "Request a withdrawal for an account",
+    .approveWithdrawal: "Approve a withdrawal",
+    .rejectWithdrawal: "Reject a withdrawal",
+    .cancelWithdrawal: "Cancel a withdrawal",
+    .settleWithdrawal: "Mark a withdrawal as sent or confirmed",
+    .failWithdrawal: "Mark a withdrawal as failed",
+    .releaseWithdrawal: "Release a connector's claim",
+    .configureNetworks: "Set networks and daily withdrawal limits",
+    .addAddresses: "Add deposit addresses",
+    .runConnector: "Claim withdrawals; report deposits and holdings",
+    .clearReversal: "Clear a reversed deposit",
+    .manageOperators:
+      "Invite, unlock or close an operator or service; set roles; end a second factor",
+    .createService: "Create a service",
+    .lockOperator: "Lock an operator or service, or end its sessions",
+    .lockLastApprover: "Lock an operator without whom no proposal can pass",
+    .cancelOperatorInvitation: "Cancel an operator's invitation",
+    .recoverAdmin: "Invite an admin when none is active, or too few approvers are",
+    .setPolicy: "Change the policy",
+    .decide: "Approve or refuse a proposal",
+    .haltMarkets: "Halt or open a symbol; switch features",
+    .configureMarkets: "Configure assets, symbols, filters, limits and the discount",
+    .setCommission: "Set commissions",
+    .setNotice: "Publish a notice",
+    .operateCluster: "Operate the cluster",
+  ]
+}
