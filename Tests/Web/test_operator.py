@@ -10,6 +10,7 @@ from collections.abc import Iterator
 import pytest
 from castle import BUILD, Cluster, until
 from desk import PICTURES, resize
+from people import Operator
 from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 
@@ -136,6 +137,21 @@ def test_roles_are_changed(console: Page, demo: tuple[Cluster, Plug]) -> None:
     dialog.get_by_role("button", name="Set roles").click()
     expect(row(console, "people", "cleo")).to_contain_text("support, auditor")
     assert demo[0].admin("GET", "/admin/v1/people/cleo")["roles"] == ["support", "auditor"]
+
+
+def test_a_proposal_shows_its_fields_and_what_they_replace(console: Page, demo: tuple[Cluster, Plug]) -> None:
+    cluster = demo[0]
+    link = cluster.admin("POST", "/admin/v1/people", {"name": "maker", "roles": ["admin"]})["link"]
+    maker = Operator(cluster, "maker", link).login()
+    network = {"asset": "ETH", "network": "SHARED"}
+    cluster.admin("POST", "/admin/v1/networks", {**network, "sharedAddress": "ours"})
+    cluster.admin("POST", "/admin/v1/policy", {"others": 1})
+    proposed = maker.ask("POST", "networks", {**network, "sharedAddress": "<b>theirs</b>"}, code=maker.recovery[0])
+    cluster.admin("POST", "/admin/v1/policy", {"others": 0})
+    console.get_by_role("link", name="People").click()
+    row(console, "proposals", "<b>theirs</b>").get_by_role("button", name="Agree").click()
+    expect(console.get_by_role("dialog")).to_contain_text("<b>theirs</b> (currently ours)")
+    assert maker.ask("POST", f"proposals/{proposed[1]['proposal']}/refuse", code=maker.recovery[1])[0] == 200
 
 
 def test_withdrawal_is_decided_and_its_text_stays_text(console: Page, demo: tuple[Cluster, Plug]) -> None:

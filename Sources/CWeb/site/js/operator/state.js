@@ -23,8 +23,8 @@ import { createStore } from '../core/store.js';
  *   txId: string, reportedAt: number }} Reversal
  * @typedef {{ asset: string, network: string, deposits: boolean, withdrawals: boolean, fee: string, aloneMax: string,
  *   oneMax: string, confirmations: number }} Network
- * @typedef {{ number: number, person: number, action: string, details: string, agreed: number[],
- *   ends: number }} Proposal
+ * @typedef {{ number: number, person: number, command: string, agreed: number[], ends: number,
+ *   fields: { name: string, value: string, current?: string }[] }} Proposal
  * @typedef {{ text: string, begins: number, ends: number, stops: boolean }} Notice
  * @typedef {{ name: string, base: string, quote: string, status: string }} Market
  * @typedef {{ number: number, time: string, actor: string, person: number | null, action: string,

@@ -4,6 +4,7 @@
 import { el, say } from '../core/dom.js';
 import { moment, recent } from '../core/time.js';
 import { words } from '../text/operator.js';
+import { told } from '../text/trail.js';
 import { write } from './api.js';
 import { confirm, field, panel, texts } from './parts.js';
 import { store } from './state.js';
@@ -16,14 +17,31 @@ const { state } = store;
 /** @param {number} id @returns {string} */
 const nameOf = (id) => state.people.find((one) => one.person === id)?.name ?? words.audit.person(id);
 /** @param {Proposal} one */
-const whatOf = (one) => [one.action, one.details].filter(Boolean).join(': ');
+const whatOf = (one) => told(one.command, one.fields.map(({ name, value }) => `${name}=${value}`).join(' '));
+
+/**
+ * Lists every field in full, and marks those that replace another value.
+ * @param {Proposal} one
+ */
+const fieldsOf = (one) =>
+  el(
+    'dl',
+    { class: 'proposal-fields' },
+    ...one.fields.flatMap(({ name, value, current }) => [
+      el('dt', { class: 'soft' }, name),
+      current === undefined
+        ? el('dd', {}, value || words.none)
+        : el('dd', {}, el('strong', {}, value || words.none), words.proposals.current(current || words.none)),
+    ]),
+  );
 
 /** @param {Proposal} one @param {boolean} isYes */
 function decide(one, isYes) {
   const w = words.proposals;
   confirm({
     title: isYes ? w.agree : w.refuse,
-    text: isYes ? w.agreeText(whatOf(one)) : w.refuseText(whatOf(one)),
+    text: isYes ? w.agreeText(told(one.command, '')) : w.refuseText(told(one.command, '')),
+    body: [fieldsOf(one)],
     yes: isYes ? w.agree : w.refuse,
     isBad: !isYes,
     change: () => write(`proposals/${one.number}/${isYes ? 'approve' : 'refuse'}`).finally(watch.proposals),

@@ -232,6 +232,7 @@ export const words = {
     refuse: 'Refuse',
     agreeText: /** @param {string} what */ (what) => `With enough people it is done at once: ${what}.`,
     refuseText: /** @param {string} what */ (what) => `It is not done, for nobody: ${what}.`,
+    current: /** @param {string} value */ (value) => ` (currently ${value})`,
   },
   notice: {
     title: 'Announcement',

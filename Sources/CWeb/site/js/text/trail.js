@@ -45,6 +45,7 @@ const DONE = {
   'person.state': 'State of a person',
   'policy.set': 'Rules for people',
   'proposal.agree': 'Agreed to a proposal',
+  'proposal.drop': 'Proposal dropped: its proposer lost access',
   'proposal.make': 'Proposed',
   'proposal.refuse': 'Proposal refused',
   'session.end': 'Logged out',
@@ -75,13 +76,26 @@ const DONE = {
 const PLAIN = ['amount', 'id', 'name', 'roles', 'state', 'status', 'symbol', 'text', 'words'];
 
 /**
+ * Decodes percent-encoded free text, and returns it unchanged if it is not valid.
+ * @param {string} value @returns {string}
+ */
+function unescaped(value) {
+  try {
+    return decodeURIComponent(value);
+  } catch {
+    return value;
+  }
+}
+
+/**
  * "Deposit booked: 1,000 USDT, account 1001, first-deposit".
  * @param {string} action @param {string} details pairs such as `asset=BTC`
  */
 export function told(action, details) {
   const pairs = new Map([...details.matchAll(/(\w+)=(.*?)(?= \w+=|$)/gs)].map(([, name, value]) => [name, value]));
   if (!pairs.size) return [DONE[action] ?? action, details].filter(Boolean).join(': ');
-  const [amount, asset] = [pairs.get('amount'), pairs.get('asset')];
+  // Withdrawal limits list one amount per level, which is not a number.
+  const [amount, asset] = [pairs.get('amount')?.match(/^\d+(\.\d+)?$/)?.[0], pairs.get('asset')];
   if (amount && asset) {
     pairs.delete('asset');
     pairs.delete('amount');
@@ -93,6 +107,8 @@ export function told(action, details) {
       if (isOn || value === 'false') return name === 'on' ? (isOn ? 'on' : 'off') : `${name} ${isOn ? 'on' : 'off'}`;
       // The trail holds no blanks in a reason.
       if (name === 'note') return value.replaceAll('-', ' ');
+      if (name === 'action') return DONE[value] ?? value;
+      if (name === 'text') return unescaped(value);
       return PLAIN.includes(name) ? value : `${name} ${value}`;
     });
   if (amount && asset) parts.unshift(`${text(units(amount))} ${asset}`);
