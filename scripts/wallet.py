@@ -136,6 +136,9 @@ class Wallet:
     def pay(self, payment: dict[str, Any]) -> None:
         """One step after another. What was claimed is looked for on the chain before it is sent."""
         if payment["state"] == "approved":
+            # An asset that this wallet has never held belongs to another connector.
+            if not any(one["asset"] == payment["asset"] for one in self.chain.transactions()):
+                return
             payment = self.desk.ask("withdrawals/claim", {"id": payment["id"]})
         if payment["state"] == "sending":
             sent = self.labelled(payment["id"]) or self.chain.add(
