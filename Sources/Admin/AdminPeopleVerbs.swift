@@ -102,7 +102,7 @@ extension AdminContext {
           ? letters.invitation(profile, person, at: time)
           : letters.password(profile, person, at: time)
         return .mail(mail, isAwaited: true) { receipt in
-          guard let reason = receipt.failure else { return .respond(answer) }
+          guard let reason = receipt.redactedFailure else { return .respond(answer) }
           return .respond(
             AdminAnswer.error(
               AdminFailure(502, "the link is made, but the mail was not taken: \(reason)")))

@@ -1,11 +1,12 @@
 """EHLO, STARTTLS, AUTH and error reports, against a real SMTP server on loopback."""
 
 import contextlib
+import re
 import ssl
 
 import pytest
 from aiosmtpd.smtp import AuthResult
-from browser import Browser
+from browser import Browser, invite
 from castle import Cluster, free_ports
 from mail_server import Mailbox
 from test_exctl import DONE, exctl, refused
@@ -81,6 +82,25 @@ def test_errors_quote_the_reply_and_the_log_omits_the_recipient(local, tmp_path)
         assert Browser(cluster).raw("POST", "/castle/v1/signup", {"name": "no-body@example.com"})[0] == 202
         cluster.wait_log(0, "550 <address> there is nobody of this name")
     assert "no-body" not in cluster.log(0)
+
+
+class ContentFilter(Mailbox):
+    """Rejects every message, and quotes its first link."""
+
+    async def handle_DATA(self, server, session, envelope):
+        await super().handle_DATA(server, session, envelope)
+        return "554 blocked: " + re.search(r"\S+/#\S+", self.mails[-1][1].get_content())[0]
+
+
+def test_a_rejected_link_reveals_neither_the_recipient_nor_the_token(local):
+    cluster, port = local
+    people = ["no-guest@example.com", "guest@example.com"]
+    for name in people:
+        invite(cluster, name)
+    with ContentFilter(port):
+        said = [refused(cluster, "person", "password-link", name, "--mail") for name in people]
+    assert "550 <address> there is nobody" in said[0] and "no-guest" not in said[0]
+    assert "554 blocked: <link>" in said[1] and "invitation=" not in said[1]
 
 
 def test_a_ca_file_requires_tls_with_a_certificate_from_that_ca(tmp_path, tmp_path_factory):

@@ -11,4 +11,11 @@ public struct MailReceipt: Sendable {
     self.failure = failure
     self.warning = warning
   }
+
+  /// `failure` without e-mail addresses and link tokens. A server's reply may quote the recipient or the message.
+  public var redactedFailure: String? {
+    failure?.split(separator: " ")
+      .map { $0.contains("@") ? "<address>" : $0.contains("/#") ? "<link>" : String($0) }
+      .joined(separator: " ")
+  }
 }

@@ -85,9 +85,7 @@ final class MailThread: Sendable {
   /// Returns whether the mail is given up.
   private func send(_ mail: Mail, of outbox: inout Outbox) -> Bool {
     let (outcome, receipt) = send(mail)
-    // Replies often quote the recipient, and more people can read the log than the profiles.
-    let reason = (receipt.failure ?? "").split(separator: " ")
-      .map { $0.contains("@") ? "<address>" : String($0) }.joined(separator: " ")
+    let reason = receipt.redactedFailure ?? ""
     let isGivenUp = outbox.note(outcome, of: mail, at: shared.clusterTime)
     switch outcome {
     case .taken: shared.metrics.mailsSent.add()
