@@ -125,4 +125,16 @@ struct RecoveryTests {
     let mail = try #require(try notices().last)
     #expect(mail.text.contains("Network: BTC\nAddress: \(address)\n"), "\(mail.text)")
   }
+
+  @Test(arguments: [
+    ("https://evil.example/unlock", "https[:]//evil[.]example/unlock"),
+    ("bitcoincash:qr95sy3j", "bitcoincash:qr95sy3j"), ("0.0.1234", "0.0.1234"),
+  ])
+  func `a payee's address cannot become a link in the email`(address: String, shown: String) throws
+  {
+    try money.set { $0.addressPattern = "" }
+    _ = try money.enter(address)
+    let mail = try #require(try notices().last)
+    #expect(mail.text.contains("Address: \(shown)\n"), "\(mail.text)")
+  }
 }

@@ -48,7 +48,17 @@ extension Letters {
     guard note.action == "payee.add" || note.action == "withdrawal.request" else { return "" }
     let details = details(of: note)
     return [("Network", "network"), ("Address", "address"), ("Tag", "tag")].compactMap {
-      title, name in details[name].map { "\(title): \($0)\n" }
+      title, name in details[name].map { "\(title): \(defanged($0))\n" }
+    }.joined()
+  }
+
+  /// Breaks up URLs and host names. Without an address pattern, a thief could enter one as a payee, and it would appear
+  /// as a link in the warning that the owner receives.
+  private static func defanged(_ text: String) -> String {
+    let characters = Array(text.replacing("://", with: "[:]//"))
+    return characters.indices.map { (index: Int) -> String in
+      let isBeforeLetter = index + 1 < characters.count && characters[index + 1].isLetter
+      return characters[index] == "." && isBeforeLetter ? "[.]" : String(characters[index])
     }.joined()
   }
 
