@@ -39,9 +39,14 @@ extension AdminContext {
       case "new": .newAccount
       case let text?: .account(try account(text).id)
       }
-    try checkFree(name, door)
-    let (add, _) = AddPerson.draw(
+    var (add, _) = AddPerson.draw(
       name, owner, .invited, roles, level: UInt8(level ?? 0), door.vault)
+    if (try? require(anyOf: [.viewCustomers])) != nil {
+      try checkFree(name, door)
+    } else if let holder = door.vault.person(named: name, in: catalog.directory) {
+      // The token must not learn who is a customer. The engine checks the permission before the name.
+      add.name = holder.name
+    }
     return submit(.people(.addPerson(add))) { reply, _ in
       guard case .person(let id, _) = reply else { return .respond(Self.unreadable) }
       return link(.invitation, for: id, door, byMail: byMail)

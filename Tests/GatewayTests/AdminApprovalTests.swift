@@ -87,6 +87,17 @@ import Wire
     #expect(field(desk.post("people/dan@example.com/link", as: logins["ann"]), "link") != nil)
   }
 
+  @Test func `the token cannot tell from an invitation who is a customer`() throws {
+    #expect(
+      try post("people", #"{"name":"ada@example.com","account":"new"}"#, by: "ann").status == 200)
+    let responses = ["ada@example.com", "nobody@example.com"].map {
+      desk.post("people", #"{"name":"\#($0)","roles":["admin"]}"#)
+    }
+    #expect(responses.map(\.status) == [403, 403] && responses[0].text == responses[1].text)
+    #expect(try post("people/ben/lock", by: "ann").status == 200)
+    #expect(desk.post("people", #"{"name":"ben","roles":["admin"]}"#).status == 409)
+  }
+
   @Test func `the token's invitation is accepted only after 24 hours`() throws {
     let body = #"{"name":"eve","roles":["admin"]}"#
     #expect(desk.post("people", body).status == 403)
