@@ -29,6 +29,7 @@ extension AdminContext {
       }
       return (name, permissions, limits, try Self.optionalAccountName("parent", &fields))
     }
+    try checkNotFeeAccount(name)
     var parent = AccountID.operator
     if let above {
       let info = try account(above)

@@ -17,6 +17,13 @@ extension AdminContext {
     try beFresh()
     return .fees
   }
+
+  /// Rejects the fee account's name for a new account while two-person approval is on. One admin can create an account
+  /// alone, and would then receive the transfers that colleagues address to `fees`.
+  func checkNotFeeAccount(_ name: String) throws(AdminRefusal) {
+    guard name == AccountInfo.fees.name, catalog.directory.policy.others > 0 else { return }
+    throw .failure(AdminFailure(409, "\(name) is the name of the fee account: choose another name"))
+  }
 }
 
 extension AccountInfo {

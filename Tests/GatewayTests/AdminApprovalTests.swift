@@ -98,6 +98,11 @@ import Wire
     #expect(desk.post("people", #"{"name":"ben","roles":["admin"]}"#).status == 409)
   }
 
+  @Test func `one admin cannot take over the name of the fee account`() throws {
+    #expect(try post("accounts", #"{"name":"fees"}"#, by: "ann").status == 409)
+    #expect(field(desk.get("accounts/fees", as: logins["ann"]), "accountId") == "2")
+  }
+
   @Test func `the token's invitation is accepted only after 24 hours`() throws {
     let body = #"{"name":"eve","roles":["admin"]}"#
     #expect(desk.post("people", body).status == 403)
