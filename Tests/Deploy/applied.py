@@ -1,4 +1,4 @@
-"""The Terraform module, applied to a pretended AWS in the order that docs/DEPLOY.md gives."""
+"""The Terraform module, applied to a pretended AWS in the order that docs/operating/aws.md gives."""
 
 import json
 from pathlib import Path

@@ -2,7 +2,7 @@
 # upgrade.sh: brings the package that `terraform apply` uploaded to all nodes, one after another, the leader last.
 #
 # A node hands over and gets no customers before it stops, and the next one follows only when it serves again. The first
-# that does not ends this, with the others untouched: look at it (docs/OPERATOR.md), then run this again.
+# that does not ends this, with the others untouched: look at it (docs/operating/upgrades.md), then run this again.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 command -v jq >/dev/null || { echo "upgrade: jq is missing" >&2 && exit 1; }

@@ -1,10 +1,10 @@
 # Unit tests of castle.rules.yaml: promtool test rules castle.rules.test.yaml
 #
-# First a healthy exchange, of which nobody is told anything; then every alert by itself.
+# The first test checks that a healthy cluster fires no alert. The others fire one alert each.
 rule_files: [castle.rules.yaml]
 evaluation_interval: 1m
 tests:
-  - name: all is well
+  - name: healthy cluster
     interval: 1m
     input_series:
       - {series: 'up{job="castle", instance="n1"}', values: "1+0x60"}
@@ -135,7 +135,7 @@ tests:
         alertname: CastleNoLeader
         exp_alerts:
           - exp_labels: {severity: page, job: "castle"}
-            exp_annotations: {summary: "Nothing is traded, as no node leads."}
+            exp_annotations: {summary: "The cluster has no leader, so trading has stopped."}
 
   - name: CastleNoLeader, no node runs
     interval: 15s
@@ -146,7 +146,7 @@ tests:
         alertname: CastleNoLeader
         exp_alerts:
           - exp_labels: {severity: page}
-            exp_annotations: {summary: "Nothing is traded, as no node leads."}
+            exp_annotations: {summary: "The cluster has no leader, so trading has stopped."}
 
   - name: CastleNextFailureStopsTrading
     interval: 15s
@@ -160,7 +160,7 @@ tests:
         alertname: CastleNextFailureStopsTrading
         exp_alerts:
           - exp_labels: {severity: page, job: "castle"}
-            exp_annotations: {summary: "Only 2 nodes serve customers. If another one fails, nothing is traded."}
+            exp_annotations: {summary: "Ready nodes: 2. Another failure will stop trading."}
 
   - name: CastleSlowAnswers
     interval: 15s
@@ -174,7 +174,7 @@ tests:
         alertname: CastleSlowAnswers
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle"}
-            exp_annotations: {summary: "One request in a hundred takes longer than 475ms."}
+            exp_annotations: {summary: "The p99 request latency is 475ms."}
 
   - name: CastleSlowCommits
     interval: 15s
@@ -188,7 +188,7 @@ tests:
         alertname: CastleSlowCommits
         exp_alerts:
           - exp_labels: {severity: page, job: "castle"}
-            exp_annotations: {summary: "One order in a hundred waits longer than 235ms for its second disk."}
+            exp_annotations: {summary: "The p99 commit latency is 235ms."}
 
   - name: CastleShedding
     interval: 15s
@@ -200,7 +200,7 @@ tests:
         alertname: CastleShedding
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle"}
-            exp_annotations: {summary: "Orders are refused for want of room, or end without a known outcome."}
+            exp_annotations: {summary: "Orders are being rejected due to overload, or ending with an unknown outcome."}
 
   - name: CastleWalletsShort
     interval: 15s
@@ -226,7 +226,7 @@ tests:
         alertname: CastleDepositReversed
         exp_alerts:
           - exp_labels: {severity: page, job: "castle"}
-            exp_annotations: {summary: "Credited deposits that the chain reversed and that need review: 2."}
+            exp_annotations: {summary: "Reversed deposits awaiting review: 2."}
       - {eval_time: 17m, alertname: CastleDepositReversed}
 
   - name: CastleWithdrawalsWait
@@ -240,7 +240,7 @@ tests:
         alertname: CastleWithdrawalsWait
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", state: "approved"}
-            exp_annotations: {summary: "A withdrawal has been approved for 20m 0s."}
+            exp_annotations: {summary: "A withdrawal has been in the state approved for 20m 0s."}
 
   - name: CastleMailsWait
     interval: 15s
@@ -252,7 +252,7 @@ tests:
         alertname: CastleMailsWait
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle"}
-            exp_annotations: {summary: "3 mails cannot be sent."}
+            exp_annotations: {summary: "Emails waiting to be sent: 3."}
 
   - name: CastleHistoryArchive
     interval: 1m
@@ -264,7 +264,7 @@ tests:
         alertname: CastleHistoryArchive
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n2"}
-            exp_annotations: {summary: "n2 cannot read or write the archive of old orders and trades."}
+            exp_annotations: {summary: "n2 cannot read from or write to the history archive."}
       - {eval_time: 80m, alertname: CastleHistoryArchive}
 
   - name: CastleNodeDown
@@ -277,7 +277,7 @@ tests:
         alertname: CastleNodeDown
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n2"}
-            exp_annotations: {summary: "n2 does not answer."}
+            exp_annotations: {summary: "n2 is not responding."}
 
   - name: CastleNodeNotReady
     interval: 15s
@@ -290,7 +290,7 @@ tests:
         alertname: CastleNodeNotReady
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n2"}
-            exp_annotations: {summary: "n2 runs and serves nobody."}
+            exp_annotations: {summary: "n2 is running but not ready."}
 
   - name: CastleWrongState
     interval: 15s
@@ -302,7 +302,7 @@ tests:
         alertname: CastleWrongState
         exp_alerts:
           - exp_labels: {severity: page, job: "castle", instance: "n3"}
-            exp_annotations: {summary: "n3 has, or sees, a state that differs from the majority's."}
+            exp_annotations: {summary: "n3 has detected a state hash mismatch, on itself or on a peer."}
 
   - name: CastleFault
     interval: 15s
@@ -314,7 +314,7 @@ tests:
         alertname: CastleFault
         exp_alerts:
           - exp_labels: {severity: page, job: "castle", instance: "n3"}
-            exp_annotations: {summary: "n3 needs an operator."}
+            exp_annotations: {summary: "n3 reports a fault that needs an operator."}
 
   - name: CastleRestarts
     interval: 15s
@@ -326,7 +326,7 @@ tests:
         alertname: CastleRestarts
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
-            exp_annotations: {summary: "n1 started 3 times in half an hour."}
+            exp_annotations: {summary: "n1 started 3 times in 30 minutes."}
 
   - name: CastleElections
     interval: 15s
@@ -338,7 +338,7 @@ tests:
         alertname: CastleElections
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
-            exp_annotations: {summary: "The nodes chose a leader 8 times in a quarter of an hour."}
+            exp_annotations: {summary: "The Raft term changed 8 times in 15 minutes."}
 
   - name: CastleCutOff
     interval: 15s
@@ -351,7 +351,7 @@ tests:
         alertname: CastleCutOff
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n2"}
-            exp_annotations: {summary: "n2 reaches 1 other nodes."}
+            exp_annotations: {summary: "n2 is connected to only 1 of its peers."}
 
   - name: CastleLagging
     interval: 15s
@@ -363,7 +363,7 @@ tests:
         alertname: CastleLagging
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1", peer: "3"}
-            exp_annotations: {summary: "Node 3 lacks 200000 log entries."}
+            exp_annotations: {summary: "Node 3 is 200000 log entries behind the leader."}
 
   - name: CastleLogUnderRepair
     interval: 15s
@@ -375,7 +375,7 @@ tests:
         alertname: CastleLogUnderRepair
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
-            exp_annotations: {summary: "n1 waits for a part of its log that was damaged."}
+            exp_annotations: {summary: "n1 is waiting for a peer to repair its damaged log."}
 
   - name: CastleDiskFull
     interval: 15s
@@ -387,7 +387,7 @@ tests:
         alertname: CastleDiskFull
         exp_alerts:
           - exp_labels: {severity: page, job: "castle", instance: "n1"}
-            exp_annotations: {summary: "n1 refuses orders for want of disk space."}
+            exp_annotations: {summary: "n1 is low on disk space and is rejecting orders."}
 
   - name: CastleDiskFillsUp
     interval: 15s
@@ -399,7 +399,7 @@ tests:
         alertname: CastleDiskFillsUp
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
-            exp_annotations: {summary: "The disk of n1 is full within three days."}
+            exp_annotations: {summary: "The disk of n1 will be full within three days."}
 
   - name: CastleSlowDisk
     interval: 15s
@@ -413,7 +413,7 @@ tests:
         alertname: CastleSlowDisk
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
-            exp_annotations: {summary: "One write in a hundred takes the disk of n1 95ms."}
+            exp_annotations: {summary: "The p99 log sync latency of n1 is 95ms."}
 
   - name: CastleManyFiles
     interval: 15s
@@ -426,7 +426,7 @@ tests:
         alertname: CastleManyFiles
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
-            exp_annotations: {summary: "n1 has 900 files and connections open, near its limit."}
+            exp_annotations: {summary: "n1 has 900 open files and connections, over 80% of its limit."}
 
   - name: CastleManyMovements
     interval: 15s
@@ -439,7 +439,7 @@ tests:
         alertname: CastleManyMovements
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle"}
-            exp_annotations: {summary: "13M movements of money are booked, near the limit of the policy."}
+            exp_annotations: {summary: "13M funds movements are recorded, over 80% of the movementsMax limit."}
 
   - name: CastleClockOff
     interval: 15s
@@ -451,7 +451,7 @@ tests:
         alertname: CastleClockOff
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
-            exp_annotations: {summary: "The clock of n1 differs by 2s from the others'."}
+            exp_annotations: {summary: "The clock of n1 is offset by 2s from the other nodes."}
 
   - name: CastleTimeAhead
     interval: 15s
@@ -463,7 +463,7 @@ tests:
         alertname: CastleTimeAhead
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
-            exp_annotations: {summary: "The exchange's time is 2h 0m 0s ahead of all clocks."}
+            exp_annotations: {summary: "Cluster time is 2h 0m 0s ahead of the system clocks."}
 
   - name: CastleCertificate
     interval: 15s
@@ -475,9 +475,9 @@ tests:
         alertname: CastleCertificate
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
-            exp_annotations: {summary: "The certificate of n1 ends within two weeks, or a new one cannot be used."}
+            exp_annotations: {summary: "The TLS certificate of n1 expires within 14 days, or its replacement was rejected."}
 
-  # Times before 1970, as the tests begin then: the newest backup becomes 26 hours old after ten minutes.
+  # Test time starts in 1970, so these timestamps are negative. The latest backup is 26 hours old after ten minutes.
   - name: CastleNoBackup
     interval: 1m
     input_series:
@@ -489,4 +489,4 @@ tests:
         alertname: CastleNoBackup
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle"}
-            exp_annotations: {summary: "No backup has left the nodes' disks for more than a day."}
+            exp_annotations: {summary: "No backup has been saved outside the nodes for more than 26 hours."}

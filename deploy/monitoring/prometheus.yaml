@@ -1,9 +1,9 @@
-# The smallest Prometheus for one exchange: three nodes, and the rules beside this file.
+# A minimal Prometheus configuration for a three-node cluster, with the alert rules in this directory.
 rule_files: [castle.rules.yaml]
 scrape_configs:
   - job_name: castle
     scrape_interval: 15s
-    # Where the nodes have a certificate:
+    # If the nodes use TLS:
     # scheme: https
     # tls_config: {ca_file: /etc/castle/issuer.pem}
     static_configs:

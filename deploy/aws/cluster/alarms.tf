@@ -1,6 +1,6 @@
-# Alarms for those who run no Prometheus. Each has the name of an alert, and so of a heading in docs/OPERATOR.md.
+# CloudWatch alarms for sites without Prometheus. Each is named after an alert and has a runbook in docs/operating/alerts.md.
 #
-# The nodes send seven numbers each minute, all under one name: the largest or smallest of them speaks for the exchange.
+# Every minute, the nodes publish seven metrics under the cluster's name. Each alarm uses the maximum or minimum over all nodes.
 
 resource "aws_cloudwatch_log_group" "nodes" {
   name              = "/${var.name}/nodes"
@@ -21,7 +21,7 @@ locals {
 resource "aws_cloudwatch_metric_alarm" "exchange" {
   for_each            = local.alarms
   alarm_name          = "${var.name} ${each.key}"
-  alarm_description   = "docs/OPERATOR.md, ${each.key}"
+  alarm_description   = "docs/operating/alerts.md, ${each.key}"
   namespace           = "Castle"
   metric_name         = each.value.metric
   dimensions          = { Exchange = var.name }
@@ -37,7 +37,7 @@ resource "aws_cloudwatch_metric_alarm" "exchange" {
 
 resource "aws_cloudwatch_metric_alarm" "not_ready" {
   alarm_name          = "${var.name} CastleNodeNotReady"
-  alarm_description   = "docs/OPERATOR.md, CastleNodeNotReady"
+  alarm_description   = "docs/operating/alerts.md, CastleNodeNotReady"
   namespace           = "AWS/NetworkELB"
   metric_name         = "UnHealthyHostCount"
   dimensions          = { LoadBalancer = aws_lb.own.arn_suffix, TargetGroup = aws_lb_target_group.nodes.arn_suffix }
@@ -50,11 +50,11 @@ resource "aws_cloudwatch_metric_alarm" "not_ready" {
   ok_actions          = var.alarm_topics
 }
 
-# AWS moves a machine whose hardware fails by itself. One whose system hangs is started anew by this.
+# AWS recovers an instance from a hardware failure automatically. This alarm reboots an instance whose operating system hangs.
 resource "aws_cloudwatch_metric_alarm" "hangs" {
   for_each            = local.nodes
   alarm_name          = "${var.name} CastleNodeDown ${each.key}"
-  alarm_description   = "docs/OPERATOR.md, CastleNodeDown"
+  alarm_description   = "docs/operating/alerts.md, CastleNodeDown"
   namespace           = "AWS/EC2"
   metric_name         = "StatusCheckFailed_Instance"
   dimensions          = { InstanceId = aws_instance.node[each.key].id }

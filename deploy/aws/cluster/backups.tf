@@ -1,4 +1,4 @@
-# Snapshots that nobody can delete before their time, so that whoever takes over the account cannot either.
+# The backup bucket. Object lock prevents deletion during the retention period, even if the AWS account is compromised.
 
 resource "aws_s3_bucket" "backups" {
   bucket_prefix       = "${var.name}-backups-"

@@ -1,5 +1,5 @@
-# One name for all nodes. The balancer ends the customers' TLS, keeps their addresses, by which the nodes limit, and speaks
-# TLS with the nodes, whose certificates it does not check.
+# The load balancer. It terminates client TLS and preserves client IP addresses, which the nodes need for rate limiting.
+# It connects to the nodes over TLS but does not verify their certificates.
 
 locals {
   is_secure = var.domain != null
@@ -16,8 +16,8 @@ resource "aws_lb" "own" {
   enable_cross_zone_load_balancing = true
 }
 
-# A node that catches up, is fenced, is full or stops says 503, and gets no customers. A group of another kind gets a new
-# name, as the listener needs one until it has changed over.
+# A node that is catching up, fenced, out of disk space or stopping returns 503 and receives no traffic. A replacement
+# target group gets a new name, because the listener needs the old group until it has switched over.
 resource "aws_lb_target_group" "nodes" {
   name                 = "${var.name}-${local.is_secure ? "tls" : "tcp"}"
   vpc_id               = aws_vpc.own.id
@@ -60,7 +60,7 @@ resource "aws_lb_listener" "customers" {
   }
 }
 
-# The certificate renews itself as long as its records stand.
+# ACM renews the certificate automatically while its DNS validation records exist.
 resource "aws_acm_certificate" "own" {
   count                     = local.is_secure ? 1 : 0
   domain_name               = local.names.page

@@ -1,4 +1,4 @@
-# What machines fetch at their first start, and at upgrades: the package, and the scripts of ./node.
+# Files that instances download at first boot and during upgrades: the package and the scripts in ./node.
 
 resource "aws_s3_bucket" "files" {
   bucket_prefix = "${var.name}-files-"
@@ -36,7 +36,7 @@ resource "aws_s3_object" "genesis" {
   source_hash = filesha256(var.genesis)
 }
 
-# Machines that run look here for the nodes that came and went after their start (node/members.sh).
+# Running instances poll this list for membership changes (node/members.sh).
 resource "aws_s3_object" "members" {
   bucket  = aws_s3_bucket.files.id
   key     = "members.json"

@@ -1,4 +1,4 @@
-# Old orders and trades, where history_days asks for it. Nothing here expires: snapshots and backups only point to it.
+# The history archive, created if history_days is set. Objects never expire, because snapshots and backups only refer to them.
 
 locals {
   has_history = var.history_days > 0
@@ -8,7 +8,7 @@ resource "aws_s3_bucket" "history" {
   count         = local.has_history ? 1 : 0
   bucket_prefix = "${var.name}-history-"
 
-  # Refuses a plan that goes back to history_days = 0, which would take the nodes' rights to the only copy.
+  # Rejects a plan that resets history_days to 0, which would revoke the nodes' access to the only copy.
   lifecycle {
     prevent_destroy = true
   }

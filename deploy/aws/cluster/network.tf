@@ -1,7 +1,7 @@
-# A network of its own: a public subnet in each zone, and nothing open from outside but the balancer.
+# A dedicated VPC with a public subnet in each zone. Only the load balancer accepts traffic from outside.
 #
-# The nodes have public addresses for their own calls only: NAT gateways would cost more than the rest of the network.
-# Letter and id make a node's private address, which it keeps for ever: 10.71.ZONE.(10 + ID).
+# Nodes use public addresses for outbound calls only, because NAT gateways would cost more than the rest of the network.
+# A node's private address is derived from its zone letter and id, and never changes: 10.71.ZONE.(10 + ID).
 
 data "aws_region" "here" {}
 
@@ -28,7 +28,7 @@ resource "aws_route_table" "own" {
   }
 }
 
-# By a letter's place in the alphabet, so that a new zone changes no other.
+# Subnets are numbered by the zone letter's position in the alphabet, so adding a zone does not renumber the others.
 resource "aws_subnet" "zone" {
   for_each          = toset(var.zones)
   vpc_id            = aws_vpc.own.id
@@ -50,7 +50,7 @@ resource "aws_route_table_association" "zone" {
   route_table_id = aws_route_table.own.id
 }
 
-# Backups and packages go this way, which costs nothing.
+# Backups and packages use this endpoint, which is free of charge.
 resource "aws_vpc_endpoint" "s3" {
   vpc_id          = aws_vpc.own.id
   service_name    = "com.amazonaws.${data.aws_region.here.region}.s3"

@@ -1,5 +1,5 @@
-# An instance with a volume of its own for each id. Never an autoscaling group: a group that exchanges machines by itself
-# takes the quorum. Whoever is replaced gets a new id (docs/OPERATOR.md, "A node is gone for good").
+# One instance and one data volume per node id. Voters are not in an autoscaling group, because automatic replacement
+# could destroy the quorum. A replacement node needs a new id (docs/operating/membership.md).
 
 data "aws_ec2_instance_type" "node" {
   instance_type = var.instance_type
@@ -18,7 +18,7 @@ data "aws_ami" "debian" {
 
 locals {
   architecture = contains(data.aws_ec2_instance_type.node.supported_architectures, "arm64") ? "arm64" : "amd64"
-  # Only while the nodes are exactly the founders may they found an exchange.
+  # Nodes may bootstrap a cluster only while they are exactly the initial members.
   is_new = toset(keys(local.nodes)) == var.founders
   scheme = local.is_secure ? "https" : "http"
   peers  = join(",", [for id, address in local.addresses : "${id}=${address}:9081"])
@@ -53,7 +53,7 @@ locals {
   image      = var.ami_id == null ? data.aws_ami.debian[0].id : var.ami_id
   admin_urls = [for id, address in local.addresses : "${local.scheme}://${address}:7081"]
 
-  # What boot.sh has to know. Values stand in single quotes there, and have none themselves.
+  # Inputs of boot.sh. Values are placed in single quotes there, so they must not contain any.
   common_boot = {
     NAME          = var.name
     SCHEME        = local.scheme
@@ -70,7 +70,7 @@ locals {
     for id, address in local.addresses : id => merge(local.common_boot, {
       ID      = id
       ADDRESS = address
-      # This node's comes first: it makes the snapshots that are saved from here.
+      # The local node comes first, so that it creates the snapshots that this instance uploads.
       ADMINS = join(",", distinct(concat(["${local.scheme}://${address}:7081"], local.admin_urls)))
       STATE  = local.is_new ? "new" : "existing"
       ZONE   = "${data.aws_region.here.region}${local.nodes[id]}"
@@ -118,16 +118,16 @@ resource "aws_instance" "node" {
   }
 
   lifecycle {
-    # They are for first starts: a new image or a new node elsewhere leaves running machines alone.
+    # These attributes matter only at first boot. A new image or a membership change must not replace running instances.
     ignore_changes = [ami, user_data]
 
     precondition {
       condition     = data.aws_ec2_instance_type.node.encryption_in_transit_supported
-      error_message = "${var.instance_type} does not encrypt what goes between machines: choose a newer type."
+      error_message = "${var.instance_type} does not encrypt traffic between instances. Choose a newer instance type."
     }
     precondition {
       condition     = endswith(var.package, "_${local.architecture}.deb")
-      error_message = "${var.instance_type} needs a package that ends in _${local.architecture}.deb."
+      error_message = "${var.instance_type} needs a package whose name ends in _${local.architecture}.deb."
     }
   }
 
@@ -139,6 +139,6 @@ resource "aws_volume_attachment" "node" {
   device_name = "/dev/sdf"
   volume_id   = aws_ebs_volume.node[each.key].id
   instance_id = aws_instance.node[each.key].id
-  # A file system is not taken from under a running node.
+  # Never detach the file system of a running node.
   stop_instance_before_detaching = true
 }

@@ -1,25 +1,25 @@
 output "url" {
-  description = "The page, where there is a domain; else the only address."
+  description = "The URL of the web page, or of the internal load balancer if there is no domain."
   value       = local.is_secure ? "https://${local.names.page}" : "http://${aws_lb.own.dns_name}"
 }
 
 output "api" {
-  description = "Where programs trade."
+  description = "The base URL for API clients."
   value       = local.is_secure ? "https://${local.names.api}" : "http://${aws_lb.own.dns_name}"
 }
 
 output "instances" {
-  description = "The machine of each node."
+  description = "The EC2 instance of each node."
   value       = { for id, machine in aws_instance.node : id => machine.id }
 }
 
 output "shell" {
-  description = "A shell on each node, where exctl works."
+  description = "Commands that open a shell on each node, with exctl configured."
   value       = { for id, machine in aws_instance.node : id => "aws ssm start-session --region ${data.aws_region.here.region} --target ${machine.id}" }
 }
 
 output "console" {
-  description = "Brings the operators' console of a node to https://localhost:7081."
+  description = "Commands that forward a node's operator console to https://localhost:7081."
   value = { for id, machine in aws_instance.node : id => join(" ", [
     "aws ssm start-session --region ${data.aws_region.here.region} --target ${machine.id}",
     "--document-name AWS-StartPortForwardingSessionToRemoteHost",
@@ -28,7 +28,7 @@ output "console" {
 }
 
 output "backups" {
-  description = "The bucket of the backups."
+  description = "The backup bucket."
   value       = aws_s3_bucket.backups.bucket
 }
 
@@ -38,12 +38,12 @@ output "restore_role" {
 }
 
 output "history" {
-  description = "The bucket of old orders and trades, where there is one."
+  description = "The history archive bucket, if history_days is set."
   value       = one(aws_s3_bucket.history[*].bucket)
 }
 
 output "upgrade" {
-  description = "What upgrade.sh has to know."
+  description = "The inputs of upgrade.sh."
   value = {
     region        = data.aws_region.here.region
     files         = aws_s3_bucket.files.bucket

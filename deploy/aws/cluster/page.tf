@@ -1,11 +1,11 @@
-# cdn = true: CloudFront and a firewall in front of the page's name. Files of the page come from the edge near the customer;
-# everything else is passed on, by CloudFront's private way, through a balancer that names the customer's address.
+# With cdn = true, CloudFront and WAF serve the web page's domain. Static files are cached at the edge. Other requests
+# go through a VPC origin to a second load balancer, which forwards the client's IP address.
 #
-# Only this balancer may say for whom it speaks (trusted-proxies): nobody outside reaches it.
+# Only this load balancer is listed in trusted-proxies. It is not reachable from the internet.
 
 locals {
   page = var.cdn ? toset(["page"]) : toset([])
-  # AWS's own policies, by their published ids.
+  # The published ids of AWS managed policies.
   cache_nothing  = "4135ea2d-6df8-44a3-9df3-4b5a84be39ad"
   cache_files    = "658327ea-f89d-4fab-a63d-7e88639e58f6"
   pass_all       = "216adef6-5c7f-47e4-b989-5492eafa07d3"
@@ -95,7 +95,7 @@ resource "aws_lb_listener" "page" {
   }
 }
 
-# CloudFront takes certificates of this region only. The records that prove the name stand already.
+# CloudFront accepts certificates from us-east-1 only. The DNS validation records already exist.
 resource "aws_acm_certificate" "page" {
   for_each          = local.page
   region            = "us-east-1"
@@ -158,7 +158,7 @@ resource "aws_cloudfront_distribution" "page" {
     origin_request_policy_id = local.pass_all
   }
 
-  # Their names change with their contents.
+  # These files are safe to cache, because their names change with their contents.
   ordered_cache_behavior {
     path_pattern             = "/web/*"
     target_origin_id         = "nodes"
@@ -193,7 +193,7 @@ resource "aws_wafv2_web_acl" "page" {
     allow {}
   }
 
-  # An address that floods the page. The nodes have their own limits for each address, key and account behind it.
+  # Blocks an IP address that floods the page. The nodes also apply their own limits per address, key and account.
   rule {
     name     = "flood"
     priority = 0

@@ -1,7 +1,7 @@
-# Readers: machines that come and go with the load. They serve customers as the nodes do, and never vote, so a group may
-# scale them. Each joins by itself, and is forgotten an hour after it has gone.
+# Read replicas serve clients like other nodes but never vote, so an autoscaling group can manage them. Each one joins
+# automatically and is removed from the membership an hour after it stops responding.
 
-# Addresses of their own: those of the nodes are given out for ever.
+# Read replicas use separate subnets, because the nodes' addresses are reserved permanently.
 resource "aws_subnet" "readers" {
   for_each                = var.readers == null ? [] : toset(var.zones)
   vpc_id                  = aws_vpc.own.id
@@ -44,7 +44,7 @@ resource "aws_launch_template" "reader" {
     http_put_response_hop_limit = 1
   }
 
-  # What a reader holds is a copy, and ends with it.
+  # A read replica holds only a copy of the state, so its volume is deleted with it.
   block_device_mappings {
     device_name = "/dev/xvda"
     ebs {
@@ -68,7 +68,7 @@ resource "aws_autoscaling_group" "readers" {
   vpc_zone_identifier = [for subnet in aws_subnet.readers : subnet.id]
   target_group_arns   = concat([aws_lb_target_group.nodes.arn], [for group in aws_lb_target_group.page : group.arn])
   health_check_type   = "ELB"
-  # It installs the package and copies the state first.
+  # Allows time to install the package and copy the state.
   health_check_grace_period = 900
   default_instance_warmup   = 300
 
@@ -77,7 +77,7 @@ resource "aws_autoscaling_group" "readers" {
     version = aws_launch_template.reader[0].latest_version
   }
 
-  # A new package or setting reaches them one after another.
+  # Rolls out a new package or setting gradually.
   instance_refresh {
     strategy = "Rolling"
     preferences {

@@ -1,4 +1,4 @@
-# What a node may do in the account: read its secrets and files, add backups and old history, tell how it is.
+# The nodes' IAM permissions: read their secrets and files, write backups and archived history, and publish metrics.
 
 data "aws_caller_identity" "here" {}
 
@@ -31,7 +31,7 @@ resource "aws_iam_role_policy" "node" {
     Version = "2012-10-17"
     Statement = concat([
       { Effect = "Allow", Action = "ssm:GetParameter", Resource = "${local.parameters}/*" },
-      # The first node to start draws the issuer of the nodes' certificates; the others find it.
+      # The first node to start generates the CA for the nodes' certificates. The other nodes read it.
       { Effect = "Allow", Action = "ssm:PutParameter", Resource = "${local.parameters}/issuer" },
       { Effect = "Allow", Action = "s3:ListBucket", Resource = aws_s3_bucket.files.arn },
       { Effect = "Allow", Action = "s3:GetObject", Resource = "${aws_s3_bucket.files.arn}/*" },

@@ -1,4 +1,4 @@
-# Who reaches what. A rule is a resource of its own, so that a change replaces one rule and not all.
+# Security groups. Each rule is a separate resource, so that changing one rule does not replace the others.
 
 resource "aws_security_group" "balancer" {
   name        = "${var.name}-balancer"
@@ -33,7 +33,7 @@ resource "aws_security_group" "node" {
 }
 
 locals {
-  # Port 7081 is the admin port: metrics, health and, with a token, everything.
+  # Port 7081 is the admin port. It serves metrics and health checks, and the admin API to callers with a token.
   entries = merge(
     {
       customers = { group = aws_security_group.balancer.id, port = 8081 }
@@ -57,7 +57,7 @@ resource "aws_vpc_security_group_ingress_rule" "node" {
   to_port                      = each.value.port
 }
 
-# The other nodes, AWS's services, Debian's packages.
+# Outbound traffic: other nodes, AWS services and Debian mirrors.
 resource "aws_vpc_security_group_egress_rule" "node" {
   security_group_id = aws_security_group.node.id
   cidr_ipv4         = "0.0.0.0/0"

@@ -1,44 +1,44 @@
-# What can be chosen. Everything else is decided, and docs/DEPLOY.md says why.
+# The module's inputs. docs/operating/aws.md explains the design choices that are not configurable.
 
 variable "package" {
   description = "Path of the Debian package, castle_VERSION_ARCHITECTURE.deb."
   type        = string
   validation {
     condition     = can(regex("_(amd64|arm64)\\.deb$", var.package))
-    error_message = "The package has to be a file that ends in _amd64.deb or _arm64.deb."
+    error_message = "package must be a path that ends in _amd64.deb or _arm64.deb."
   }
 }
 
 variable "name" {
-  description = "The name of the exchange. The secrets stand under /NAME/ (see ../secrets)."
+  description = "The name of the exchange. Its secrets are stored under /NAME/ in Parameter Store (see ../secrets)."
   type        = string
   default     = "castle"
   nullable    = false
   validation {
     condition     = can(regex("^[a-z][a-z0-9-]{1,19}$", var.name))
-    error_message = "The name has 2 to 20 small letters, digits and hyphens, and begins with a letter."
+    error_message = "name must have 2 to 20 lowercase letters, digits or hyphens, and start with a letter."
   }
 }
 
 variable "domain" {
   description = <<-EOT
-    Where customers come: NAME for the page, api.NAME for programs, both in the public zone ZONE_ID of Route 53.
-    Null: an internal balancer with plain HTTP on port 80, and nobody can log in with a password.
+    The public domain: NAME serves the web page and api.NAME serves API clients. ZONE_ID is a public Route 53 hosted zone.
+    If null, the load balancer is internal and serves plain HTTP on port 80, and password logins are disabled.
   EOT
   type        = object({ zone_id = string, name = string })
   default     = null
   validation {
     condition     = var.domain == null || can(regex("^[A-Z0-9]+$", var.domain.zone_id))
-    error_message = "domain.zone_id is the id of a hosted zone, such as Z0123456789ABCDEFGHIJ."
+    error_message = "domain.zone_id must be a hosted zone id, such as Z0123456789ABCDEFGHIJ."
   }
   validation {
     condition     = var.domain == null || can(regex("^[a-z0-9-]+(\\.[a-z0-9-]+)+$", var.domain.name))
-    error_message = "domain.name is a name in small letters without a scheme, such as castle.example."
+    error_message = "domain.name must be a lowercase domain name without a scheme, such as castle.example."
   }
 }
 
 variable "cdn" {
-  description = "Whether CloudFront and a firewall (WAF) stand in front of the page's name. Programs keep api.NAME."
+  description = "Whether to put CloudFront and a firewall (WAF) in front of the web page. API clients still use api.NAME."
   type        = bool
   default     = false
   nullable    = false
@@ -56,7 +56,7 @@ variable "nodes" {
   default     = null
   validation {
     condition     = alltrue([for id in keys(coalesce(var.nodes, {})) : can(regex("^([1-9]|[1-9][0-9]|1[0-9][0-9]|200)$", id))])
-    error_message = "The id of a node is a number from 1 to 200."
+    error_message = "Each node id must be a number from 1 to 200."
   }
   validation {
     condition     = alltrue([for zone in values(coalesce(var.nodes, {})) : contains(var.zones, zone)])
@@ -65,7 +65,7 @@ variable "nodes" {
 }
 
 variable "founders" {
-  description = "The nodes that found the exchange. Never changed afterwards."
+  description = "The ids of the initial members. Never change them after the first apply."
   type        = set(string)
   default     = ["1", "2", "3"]
   nullable    = false
@@ -78,129 +78,129 @@ variable "zones" {
   nullable    = false
   validation {
     condition     = length(var.zones) >= 2 && alltrue([for zone in var.zones : can(regex("^[a-z]$", zone))])
-    error_message = "The zones are two letters or more, such as [\"a\", \"b\", \"c\"]."
+    error_message = "zones must list at least two letters, such as [\"a\", \"b\", \"c\"]."
   }
 }
 
 variable "readers" {
   description = <<-EOT
-    Machines that serve customers beside the nodes, as many as the load wants: { min = 1, max = 8 }. Null: none.
+    The minimum and maximum number of autoscaled read replicas, such as { min = 1, max = 8 }. Null disables them.
   EOT
   type        = object({ min = number, max = number })
   default     = null
   validation {
     condition     = var.readers == null || try(1 <= var.readers.min && var.readers.min <= var.readers.max && var.readers.max <= 60, false)
-    error_message = "readers has a min of at least 1, as load is measured on those that run, and a max from there to 60."
+    error_message = "readers must satisfy 1 <= min <= max <= 60. Autoscaling needs at least one running replica to measure the load."
   }
 }
 
 variable "instance_type" {
-  description = "The machine type. Its processor decides which system image and which package it needs."
+  description = "The EC2 instance type. Its CPU architecture determines the image and the package."
   type        = string
   default     = "c6a.large"
   nullable    = false
 }
 
 variable "ami_id" {
-  description = "A system image of your own, made from Debian 12. Null: the newest of Debian."
+  description = "A custom image based on Debian 12. Null selects the latest official Debian 12 image."
   type        = string
   default     = null
 }
 
 variable "volume" {
-  description = "Each node's disk. It may grow while the node runs."
+  description = "The size, IOPS and throughput of each node's data volume. The volume can be enlarged while the node runs."
   type        = object({ gib = number, iops = optional(number, 3000), mibs = optional(number, 125) })
   default     = { gib = 50 }
   nullable    = false
   validation {
     condition     = var.volume.gib >= 10 && var.volume.iops >= 3000 && var.volume.mibs >= 125
-    error_message = "A volume has at least 10 GiB, 3000 operations and 125 MiB a second."
+    error_message = "volume must have at least 10 GiB, 3000 IOPS and a throughput of 125 MiB/s."
   }
 }
 
 variable "mail" {
   description = <<-EOT
-    The server that sends the exchange's mails, such as smtps://email-smtp.eu-central-1.amazonaws.com:465, and its user.
-    The password is the parameter /NAME/mail (a SecureString), which you write by hand before the first start.
+    The SMTP server (such as smtps://email-smtp.eu-central-1.amazonaws.com:465), sender address and user name.
+    Store the password as the SecureString parameter /NAME/mail before the nodes first start.
   EOT
   type        = object({ url = string, from = string, user = string })
   default     = null
   validation {
     condition     = var.mail == null || var.domain != null
-    error_message = "Mails carry links to the page, so mail needs a domain."
+    error_message = "mail needs a domain, because emails contain links to the web page."
   }
 }
 
 variable "settings" {
-  description = "Further lines of /etc/castle/castle.conf on new machines, such as { web-name = \"My venue\" }."
+  description = "Additional /etc/castle/castle.conf settings for new instances, such as { web-name = \"My venue\" }."
   type        = map(string)
   default     = {}
   nullable    = false
   validation {
     condition     = alltrue([for value in values(var.settings) : !can(regex("['\n]", value))])
-    error_message = "A setting is one line, without single quotes."
+    error_message = "Each setting must be a single line without single quotes."
   }
 }
 
 variable "genesis" {
-  description = "Path of the genesis: the first assets and symbols. Null: what `exctl genesis` prints, under NAME."
+  description = "The path of the genesis file, which defines the initial assets and symbols. Null uses the output of `exctl genesis`, named NAME."
   type        = string
   default     = null
 }
 
 variable "clients" {
-  description = "Address ranges that reach the balancer."
+  description = "The address ranges that may reach the load balancer."
   type        = list(string)
   default     = ["0.0.0.0/0"]
   nullable    = false
 }
 
 variable "scrapers" {
-  description = "Security groups that may read the metrics, each under a name: { prometheus = \"sg-0123\" }."
+  description = "The security groups that may read the metrics, by name, such as { prometheus = \"sg-0123\" }."
   type        = map(string)
   default     = {}
   nullable    = false
 }
 
 variable "backup_days" {
-  description = "How long backups are kept. Nobody can delete them before, not even the account's owner."
+  description = "The backup retention in days. During this period, even the account owner cannot delete a backup."
   type        = number
   default     = 30
   nullable    = false
   validation {
     condition     = var.backup_days >= 1 && floor(var.backup_days) == var.backup_days
-    error_message = "backup_days is a whole number of days."
+    error_message = "backup_days must be a positive whole number."
   }
 }
 
 variable "history_days" {
   description = <<-EOT
-    Whole days after which closed orders, trades and candles leave the nodes' disks for a bucket, where queries read them.
-    0: never, and there is no such bucket. Once above 0 it cannot go back to 0.
+    The age in days at which closed orders, trades and candles move to an S3 bucket, where they remain queryable.
+    0 disables archiving and creates no bucket. Once archiving is enabled, the value cannot be reset to 0.
   EOT
   type        = number
   default     = 0
   nullable    = false
   validation {
     condition     = var.history_days >= 0 && var.history_days <= 3650 && floor(var.history_days) == var.history_days
-    error_message = "history_days is a whole number of days from 0 to 3650."
+    error_message = "history_days must be a whole number from 0 to 3650."
   }
 }
 
 variable "alarm_topics" {
-  description = "Topics (SNS) that alarms are sent to."
+  description = "The SNS topics that receive alarms."
   type        = list(string)
   default     = []
   nullable    = false
 }
 
 variable "cidr" {
-  description = "The address range of the own network, a /16."
+  description = "The /16 address range of the VPC."
   type        = string
   default     = "10.71.0.0/16"
   nullable    = false
   validation {
     condition     = can(cidrhost(var.cidr, 0)) && endswith(var.cidr, "/16")
-    error_message = "cidr is an address range that ends in /16."
+    error_message = "cidr must be an address range that ends in /16."
   }
 }

@@ -1,7 +1,7 @@
-# The two secrets of an exchange, in a state of their own: applied once, before the cluster.
+# The cluster secret and the admin token. They have a separate Terraform state; apply it once, before the cluster.
 #
-# AWS draws them and stores them; Terraform sees neither, so they are in no state and no plan. The cluster secret seals
-# all API keys: without it no customer gets in, also not after a restore. Keep a copy outside of AWS:
+# AWS generates and stores both, so they appear in no Terraform state or plan. The cluster secret encrypts all API keys
+# and logins. Without it, customers cannot authenticate, even after a restore. Keep a copy outside AWS:
 #
 #   aws ssm get-parameter --with-decryption --name /castle/cluster --query Parameter.Value --output text
 
@@ -13,12 +13,12 @@ terraform {
 }
 
 variable "region" {
-  description = "The region of the exchange."
+  description = "The AWS region of the exchange."
   type        = string
 }
 
 variable "name" {
-  description = "The name of the exchange, as the cluster has it."
+  description = "The name of the exchange. It must match the cluster's name."
   type        = string
   default     = "castle"
 }
@@ -46,7 +46,7 @@ resource "aws_ssm_parameter" "secret" {
   description = each.value
   type        = "SecureString"
   value_wo    = ephemeral.aws_secretsmanager_random_password.drawn[each.key].random_password
-  # A higher number would write new ones, and end all API keys.
+  # Increasing this number generates new secrets, which invalidates all API keys.
   value_wo_version = 1
 
   lifecycle {

@@ -6,12 +6,12 @@ metadata:
     service.beta.kubernetes.io/aws-load-balancer-type: external
     service.beta.kubernetes.io/aws-load-balancer-scheme: internet-facing
     service.beta.kubernetes.io/aws-load-balancer-nlb-target-type: ip
-    # The certificate of your name, and in castle.conf public-url = https://NAME.
+    # The certificate for your domain. Also set public-url = https://NAME in castle.conf.
     service.beta.kubernetes.io/aws-load-balancer-ssl-cert: arn:aws:acm:REGION:ACCOUNT:certificate/ID
     service.beta.kubernetes.io/aws-load-balancer-ssl-ports: https
-    # Limits go by the customer's address; without this all have the balancer's.
+    # Rate limits apply per client address. Without this, all clients would share the load balancer's address.
     service.beta.kubernetes.io/aws-load-balancer-target-group-attributes: preserve_client_ip.enabled=true,deregistration_delay.timeout_seconds=30
-    # Only pods that are ready are behind the balancer at all; this finds the ones that vanish.
+    # Only ready pods are registered as targets. This check detects pods that disappear.
     service.beta.kubernetes.io/aws-load-balancer-healthcheck-protocol: http
     service.beta.kubernetes.io/aws-load-balancer-healthcheck-path: /api/v3/ping
     service.beta.kubernetes.io/aws-load-balancer-healthcheck-interval: "5"

@@ -4,7 +4,7 @@ metadata:
   name: castle
 provisioner: ebs.csi.aws.com
 parameters: {type: gp3, encrypted: "true"}
-# The disk is made in the zone where its pod will run.
+# Creates the volume in the zone where its pod is scheduled.
 volumeBindingMode: WaitForFirstConsumer
 allowVolumeExpansion: true
 reclaimPolicy: Retain

@@ -1,5 +1,5 @@
-# On EKS: disks that wait for their pod's zone, one node in each zone, and a Network Load Balancer that ends TLS and keeps
-# the customers' addresses. It wants the AWS Load Balancer Controller, the EBS driver, and machines in three zones.
+# EKS overlay: one node and volume per zone, and a Network Load Balancer that terminates TLS and preserves client
+# addresses. Requires the AWS Load Balancer Controller, the EBS CSI driver, and worker nodes in three zones.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [../base, disks.yaml]

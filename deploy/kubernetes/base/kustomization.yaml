@@ -1,10 +1,10 @@
-# Three nodes on a Kubernetes cluster: kubectl apply -k deploy/kubernetes/base (docs/DEPLOY.md has the steps around it).
+# A three-node cluster: kubectl apply -k deploy/kubernetes/base (see docs/operating/kubernetes.md).
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 resources: [services.yaml, nodes.yaml]
 images:
   - {name: castle, newName: castle, newTag: 0.3.0}
-# Without hashes in their names: a changed setting restarts nobody; it holds when a pod is deleted next.
+# Without a hash suffix, editing a setting restarts no pod. The change applies when a pod is next recreated.
 generatorOptions: {disableNameSuffixHash: true}
 configMapGenerator:
   - name: castle

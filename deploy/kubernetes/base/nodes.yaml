@@ -8,9 +8,9 @@ spec:
   serviceName: castle-nodes
   selector:
     matchLabels: {app: castle}
-  # All at once: one alone has no majority, and would never be ready.
+  # Start all pods together, because a single node has no majority and would never become ready.
   podManagementPolicy: Parallel
-  # Whoever upgrades deletes pods, the leader's last. A rolling update goes by number, not by health.
+  # Upgrade by deleting pods, the leader's last. A rolling update would go by ordinal, ignoring the cluster's state.
   updateStrategy: {type: OnDelete}
   persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain, whenScaled: Retain}
   template:
@@ -20,7 +20,7 @@ spec:
         prometheus.io/scrape: "true"
         prometheus.io/port: "7081"
     spec:
-      # Longer than the pause before the stop and the stop together.
+      # Longer than the preStop delay plus the shutdown time.
       terminationGracePeriodSeconds: 45
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -51,7 +51,7 @@ spec:
             - name: POD
               valueFrom:
                 fieldRef: {fieldPath: metadata.name}
-            # Kubernetes 1.35 and later copies it from the machine; with earlier ones no zone is told.
+            # Kubernetes 1.35 and later copy this label from the worker node. With earlier versions, the zone is unset.
             - name: EXNODE_ZONE
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
@@ -76,7 +76,7 @@ spec:
             periodSeconds: 2
             failureThreshold: 2
           lifecycle:
-            # The services let go of the pod first: its port closes within two seconds of the stop.
+            # Wait for the services to remove the pod, because its port closes within two seconds of SIGTERM.
             preStop:
               exec: {command: [sh, -c, "exctl node drain --yes --admin-urls http://127.0.0.1:7081; sleep 15"]}
           resources:

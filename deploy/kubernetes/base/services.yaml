@@ -1,4 +1,4 @@
-# By this the nodes find each other, also while they are not ready: else none would ever be.
+# Peer discovery. It includes pods that are not ready, because nodes must reach each other to become ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,7 +12,7 @@ spec:
     - {name: peers, port: 9081}
     - {name: admin, port: 7081}
 ---
-# Customers come here; a node that must not have any is not ready.
+# The client service. It routes only to ready nodes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -32,7 +32,7 @@ spec:
   selector:
     matchLabels: {app: castle}
 ---
-# Customers reach port 8081 alone. Metrics are for pods of this namespace, and of those that have the label.
+# Clients can reach only port 8081. Metrics are open to pods in this namespace and in namespaces with the label below.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -1,5 +1,5 @@
-# Readers: pods that come and go with the load. They serve customers as the three nodes do, and never vote. To be named in
-# a kustomization of yours, beside `resources: [.../base]`: `components: [.../readers]`. It wants the metrics server.
+# Autoscaled read replicas, which serve clients but never vote. Requires the metrics server. In your kustomization, add
+# `components: [.../readers]` next to `resources: [.../base]`.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [readers.yaml]

@@ -6,7 +6,7 @@ metadata:
 spec:
   selector:
     matchLabels: {app: castle-readers}
-  # A new one copies the state first: the old one serves until it has.
+  # The old pod keeps serving until the new one has copied the state.
   strategy:
     rollingUpdate: {maxUnavailable: 0, maxSurge: 1}
   template:
@@ -73,7 +73,7 @@ spec:
             - {name: secrets, mountPath: /etc/castle-secrets}
             - {name: memory, mountPath: /run/castle}
       volumes:
-        # What a reader holds is a copy; it ends with the pod.
+        # A read replica holds only a copy of the state, so its volume is deleted with the pod.
         - name: data
           emptyDir: {sizeLimit: 50Gi}
         - name: settings
@@ -97,5 +97,5 @@ spec:
         name: cpu
         target: {type: Utilization, averageUtilization: 60}
   behavior:
-    # Customers of a pod that goes have to connect anew.
+    # Scale down slowly, because the clients of a removed pod have to reconnect.
     scaleDown: {stabilizationWindowSeconds: 900}

@@ -1,4 +1,4 @@
-# What a plan has to say, with a pretended AWS: nothing here asks a real one. The check makes the two empty packages.
+# Plan tests against a mock AWS provider. Tests/Deploy creates the two empty package files that they need.
 
 mock_provider "aws" {
   mock_data "aws_region" {
@@ -31,37 +31,37 @@ run "three_nodes_in_three_zones" {
   }
   assert {
     condition     = local.addresses == { "1" = "10.71.0.11", "2" = "10.71.1.12", "3" = "10.71.2.13" }
-    error_message = "Addresses are for ever: ${jsonencode(local.addresses)}"
+    error_message = "Node addresses must not change: ${jsonencode(local.addresses)}"
   }
   assert {
     condition     = alltrue([for boot in local.boot : boot.STATE == "new"]) && length(distinct([for boot in local.boot : boot.ZONE])) == 3
-    error_message = "The founders are to found an exchange, and to say where they stand."
+    error_message = "The initial members must bootstrap the cluster and report their zones."
   }
   assert {
     condition     = alltrue([for machine in aws_instance.node : machine.metadata_options[0].http_tokens == "required" && machine.root_block_device[0].encrypted])
-    error_message = "A machine gives out its rights, or has an open disk."
+    error_message = "An instance exposes its role credentials or has an unencrypted disk."
   }
   assert {
     condition     = aws_lb.own.internal && aws_lb_listener.customers.protocol == "TCP" && aws_lb_target_group.nodes.preserve_client_ip == "true"
-    error_message = "Without a domain the balancer is internal; it keeps clients' addresses always."
+    error_message = "The load balancer must be internal without a domain, and must always preserve client addresses."
   }
 
-  # Only the balancer is open.
+  # Only the load balancer is reachable from outside.
   assert {
     condition     = alltrue([for rule in aws_vpc_security_group_ingress_rule.node : rule.cidr_ipv4 == null])
-    error_message = "A node is open to addresses, and not to groups alone."
+    error_message = "A node accepts traffic from an address range. It must accept traffic from security groups only."
   }
   assert {
     condition     = toset([for rule in aws_vpc_security_group_ingress_rule.customers : rule.from_port]) == toset([80])
-    error_message = "The balancer has another port open than the customers'."
+    error_message = "The load balancer exposes a port other than the client port."
   }
   assert {
     condition     = aws_s3_bucket_object_lock_configuration.backups.rule[0].default_retention[0].mode == "COMPLIANCE" && aws_cloudwatch_log_group.nodes.retention_in_days == 90
-    error_message = "Backups can be deleted, or logs are kept for another time than 90 days."
+    error_message = "Backups can be deleted, or the log retention is not 90 days."
   }
   assert {
     condition     = length(aws_s3_bucket.history) == 0 && local.common_boot.HISTORY == "" && !anytrue([for key in keys(local.configuration) : startswith(key, "history")])
-    error_message = "Nobody asked for a bucket of old history."
+    error_message = "A history bucket is created although history_days is not set."
   }
 }
 
@@ -99,15 +99,15 @@ run "a_domain_brings_tls" {
 
   assert {
     condition     = aws_lb_listener.customers.protocol == "TLS" && aws_lb_target_group.nodes.protocol == "TLS" && !aws_lb.own.internal
-    error_message = "Customers, or the nodes behind the balancer, are spoken to in plain."
+    error_message = "Traffic to or from the load balancer does not use TLS."
   }
   assert {
     condition     = local.configuration.public-url == "https://castle.example" && output.api == "https://api.castle.example"
-    error_message = "The nodes do not know where customers reach them."
+    error_message = "The nodes are not configured with the public URL."
   }
   assert {
     condition     = length(aws_cloudfront_distribution.page) == 0
-    error_message = "Nobody asked for a CDN."
+    error_message = "A CDN is created although cdn is not set."
   }
 }
 
@@ -119,11 +119,11 @@ run "a_node_more_founds_nothing_and_moves_nobody" {
 
   assert {
     condition     = alltrue([for boot in local.boot : boot.STATE == "existing"])
-    error_message = "A later node could found a second exchange."
+    error_message = "A node added later could bootstrap a second cluster."
   }
   assert {
     condition     = local.addresses == { "1" = "10.71.0.11", "3" = "10.71.2.13", "4" = "10.71.1.14" }
-    error_message = "Another node changed its address: ${jsonencode(local.addresses)}"
+    error_message = "An existing node's address changed: ${jsonencode(local.addresses)}"
   }
 }
 
@@ -135,15 +135,15 @@ run "readers_scale_on_addresses_of_their_own" {
 
   assert {
     condition     = aws_autoscaling_group.readers[0].min_size == 1 && aws_autoscaling_group.readers[0].max_size == 8
-    error_message = "The group has other sizes than were asked for."
+    error_message = "The autoscaling group's size limits differ from the readers variable."
   }
   assert {
     condition     = toset([for subnet in aws_subnet.readers : subnet.cidr_block]) == toset(["10.71.128.0/24", "10.71.129.0/24", "10.71.130.0/24"])
-    error_message = "A reader could take the address of a node to come."
+    error_message = "A read replica could be assigned an address that is reserved for a future node."
   }
   assert {
     condition     = local.reader_boot.STATE == "reader" && !strcontains(local.reader_boot.CONFIGURATION, "\nid = ")
-    error_message = "A reader draws its id itself."
+    error_message = "A read replica must generate its own id."
   }
 }
 
@@ -156,15 +156,15 @@ run "cloudfront_stands_before_the_page_alone" {
 
   assert {
     condition     = aws_cloudfront_distribution.page[0].aliases == toset(["castle.example"])
-    error_message = "Programs keep the balancer's name."
+    error_message = "The API domain must still point to the load balancer."
   }
   assert {
     condition     = aws_lb.page["page"].internal && aws_vpc_security_group_ingress_rule.page["page"].cidr_ipv4 == null
-    error_message = "Whoever reaches the page's balancer can pass for any customer."
+    error_message = "The page's load balancer is exposed, so a caller could spoof any client address."
   }
   assert {
     condition     = aws_wafv2_web_acl.page["page"].scope == "CLOUDFRONT" && aws_acm_certificate.page["page"].region == "us-east-1"
-    error_message = "CloudFront takes firewall and certificate of us-east-1 only."
+    error_message = "CloudFront's firewall and certificate must be in us-east-1."
   }
 }
 
@@ -199,13 +199,13 @@ run "old_history_has_a_bucket_that_nodes_add_to_and_read" {
     condition = alltrue([for boot in concat(values(local.boot), [local.reader_boot]) :
       boot.HISTORY == "yes" && strcontains(boot.CONFIGURATION, "\nhistory-archive = s3://old/history\nhistory-days = 30\n")
     ])
-    error_message = "A node or a reader does not know where old history is."
+    error_message = "A node or read replica is not configured with the history archive."
   }
   assert {
     condition = flatten([for rule in jsondecode(aws_iam_role_policy.node.policy).Statement :
       rule.Action if strcontains(jsonencode(rule.Resource), ":::old")
     ]) == ["s3:GetObject", "s3:PutObject"]
-    error_message = "A node may do more or less with old history than add and read it."
+    error_message = "A node must be allowed to write and read archived history, and nothing else."
   }
   assert {
     condition = [for rule in jsondecode(aws_iam_role_policy.node.policy).Statement :
@@ -215,21 +215,21 @@ run "old_history_has_a_bucket_that_nodes_add_to_and_read" {
   }
   assert {
     condition     = aws_s3_bucket_versioning.history[0].versioning_configuration[0].status == "Enabled" && aws_s3_bucket.history[0].force_destroy != true
-    error_message = "Old history can be overwritten, or goes with the module."
+    error_message = "Archived history can be overwritten, or is deleted with the module."
   }
   assert {
     condition     = one(aws_s3_bucket_server_side_encryption_configuration.history[0].rule).apply_server_side_encryption_by_default[0].sse_algorithm == "AES256"
-    error_message = "Old history is not encrypted."
+    error_message = "Archived history is not encrypted."
   }
   assert {
     condition = alltrue([for block in [aws_s3_bucket_public_access_block.history[0]] :
       block.block_public_acls && block.block_public_policy && block.ignore_public_acls && block.restrict_public_buckets
     ])
-    error_message = "Old history can be made public."
+    error_message = "Archived history can be made public."
   }
 }
 
-# -- mistakes end before anything is made, each with a sentence
+# -- Invalid inputs are rejected before any resource is created.
 
 run "zones_are_letters_domains_have_zones_settings_are_lines" {
   command = plan
