@@ -5,10 +5,13 @@ import subprocess
 
 from castle import BUILD, ROOT, free_ports
 
+# The pages of docs/operating, in the order in which their examples build on each other. funds.md adds the test wallet.
+PAGES = ("tutorial", "funds", "markets", "membership", "upgrades", "backups", "recovery")
+
 
 def commands(folder):
     """The manual's shell blocks, with programs, folder and ports of this test."""
-    text = (ROOT / "docs" / "OPERATOR.md").read_text()
+    text = "".join((ROOT / "docs" / "operating" / f"{page}.md").read_text() for page in PAGES)
     script = "\n".join(re.findall(r"```sh\n(.*?)```", text, re.S))
     # The lines with the test wallet need an operator, so only their program is run.
     wallets = re.findall(r"(\S*wallet\.py) chain", text)

@@ -8,13 +8,14 @@ from castle import BUILD, ROOT, Cluster
 from people import PASSWORD, App, Clock, type_in
 
 DAY = 86_400
+# The pages of docs/operating, in the order in which their examples build on each other.
+PAGES = ("users", "audit", "customer-data", "funds")
 
 
 def manual():
     """The commands of the manual's sections on people and money, in their order."""
-    text = (ROOT / "docs" / "OPERATOR.md").read_text()
-    section = text.split("\n## People\n")[1].split("\n## Members\n")[0]
-    return [line for block in re.findall(r"```console\n(.*?)```", section, re.S) for line in block.splitlines()]
+    text = "".join((ROOT / "docs" / "operating" / f"{page}.md").read_text() for page in PAGES)
+    return [line for block in re.findall(r"```console\n(.*?)```", text, re.S) for line in block.splitlines()]
 
 
 class Ada:

@@ -102,10 +102,10 @@ def test_a_volume_with_other_contents_is_not_formatted(tmp_path: Path) -> None:
 
 
 def test_each_alarm_is_a_heading_of_the_manual() -> None:
-    manual = (ROOT / "docs" / "OPERATOR.md").read_text()
+    manual = (ROOT / "docs" / "operating" / "alerts.md").read_text()
     text = (FOLDER / "cluster" / "alarms.tf").read_text()
     names = set(re.findall(r"\bCastle[A-Z]\w+", text))
-    assert len(names) == 8 and all(f"\n### {name}\n" in manual for name in names)
+    assert len(names) == 8 and all(f"\n## {name}\n" in manual for name in names)
 
 
 def test_shellcheck_finds_nothing_in_the_scripts() -> None:

@@ -111,14 +111,21 @@ def test_each_alert_has_a_test_in_which_it_speaks_and_one_in_which_it_does_not()
 
 
 def test_each_alert_is_a_heading_of_the_manual_with_three_answers() -> None:
-    manual = (ROOT / "docs" / "OPERATOR.md").read_text()
-    sections = {part.partition("\n")[0]: part for part in re.split(r"^### ", manual, flags=re.M)}
+    manual = (ROOT / "docs" / "operating" / "alerts.md").read_text()
+    sections = {part.partition("\n")[0]: part for part in re.split(r"^## ", manual, flags=re.M)}
     for name in ALERTS:
-        assert name in sections, f"docs/OPERATOR.md has no heading {name}"
-        for question in ("Customers", "Look at", "Type"):
+        assert name in sections, f"docs/operating/alerts.md has no heading {name}"
+        for question in ("Impact", "Diagnosis", "Resolution"):
             assert f"* **{question}**: " in sections[name], f"{name} does not say: {question}"
     told = {name for name in sections if name.startswith("Castle")}
     assert told == set(ALERTS), "headings of alerts that are gone"
+
+
+def test_the_old_manual_links_each_alert_to_its_runbook() -> None:
+    """Released rules and alarms refer to headings in docs/OPERATOR.md."""
+    page = (ROOT / "docs" / "OPERATOR.md").read_text()
+    for name in ALERTS:
+        assert f"\n### [{name}](operating/alerts.md#{name.lower()})\n" in page, name
 
 
 def test_each_metric_exists_that_rules_and_dashboard_name(cluster: Cluster) -> None:

@@ -1,6 +1,6 @@
 // AdminRouteTests: the admin route table denies by default, and the manual's permission table is generated from it.
 //
-// `PERMISSIONS_REWRITE=1` rewrites the table in docs/OPERATOR.md.
+// `PERMISSIONS_REWRITE=1` rewrites the tables in docs/reference/permissions.md.
 // Not here: what the handlers do (AdminAPITests and its neighbours).
 
 import Foundation
@@ -12,7 +12,8 @@ import Testing
 
 @Suite struct AdminRouteTests {
   private static let manual = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
-    .deletingLastPathComponent().deletingLastPathComponent().appending(path: "docs/OPERATOR.md")
+    .deletingLastPathComponent().deletingLastPathComponent().appending(
+      path: "docs/reference/permissions.md")
 
   /// Returns the route's path with `argument` in each placeholder.
   private func path(_ route: AdminRoute, _ argument: String) -> String {
@@ -61,19 +62,34 @@ import Testing
     }
   }
 
-  @Test func `the manual's permission table matches the code`() throws {
+  @Test func `the manual's permission tables match the code`() throws {
+    try checkTable(
+      ["| Action | Who | Code | Approval |", "|---|---|---|---|"]
+        + Privilege.allCases.compactMap(row))
+    var table = ["| Route | Action |", "|---|---|"]
+    for route in AdminRoute.all {
+      for privilege in route.privileges ?? [] {
+        table.append("| `\(route.method) \(route.path)` | \(title(privilege)) |")
+      }
+    }
+    try checkTable(table)
+  }
+
+  /// Compares `table` with the manual's table that has the same header, or rewrites that table.
+  private func checkTable(_ table: [String]) throws {
     var lines = try String(contentsOf: Self.manual, encoding: .utf8).components(separatedBy: "\n")
-    let start = try #require(lines.firstIndex { $0.hasPrefix("| Action | Who |") })
+    let start = try #require(lines.firstIndex(of: table[0]))
     let range = start..<(lines[start...].firstIndex { $0.isEmpty } ?? lines.count)
-    let table =
-      ["| Action | Who | Code | Approval | Routes |", "|---|---|---|---|---|"]
-      + Privilege.allCases.compactMap(row)
     if ProcessInfo.processInfo.environment["PERMISSIONS_REWRITE"] == "1" {
       lines.replaceSubrange(range, with: table)
       try lines.joined(separator: "\n").write(to: Self.manual, atomically: true, encoding: .utf8)
     } else {
       #expect(Array(lines[range]) == table, "run this test with PERMISSIONS_REWRITE=1")
     }
+  }
+
+  private func title(_ privilege: Privilege) -> String {
+    Self.titles[privilege] ?? "\(privilege)"
   }
 
   /// Returns the table row of a privilege, or `nil` if no admin route uses it.
@@ -87,14 +103,9 @@ import Testing
     }
     if permit.token { who.append("token") }
     let isShared = permit.approvalFrom != nil
-    let paths = ["GET", "POST"].compactMap { method -> String? in
-      let paths = routes.filter { $0.method == method }.map { "`\($0.path)`" }
-      return paths.isEmpty ? nil : "\(method) \(paths.joined(separator: ", "))"
-    }
     let cells = [
-      Self.titles[privilege] ?? "\(privilege)", who.joined(separator: ", "),
+      title(privilege), who.joined(separator: ", "),
       permit.operatorsProve ? "yes" : isShared ? "with approval" : "", isShared ? "yes" : "",
-      paths.joined(separator: "; "),
     ]
     return "| \(cells.joined(separator: " | ")) |"
   }
@@ -104,7 +115,7 @@ import Testing
     .viewCustomers: "View users (customers' names masked), accounts, orders and proposals",
     .viewFunds: "View deposits, withdrawals and holdings",
     .viewAudit: "Read the audit log",
-    .viewEvents: "Read [events](#events-for-other-systems)",
+    .viewEvents: "Read [events](../operating/events.md)",
     .openProfile: "Open a profile (audited, 200 a day)",
     .endOwnSessions: "End your own sessions",
     .inviteCustomer: "Invite a customer to a new account at level 0",
@@ -126,8 +137,8 @@ import Testing
     .createSubAccount: "Create a sub-account with its first key",
     .createKey: "Create an API key",
     .revokeKey: "Revoke an API key",
-    .setAccountDiscount: "Switch an account's fee discount",
-    .bookFunds: "Book a deposit or withdrawal by hand",
+    .setAccountDiscount: "Enable or disable an account's fee discount",
+    .bookFunds: "Book a deposit or withdrawal manually",
     .transfer: "Transfer between accounts",
     .requestWithdrawal: "Request a withdrawal for an account",
     .approveWithdrawal: "Approve a withdrawal",
@@ -146,10 +157,10 @@ import Testing
     .lockOperator: "Lock an operator or service, or end its sessions",
     .lockLastApprover: "Lock an operator without whom no proposal can pass",
     .cancelOperatorInvitation: "Cancel an operator's invitation",
-    .recoverAdmin: "Invite an admin when none is active, or too few approvers are",
+    .recoverAdmin: "Invite an admin when no admin is active or too few approvers remain",
     .setPolicy: "Change the policy",
-    .decide: "Approve or refuse a proposal",
-    .haltMarkets: "Halt or open a symbol; switch features",
+    .decide: "Approve or reject a proposal",
+    .haltMarkets: "Halt or resume a symbol; enable or disable features",
     .configureMarkets: "Configure assets, symbols, filters, limits and the discount",
     .setCommission: "Set commissions",
     .setNotice: "Publish a notice",

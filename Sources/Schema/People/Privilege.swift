@@ -1,7 +1,7 @@
 // Privilege: declares every permission once, for engine commands and admin routes alike.
 //
 // The engine maps each command to one privilege, and each admin route lists the privileges that it needs. A test
-// generates the permission table in docs/OPERATOR.md from this file.
+// generates the permission tables in docs/reference/permissions.md from this file.
 // Invariant: permits decide how log entries apply, so changing one requires a new behaviour version.
 // Not here: the mapping of commands (Engine's Permits) and of routes (Admin's AdminRoutes).
 
