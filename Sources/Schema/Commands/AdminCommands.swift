@@ -1,11 +1,11 @@
-// AdminCommands: what the operator may change of a running exchange, as values.
+// AdminCommands: operator commands that reconfigure a running exchange.
 //
-// Not here: their bytes (CommandCodec+Admin), what they do (Exchange+Settings).
+// Not here: encoding (CommandCodec+Admin), execution (Exchange+Settings).
 
-/// Replaces the filters of a symbol. Resting orders stay.
+/// Replaces the filters of a symbol. Resting orders are unaffected.
 ///
-/// The book is indexed by tick and step size, so these can change only before the symbol's first order, and only from
-/// `Behaviour.symbolCorrections` on. `averagePriceMinutes` never changes.
+/// The book is indexed by tick and step size, so these can change only before the symbol's first
+/// order, and only from `Behaviour.symbolCorrections` on. `averagePriceMinutes` never changes.
 public struct SetSymbolFilters: Hashable, Sendable {
   public var symbol: SymbolID
   public var filters: SymbolFilters
@@ -15,7 +15,7 @@ public struct SetSymbolFilters: Hashable, Sendable {
   }
 }
 
-/// MAX_ASSET: the most of an asset in one order; 0: no bound.
+/// Sets the MAX_ASSET filter, the maximum amount of an asset in one order. 0 removes the limit.
 public struct SetAssetLimit: Hashable, Sendable {
   public var asset: AssetID
   public var orderMax: Int64
@@ -25,9 +25,10 @@ public struct SetAssetLimit: Hashable, Sendable {
   }
 }
 
-/// Raises the behaviour version. Every replica changes at this command's log index. Refused if it
-/// is lower than the present one, or higher than this program knows; the leader must know that
-/// every member can apply it before it is proposed.
+/// Raises the behaviour version. Every replica switches at this command's log index.
+///
+/// The command is rejected if the version is below the current one or unknown to this binary.
+/// Before proposing it, the leader must know that every member supports the version.
 public struct SetBehaviour: Hashable, Sendable {
   public var version: UInt32
   public init(version: UInt32) { self.version = version }

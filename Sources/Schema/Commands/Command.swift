@@ -1,22 +1,21 @@
-// Command: everything that can change the replicated state, as a value.
+// Command: the commands that change the replicated state.
 //
-// Time is microseconds since 1970. Amounts are integers in units of the asset. A command names
-// symbols and assets by id: the edge resolves names, and `apply` checks the ids again.
-// Not here: bytes (CommandCodec), what a command does (Exchange), Binance's parameter names
-// (Gateway).
+// Times are microseconds since 1970. Amounts are integers in units of the asset. Commands refer to
+// symbols and assets by id: the API layer resolves names, and `apply` validates the ids again.
+// Not here: encoding (CommandCodec), execution (Exchange), Binance's parameter names (Gateway).
 
-/// Who asks, and until when it may run. Checked in `apply` on every replica with the entry's stamp
-/// as the clock.
+/// Identifies the sender of a command and its deadline. Every replica checks the header against the
+/// entry timestamp.
 public struct CommandHeader: Hashable, Sendable {
-  /// Executed once; a repetition is answered with the first result.
+  /// The idempotency key. A request runs once, and a retry receives the original result.
   public var requestID: RequestID
-  /// The key that signed the request; `.admin` for the admin port. Its account and permissions are
-  /// checked in `apply`.
+  /// The key that signed the request, or `.admin` for the admin port. `apply` checks its account
+  /// and permissions.
   public var key: KeyID
-  /// The client's own time. Refused if it is a second or more ahead of the stamp. 0 for the admin
-  /// port: not checked.
+  /// The client's clock. The request is rejected if this is a second or more ahead of the entry
+  /// timestamp. The admin port sends 0, which skips the check.
   public var timestamp: Int64
-  /// Never executed at a stamp above this.
+  /// The latest entry timestamp at which the command may run.
   public var deadline: Int64
 
   @inlinable public init(requestID: RequestID, key: KeyID, timestamp: Int64, deadline: Int64) {
@@ -27,7 +26,7 @@ public struct CommandHeader: Hashable, Sendable {
   }
 }
 
-/// A command with its header: what travels in a log entry.
+/// A command and its header, as stored in a log entry.
 public struct Request: Hashable, Sendable {
   public var header: CommandHeader
   public var command: Command
@@ -38,8 +37,9 @@ public struct Request: Hashable, Sendable {
   }
 }
 
-/// What can be asked of the replicated state. What is rare and large is indirect: the size of the
-/// largest is copied with every order.
+/// An operation on the replicated state.
+///
+/// Large, rare cases are `indirect`, because every order is copied at the size of the largest case.
 public enum Command: Hashable, Sendable {
   case placeOrder(PlaceOrder)
   case cancelOrder(CancelOrder)
@@ -69,16 +69,18 @@ public enum Command: Hashable, Sendable {
   indirect case setSymbolFilters(SetSymbolFilters)
   case setAssetLimit(SetAssetLimit)
   case setExchangeLimits(ExchangeLimits)
-  /// Orders that rest keep the terms under which they were accepted. `Commission.ended` takes terms away.
+  /// Sets commission rates, or removes them with `Commission.ended`. Resting orders keep their
+  /// rates.
   indirect case setCommission(AccountCommission)
-  /// Names the discount asset and its factor; `.none`: no more. Orders that rest keep their rates.
+  /// Sets the discount asset and factor; `.none` disables the discount. Resting orders keep their
+  /// rates.
   case setDiscount(DiscountSettings)
   case setSymbolDiscount(SetSymbolDiscount)
   case setAccountDiscount(SetAccountDiscount)
   case setBehaviour(SetBehaviour)
-  /// The features that are refused from now on; all others are served.
+  /// Disables the given features and enables all others.
   case setFeatures(Features)
-  /// Entry 1 of every log.
+  /// The first entry of every log.
   case genesis(GenesisMark)
 
   indirect case people(PeopleCommand)
@@ -86,7 +88,7 @@ public enum Command: Hashable, Sendable {
   indirect case proven(ProvenCommand)
 }
 
-/// A new order of the key's account.
+/// Places an order for the signing key's account.
 public struct PlaceOrder: Hashable, Sendable {
   public var account: AccountID
   public var symbol: SymbolID
@@ -94,19 +96,19 @@ public struct PlaceOrder: Hashable, Sendable {
   public var type: OrderType
   /// Ignored (and reported as GTC) for MARKET and LIMIT_MAKER.
   public var timeInForce: TimeInForce
-  /// 0 if `quoteOrderQuantity` is given (MARKET only).
+  /// The base quantity, or 0 if a MARKET order specifies `quoteOrderQuantity`.
   public var quantity: Int64
   public var quoteOrderQuantity: Int64
-  /// 0 for MARKET.
+  /// The limit price, or 0 for a MARKET order.
   public var price: Int64
-  /// Never empty: the edge draws one if the client gave none.
+  /// Never empty: the API layer generates an id if the client sends none.
   public var clientOrderID: ShortText
-  /// `nil`: the symbol's standard mode.
+  /// The self-trade prevention mode, or `nil` for the symbol's default.
   public var selfTradePrevention: SelfTradePrevention?
-  /// 0 if not given.
+  /// The client's strategy id, or 0 if omitted.
   public var strategyID: Int64
   public var strategyType: Int64
-  /// Stop price, trailing, iceberg and peg.
+  /// The stop price, trailing delta, iceberg quantity and peg.
   public var conditional: ConditionalTerms
 
   public init(
@@ -131,15 +133,14 @@ public struct PlaceOrder: Hashable, Sendable {
   }
 }
 
-/// Cancels one open order, named by id, by client order id, or by both (then they must belong
-/// together).
+/// Cancels an open order by order id or client order id. If both are given, they must match.
 public struct CancelOrder: Hashable, Sendable {
   public var account: AccountID
   public var symbol: SymbolID
   public var orderID: OrderID?
-  /// Empty if not given.
+  /// The order's client order id, or empty if omitted.
   public var originalClientOrderID: ShortText
-  /// The client id of the cancel itself; never empty.
+  /// The client id of the cancel request. Never empty.
   public var cancelClientOrderID: ShortText
   public var restriction: CancelRestriction
 
@@ -169,15 +170,16 @@ public struct CancelAllOrders: Hashable, Sendable {
   }
 }
 
-/// Begins a countdown at whose end all open orders of the account are cancelled, and ends the one that it had.
+/// Starts or resets a countdown that cancels the account's open orders when it expires.
 public struct SetCountdown: Hashable, Sendable {
   public var account: AccountID
-  /// `nil`: on all symbols. That countdown stands beside those for single symbols.
+  /// The symbol, or `nil` for all symbols. The all-symbols countdown runs independently of the
+  /// per-symbol ones.
   public var symbol: SymbolID?
-  /// Microseconds from the entry's stamp on, at most `durationMax`; 0: none begins.
+  /// Microseconds from the entry timestamp, at most `durationMax`. 0 stops the countdown.
   public var duration: Int64
 
-  /// Thirty days.
+  /// The longest countdown: 30 days.
   public static let durationMax: Int64 = 30 * 86_400_000_000
 
   public init(account: AccountID, symbol: SymbolID?, duration: Int64) {
@@ -187,15 +189,15 @@ public struct SetCountdown: Hashable, Sendable {
   }
 }
 
-/// Ends the listen keys that the command's own key got until a moment.
+/// Invalidates the listen keys issued to the signing API key up to a given time.
 public struct EndListening: Hashable, Sendable {
-  /// Microseconds since 1970, above 0.
+  /// The cutoff in microseconds since 1970. Must be positive.
   public var until: Int64
 
   public init(until: Int64) { self.until = until }
 }
 
-/// Opens an account with its first key. Refused if the name or the API key exists.
+/// Creates an account with its first key. Rejected if the name or the API key already exists.
 public struct CreateAccount: Hashable, Sendable {
   /// 1 to 64 characters of `[A-Za-z0-9._-]`.
   public var name: String
@@ -203,7 +205,7 @@ public struct CreateAccount: Hashable, Sendable {
   public var limits: OrderLimits
   public var apiKey: String
   public var sealedSecret: [UInt8]
-  /// The account that it stands under; `.operator`: none.
+  /// The parent account, or `.operator` if there is none.
   public var parent: AccountID
 
   public init(
@@ -224,9 +226,9 @@ public struct CreateKey: Hashable, Sendable {
   public var account: AccountID
   public var permissions: Permissions
   public var apiKey: String
-  /// Empty unless the terms say HMAC.
+  /// The encrypted HMAC secret. Empty for other key kinds.
   public var sealedSecret: [UInt8]
-  /// Anything but `.plain` only from `Behaviour.publicKeys` on.
+  /// Terms other than `.plain` require `Behaviour.publicKeys`.
   public var terms: KeyTerms
 
   public init(
@@ -241,7 +243,7 @@ public struct CreateKey: Hashable, Sendable {
   }
 }
 
-/// Ends a key for ever. Revoking it again is accepted and changes nothing.
+/// Revokes a key permanently. Revoking it again succeeds and has no effect.
 public struct RevokeKey: Hashable, Sendable {
   public var apiKey: String
   public init(apiKey: String) { self.apiKey = apiKey }
@@ -257,15 +259,16 @@ public struct SetOrderLimits: Hashable, Sendable {
   }
 }
 
-/// A deposit or a withdrawal by the operator. Idempotent by `id`: the same contents again answer
-/// `done` and change nothing, other contents under the same id are refused. Deposits and
-/// withdrawals have separate id spaces.
+/// A deposit or withdrawal booked by an operator.
+///
+/// The command is idempotent by `id`: an identical retry has no effect, and reusing the id with
+/// different contents is rejected. Deposits and withdrawals have separate id spaces.
 public struct Funds: Hashable, Sendable {
   public var account: AccountID
   public var asset: AssetID
-  /// Above 0.
+  /// Must be positive.
   public var amount: Int64
-  /// The evidence: 1 to 64 printable ASCII characters, for example a transaction hash.
+  /// An external reference, such as a transaction hash: 1 to 64 printable ASCII characters.
   public var id: String
 
   public init(account: AccountID, asset: AssetID, amount: Int64, id: String) {
@@ -276,8 +279,8 @@ public struct Funds: Hashable, Sendable {
   }
 }
 
-/// Adds an asset. `[A-Z0-9]{1,20}`; refused if it exists with another scale, `done` if it exists as
-/// asked.
+/// Adds an asset whose name matches `[A-Z0-9]{1,20}`. If the asset already exists, the command has
+/// no effect when the scale matches and is rejected otherwise.
 public struct AddAsset: Hashable, Sendable {
   public var name: String
   public var scale: UInt8
@@ -287,11 +290,11 @@ public struct AddAsset: Hashable, Sendable {
   }
 }
 
-/// Adds a symbol in state TRADING. Refused if the name exists.
+/// Lists a symbol, in status TRADING by default. Rejected if the name already exists.
 public struct AddSymbol: Hashable, Sendable {
-  /// `[A-Z0-9]{1,20}`, usually base and quote joined.
+  /// Matches `[A-Z0-9]{1,20}`. Usually the base name followed by the quote name.
   public var name: String
-  /// Names of assets that exist.
+  /// The names of existing base and quote assets.
   public var base: String
   public var quote: String
   public var filters: SymbolFilters
@@ -313,7 +316,7 @@ public struct AddSymbol: Hashable, Sendable {
   }
 }
 
-/// Moves a symbol to another market state. The same state again is `done`.
+/// Sets a symbol's trading status. Setting the current status succeeds and has no effect.
 public struct SetSymbolStatus: Hashable, Sendable {
   public var symbol: SymbolID
   public var status: SymbolStatus
@@ -323,7 +326,7 @@ public struct SetSymbolStatus: Hashable, Sendable {
   }
 }
 
-/// Fixes the identity of the cluster. Refused except as the very first command.
+/// Sets the identity of the cluster. Accepted only as the first command.
 public struct GenesisMark: Hashable, Sendable {
   /// 1 to 64 characters.
   public var clusterID: String

@@ -1,11 +1,11 @@
-// CommandCodec+Funds: the bodies of the commands in FundsCommands, and withdrawals in rows.
+// CommandCodec+Funds: encodes and decodes funds commands and stored withdrawals.
 
 import Wire
 
 extension CommandCodec.Limit {
-  /// Addresses and notes of withdrawals.
+  /// Withdrawal addresses and notes.
   public static let address = 128
-  /// Names of networks.
+  /// Network names.
   public static let network = 20
 }
 
@@ -56,7 +56,8 @@ extension CommandCodec {
 }
 
 extension Withdrawal {
-  /// Says no more than withdrawals did below `Behaviour.people`: then its bytes are the same as then.
+  /// Whether the withdrawal uses no field added by `Behaviour.people`, and so keeps the older
+  /// encoding.
   package var isPlain: Bool {
     tag.isEmpty && transaction.isEmpty && connector == .nobody && approvers.isEmpty && needed == 1
       && !isCounted
@@ -64,7 +65,7 @@ extension Withdrawal {
 }
 
 extension ByteWriter {
-  /// All but the id, which is the row's key.
+  /// Writes every field except the id, which is in the row key.
   package mutating func withdrawal(_ withdrawal: Withdrawal) {
     u64(withdrawal.account.value)
     u32(withdrawal.asset.value)

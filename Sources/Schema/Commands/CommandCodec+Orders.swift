@@ -1,8 +1,8 @@
-// CommandCodec+Orders: the bodies of commands on orders as bytes.
+// CommandCodec+Orders: encodes and decodes the bodies of order commands.
 //
-// A new order has two layouts. Version 1: all fields, the mode of self-trade prevention always
-// given. Version 2: a byte of flags tells whether a mode and conditional terms follow.
-// Not here: frames and the other commands (CommandCodec).
+// A new order has two layouts. Version 1 always includes the self-trade prevention mode. In version
+// 2, a flags byte indicates whether a mode and conditional terms follow.
+// Not here: framing and other commands (CommandCodec).
 
 import Wire
 
@@ -188,7 +188,7 @@ extension CommandCodec {
 }
 
 extension ByteWriter {
-  /// An id that may be missing: whether it is given, then the id or 0.
+  /// Writes an optional id as a presence flag followed by the id or 0.
   package mutating func optional(_ id: Int64?) {
     bool(id != nil)
     i64(id ?? 0)

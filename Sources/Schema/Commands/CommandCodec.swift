@@ -1,17 +1,17 @@
-// CommandCodec: a request as bytes in a log entry.
+// CommandCodec: the binary encoding of requests in log entries.
 //
-// Frame: kind u16, version u16, length u32 (of what follows), header, body. Kinds and layouts are
-// replicated: never renumber, and change a layout only under a new version.
-// Invariants: decode(encode(x)) == x for every request whose texts are within `Limit`; decoding
-// never traps and never reads past its frame.
-// Not here: what the fields may hold (Exchange checks), entries (Replica).
+// A frame holds kind u16, version u16, remaining length u32, header and body. Kinds and layouts are
+// replicated: never renumber a kind, and give a changed layout a new version.
+// Invariants: decode(encode(x)) == x for every request whose strings are within `Limit`. Decoding
+// never traps or reads past the frame.
+// Not here: field validation (Exchange), log entries (Replica).
 
 import Wire
 
 /// Encodes and decodes requests.
 public enum CommandCodec {
-  /// The longest texts that decode, in UTF-8 bytes. The edge must not send longer ones: encoding
-  /// does not check, and the command could not be read back.
+  /// Maximum field lengths in bytes. Callers must enforce them: the encoder does not check, and a
+  /// longer field cannot be decoded.
   public enum Limit {
     /// Account names and cluster ids.
     public static let name = 64
@@ -19,9 +19,9 @@ public enum CommandCodec {
     public static let apiKey = 64
     /// Encrypted secrets.
     public static let sealedSecret = 256
-    /// Public keys: RSA with 4096 bits and the usual exponent has 550.
+    /// Public keys. A 4096-bit RSA key with the usual exponent needs 550 bytes.
     public static let publicKey = 560
-    /// What people call a key.
+    /// API key labels.
     public static let label = 64
     /// Ids of deposits and withdrawals.
     public static let evidence = 64
@@ -33,25 +33,26 @@ public enum CommandCodec {
     public static let hash = 32
   }
 
-  /// No header and body are longer than this, but for what concerns many persons at once.
+  /// The maximum size of a header and body, except for user commands and commands with a proof.
   public static let frameBytesMax = 1024
-  /// Room for a full `Reseal`.
+  /// The maximum size of a user command, large enough for a full `Reseal`.
   private static let peopleBytesMax = 48 << 10
 
   private static func check(_ length: Int, of kind: Kind) throws(WireError) {
     let limit =
       switch kind {
       case .people: peopleBytesMax
-      // Another command, and from where it comes.
+      // Holds another command plus the encrypted device details.
       case .proven: frameBytesMax + AuditNote.sealedMax
       default: frameBytesMax
       }
     guard length <= limit else { throw .tooLong(length: length, limit: limit) }
   }
 
-  // placeOrder 2: see CommandCodec+Orders. addSymbol 2: with the rules of the symbol. createAccount 2:
-  // with the account above it. createKey 2: with terms.
-  // addSymbol 3: the fields of 2; the symbol is listed halted.
+  // placeOrder 2: see CommandCodec+Orders.
+  // addSymbol 2 adds the symbol rules; 3 has the same fields and lists the symbol as halted.
+  // createAccount 2 adds the parent account.
+  // createKey 2 adds the key terms.
   private static func version(of kind: Kind) -> UInt16 {
     switch kind {
     case .addSymbol: 3
@@ -60,7 +61,8 @@ public enum CommandCodec {
     }
   }
 
-  /// The version that a command is written in: where an older one says it all, programs that know no other read it.
+  /// Returns the layout version to write. An older layout is used when it suffices, so that older
+  /// binaries can decode the command.
   private static func version(of command: Command, _ kind: Kind) -> UInt16 {
     if case .createKey(let create) = command, create.terms == .plain { return 1 }
     if case .addSymbol(let symbol) = command, !symbol.isHalted { return 2 }
@@ -125,7 +127,7 @@ public enum CommandCodec {
     writer.patch32(at: lengthOffset, UInt32(writer.count - lengthOffset - 4))
   }
 
-  /// Reads one framed request and moves past it.
+  /// Reads one framed request and advances the reader.
   public static func decode(_ reader: inout ByteReader) throws(WireError) -> Request {
     guard let kind = Kind(rawValue: try reader.u16()) else { throw .invalid("command kind") }
     let layout = try reader.u16()
@@ -144,7 +146,7 @@ public enum CommandCodec {
     return Request(header: header, command: command)
   }
 
-  /// Reads one framed request into `batch` and moves past it.
+  /// Reads one framed request into `batch` and advances the reader.
   static func decode(
     _ reader: inout RawReader, into batch: inout RequestBatch
   ) throws(WireError) {
@@ -156,7 +158,7 @@ public enum CommandCodec {
     guard layout >= 1, layout <= version(of: kind) else { throw .invalid("command version") }
     let length = Int(frame.big(UInt32.self, 4))
     try check(length, of: kind)
-    // A reader of its own, which the compiler keeps in registers.
+    // A local reader lets the compiler keep its state in registers.
     var body = RawReader(
       UnsafeRawBufferPointer(start: try reader.take(length), count: length))
     let start = try body.take(56)
@@ -182,8 +184,8 @@ public enum CommandCodec {
     guard body.left == 0 else { throw .invalid("command length") }
   }
 
-  /// True if the request comes back from its bytes as it is. What does not must never reach a log: no replica could
-  /// apply the entry.
+  /// Returns whether the request survives encoding and decoding unchanged. A request that fails
+  /// this check must never enter the log, because no replica could apply it.
   public static func reads(_ request: Request) -> Bool {
     var writer = ByteWriter(capacity: 256)
     encode(request, into: &writer)
@@ -368,7 +370,7 @@ public enum CommandCodec {
   }
 }
 
-// The bodies that are longer than a line or two.
+// Codecs for the larger command bodies.
 extension CommandCodec {
   private static func encode(_ set: AccountCommission, into writer: inout ByteWriter) {
     writer.u64(set.account.value)
@@ -395,7 +397,7 @@ extension CommandCodec {
     return ProvenCommand(proof: proof, command: try inner(&r), device: device)
   }
 
-  /// A command within another value.
+  /// Encodes a command nested in another value.
   package static func encode(inner command: Command, into writer: inout ByteWriter) {
     let kind = kind(of: command)
     writer.u16(kind.rawValue)
@@ -404,8 +406,8 @@ extension CommandCodec {
   }
 
   package static func inner(_ r: inout ByteReader) throws(WireError) -> Command {
-    // One level only, so that no bytes can make the reader go deeper. Nodes look for a raise of the behaviour version
-    // before they read what is within.
+    // Allow only one level of nesting, to bound recursion. `setBehaviour` cannot be nested, because
+    // nodes check for a version raise without looking inside other commands.
     guard let kind = Kind(rawValue: try r.u16()), kind != .proven, kind != .setBehaviour else {
       throw .invalid("command kind")
     }

@@ -1,15 +1,16 @@
-// FundsCommands: movements of money other than plain deposits, as values.
+// FundsCommands: commands for internal transfers and two-phase withdrawals.
 //
-// Not here: their bytes (CommandCodec+Funds), what they do (Exchange+Funds, Exchange+Withdrawals).
+// Not here: encoding (CommandCodec+Funds), execution (Exchange+Funds, Exchange+Withdrawals).
 
-/// Moves free money between two accounts. The operator may move any customer's; a key with the
-/// permission `transfer` its own account's to its parent or to an account under it, and that of an
-/// account under it to its own or to another under it. Idempotent by `id`, like `Funds`.
+/// Transfers free funds between two accounts. Idempotent by `id`, like `Funds`.
+///
+/// An operator can transfer any customer's funds. A key with the `transfer` permission can move
+/// funds among its account and that account's sub-accounts, or from its account to the parent.
 public struct InternalTransfer: Hashable, Sendable {
   public var from: AccountID
   public var to: AccountID
   public var asset: AssetID
-  /// Above 0.
+  /// Must be positive.
   public var amount: Int64
   /// 1 to 64 printable ASCII characters.
   public var id: String
@@ -23,16 +24,17 @@ public struct InternalTransfer: Hashable, Sendable {
   }
 }
 
-/// Asks for a withdrawal and holds its amount and fee. By the operator, or by a key of the account
-/// with the permission `withdraw`. Idempotent by `id`.
+/// Requests a withdrawal and locks its amount and fee. Idempotent by `id`.
+///
+/// The sender must be an operator or a key of the account with the `withdraw` permission.
 public struct RequestWithdrawal: Hashable, Sendable {
   public var account: AccountID
   public var asset: AssetID
-  /// Above 0.
+  /// Must be positive.
   public var amount: Int64
-  /// 0 or more; goes to the fee account when the withdrawal is confirmed.
+  /// The fee, paid to the fee account when the withdrawal is confirmed. Must not be negative.
   public var fee: Int64
-  /// 0 to 20, and 1 to 128, printable ASCII characters.
+  /// Printable ASCII: 0 to 20 characters for the network, 1 to 128 for the address.
   public var network: String
   public var address: String
   /// 1 to 64 printable ASCII characters.
@@ -52,14 +54,16 @@ public struct RequestWithdrawal: Hashable, Sendable {
   }
 }
 
-/// Moves a withdrawal on. Only the operator, but for `cancelled`, which its owner may ask for too.
-/// The state that it is in already is `done`.
+/// Moves a withdrawal to another state. Repeating the current state succeeds.
+///
+/// The owner may cancel a withdrawal; all other transitions require an operator.
 public struct MoveWithdrawal: Hashable, Sendable {
-  /// Whose it is; `.operator` from the operator: whoever's.
+  /// The owning account. An operator may pass `.operator` to match any account.
   public var account: AccountID
   public var id: String
   public var state: WithdrawalState
-  /// 0 to 128 printable ASCII characters. Empty: nothing new is said of it (`Behaviour.keptNotes`).
+  /// Up to 128 printable ASCII characters. From `Behaviour.keptNotes` on, an empty note keeps the
+  /// existing one.
   public var note: String
 
   public init(account: AccountID, id: String, state: WithdrawalState, note: String = "") {

@@ -1,7 +1,7 @@
-// OrderCommands: commands on orders beyond placing and cancelling one: cancel-replace, amend, lists;
-// and the operator's commands for self-trade prevention.
+// OrderCommands: commands for cancel-replace, amendments, order lists and self-trade prevention
+// settings.
 //
-// Not here: bytes (CommandCodec+Orders), what they do (Exchange+Replace, +Amend, +Lists, +Admin).
+// Not here: encoding (CommandCodec+Orders), execution (Exchange+Replace, +Amend, +Lists, +Admin).
 
 /// How a cancel-replace handles the failure of one half (Binance's `cancelReplaceMode`).
 public enum ReplaceMode: UInt8, Sendable, CaseIterable {
@@ -14,7 +14,7 @@ public enum ReplaceMode: UInt8, Sendable, CaseIterable {
   case allOrNothing = 3
 }
 
-/// What becomes of a cancel-replace whose new order would exceed the order limits (Binance's
+/// How a cancel-replace behaves when the new order would exceed the order rate limit (Binance's
 /// `orderRateLimitExceededMode`).
 public enum ReplaceOverLimit: UInt8, Sendable, CaseIterable {
   case doNothing = 1
@@ -24,7 +24,7 @@ public enum ReplaceOverLimit: UInt8, Sendable, CaseIterable {
 /// Cancels one order and places another on the same symbol, in one step.
 public struct CancelReplace: Hashable, Sendable {
   public var cancel: CancelOrder
-  /// Of the same account and symbol.
+  /// The new order. It must have the same account and symbol as the cancel.
   public var order: PlaceOrder
   public var mode: ReplaceMode
   public var overLimit: ReplaceOverLimit
@@ -40,17 +40,17 @@ public struct CancelReplace: Hashable, Sendable {
   }
 }
 
-/// Lowers the quantity of an open order, which keeps its place in the queue.
+/// Reduces the quantity of an open order without losing its queue priority.
 public struct AmendOrder: Hashable, Sendable {
   public var account: AccountID
   public var symbol: SymbolID
   public var orderID: OrderID?
-  /// Empty if not given.
+  /// The order's client order id, or empty if omitted.
   public var originalClientOrderID: ShortText
-  /// The order's whole quantity from now on, executed part included. Lower than before; not above
-  /// what was executed: the order ends.
+  /// The new total quantity, including the executed part. It must be below the current quantity. If
+  /// it does not exceed the executed quantity, the order closes.
   public var quantity: Int64
-  /// The order's client id from now on; may be the one that it has. Never empty.
+  /// The new client order id, which may equal the current one. Never empty.
   public var clientOrderID: ShortText
 
   public init(
@@ -66,15 +66,16 @@ public struct AmendOrder: Hashable, Sendable {
   }
 }
 
-/// Places a list of orders of one account on one symbol.
+/// Places an order list for one account on one symbol.
 public struct PlaceOrderList: Hashable, Sendable {
   public var account: AccountID
   public var symbol: SymbolID
   public var kind: OrderListKind
-  /// Never empty: the edge draws one if the client gave none.
+  /// Never empty: the API layer generates an id if the client sends none.
   public var clientListID: ShortText
-  /// `kind.legCount` of them. OCO: above, below. The others: the working leg, then the pending one,
-  /// or the pending ones as above, below. Legs that sell proceeds have quantity 0.
+  /// Exactly `kind.legCount` orders. An OCO lists the above leg, then the below leg. Other kinds
+  /// list the working leg first, then the pending legs in that order. Legs that sell the working
+  /// leg's proceeds have quantity 0.
   public var legs: [PlaceOrder]
 
   public init(
@@ -89,14 +90,14 @@ public struct PlaceOrderList: Hashable, Sendable {
   }
 }
 
-/// Cancels all legs of an open list, named by id, by client id, or by both.
+/// Cancels all legs of an open order list, identified by list id, client list id or both.
 public struct CancelOrderList: Hashable, Sendable {
   public var account: AccountID
   public var symbol: SymbolID
   public var list: OrderListID?
-  /// Empty if not given.
+  /// The list's client id, or empty if omitted.
   public var clientListID: ShortText
-  /// The client id of the cancel itself; never empty.
+  /// The client id of the cancel request. Never empty.
   public var cancelClientOrderID: ShortText
 
   public init(
@@ -111,7 +112,7 @@ public struct CancelOrderList: Hashable, Sendable {
   }
 }
 
-/// Puts an account into a trade group, or out of any (`.none`). Holds for orders that come after.
+/// Assigns an account to a trade group, or removes it with `.none`. Applies to later orders.
 public struct SetTradeGroup: Hashable, Sendable {
   public var account: AccountID
   public var group: TradeGroupID
@@ -121,8 +122,7 @@ public struct SetTradeGroup: Hashable, Sendable {
   }
 }
 
-/// Says which modes of self-trade prevention new orders of a symbol may have, and which one they
-/// have if they name none.
+/// Sets the allowed and default self-trade prevention modes for new orders on a symbol.
 public struct SetSelfTradeRules: Hashable, Sendable {
   public var symbol: SymbolID
   public var rules: SelfTradeRules

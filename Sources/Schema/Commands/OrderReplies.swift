@@ -1,15 +1,16 @@
-// OrderReplies: answers to commands on orders beyond placing and cancelling one.
-// Not here: bytes (ReplyCodec+Orders), JSON (Gateway).
+// OrderReplies: replies to cancel-replace, amend and order list commands.
+//
+// Not here: encoding (ReplyCodec+Orders), JSON (Gateway).
 
-/// A placed list.
+/// The result of placing an order list.
 public struct ListPlaced: Hashable, Sendable {
   public var list: OrderListView
-  /// The legs after the taker phase of the first, in the order of `list.legs`.
+  /// The legs after the first leg has been matched, in the order of `list.legs`.
   public var orders: [OrderView]
-  /// The first `Exchange.fillsPerReplyMax` trades of the first leg.
+  /// The first leg's fills, truncated to `Exchange.fillsPerReplyMax`.
   public var fills: [Fill]
   public var counts: OrderCounts
-  /// The first `Exchange.fillsPerReplyMax` trades with itself that the first leg was kept from.
+  /// The first leg's prevented matches, truncated to `Exchange.fillsPerReplyMax`.
   public var preventions: [Prevention]
   public init(
     list: OrderListView, orders: [OrderView], fills: [Fill], counts: OrderCounts,
@@ -23,7 +24,7 @@ public struct ListPlaced: Hashable, Sendable {
   }
 }
 
-/// A list that a cancel ended, with the legs that it closed.
+/// A cancelled order list and the legs that the cancel closed.
 public struct ListCancelled: Hashable, Sendable {
   public var list: OrderListView
   public var orders: [Cancelled]
@@ -33,11 +34,11 @@ public struct ListCancelled: Hashable, Sendable {
   }
 }
 
-/// A quantity that was lowered.
+/// A reduction of an order's quantity.
 public struct Amendment: Hashable, Sendable {
-  /// The order as it stands afterwards.
+  /// The order after the amendment.
   public var order: OrderView
-  /// The client id and the quantity that it had.
+  /// The client order id and quantity before the amendment.
   public var originalClientOrderID: ShortText
   public var originalQuantity: Int64
   public var execution: ExecutionID
@@ -65,21 +66,21 @@ public struct Amended: Hashable, Sendable {
   }
 }
 
-/// What the cancel half of a cancel-replace came to.
+/// The result of the cancel in a cancel-replace.
 public enum ReplaceCancel: Hashable, Sendable {
   case cancelled(Cancelled)
   case cancelledList(ListCancelled)
   case failed(Rejection)
 }
 
-/// What the new order of a cancel-replace came to.
+/// The result of the new order in a cancel-replace.
 public enum ReplaceOrder: Hashable, Sendable {
   case placed(Placed)
   case failed(Rejection)
   case notAttempted
 }
 
-/// Both halves of a cancel-replace.
+/// The results of both halves of a cancel-replace.
 public struct Replaced: Hashable, Sendable {
   public var cancel: ReplaceCancel
   public var order: ReplaceOrder
@@ -89,20 +90,20 @@ public struct Replaced: Hashable, Sendable {
   }
 }
 
-/// A trade that self-trade prevention kept from happening.
+/// A match blocked by self-trade prevention.
 public struct PreventedMatch: Hashable, Sendable {
   public var symbol: SymbolID
   public var id: PreventedMatchID
   /// The maker's price.
   public var price: Int64
-  /// The taker's mode, which decided.
+  /// The taker's mode, which determined the outcome.
   public var mode: SelfTradePrevention
-  /// The group that both accounts belong to, or `.none` if they are the same account.
+  /// The trade group of both accounts, or `.none` if both orders belong to one account.
   public var group: TradeGroupID
-  /// Both orders as they stand afterwards.
+  /// Both orders after the prevented match.
   public var maker: OrderView
   public var taker: OrderView
-  /// What each side lost; 0 if it lost nothing.
+  /// The quantity removed from each order, or 0 if it was unaffected.
   public var makerQuantity: Int64
   public var takerQuantity: Int64
   public var stamp: Int64

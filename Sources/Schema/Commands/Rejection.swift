@@ -1,10 +1,9 @@
-// Rejection: every reason for which `apply` refuses a command. A refusal is a value, and changes
-// nothing.
+// Rejection: the reasons for which `apply` rejects a command. A rejected command changes nothing.
 //
-// Raw values are replicated (they stand in recorded outcomes): never renumber, only add.
-// Not here: Binance's codes and messages for them (Gateway/Binance/Frame/ErrorCode).
+// Raw values are stored in outcomes and replicated: add new ones, but never renumber.
+// Not here: Binance's error codes and messages (Gateway/Binance/Frame/ErrorCode).
 
-/// Why a command was refused.
+/// The reason a command was rejected.
 public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   // Requests
   case timestampAhead = 1
@@ -35,7 +34,7 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
 
   case wouldTriggerImmediately = 100
   case icebergExceedsQuantity = 101
-  /// Terms that cannot stand together.
+  /// The order's parameters are incompatible with each other.
   case combinationNotSupported = 102
   case pegNotAllowed = 103
   case pegPriceNotAllowed = 104
@@ -52,7 +51,7 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case amendPendingProceeds = 122
   case filterMaxAmendments = 123
 
-  // Rules and switches
+  // Rules and feature switches
   case filterPercentPrice = 140
   case filterPercentPriceBySide = 141
   case filterIcebergParts = 142
@@ -66,7 +65,7 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case filterExchangeMaxIcebergOrders = 150
   case filterExchangeMaxOrderLists = 151
   case filterMaxAsset = 152
-  /// The operator switched this kind of order or movement off.
+  /// An operator has disabled this kind of order or funds movement.
   case featureRefused = 153
 
   // Cancels
@@ -89,68 +88,69 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case genesisRepeated = 80
   case limitReached = 81
 
-  /// The exchange is not at the behaviour version that the command needs, or cannot go to the version that
-  /// it names.
+  /// The command needs a newer behaviour version, or requests a version that cannot be set.
   case levelRefused = 154
 
   // Withdrawals
   case withdrawalUnknown = 160
-  /// From the state that it is in, it cannot go there.
+  /// The withdrawal's current state does not allow this transition.
   case withdrawalStateRefused = 161
 
-  // People
-  /// It was sealed under another secret of the cluster than the one in force by now.
+  // Users
+  /// The value was encrypted with a cluster secret that is no longer current.
   case secretOutdated = 168
   case personUnknown = 170
-  /// The login name belongs to somebody, or the account has a person.
+  /// The login name is taken, or the account already has an owner.
   case personExists = 171
-  /// From the state that the person is in, that cannot be done.
+  /// The user's current state does not allow this action.
   case personStateRefused = 172
-  /// The login details have changed since the proof was made.
+  /// The credentials changed after the proof was made.
   case proofOutdated = 173
-  /// The code was used before, or an older one than the last.
+  /// The code was already used, or is older than the last accepted code.
   case proofUsed = 174
-  /// It takes a fresh code.
+  /// The command requires a fresh authenticator code.
   case proofMissing = 175
-  /// The actor's roles do not allow it.
+  /// The sender's roles do not permit the command.
   case roleMissing = 176
   case sessionUnknown = 177
-  /// It was decided, or has ended.
+  /// The proposal does not exist, was already decided or has expired.
   case proposalUnknown = 178
-  /// What it puts something else in the place of has changed since.
+  /// The state that the proposal would replace has changed since it was proposed.
   case proposalOutdated = 179
-  /// The time is not over for which data is kept about who has left.
+  /// The retention period for the closed user's data has not elapsed.
   case personKept = 169
   /// The admin token issued this invitation, and its delay has not passed (`Person.heldUntil`).
   case invitationDelayed = 200
 
-  // Money of customers
-  /// The network takes none at present, or nothing is allowed of the asset at the customer's level.
+  // Customer funds
+  /// The network is unavailable for this operation, or the customer's verification level allows no
+  /// withdrawals of the asset.
   case networkClosed = 180
-  /// It stands under another account.
+  /// The operation is not available to sub-accounts.
   case notMainAccount = 181
   /// The customer has no second factor.
   case factorMissing = 182
-  /// Login details have changed lately (`Person.heldUntil`).
+  /// Withdrawals are on hold after a recent credential change (`Person.heldUntil`).
   case withdrawalsHeld = 183
-  /// The address is not in the account's book.
+  /// The address is not in the account's address book.
   case payeeUnknown = 184
   case payeeTooNew = 185
   case withdrawalSize = 186
   case withdrawalStep = 187
-  /// More than may leave within 24 hours.
+  /// The withdrawal would exceed the 24-hour withdrawal limit.
   case allowanceExceeded = 188
-  /// `Withdrawal.openMax` are open.
+  /// The account already has `Withdrawal.openMax` open withdrawals.
   case withdrawalsOpen = 189
   case payeesFull = 190
   case payeeExists = 191
-  /// The network's stock of addresses is empty.
+  /// The network has no unused deposit addresses left.
   case addressesOut = 192
-  /// The address is nobody's.
+  /// The deposit address is not assigned to an account.
   case addressUnknown = 193
-  /// Other contents were reported of this deposit.
+  /// The report conflicts with an earlier report of the same deposit.
   case depositDiffers = 194
-  /// It was credited, and the chain says now that it is gone, or another one: people decide.
+  /// The deposit was credited, but is now reported as dropped or changed. An operator must resolve
+  /// it.
   case depositCredited = 195
   /// No reversal is recorded for this deposit.
   case reversalUnknown = 220
@@ -158,6 +158,6 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case claimedByOther = 196
 
   // Faults
-  /// The engine found its own state broken; the command was undone, its symbol halted.
+  /// The engine detected inconsistent state. The command was not applied and its symbol is halted.
   case engineFault = 99
 }

@@ -1,8 +1,9 @@
-// Reply: what `apply` answers, recorded with the request id so that a repetition gets the same
-// answer.
-// Not here: bytes (ReplyCodec), JSON (Gateway).
+// Reply: the result of `apply`. It is stored with the request id, so that a retry receives the same
+// reply.
+//
+// Not here: encoding (ReplyCodec), JSON (Gateway).
 
-/// One execution within a reply.
+/// A trade reported in a reply.
 public struct Fill: Hashable, Sendable {
   public var price: Int64
   public var quantity: Int64
@@ -21,7 +22,7 @@ public struct Fill: Hashable, Sendable {
   }
 }
 
-/// How many orders the account has placed in the current windows of log time, this one included.
+/// The account's order counts in the current rate limit windows, including this order.
 public struct OrderCounts: Hashable, Sendable {
   public var in10Seconds: UInt32
   public var inDay: UInt32
@@ -31,12 +32,12 @@ public struct OrderCounts: Hashable, Sendable {
   }
 }
 
-/// One prevented match within a reply.
+/// A prevented match reported in a reply.
 public struct Prevention: Hashable, Sendable {
   public var id: PreventedMatchID
   public var maker: OrderID
   public var price: Int64
-  /// What each side lost; 0 if it lost nothing.
+  /// The quantity removed from each order, or 0 if it was unaffected.
   public var makerQuantity: Int64
   public var takerQuantity: Int64
 
@@ -51,13 +52,13 @@ public struct Prevention: Hashable, Sendable {
   }
 }
 
-/// A placed order after its taker phase.
+/// A new order after matching.
 public struct Placed: Hashable, Sendable {
   public var order: OrderView
-  /// The first `Exchange.fillsPerReplyMax` trades.
+  /// The order's fills, truncated to `Exchange.fillsPerReplyMax`.
   public var fills: [Fill]
   public var counts: OrderCounts
-  /// The first `Exchange.fillsPerReplyMax` prevented matches.
+  /// The order's prevented matches, truncated to `Exchange.fillsPerReplyMax`.
   public var preventions: [Prevention] = []
   public init(
     order: OrderView, fills: [Fill], counts: OrderCounts, preventions: [Prevention] = []
@@ -72,7 +73,7 @@ public struct Placed: Hashable, Sendable {
 /// A cancelled order.
 public struct Cancelled: Hashable, Sendable {
   public var order: OrderView
-  /// The client id of the cancel (the order's own is in `order`).
+  /// The client id of the cancel request. The order's own client id is in `order`.
   public var cancelClientOrderID: ShortText
   public init(order: OrderView, cancelClientOrderID: ShortText) {
     self.order = order
@@ -80,38 +81,39 @@ public struct Cancelled: Hashable, Sendable {
   }
 }
 
-/// What a command answered.
+/// The result of a command.
 public enum Reply: Hashable, Sendable {
   case rejected(Rejection)
   case placed(Placed)
   case cancelled(Cancelled)
-  /// Oldest order first; and the lists that ended, in the order of their first leg.
+  /// The cancelled orders, oldest first, and the cancelled lists, ordered by their first leg.
   case cancelledAll([Cancelled], lists: [OrderListView] = [])
   case account(AccountID, KeyID)
   case key(KeyID)
   case asset(AssetID)
   case symbol(SymbolID)
-  /// A deposit or withdrawal: the account's free balance afterwards. `repeated` if the id had been
-  /// booked before.
+  /// The account's free balance after a funds movement. `repeated` is true if the id was already
+  /// booked.
   case funds(free: Int64, repeated: Bool)
   case done
-  /// A person, and the account that a customer owns.
+  /// A user and, for a customer, their account.
   case person(PersonID, AccountID)
-  /// A try was counted. It may be compared if `until` is not after now; else it must not be, before that time.
+  /// The result of counting an attempt. The caller may proceed only if `until` is not in the
+  /// future.
   case wait(until: Int64)
-  /// Nothing has happened yet: others have to agree (`Proposal`).
+  /// The command has not run yet. It awaits approval as the `Proposal` with this number.
   case proposed(UInt64)
-  /// A withdrawal of a customer, or one that more people have to agree to.
+  /// The status of a withdrawal, including its approvals.
   case withdrawal(WithdrawalAnswer)
-  /// An entry of the address book, and from when on it can be used.
+  /// A new payee and the time at which it becomes usable.
   case payee(number: UInt64, usableFrom: Int64)
   indirect case address(DepositAddress)
-  /// So many addresses of the network are unused.
+  /// The number of unused deposit addresses on the network.
   case stock(UInt32)
-  /// As it stands now. `seenAt` and `updatedAt` are 0 where it was over before.
+  /// The current state of a deposit. `seenAt` and `updatedAt` are 0 if it was already final.
   indirect case deposit(Deposit)
   case listPlaced(ListPlaced)
-  /// A list, because it or one of its legs was cancelled.
+  /// An order list that was cancelled, directly or through one of its legs.
   case cancelledList(ListCancelled)
   case amended(Amended)
   case replaced(Replaced)

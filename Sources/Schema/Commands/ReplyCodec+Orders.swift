@@ -1,11 +1,11 @@
-// ReplyCodec+Orders: the answers of OrderReplies as bytes.
+// ReplyCodec+Orders: encodes and decodes the replies in OrderReplies.
 //
-// Invariant: decode(encode(x)) == x; decoding never traps.
-// Not here: tags and the other answers (ReplyCodec).
+// Invariants: decode(encode(x)) == x. Decoding never traps.
+// Not here: tags and other replies (ReplyCodec).
 
 import Wire
 
-/// Encodes and decodes lists, in replies and in Market's history rows.
+/// Encodes and decodes order lists for replies and for Market's history rows.
 public enum OrderListCodec {
   private static let version: UInt8 = 1
 

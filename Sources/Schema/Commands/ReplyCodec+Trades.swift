@@ -1,14 +1,15 @@
-// ReplyCodec+Trades: what an order's answer says beside the order: counts, trades and prevented matches, as bytes.
+// ReplyCodec+Trades: encodes the order counts, fills and prevented matches in an order reply.
 //
-// Layout: four lengths (u16), the counts and how many trades and prevented matches there are, then each of those: five
-// lengths (u32) and five numbers.
-// Invariant: decoding never traps, and reserves no memory that the bytes do not justify.
-// Not here: tags and whole answers (ReplyCodec).
+// The layout starts with four packed lengths (u16), the two order counts, and the numbers of fills
+// and prevented matches. Each fill or prevented match follows as five packed lengths (u32) and five
+// numbers.
+// Invariant: decoding never traps, and its allocations are bounded by the input size.
+// Not here: tags and complete replies (ReplyCodec).
 
 import Wire
 
 extension ReplyCodec {
-  /// What stands beside an order.
+  /// The parts of a reply that accompany the order.
   struct Trades {
     var counts: OrderCounts
     var fills: [Fill]

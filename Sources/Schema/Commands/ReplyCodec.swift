@@ -1,17 +1,18 @@
-// ReplyCodec: a reply as bytes, as it is recorded with its request id and forwarded between nodes.
+// ReplyCodec: the binary encoding of replies, used to store outcomes and to forward them between
+// nodes.
 //
-// Tags are stored: never renumber, only add. Numbers take the bytes that they need (NumberPacker), and
-// times of orders are kept as what they are below the stamp of the outcome, which is recorded with it.
-// Invariant: decode(encode(x)) == x; decoding never traps, and reserves no memory that the bytes do
-// not justify.
+// Tags are stored: add new ones, but never renumber. Numbers have variable length (NumberPacker).
+// Order times are stored as offsets from the outcome's timestamp, which is recorded with the reply.
+// Invariants: decode(encode(x)) == x. Decoding never traps, and its allocations are bounded by the
+// input size.
 // Not here: JSON (Gateway).
 
 import Wire
 
 /// Encodes and decodes replies.
 public enum ReplyCodec {
-  /// No reply is longer than this: cancel-all and fills are bounded (`Exchange`). Whoever stores
-  /// replies may refuse longer ones.
+  /// The maximum size of an encoded reply. It holds because `Exchange` limits open orders and
+  /// reported fills. Storage may reject longer replies.
   public static let bytesMax = 16 << 20
 
   private enum Tag: UInt8 {
@@ -29,7 +30,7 @@ public enum ReplyCodec {
     case cancelledList = 12
     case amended = 13
     case replaced = 14
-    /// Orders and lists; `cancelledAll` if there are no lists.
+    /// Cancelled orders and lists. `cancelledAll` is used when there are no lists.
     case cancelledAllLists = 15
     case person = 16
     case wait = 17
@@ -41,7 +42,7 @@ public enum ReplyCodec {
     case stock = 23
   }
 
-  /// Encodes a reply of the entry at `stamp`.
+  /// Encodes a reply to a request in the log entry with timestamp `stamp`.
   public static func encode(_ reply: Reply, at stamp: Int64) -> [UInt8] {
     var writer = ByteWriter(capacity: 256)
     switch reply {
@@ -97,7 +98,7 @@ public enum ReplyCodec {
     return writer.bytes
   }
 
-  /// Replies about persons and their money.
+  /// Encodes a reply to a user or funding command.
   private static func encodePeople(_ reply: Reply, into writer: inout ByteWriter) {
     switch reply {
     case .person(let person, let account):
@@ -140,7 +141,7 @@ public enum ReplyCodec {
     bytes.pack(atMost: encoded.count) { packer in encoded.withUnsafeBytes { packer.raw($0) } }
   }
 
-  /// Decodes a reply of the entry at `stamp`; bytes after its end are refused.
+  /// Decodes a reply that was encoded at `stamp`. Throws if there are trailing bytes.
   public static func decode(_ bytes: [UInt8], at stamp: Int64) throws(WireError) -> Reply {
     var reader = ByteReader(bytes)
     let reply = try decode(&reader, stamp)
@@ -222,12 +223,11 @@ public enum ReplyCodec {
   }
 }
 
-// What orders and cancels are answered all the time, packed in place: the same bytes as `encode`
-// makes.
+// Fast paths that pack the most frequent replies in place. They produce the same bytes as `encode`.
 extension ReplyCodec {
   private static let cancelledBytes = 1 + OrderViewCodec.bytesMax + ShortText.bytesMax
 
-  /// Appends a refusal.
+  /// Appends a rejection.
   package static func pack(rejected: Rejection, into bytes: inout PackedBytes) {
     bytes.pack(atMost: 3) {
       $0.u8(Tag.rejected.rawValue)
@@ -235,7 +235,7 @@ extension ReplyCodec {
     }
   }
 
-  /// Appends a placed order, without making a `Placed` first.
+  /// Appends a placed order without constructing a `Placed`.
   package static func pack(
     placed order: inout OrderView, isPlain: Bool, _ counts: OrderCounts,
     _ fills: borrowing List<Fill>, _ preventions: borrowing List<Prevention>, at stamp: Int64,

@@ -1,9 +1,10 @@
-// RequestBatch: the requests of one log entry, decoded into columns that are emptied and used again.
+// RequestBatch: the decoded requests of one log entry, stored in reusable columns.
 //
-// What is asked all the time (placing and cancelling an order) lies in plain records, so reading an
-// entry allocates nothing and counts no references.
-// Invariant: each item names one record of the column of its kind, unless decoding failed: nobody reads such a batch.
-// Not here: layouts (CommandCodec), what requests do (Exchange).
+// Orders and cancels are stored as plain structs, so decoding them needs no allocation or reference
+// counting.
+// Invariant: each item refers to one record in its column. This may not hold after a decoding
+// error, and such a batch is never read.
+// Not here: layouts (CommandCodec), execution (Exchange).
 
 import Wire
 
@@ -16,13 +17,13 @@ public struct RequestBatch: ~Copyable {
   package struct Item {
     package var header: CommandHeader
     package var column: Column
-    /// Where the rest of it is in its column.
+    /// The request's index in its column.
     package var index: Int32
   }
 
   package private(set) var items = List<Item>()
   package private(set) var orders = List<PlaceOrder>()
-  /// Of the client order id of each of them: it is needed more than once.
+  /// The client order id fingerprint of each order, cached because it is used more than once.
   package private(set) var fingerprints = List<UInt64>()
   package private(set) var cancels = List<CancelOrder>()
   package private(set) var others: [Command] = []
@@ -30,18 +31,18 @@ public struct RequestBatch: ~Copyable {
 
   public init() {}
 
-  /// How many requests there are.
+  /// The number of requests.
   public var count: Int { items.count }
 
-  /// Who asks, and until when it may run.
+  /// Returns the header of the request at `position`.
   public func header(_ position: Int) -> CommandHeader { items[position].header }
 
-  /// The request at `position` as a value.
+  /// The request at `position`.
   public subscript(position: Int) -> Request {
     Request(header: items[position].header, command: command(position))
   }
 
-  /// The command at `position` as a value.
+  /// Returns the command at `position`.
   public func command(_ position: Int) -> Command {
     let index = Int(items[position].index)
     switch items[position].column {
@@ -51,10 +52,10 @@ public struct RequestBatch: ~Copyable {
     }
   }
 
-  /// True if all requests place or cancel an order.
+  /// Whether every request places or cancels a single order.
   public var isPlain: Bool { others.isEmpty }
 
-  /// The identity that the request at `position` founds, if it does.
+  /// Returns the cluster identity if the request at `position` is a genesis command.
   public func genesis(_ position: Int) -> GenesisMark? {
     guard items[position].column == .other,
       case .genesis(let mark) = others[Int(items[position].index)]
@@ -62,12 +63,12 @@ public struct RequestBatch: ~Copyable {
     return mark
   }
 
-  /// The highest behaviour version that a request raises to, if one does.
+  /// The highest behaviour version that a request in the batch sets, if any.
   public var behaviour: UInt32? {
     others.compactMap { if case .setBehaviour(let set) = $0 { set.version } else { nil } }.max()
   }
 
-  /// Empties it, keeping its memory.
+  /// Empties the batch and keeps its capacity.
   public mutating func removeAll() {
     items.removeAll()
     orders.removeAll()
@@ -76,12 +77,13 @@ public struct RequestBatch: ~Copyable {
     if !others.isEmpty { others.removeAll(keepingCapacity: true) }
   }
 
-  /// Reads one framed request and moves past it.
+  /// Reads one framed request and advances the reader.
   public mutating func decode(_ reader: inout RawReader) throws(WireError) {
     try CommandCodec.decode(&reader, into: &self)
   }
 
-  /// Begins a request, of which `column` will get the rest: put away at once, it need not wait for that in registers.
+  /// Starts a request whose body will be appended to `column`. Storing the header first frees its
+  /// registers while the body is decoded.
   @inline(__always)
   mutating func begin(_ header: CommandHeader, _ column: Column) {
     let index =

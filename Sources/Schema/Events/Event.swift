@@ -1,23 +1,22 @@
-// Event: what a command changed, for everything that is derived from the log (streams, history,
-// market data).
+// Event: the changes made by commands. Streams, history and market data are derived from them.
 //
-// Invariants: an event is named by (log index, ordinal); the events of an entry are the same on
-// every replica and at every replay; a refused command makes none.
-// Not here: how a run of them is kept (EventBatch), folding them (Market), their text forms (Gateway).
+// Invariants: an event is identified by its log index and ordinal. An entry produces the same
+// events on every replica and on every replay. A rejected command produces none.
+// Not here: batching (EventBatch), aggregation (Market), text formats (Gateway).
 
-/// One execution, with both orders as they stand after it.
+/// A trade, with the state of both orders after it.
 public struct Trade: Hashable, Sendable {
   public var symbol: SymbolID
   public var id: TradeID
   /// The maker's price.
   public var price: Int64
   public var quantity: Int64
-  /// What the buyer pays: price * quantity, rounded by the rounding rule.
+  /// The amount that the buyer pays: price * quantity, rounded down.
   public var quoteQuantity: Int64
   public var maker: OrderView
   public var taker: OrderView
-  /// Commission, in the asset that each side received (buyer: base, seller: quote) or in the
-  /// discount asset.
+  /// The commissions. Each side pays in the asset it receives (base for the buyer, quote for the
+  /// seller) or in the discount asset.
   public var makerFee: Int64
   public var takerFee: Int64
   public var makerFeeAsset: AssetID
@@ -43,7 +42,7 @@ public struct Trade: Hashable, Sendable {
     self.stamp = stamp
   }
 
-  /// Binance's `m`: the resting order was the buyer's.
+  /// Whether the buyer was the maker (Binance's `m`).
   public var buyerIsMaker: Bool { maker.side == .buy }
 }
 
@@ -52,9 +51,9 @@ public struct LevelChange: Hashable, Sendable {
   public var symbol: SymbolID
   public var side: Side
   public var price: Int64
-  /// What is now visible at the price; 0: the level is gone.
+  /// The visible quantity at this price, or 0 if the level was removed.
   public var quantity: Int64
-  /// The symbol's depth counter after this change; grows by one per level change, never repeats.
+  /// The symbol's depth update id. It increases by one with each level change.
   public var updateID: Int64
 
   @inlinable public init(
@@ -82,7 +81,7 @@ public struct BalanceChange: Hashable, Sendable {
   }
 }
 
-/// A deposit (amount above 0) or a withdrawal (below 0).
+/// A deposit (positive amount) or a withdrawal (negative amount).
 public struct FundsMoved: Hashable, Sendable {
   public var account: AccountID
   public var asset: AssetID
@@ -98,67 +97,68 @@ public struct FundsMoved: Hashable, Sendable {
   }
 }
 
-/// What happened.
+/// A change to the replicated state.
 public enum Event: Hashable, Sendable {
-  /// An order entered (status NEW, before its first trade).
+  /// An order was accepted. It has status NEW and has not traded yet.
   case orderAccepted(OrderView)
   case trade(Trade)
-  /// An order ended other than by its last trade: cancelled or expired. `cancelClientOrderID` is
-  /// empty for expiries.
+  /// An order was cancelled or expired. `cancelClientOrderID` is empty for an expiry.
   case orderClosed(OrderView, cancelClientOrderID: ShortText)
-  /// Follows the trades of the command before it; both orders as they stand after it.
+  /// Self-trade prevention blocked a match. The event follows the command's earlier trades.
   case matchPrevented(PreventedMatch)
-  /// A parked order began to work, or a trailing one to follow the price.
+  /// A conditional order was triggered, or a trailing order started tracking the price.
   case orderTriggered(OrderView)
   case orderAmended(Amendment)
   /// A cancel-replace cancelled its old order and rejected the new one, whose id is -1.
   case orderRejected(OrderView, reason: Rejection)
-  /// A list was placed, changed or ended; before the events of the orders that this concerns.
+  /// An order list was placed, updated or completed. The event precedes those of the affected
+  /// orders.
   case listChanged(OrderListView)
-  /// One per changed price level and command, in update-id order, after the command's order and
+  /// Emitted once per command for each changed price level, in update id order, after the order and
   /// trade events.
   case levelChanged(LevelChange)
-  /// One per changed balance and command, after everything else of the command.
+  /// Emitted once per command for each changed balance, after the command's other events.
   case balanceChanged(BalanceChange)
   case fundsMoved(FundsMoved)
-  /// A withdrawal in two phases moved on.
+  /// A two-phase withdrawal changed.
   case withdrawalChanged(Withdrawal)
   case commissionChanged(AccountCommission)
   case discountChanged(DiscountSettings)
-  /// The exchange's own settings changed; the discount among them is told by itself, too.
+  /// The exchange settings changed. A change of the discount also emits `discountChanged`.
   case settingsChanged(ExchangeSettings)
   case assetAdded(AssetInfo)
   case symbolChanged(SymbolInfo)
   case accountChanged(AccountInfo)
   case keyChanged(KeyInfo)
-  /// Not in the stored sequence of events: the trail tells of persons.
+  /// Excluded from the stored event sequence, because the audit log records changes to users.
   indirect case people(PeopleEvent)
-  /// Not in the stored sequence of events: balances, movements and withdrawals tell what customers saw of it.
+  /// Excluded from the stored event sequence, where balance, funds and withdrawal events cover the
+  /// effects that customers see.
   indirect case money(MoneyEvent)
 }
 
-/// What changed about networks, deposits and wallets.
+/// A change to networks, deposits or wallet holdings.
 public enum MoneyEvent: Hashable, Sendable {
   case networkChanged(Network)
-  /// Seen, confirmed further, credited, or gone.
+  /// A deposit was detected, gained confirmations, was credited or was dropped.
   case depositChanged(Deposit)
   case holdingChanged(Holding)
-  /// An account has got an address for its deposits.
+  /// A deposit address was assigned to an account.
   case addressTaken(DepositAddress)
 }
 
-/// What changed about persons.
+/// A change to users, sessions, policy or the audit log.
 public enum PeopleEvent: Hashable, Sendable {
   case personChanged(Person)
-  /// Opened, or used for the first time in a while.
+  /// A session was opened, or its last-used time was updated.
   case sessionChanged(Session)
   case sessionEnded(KeyID)
   case policyChanged(PeoplePolicy)
   case noticeChanged(VenueNotice?)
-  /// Under which secret of the cluster values are sealed from now on.
+  /// New values are encrypted with this cluster secret from now on.
   case secretChanged(SecretName)
-  /// All lines of the trail up to this one are past their time.
+  /// Retention has expired for all audit records up to and including this one.
   case trailCut(TrailHead)
-  /// A line of the trail; after what else the command changed.
+  /// An audit record was added. The event follows the command's other changes.
   case recorded(AuditRecord)
 }

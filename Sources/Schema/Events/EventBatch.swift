@@ -1,22 +1,23 @@
-// EventBatch: the events of a run of log entries, kept by kind.
+// EventBatch: the events of consecutive log entries, stored in columns by kind.
 //
-// What orders make all the time lies in one plain column a kind, and an 8-byte reference an event
-// keeps the order over all; so noting an event copies its fields once, retains nothing, and a batch
-// that is emptied and used again allocates nothing. Readers see values of `Event`, made as they go.
-// Copies of a batch share its columns until one of them notes more: `claim`, once a command.
-// Invariants: references lie in the order in which the events happened; each names one record of
-// its column.
-// Not here: what the events mean (Event).
+// Each frequent kind of event has its own column, and an 8-byte reference per event preserves the
+// overall order. Adding such an event copies its fields once and retains nothing, and a reused
+// batch does not allocate. `Event` values are constructed on access. Copies of a batch share
+// storage until one of them calls `claim`, which a writer does once per command.
+// Invariants: references are in event order, and each refers to one record in its column.
+// Not here: the meaning of events (Event).
 
 import Wire
 
-/// The events of a run of log entries.
+/// The events of consecutive log entries.
 public struct EventBatch: Sendable {
-  /// One applied log entry. Entries without events are listed too: their stamp closes time windows.
+  /// An applied log entry. Entries without events are included, because their timestamps close time
+  /// windows.
   public struct Entry: Sendable {
     public var index: UInt64
     public var stamp: Int64
-    /// Position of its first event in `events`; its events end where the next entry's begin.
+    /// The position of the entry's first event in `events`. Its events end where the next entry's
+    /// begin.
     public var firstEvent: Int
   }
 
@@ -25,37 +26,37 @@ public struct EventBatch: Sendable {
 
   public init() {}
 
-  /// Begins the events of a log entry. Indexes must grow.
+  /// Starts the events of a log entry. `index` must be greater than that of the previous entry.
   public mutating func begin(index: UInt64, stamp: Int64) {
     precondition(entries.last.map { $0.index < index } ?? true, "entries are applied in order")
     entries.append(Entry(index: index, stamp: stamp, firstEvent: count))
   }
 
-  /// Adds an event to the entry begun last.
+  /// Appends an event to the current entry.
   public mutating func append(_ event: Event) {
     claim()
     add(event)
   }
 
-  /// How many events there are.
+  /// The number of events.
   public var count: Int { store.columns.pointee.references.count }
 
-  /// How many levels changed.
+  /// The number of price level changes.
   public var levelCount: Int { store.columns.pointee.levels.count }
 
-  /// All events, in order. Each access makes the value of one.
+  /// All events in order. Each element is constructed on access.
   public var events: Events { Events(batch: self) }
 
-  /// The events of the entry at `position` in `entries`.
+  /// Returns the events of the entry at `position` in `entries`.
   public func events(of position: Int) -> Slice<Events> {
     let end = position + 1 < entries.count ? entries[position + 1].firstEvent : count
     return events[entries[position].firstEvent..<end]
   }
 
-  /// True if it holds no entry.
+  /// Whether the batch has no entries.
   public var isEmpty: Bool { entries.isEmpty }
 
-  /// Empties it, keeping its memory.
+  /// Empties the batch and keeps its capacity.
   public mutating func removeAll() {
     entries.removeAll(keepingCapacity: true)
     if isKnownUniquelyReferenced(&store) {
@@ -65,14 +66,14 @@ public struct EventBatch: Sendable {
     }
   }
 
-  /// Makes sure that no copy of the batch sees what is noted from here on. Whoever notes events
-  /// calls it first; until it hands the batch on, nobody can copy it.
+  /// Makes the storage unique, so that copies of the batch do not see later events. A writer must
+  /// call this first, and must not copy the batch until it has finished writing.
   @inlinable @inline(__always)
   package mutating func claim() {
     if !isKnownUniquelyReferenced(&store) { store = EventStore(copying: store) }
   }
 
-  /// The events of a batch, as values.
+  /// A collection view of a batch's events.
   public struct Events: RandomAccessCollection, Sendable {
     fileprivate let batch: EventBatch
 
@@ -83,9 +84,9 @@ public struct EventBatch: Sendable {
   }
 }
 
-/// Owns the columns of a batch and of its copies.
+/// The storage shared by a batch and its copies.
 @usableFromInline
-final class EventStore: @unchecked Sendable {  // One owner writes: claimed first.
+final class EventStore: @unchecked Sendable {  // Writers call `claim` first.
   @usableFromInline let columns: UnsafeMutablePointer<EventColumns>
 
   init() {
@@ -113,7 +114,7 @@ struct EventColumns: ~Copyable {
 
   @usableFromInline struct Reference {
     @usableFromInline var column: Column
-    /// Where the event is in its column.
+    /// The event's index in its column.
     @usableFromInline var index: Int32
 
     @inlinable init(column: Column, index: Int32) {
@@ -126,7 +127,7 @@ struct EventColumns: ~Copyable {
   @usableFromInline var accepted = List<OrderView>()
   @usableFromInline var trades = List<Trade>()
   @usableFromInline var closed = List<OrderView>()
-  /// Of each order in `closed`.
+  /// The cancel's client id for each order in `closed`.
   @usableFromInline var cancelIDs = List<ShortText>()
   @usableFromInline var levels = List<LevelChange>()
   @usableFromInline var balances = List<BalanceChange>()
@@ -174,7 +175,8 @@ struct EventColumns: ~Copyable {
   }
 }
 
-// For the engine: without making a value of `Event` first. Orders come by address, which copies them once.
+// Lets the engine add events without constructing an `Event`. Orders are passed `inout` so that
+// they are copied only once.
 extension EventBatch {
   @inline(__always)
   mutating func add(_ event: Event) {

@@ -1,6 +1,7 @@
-// EventCodec+Definitions: the events that are rare, as bytes: special orders, money that came and went, definitions.
+// EventCodec+Definitions: encodes and decodes infrequent events: conditional orders, funds
+// movements and definitions.
 //
-// Not here: what orders make all the time, and the kinds (EventCodec).
+// Not here: frequent order events and the event kinds (EventCodec).
 
 import Wire
 

@@ -1,14 +1,16 @@
-// EventCodec: events as bytes, in the rows of the event sequence.
+// EventCodec: the binary encoding of events in the stored event sequence.
 //
-// Layout of an event: its kind u8, then its fields; times of orders are kept as differences to the entry's stamp.
-// Invariants: decode(encode(x)) == x, but for the secret of an API key, which is not kept; decoding never traps.
-// Not here: keys and versions of the rows (Market), definitions (EventCodec+Definitions).
+// An event is its kind (u8) followed by its fields. Order times are stored relative to the entry
+// timestamp.
+// Invariants: decode(encode(x)) == x, except that API key secrets are omitted. Decoding never
+// traps.
+// Not here: row keys and versions (Market), definitions (EventCodec+Definitions).
 
 import Wire
 
-/// Encodes and decodes events, all but changes of levels.
+/// Encodes and decodes events, except level changes and user and funding events.
 public enum EventCodec {
-  // Never use a number again for something else.
+  // Raw values are stored: never reuse one.
   enum Kind: UInt8 {
     case accepted = 1
     case trade = 2
@@ -28,11 +30,11 @@ public enum EventCodec {
     case account = 15
     case key = 16
     case settings = 17
-    /// A withdrawal with what `Behaviour.people` brought.
+    /// A withdrawal with the fields added by `Behaviour.people`.
     case payOut = 18
   }
 
-  /// Adds an event of an entry made at `stamp`. A level change adds nothing.
+  /// Appends an event of the entry with timestamp `stamp`. Skips events that are not stored.
   public static func encode(_ event: Event, at stamp: Int64, into bytes: inout PackedBytes) {
     switch event {
     case .levelChanged, .people, .money: return
@@ -66,7 +68,7 @@ public enum EventCodec {
     return events
   }
 
-  // MARK: What orders make all the time
+  // MARK: Frequent order events
 
   private static func pack(
     _ kind: Kind, _ order: inout OrderView, _ stamp: Int64, into packer: inout Packer

@@ -1,14 +1,15 @@
-// EventNumber: the name of an event: the log entry that made it, and its place among that entry's events.
+// EventNumber: identifies an event by its log entry and its position within that entry.
 //
-// The same on every node and after every failover, so whoever reads events goes on from a number wherever it likes.
-// Invariant: level changes have no number (market data tells them); what concerns two orders has two numbers, the
-// taker's and, one above, the maker's. An exchange that is put back to an older state gives numbers out again: readers
-// get them with the time of their entry (EventMark), which does not come again.
-// Not here: where events are stored (Market).
+// Numbers are the same on every node and survive failover, so a consumer can resume on any node. A
+// cluster restored to an earlier state reuses numbers. Consumers therefore also receive the entry
+// timestamp (EventMark), which does not repeat.
+// Invariants: level changes have no number, because market data reports them. An event that
+// involves two orders has two consecutive numbers, the taker's and then the maker's.
+// Not here: event storage (Market).
 
-/// Where an event stands in the one sequence of all events. Written as `INDEX-ORDINAL`.
+/// An event's position in the global event sequence, written as `INDEX-ORDINAL`.
 public struct EventNumber: Hashable, Comparable, Sendable, CustomStringConvertible {
-  /// The log index of its entry.
+  /// The log index of the event's entry.
   public var index: UInt64
   public var ordinal: UInt32
 
@@ -17,14 +18,15 @@ public struct EventNumber: Hashable, Comparable, Sendable, CustomStringConvertib
     self.ordinal = ordinal
   }
 
-  /// Reads `INDEX-ORDINAL`, or `INDEX` for the first event of an entry; spaces around it are ignored.
+  /// Parses `INDEX-ORDINAL`, or `INDEX` for the first event of an entry. Ignores surrounding
+  /// spaces.
   public init?(_ text: String) {
     let trimmed = text.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed()
     let parts = String(trimmed).split(separator: "-", omittingEmptySubsequences: false)
     let isPlain = parts.allSatisfy {
       !$0.isEmpty && $0.utf8.allSatisfy { $0 >= 0x30 && $0 <= 0x39 }
     }
-    // No log comes to the last index, and every number that is read has a next one.
+    // No log reaches the maximum index. Rejecting it guarantees that `next` cannot overflow.
     guard isPlain, parts.count <= 2, let index = parts.first.flatMap({ UInt64($0) }), index < .max,
       let ordinal = parts.count == 2 ? UInt32(parts[1]) : 0
     else { return nil }
@@ -44,10 +46,10 @@ public struct EventNumber: Hashable, Comparable, Sendable, CustomStringConvertib
   }
 }
 
-/// What a reader gets of an event and hands back to go on after it. Written as `INDEX-ORDINAL-TIME`.
+/// A cursor that a consumer passes back to resume after an event, written as `INDEX-ORDINAL-TIME`.
 public struct EventMark: Hashable, Sendable, CustomStringConvertible {
   public var number: EventNumber
-  /// When its entry was made, microseconds since 1970; `nil` where the reader does not say.
+  /// The entry timestamp in microseconds since 1970, or `nil` if the consumer omitted it.
   public var time: Int64?
 
   public init(_ number: EventNumber, time: Int64? = nil) {
@@ -55,13 +57,13 @@ public struct EventMark: Hashable, Sendable, CustomStringConvertible {
     self.time = time
   }
 
-  /// Reads what `description` wrote, or a number alone.
+  /// Parses the format of `description`. The time is optional.
   public init?(_ text: String) {
     let parts = text.split(separator: "-", maxSplits: 2, omittingEmptySubsequences: false)
     guard let number = EventNumber(parts.prefix(2).joined(separator: "-")) else { return nil }
     self.init(number)
     guard parts.count > 2 else { return }
-    // A time is a number of its own, with the same freedom of spaces.
+    // Parse the time as an event number, so that it also tolerates spaces.
     guard let time = EventNumber(String(parts[2])), time.ordinal == 0,
       let time = Int64(exactly: time.index)
     else { return nil }
@@ -74,11 +76,11 @@ public struct EventMark: Hashable, Sendable, CustomStringConvertible {
 /// The numbered events of one log entry.
 public struct EntryEvents: Equatable, Sendable {
   public var index: UInt64
-  /// When the entry was made, microseconds since 1970.
+  /// The entry timestamp, in microseconds since 1970.
   public var stamp: Int64
   public var events: [(ordinal: UInt32, event: Event)]
 
-  /// Numbers the events of an entry. Level changes are left out.
+  /// Numbers the events of an entry, omitting those outside the stored sequence.
   public init(index: UInt64, stamp: Int64, _ all: some Sequence<Event>) {
     self.index = index
     self.stamp = stamp
@@ -96,7 +98,7 @@ public struct EntryEvents: Equatable, Sendable {
 }
 
 extension Event {
-  /// How many numbers the event takes.
+  /// The count of event numbers that this event uses.
   public var numbers: UInt32 {
     switch self {
     case .levelChanged, .people, .money: 0
@@ -105,7 +107,7 @@ extension Event {
     }
   }
 
-  /// Calls `body` for each account that the event concerns, perhaps twice for the same one.
+  /// Calls `body` for each account that the event affects. An account may be passed twice.
   @inline(__always)
   public func forEachAccount(_ body: (AccountID) -> Void) {
     switch self {

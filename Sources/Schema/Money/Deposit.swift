@@ -1,13 +1,13 @@
-// Deposit: money that a chain brings, from its first sight until it is credited.
+// Deposit: an on-chain deposit, from detection until it is credited.
 //
-//   pending -> credited | gone;   small (never credited)
+// pending -> credited or gone; a small deposit is never credited
 //
-// Raw values are stored: never renumber, only add.
-// Not here: deposits that an operator books by hand (`Funds`).
+// Raw values are stored: add new ones, but never renumber.
+// Not here: deposits booked manually by an operator (`Funds`).
 
-/// Where a deposit is.
+/// The state of a deposit.
 public enum DepositState: UInt8, Sendable, CaseIterable {
-  /// Seen, and not confirmed often enough.
+  /// Detected but not yet credited, usually because it needs more confirmations.
   case pending = 1
   case credited = 2
   /// The chain dropped it before it was credited.
@@ -16,9 +16,9 @@ public enum DepositState: UInt8, Sendable, CaseIterable {
   case small = 4
 }
 
-/// A deposit as the wallets' connector reports it.
+/// A deposit as reported by the wallet connector.
 public struct Deposit: Hashable, Sendable {
-  /// 32 hexadecimal digits, from a hash over network, transaction and output.
+  /// 32 hexadecimal digits from a hash of the network, transaction and output.
   public var id: String
   public var account: AccountID
   public var asset: AssetID
@@ -29,7 +29,7 @@ public struct Deposit: Hashable, Sendable {
   public var transaction: String
   public var output: UInt32
   public var confirmations: UInt32
-  /// How many it takes.
+  /// The number of confirmations required for a credit.
   public var needed: UInt32
   public var state: DepositState
   /// Microseconds since 1970.
@@ -58,12 +58,12 @@ public struct Deposit: Hashable, Sendable {
   }
 }
 
-/// Where an account's deposits go on a network.
+/// An account's deposit address on a network.
 public struct DepositAddress: Hashable, Sendable {
   public var account: AccountID
   public var network: String
   public var address: String
-  /// Empty: none is needed.
+  /// The destination tag (memo), or empty if none is needed.
   public var tag: String
 
   public init(account: AccountID, network: String, address: String, tag: String) {

@@ -1,18 +1,20 @@
-// DepositTag: by what deposits to a shared address are told apart: `C`, the account's number and a check digit.
+// DepositTag: tags that identify the account for deposits to a shared address. A tag is `C`, the
+// account id and a check digit.
 //
-// The check digit (ISO 7064, MOD 11,10) finds each wrong digit and nearly all that changed places.
-// Not here: who has a shared address (Network).
+// The check digit (ISO 7064, MOD 11,10) detects every single-digit error and most transpositions.
+// Not here: which networks use a shared address (Network).
 
-/// Tags of deposits.
+/// Generates and parses deposit tags.
 public enum DepositTag {
-  /// The tag of an account, for example `C10423`.
+  /// Returns the tag of an account, for example `C10423`.
   public static func of(_ account: AccountID) -> String {
     let number = String(account.value)
     return "C\(number)\(check(number.utf8))"
   }
 
-  /// Whose tag it is; `nil`: nobody's. Taken as people type it: with spaces, in lower case, or without the letter,
-  /// which some chains have no room for.
+  /// Returns the account that a tag identifies, or `nil` if the tag is invalid.
+  ///
+  /// Accepts spaces, lower case and a missing `C`, because some chains allow only numeric tags.
   public static func account(of tag: String) -> AccountID? {
     var digits = tag.utf8.filter { $0 != 0x20 }
     if digits.first == UInt8(ascii: "C") || digits.first == UInt8(ascii: "c") {

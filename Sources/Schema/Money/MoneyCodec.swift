@@ -1,8 +1,8 @@
-// MoneyCodec: commands about customers' money as bytes in a log entry.
+// MoneyCodec: the binary encoding of funding commands.
 //
-// Raw values are replicated: never renumber, only add.
-// Invariant: decoding never traps, and refuses what is outside of its bounds.
-// Not here: the frame around them (CommandCodec), rows (MoneyRows).
+// Raw values are replicated: add new ones, but never renumber.
+// Invariant: decoding never traps, and rejects out-of-range values.
+// Not here: framing (CommandCodec), rows (MoneyRows).
 
 import Wire
 

@@ -1,20 +1,23 @@
-// MoneyCommands: how customers' money comes in and goes out, as values.
+// MoneyCommands: commands for customer deposits and withdrawals.
 //
-// All of them need `Behaviour.people`. Texts are printable ASCII without spaces, within `CommandCodec.Limit`.
-// Not here: their bytes (MoneyCodec), what they do and who may (Engine/Money, Permits), withdrawals and deposits that
-// operators book by hand (FundsCommands).
+// All require `Behaviour.people`. Strings are printable ASCII without spaces, within
+// `CommandCodec.Limit`.
+// Not here: encoding (MoneyCodec), execution and authorisation (Engine/Money, Permits), deposits
+// and withdrawals booked manually by operators (FundsCommands).
 
 import Wire
 
-/// Everything about networks, the address book, and money that comes and goes.
+/// A command for networks, address books, deposits or withdrawals.
 public enum MoneyCommand: Hashable, Sendable {
-  /// Adds a network of an asset, or changes its terms. Withdrawals that were asked for keep theirs.
+  /// Adds or updates a network for an asset. Existing withdrawals keep their terms.
   case setNetwork(Network)
-  /// Those of an asset at several levels, 1 to `Allowance.countMax`: they take one code, and one agreement.
+  /// Sets 1 to `Allowance.countMax` daily withdrawal limits of one asset, so that a single
+  /// authenticator code and approval cover several verification levels.
   case setAllowances([Allowance])
-  /// Unused addresses for deposits. Those that are known already are left out. Answers `Reply.stock`.
+  /// Adds unused deposit addresses, skipping known ones. Returns `Reply.stock`.
   case addAddresses(AddAddresses)
-  /// The account's address on a network; the first call takes one from the stock. Answers `Reply.address`.
+  /// Returns the account's deposit address as `Reply.address`. The first call assigns an unused
+  /// one.
   case takeAddress(AccountID, network: String)
   /// Returns `Reply.deposit`, or `Reply.done` if a credited deposit is reported as gone or with other contents, which
   /// records a `DepositReversal`.
@@ -22,29 +25,29 @@ public enum MoneyCommand: Hashable, Sendable {
   /// Clears the `DepositReversal` of a deposit. Requires `Behaviour.custodyChecks`. `note` is the reason for the audit
   /// log: 0 to 128 printable ASCII characters.
   case clearReversal(id: String, note: String = "")
-  /// What the wallets hold now.
+  /// Reports the wallets' current holdings of an asset.
   case reportHolding(asset: AssetID, amount: Int64)
-  /// With a proof, never by an API key. Answers `Reply.payee`.
+  /// Adds a payee. Requires a proof and is not available to API keys. Returns `Reply.payee`.
   case addPayee(AddPayee)
   case removePayee(AccountID, number: UInt64)
-  /// A customer's withdrawal to an address of the book. Answers `Reply.withdrawal`.
+  /// Requests a customer withdrawal to a payee. Returns `Reply.withdrawal`.
   case withdraw(PayOut)
-  /// The wallets' connector takes an approved withdrawal, which only it sends from then on. Repeating it is accepted.
+  /// Claims an approved withdrawal, so that no other wallet connector can send it. Idempotent.
   case claim(id: String)
-  /// Gives a claimed withdrawal back to `approved`, once people have made sure that it was not sent. `note` says why,
-  /// for the trail: 0 to 128 printable ASCII characters.
+  /// Returns a claimed withdrawal to `approved` after operators have verified that it was not sent.
+  /// `note` is the reason for the audit log: 0 to 128 printable ASCII characters.
   case release(id: String, note: String = "")
 }
 
-/// Adds addresses for deposits to the stock of a network.
+/// Adds deposit addresses to a network's pool of unused addresses.
 public struct AddAddresses: Hashable, Sendable {
   public var network: String
-  /// 1 to `countMax`.
+  /// 1 to `countMax` addresses.
   public var addresses: [String]
 
-  /// So many of the longest fit into a command.
+  /// The number of maximum-length addresses that fit in one command.
   public static let countMax = 7
-  /// Unused ones of a network.
+  /// The maximum number of unused addresses per network.
   public static let stockMax = 10_000
 
   public init(network: String, addresses: [String]) {
@@ -53,18 +56,19 @@ public struct AddAddresses: Hashable, Sendable {
   }
 }
 
-/// What a connector saw on a chain. The same again changes nothing; more confirmations move it on.
+/// A connector's report of an on-chain deposit. Repeating a report has no effect; a report with
+/// more confirmations updates the deposit.
 public struct ReportDeposit: Hashable, Sendable {
   public var network: String
   public var transaction: String
-  /// Which part of the transaction; 0 where there is one only.
+  /// The output index within the transaction, or 0 if there is only one output.
   public var output: UInt32
   public var address: String
   public var tag: String
   public var asset: AssetID
   public var amount: Int64
   public var confirmations: UInt32
-  /// The chain has dropped it.
+  /// Whether the chain has dropped the transaction.
   public var isGone: Bool
 
   public init(
@@ -92,14 +96,14 @@ public struct ReportDeposit: Hashable, Sendable {
   }
 }
 
-/// Enters an address into an account's book.
+/// Adds a withdrawal address to an account's address book.
 public struct AddPayee: Hashable, Sendable {
   public var account: AccountID
   public var asset: AssetID
   public var network: String
   public var address: String
   public var tag: String
-  /// Sealed, at most `Payee.labelMax` bytes.
+  /// The encrypted label, at most `Payee.labelMax` bytes.
   public var label: [UInt8]
 
   public init(
@@ -115,16 +119,17 @@ public struct AddPayee: Hashable, Sendable {
   }
 }
 
-/// Sends money of a customer to an address of the account's book.
+/// Withdraws a customer's funds to an address in the account's address book.
 public struct PayOut: Hashable, Sendable {
   public var account: AccountID
   public var asset: AssetID
-  /// What leaves the balance; `Network.fee` less arrives.
+  /// The amount debited. The recipient receives this amount minus `Network.fee`.
   public var amount: Int64
   public var network: String
   public var address: String
   public var tag: String
-  /// Unique for ever, as `RequestWithdrawal.id`: the edge derives it from the account and what its owner chose.
+  /// Permanently unique, like `RequestWithdrawal.id`. The API layer derives it from the account and
+  /// the customer's own id for the withdrawal.
   public var id: String
 
   public init(
@@ -141,16 +146,16 @@ public struct PayOut: Hashable, Sendable {
   }
 }
 
-/// What became of a withdrawal.
+/// The status of a withdrawal after a command.
 public struct WithdrawalAnswer: Hashable, Sendable {
   public var state: WithdrawalState
-  /// What arrives, and what the venue keeps; both 0 for one that is over: its row says more.
+  /// The net amount and the fee. Both are 0 for a closed withdrawal, whose details are in its row.
   public var amount: Int64
   public var fee: Int64
-  /// How many people have agreed to it, and how many it takes.
+  /// The numbers of approvals received and required.
   public var agreed: UInt8
   public var needed: UInt8
-  /// It was asked for, or moved there, before.
+  /// Whether the command repeated an earlier request or state change.
   public var isRepeated: Bool
 
   public init(

@@ -1,11 +1,11 @@
-// MoneyFields: the parts that commands, replies and rows about money share, as bytes.
+// MoneyFields: field encodings shared by funding commands, replies and rows.
 //
-// Layouts are stored and replicated: change one only under a new version of the row or command.
+// Layouts are stored and replicated: a change requires a new row or command version.
 
 import Wire
 
 extension ByteWriter {
-  /// All but asset and name.
+  /// Writes every field except the asset and name.
   package mutating func network(_ network: Network) {
     let flags = [
       network.takesDeposits, network.takesWithdrawals, network.isDefault, network.needsTag,
@@ -24,7 +24,7 @@ extension ByteWriter {
     text(network.tagPattern)
   }
 
-  /// All but the id.
+  /// Writes every field except the id, which is in the row key.
   package mutating func deposit(_ deposit: Deposit) {
     u64(deposit.account.value)
     u32(deposit.asset.value)
@@ -52,12 +52,12 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-  /// The name of a network.
+  /// Reads a network name.
   mutating func network() throws(WireError) -> String {
     try text(limit: CommandCodec.Limit.network)
   }
 
-  /// An address, a tag, a transaction or a note.
+  /// Reads an address, tag, transaction id or note.
   mutating func address() throws(WireError) -> String {
     try text(limit: CommandCodec.Limit.address)
   }

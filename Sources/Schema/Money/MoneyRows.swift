@@ -1,16 +1,17 @@
-// MoneyRows: networks, allowances, address books, deposits and addresses as rows.
+// MoneyRows: row encodings for networks, withdrawal limits, address books, deposits and addresses.
 //
-// Texts in keys that something follows have their length before them.
-// Invariants: decoding never traps; bytes after a value are refused.
-// Not here: when rows are written (Engine/Money), what is derived from them (Market).
+// A string in a key has a length prefix unless it is the last field.
+// Invariants: decoding never traps, and rejects trailing bytes.
+// Not here: writing rows (Engine/Money), derived data (Market).
 
 import Wire
 
-// Networks and allowances.
+// Networks and daily withdrawal limits.
 extension EngineRows {
-  /// All networks, by asset.
+  /// The key prefix of all networks, ordered by asset.
   public static let networkPrefix = RowKeys.of(RowKind.network)
-  /// All allowances, by asset and level. What is not set has no row.
+  /// The key prefix of all withdrawal limits, by asset and verification level. An unset limit has
+  /// no row.
   public static let allowancePrefix = RowKeys.of(RowKind.allowance)
 
   public static func networkKey(_ asset: AssetID, _ name: String) -> [UInt8] {
@@ -45,12 +46,12 @@ extension EngineRows {
   }
 }
 
-// What customers withdraw.
+// Payees and withdrawal totals.
 extension EngineRows {
-  /// The address books of all accounts.
+  /// The key prefix of all address books.
   public static let payeePrefix = RowKeys.of(RowKind.payee)
 
-  /// The address book of an account, oldest entry first.
+  /// Returns the key prefix of an account's payees, which sort oldest first.
   public static func payeePrefix(_ account: AccountID) -> [UInt8] {
     RowKeys.of(RowKind.payee, account.value)
   }
@@ -87,12 +88,12 @@ extension EngineRows {
     }
   }
 
-  /// What an account has withdrawn lately, by asset.
+  /// Returns the key prefix of an account's recent withdrawal totals, ordered by asset.
   public static func withdrawnPrefix(_ account: AccountID) -> [UInt8] {
     RowKeys.of(RowKind.withdrawn, account.value)
   }
 
-  /// There is no row while nothing counts.
+  /// Returns the key of a withdrawal total. The row is absent while the total is empty.
   public static func withdrawnKey(_ account: AccountID, _ asset: AssetID) -> [UInt8] {
     RowKeys.of(RowKind.withdrawn, account.value, asset.value)
   }
@@ -119,13 +120,13 @@ extension EngineRows {
   }
 }
 
-// What comes in, and what the wallets hold.
+// Deposits and wallet holdings.
 extension EngineRows {
-  /// All deposits that a connector reported and the chain did not drop, by id.
+  /// The key prefix of all reported deposits that were not dropped, ordered by id.
   public static let depositPrefix = RowKeys.of(RowKind.deposit)
-  /// All addresses for deposits, by owner.
+  /// The key prefix of all deposit addresses, ordered by owner.
   public static let addressPrefix = RowKeys.of(RowKind.address)
-  /// What the wallets hold, by asset.
+  /// The key prefix of the wallet holdings, ordered by asset.
   public static let holdingPrefix = RowKeys.of(RowKind.holding)
 
   public static func depositKey(_ id: String) -> [UInt8] { RowKeys.of(RowKind.deposit) + id.utf8 }
@@ -139,8 +140,10 @@ extension EngineRows {
     return try read(value) { r throws(WireError) in try r.deposit(id: id) }
   }
 
-  /// Where the deposits of `owner` go on a network: one at most for a customer. `AccountID.operator` has the stock of
-  /// unused ones, `AccountID.custody` those that many accounts share, also those that were shared once.
+  /// Returns the key prefix of `owner`'s deposit addresses on a network.
+  ///
+  /// A customer has at most one. `AccountID.operator` owns the unused addresses, and
+  /// `AccountID.custody` owns current and former shared addresses.
   public static func addressPrefix(_ owner: AccountID, _ network: String) -> [UInt8] {
     var w = RowKey.start(RowKind.address)
     w.u64(owner.value)
@@ -152,7 +155,8 @@ extension EngineRows {
     (addressPrefix(address.account, address.network) + address.address.utf8, [1])
   }
 
-  /// Its tag is empty: where an address is shared, `DepositTag` has the tag.
+  /// Decodes a deposit address with an empty tag. For a shared address, get the tag from
+  /// `DepositTag`.
   public static func decodeAddress(
     key: [UInt8], value: [UInt8]
   ) throws(WireError) -> DepositAddress {
@@ -239,7 +243,7 @@ extension EngineRows {
 }
 
 extension ByteReader {
-  /// The rest of a key, which is a text.
+  /// Reads the remainder of a key as a string.
   fileprivate mutating func rest() throws(WireError) -> String {
     guard let text = String(validating: try raw(left), as: UTF8.self) else {
       throw .invalid("text in a row key")

@@ -1,43 +1,46 @@
-// Network: over which chain an asset comes in and goes out, on what terms, and how much of it may go.
+// Network: the chains on which assets are deposited and withdrawn, with their fees and limits.
 //
-// A chain is known by its name: one address on it serves every asset that the chain carries. The terms are those of
-// one asset on one chain.
-// Not here: what the terms do (Engine/Money), whether an address fits a pattern (the edge).
+// A chain is identified by name, and an address on it serves all of its assets. Fees and limits
+// apply to one asset on one chain.
+// Not here: enforcement (Engine/Money), address pattern matching (the API layer).
 
-/// The terms of one asset on one network. Amounts are in units of the asset.
+/// The deposit and withdrawal settings of one asset on one network. Amounts are in units of the
+/// asset.
 public struct Network: Hashable, Sendable {
   public var asset: AssetID
-  /// 1 to 20 characters of `[A-Z0-9-]`, as Binance names it: `BTC`, `ETH`, `TRX`.
+  /// Binance's name for the network, such as `BTC`, `ETH` or `TRX`. Matches `[A-Z0-9-]{1,20}`.
   public var name: String
   public var takesDeposits = false
   public var takesWithdrawals = false
-  /// Stands for the asset where nobody names a network; one at most.
+  /// Whether this network is used when a request names none. An asset has at most one default.
   public var isDefault = false
-  /// What the venue keeps of each withdrawal.
+  /// The fee charged for each withdrawal.
   public var fee: Int64 = 0
-  /// Of what leaves the balance, fee included. Both ends belong to it; `step` divides it.
+  /// Inclusive bounds on the amount debited, including the fee. The amount must be a multiple of
+  /// `step`.
   public var withdrawalMin: Int64 = 1
   public var withdrawalMax: Int64 = Amounts.amountMax
   public var step: Int64 = 1
-  /// Up to which sum within 24 hours nobody looks at a withdrawal, and up to which one person does. Above it: two.
+  /// Approval thresholds for the 24-hour withdrawal total. Up to `aloneMax`, approval is automatic.
+  /// Up to `oneMax`, one operator must approve. Above that, two must.
   public var aloneMax: Int64 = 0
   public var oneMax: Int64 = 0
-  /// After how many a deposit is credited; 1 to 1,000.
+  /// The confirmations required to credit a deposit, from 1 to 1,000.
   public var confirmations: UInt16 = 1
-  /// Smaller deposits are listed, and not credited.
+  /// The minimum deposit. Smaller deposits are listed but not credited.
   public var depositMin: Int64 = 0
-  /// The one address that all deposits go to, told apart by their tags (`DepositTag`); empty: each account gets one
-  /// from the stock. It is the same for all assets of the chain: what is set for one holds for the others.
+  /// The address that receives all deposits, distinguished by `DepositTag`. If empty, each account
+  /// gets its own address. Setting it for one asset sets it for every asset on the chain.
   public var sharedAddress = ""
-  /// Regular expressions for the whole of an address and of a tag, at most `patternMax` bytes. Empty: of an address
-  /// anything printable; of a tag that there is none.
+  /// Regular expressions that must match the entire address and tag, at most `patternMax` bytes
+  /// each. An empty address pattern accepts any printable text; an empty tag pattern forbids tags.
   public var addressPattern = ""
   public var tagPattern = ""
-  /// Withdrawals take a tag.
+  /// Whether withdrawals require a tag.
   public var needsTag = false
 
   public static let patternMax = 160
-  /// Of all assets together.
+  /// The maximum number of networks across all assets.
   public static let countMax = 1_000
 
   public init(asset: AssetID, name: String) {
@@ -45,7 +48,7 @@ public struct Network: Hashable, Sendable {
     self.name = name
   }
 
-  /// Whether all fields are within their bounds and fit together. Of the smallest withdrawal something arrives.
+  /// Whether all fields are in range and consistent. The minimum withdrawal must exceed the fee.
   public var isValid: Bool {
     let amounts = 0...Amounts.amountMax
     let isNamed = name.utf8.allSatisfy {
@@ -62,15 +65,15 @@ public struct Network: Hashable, Sendable {
   }
 }
 
-/// How much of an asset may leave an account within 24 hours, fees included, at one level of customers. What is not
-/// set is zero.
+/// The daily withdrawal limit for one asset and verification level. It covers 24 hours and includes
+/// fees. An unset limit is zero.
 public struct Allowance: Hashable, Sendable {
   public var asset: AssetID
-  /// `Person.level`.
+  /// The verification level (`Person.level`).
   public var level: UInt8
   public var amount: Int64
 
-  /// Of an asset: one a level.
+  /// The maximum number of limits per asset: one for each verification level.
   public static let countMax = Int(Person.levelMax) + 1
 
   public init(asset: AssetID, level: UInt8, amount: Int64) {
@@ -80,11 +83,11 @@ public struct Allowance: Hashable, Sendable {
   }
 }
 
-/// What the wallets hold of an asset, as their connector told it last.
+/// The wallets' holdings of an asset, as last reported by the connector.
 public struct Holding: Hashable, Sendable {
   public var asset: AssetID
   public var amount: Int64
-  /// Microseconds since 1970.
+  /// The time of the report, in microseconds since 1970.
   public var toldAt: Int64
 
   public init(asset: AssetID, amount: Int64, toldAt: Int64) {

@@ -1,25 +1,25 @@
-// Payee: an entry of an account's address book. Money of customers goes to nothing else.
+// Payee: an entry in an account's address book. Customers can withdraw only to payees.
 //
-// Not here: who may enter one, and when it can be used (Engine/Money).
+// Not here: who may add a payee, and when it becomes usable (Engine/Money).
 
-/// An address that its owner has entered. It serves all assets of its network.
+/// A saved withdrawal address, valid for all assets on its network.
 public struct Payee: Hashable, Sendable {
   public var account: AccountID
-  /// That of the record in the trail that tells of it: it is never used again.
+  /// The number of the audit record that added the payee. It is never reused.
   public var number: UInt64
   public var asset: AssetID
   public var network: String
   public var address: String
-  /// Empty: none.
+  /// The destination tag (memo), or empty if there is none.
   public var tag: String
   /// Microseconds since 1970.
   public var addedAt: Int64
   public var usableFrom: Int64
-  /// What its owner calls it, sealed under the person's key, at most `labelMax` bytes.
+  /// The owner's label, encrypted with the user's key. At most `labelMax` bytes.
   public var label: [UInt8]
 
   public static let labelMax = 200
-  /// An account has so many at a time.
+  /// The maximum number of payees per account.
   public static let countMax = 50
 
   public init(

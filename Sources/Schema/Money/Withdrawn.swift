@@ -1,12 +1,13 @@
-// Withdrawn: how much of an asset a customer has asked to withdraw, by hours.
+// Withdrawn: a customer's requested withdrawals of one asset, summed by hour.
 //
-// Hours instead of days: around midnight nobody gets two days' worth.
-// Invariants: hours grow, and each has an amount above 0.
-// Not here: what may be withdrawn (Allowance).
+// Hourly buckets form a rolling window. Calendar days would allow twice the limit around midnight.
+// Invariants: hours are in ascending order, and each has a positive amount.
+// Not here: the limits (Allowance).
 
-/// What left or is to leave an account within the last hours, fees included, without what was given back.
+/// An account's recent withdrawals of an asset, including fees and open withdrawals and excluding
+/// refunds.
 public struct Withdrawn: Hashable, Sendable {
-  /// One hour's sum.
+  /// The total for one hour.
   public struct Hour: Hashable, Sendable {
     /// Hours since 1970.
     public var number: Int64
@@ -20,16 +21,16 @@ public struct Withdrawn: Hashable, Sendable {
 
   public private(set) var hours: [Hour] = []
 
-  /// The allowance counts the running hour and those before it: so many in all.
+  /// The length of the rolling window in hours, including the current hour.
   public static let span: Int64 = 24
   static let hourLength: Int64 = 3_600_000_000
 
   public init() {}
 
-  /// The hour of a time in microseconds since 1970.
+  /// Returns the hour number of a time given in microseconds since 1970.
   public static func hour(of stamp: Int64) -> Int64 { stamp / hourLength }
 
-  /// What counts at `stamp`.
+  /// Returns the total within the window at `stamp`.
   public func total(at stamp: Int64) -> Int64 {
     let first = Self.hour(of: stamp) - Self.span + 1
     return hours.reduce(0) { $1.number >= first ? $0 + $1.amount : $0 }
@@ -37,7 +38,8 @@ public struct Withdrawn: Hashable, Sendable {
 
   mutating func append(_ hour: Hour) { hours.append(hour) }
 
-  /// Adds what was asked for at `stamp`; below 0: what of it was given back. What is forgotten already stays so.
+  /// Adds an amount requested at `stamp`. A negative amount is a refund, and is ignored if its hour
+  /// was already removed.
   package mutating func add(_ amount: Int64, at stamp: Int64) {
     let number = Self.hour(of: stamp)
     if let index = hours.firstIndex(where: { $0.number == number }) {
@@ -48,7 +50,7 @@ public struct Withdrawn: Hashable, Sendable {
     }
   }
 
-  /// Forgets what does not count any more at `stamp`.
+  /// Removes the hours that are outside the window at `stamp`.
   package mutating func forget(at stamp: Int64) {
     let first = Self.hour(of: stamp) - Self.span + 1
     hours.removeAll { $0.number < first }

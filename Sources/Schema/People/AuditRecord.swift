@@ -1,22 +1,23 @@
-// AuditRecord: one line of the trail: who did what to whom.
+// AuditRecord: an entry in the audit log, recording who did what to whom.
 //
-// Each record's hash covers the one before it, and the newest hash is replicated state: nobody can take a line out of
-// the trail of one node.
-// Invariant: `details` holds no secret and no personal data; those stand in `sealed`, under the key of `subject`.
-// Not here: which commands are recorded (Engine/People), where records are stored (Market).
+// Records form a hash chain whose newest hash is replicated state, so removing a record from one
+// node is detectable.
+// Invariant: `details` contains no secrets or personal data. Those belong in `sealed`, encrypted
+// with the key of `subject`.
+// Not here: which commands are audited (Engine/People), storage (Market).
 
 import Wire
 
-/// Something to be put into the trail.
+/// The content of an audit record.
 public struct AuditNote: Hashable, Sendable {
-  /// Whom it concerns; `.nobody`: no person.
+  /// The affected user, or `.nobody`.
   public var subject: PersonID
-  /// What happened, `thing.verb` in lower case, 1 to `actionMax` bytes, for example `withdrawal.approve`.
+  /// The action as lower-case `noun.verb`, such as `withdrawal.approve`. 1 to `actionMax` bytes.
   public var action: String
-  /// `name=value` with spaces between, printable ASCII, at most `detailsMax` bytes in a command and
-  /// `recordedDetailsMax` in a record.
+  /// Space-separated `name=value` pairs in printable ASCII. At most `detailsMax` bytes in a command
+  /// and `recordedDetailsMax` in a record.
   public var details: String
-  /// Sealed under the subject's key, at most `sealedMax` bytes.
+  /// Data encrypted with the subject's key, at most `sealedMax` bytes.
   public var sealed: [UInt8]
 
   public static let actionMax = 40
@@ -32,7 +33,7 @@ public struct AuditNote: Hashable, Sendable {
     self.sealed = sealed
   }
 
-  /// Whether all is within its bounds, and the text plain.
+  /// Whether all fields are within their limits and the text is printable ASCII.
   public var isValid: Bool {
     let isPlain = (action + details).utf8.allSatisfy { $0 >= 0x20 && $0 < 0x7F }
     return isPlain && (1...Self.actionMax).contains(action.utf8.count)
@@ -40,9 +41,9 @@ public struct AuditNote: Hashable, Sendable {
   }
 }
 
-/// The end of the trail, which all replicas agree on.
+/// A position in the audit log's hash chain, on which all replicas agree.
 public struct TrailHead: Hashable, Sendable {
-  /// Of the newest record.
+  /// The number of the last record up to this position.
   public var number: UInt64
   public var hash: [UInt8]
 
@@ -52,29 +53,30 @@ public struct TrailHead: Hashable, Sendable {
   }
 }
 
-/// A line of the trail.
+/// A record in the audit log.
 public struct AuditRecord: Hashable, Sendable {
-  /// Counted from 1, without gaps.
+  /// The sequence number, starting at 1 and without gaps.
   public var number: UInt64
   public var stamp: Int64
-  /// Who: `.admin` is the token, `.edge` a node, else an API key or a session.
+  /// The sender: `.admin` for the admin token, `.edge` for a node, otherwise an API key or session.
   public var actor: KeyID
-  /// The person behind the actor; `.nobody`: none.
+  /// The user behind `actor`, or `.nobody`.
   public var person: PersonID
   public var note: AuditNote
-  /// SHA-256 over the hash of the record before it (32 zero bytes for the first) and `AuditCodec.body` of this one.
+  /// The SHA-256 of the previous record's hash (32 zero bytes for the first record) followed by
+  /// this record's `AuditCodec.body`.
   public var hash: [UInt8]
 
   public static let hashBytes = 32
 
-  /// What the record does that says where the trail was cut.
+  /// The action of the record that marks where the audit log was truncated.
   public static let cutAction = "trail.cut"
 
   public static func details(ofCut cut: TrailHead) -> String {
     "number=\(cut.number) hash=\(Hex.encode(cut.hash))"
   }
 
-  /// Whom it concerns and who did it, in id order.
+  /// The subject and the acting user, in id order.
   public var persons: [PersonID] {
     let all = note.subject == person ? [person] : [note.subject, person].sorted()
     return all.filter { $0 != .nobody }

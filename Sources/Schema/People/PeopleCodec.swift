@@ -1,8 +1,8 @@
-// PeopleCodec: commands about persons as bytes in a log entry.
+// PeopleCodec: the binary encoding of user commands.
 //
-// Raw values are replicated: never renumber, only add.
-// Invariant: decoding never traps, and refuses what is outside of its bounds.
-// Not here: the frame around them (CommandCodec), rows (PeopleRows).
+// Raw values are replicated: add new ones, but never renumber.
+// Invariant: decoding never traps, and rejects out-of-range values.
+// Not here: framing (CommandCodec), rows (PeopleRows).
 
 import Wire
 

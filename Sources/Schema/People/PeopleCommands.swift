@@ -1,23 +1,26 @@
-// PeopleCommands: what changes persons, their credentials and their sessions, as values.
+// PeopleCommands: commands that change users, credentials and sessions.
 //
-// All of them need `Behaviour.people`.
-// Not here: their bytes (PeopleCodec), what they do and who may (Engine/People).
+// All require `Behaviour.people`.
+// Not here: encoding (PeopleCodec), execution and authorisation (Engine/People).
 
 import Wire
 
-/// That somebody has just proven who they are. The edge compares, `apply` consumes: a code works once in the cluster.
+/// Evidence that a user has just authenticated.
+///
+/// The API layer verifies the code and `apply` consumes it, so each code works once across the
+/// cluster.
 public struct Proof: Hashable, Sendable {
-  /// What was shown.
+  /// The credential that the user presented.
   public enum Factor: Hashable, Sendable {
-    /// The password alone, from who has no second factor.
+    /// The password alone, for a user without a second factor.
     case password
-    /// The code of this time step.
+    /// The authenticator code for this time step.
     case step(Int64)
-    /// A recovery code, by its place in `PersonSecrets.codes`.
+    /// A recovery code, identified by its index in `PersonSecrets.codes`.
     case recovery(UInt8)
   }
 
-  /// `Person.version` at which it was compared; refused if that has changed since.
+  /// The `Person.version` at verification. The proof is rejected if the version has since changed.
   public var version: UInt32
   public var factor: Factor
 
@@ -27,13 +30,14 @@ public struct Proof: Hashable, Sendable {
   }
 }
 
-/// A command together with the proof that it takes: the proof is used up only if the command is accepted.
+/// A command with the proof that it requires. The proof is consumed only if the command is
+/// accepted.
 public struct ProvenCommand: Hashable, Sendable {
   public var proof: Proof
-  /// Anything but another proven one.
+  /// The wrapped command, which cannot itself be `proven`.
   public var command: Command
-  /// From where it was proven, sealed under the person's key, at most `AuditNote.sealedMax` bytes. The trail keeps it
-  /// where the command is about the person's own things.
+  /// The user's device details, encrypted with their key; at most `AuditNote.sealedMax` bytes. The
+  /// audit log keeps them if the user is also the subject of the command.
   public var device: [UInt8]
 
   public init(proof: Proof, command: Command, device: [UInt8] = []) {
@@ -43,92 +47,93 @@ public struct ProvenCommand: Hashable, Sendable {
   }
 }
 
-/// Everything about persons.
+/// A command for users, sessions, policy or approvals.
 public enum PeopleCommand: Hashable, Sendable {
-  /// A try at a secret, counted before it is compared. Answers `Reply.wait`.
+  /// Counts a password or code attempt before it is verified. Returns `Reply.wait`.
   case bookAttempt(BookAttempt)
-  /// Answers `Reply.person`.
+  /// Adds a user. Returns `Reply.person`.
   case addPerson(AddPerson)
   /// Adds a service and opens its session. Returns `Reply.key`. Needs `Behaviour.strictApprovals`.
   case addService(AddService)
   case setCredentials(SetCredentials)
-  /// Answers `Reply.key` with the id of the session.
+  /// Opens a session. Returns `Reply.key` with the session id.
   case openSession(OpenSession)
-  /// The session in the header is in use.
+  /// Updates the last-used time of the session in the header.
   case useSession
   case endSessions(EndSessions)
   case setPerson(SetPerson)
-  /// Another sealed profile.
+  /// Replaces a user's encrypted profile.
   case setProfile(PersonID, profile: [UInt8])
-  /// Only closed ones without balances.
+  /// Erases a user's personal data. The user must be closed and have no balances.
   case erasePerson(PersonID)
   case setPolicy(PeoplePolicy)
-  /// Puts into the trail what changes nothing else: a profile was opened, a report was exported.
+  /// Audits an action that changes no other state, such as viewing a profile or exporting a report.
   case note(AuditNote)
-  /// Agrees to what another operator proposed, or refuses it.
+  /// Approves or rejects a proposal.
   case decide(Decide)
-  /// A mail to a login name, counted before it is sent: three an hour, whether somebody has the name or not. Answers
-  /// `Reply.wait`.
+  /// Counts an email to a login name before it is sent. The limit is three per hour, whether or not
+  /// the name is registered. Returns `Reply.wait`.
   case bookMail(ShortHash)
-  /// All records of the trail up to this number were mailed, or need no mail.
+  /// Marks the notification emails for all audit records up to this number as sent or unnecessary.
   case noteMailed(UInt64)
-  /// What the venue tells everybody; `nil`: nothing any more.
+  /// Sets the public notice, or removes it with `nil`.
   case setNotice(VenueNotice?)
-  /// Under which secret of the cluster nodes seal from now on.
+  /// Selects the cluster secret that nodes encrypt with from now on.
   case setSecret(SecretName)
   case reseal(Reseal)
 }
 
-/// A try at a password or a code.
+/// An attempt to authenticate with a password or code.
 public struct BookAttempt: Hashable, Sendable {
-  /// Whose tries count together: a login name, or a device that is known for it.
+  /// The rate limit key: a login name, or a known device of that login.
   public var subject: ShortHash
-  /// For codes within a session: it ends after five wrong ones; `.edge`: none.
+  /// The session in which a code is tried, or `.edge` for a login. Five wrong codes end the
+  /// session.
   public var session: KeyID
 
   /// The number of failed attempts after which a login has to wait, or a session ends.
   public static let triesPerWait: UInt32 = 5
 
-  /// A try to log in.
+  /// Creates a login attempt.
   public init(subject: ShortHash) {
     self.subject = subject
     session = .edge
   }
 
-  /// A try at a code within a session.
+  /// Creates a code attempt within a session.
   public init(session: KeyID) {
     subject = Self.subject(of: session)
     self.session = session
   }
 
-  /// Under what the tries of a session count.
+  /// Returns the rate limit key for a session's attempts.
   public static func subject(of session: KeyID) -> ShortHash {
     ShortHash(bits: UInt128(session.value))
   }
 }
 
-/// Adds a person.
+/// Adds a user.
 public struct AddPerson: Hashable, Sendable {
-  /// Whose account it is.
+  /// The account that the new user owns.
   public enum Owner: Hashable, Sendable {
-    /// An operator or a service.
+    /// No account, for an operator or service.
     case none
-    /// A customer with a new account, called `c` and the person's number.
+    /// A new account, named `c` followed by the user id.
     case newAccount
-    /// A customer who gets an account that has no person yet.
+    /// An existing account that has no owner yet.
     case account(AccountID)
   }
 
   public var owner: Owner
-  /// `invited`, `pending` or `active`.
+  /// The initial state: `invited`, `pending` or `active`.
   public var state: PersonState
   public var roles: Roles
   public var level: UInt8
-  /// Under which secret of the cluster `name` and `secrets` are.
+  /// The cluster secret that protects `name` and `secrets`.
   public var secret: SecretName
   public var name: ShortHash
   public var secrets: PersonSecrets
-  /// Sealed under the person's key.
+  /// The profile, encrypted with the user's key.
   public var profile: [UInt8]
 
   public init(
@@ -168,24 +173,28 @@ public struct AddService: Hashable, Sendable {
   }
 }
 
-/// Changes what a login is compared with. By the person, with a proof; or by the edge, for who holds a valid link.
+/// Changes a user's credentials. Sent by the user with a proof, or by a node for the holder of a
+/// valid link.
 public struct SetCredentials: Hashable, Sendable {
-  /// What is new.
+  /// The credential to change.
   public enum Change: Hashable, Sendable {
-    /// All secrets, with another password. An invited person may get a second factor with it, and is active.
+    /// All secrets, with a new password. An invited user becomes active and may also set a second
+    /// factor.
     case password(PersonSecrets)
-    /// All secrets, with another second factor and its codes, or without one.
+    /// All secrets, with a new second factor and recovery codes, or with the factor removed.
     case factor(PersonSecrets)
-    /// All secrets, with other recovery codes.
+    /// All secrets, with new recovery codes.
     case codes(PersonSecrets)
-    /// Another login name, and the profile that holds it in full. `before`: the old one, sealed, for the trail.
+    /// A new login name and the profile that contains it. `before` is the old name, encrypted for
+    /// the audit log.
     case name(ShortHash, profile: [UInt8], before: [UInt8])
   }
 
   public var person: PersonID
-  /// Refused if `Person.version` is another one: so nothing is written over a change that was not seen.
+  /// The expected `Person.version`. A mismatch is rejected, so concurrent changes are not
+  /// overwritten.
   public var version: UInt32
-  /// Under which secret of the cluster everything in `change` is.
+  /// The cluster secret that protects the values in `change`.
   public var secret: SecretName
   public var change: Change
   /// The time step of the code that confirmed a new second factor, so that it cannot be used again; 0: none. Requires
@@ -202,17 +211,17 @@ public struct SetCredentials: Hashable, Sendable {
   }
 }
 
-/// Opens a session, by the edge for who has logged in.
+/// Opens a session. A node sends this after verifying a login.
 public struct OpenSession: Hashable, Sendable {
   public var person: PersonID
   public var proof: Proof
   public var scope: SessionScope
   public var token: ShortHash
-  /// Address and program, sealed under the person's key: for the trail.
+  /// The IP address and client software, encrypted with the user's key for the audit log.
   public var device: [UInt8]
-  /// Whose tries are forgotten with it (`BookAttempt.subject`).
+  /// The `BookAttempt.subject` whose failed attempts are cleared.
   public var subject: ShortHash
-  /// The session that the browser had before, which ends; `.edge`: none.
+  /// The browser's previous session, which is ended, or `.edge` if there is none.
   public var replaced: KeyID
 
   public init(
@@ -229,9 +238,9 @@ public struct OpenSession: Hashable, Sendable {
   }
 }
 
-/// Ends sessions of a person.
+/// Ends a user's sessions.
 public struct EndSessions: Hashable, Sendable {
-  /// Which of them.
+  /// The sessions to end.
   public enum Which: Hashable, Sendable {
     case one(KeyID)
     case all
@@ -247,24 +256,25 @@ public struct EndSessions: Hashable, Sendable {
   }
 }
 
-/// Changes one thing about a person, by an operator; a customer may lock and close their own.
+/// Changes one attribute of a user. Sent by an operator, or by customers to lock or close
+/// themselves.
 public struct SetPerson: Hashable, Sendable {
-  /// What is new.
+  /// The attribute to change.
   public enum Change: Hashable, Sendable {
     case state(PersonState)
     case roles(Roles)
-    /// `ends`: `Person.levelEnds`.
+    /// Sets the verification level. `ends` is `Person.levelEnds`.
     case level(UInt8, ends: UInt16 = 0)
-    /// Until when withdrawals are refused; only later than before, but by who may lift it.
+    /// Blocks withdrawals until this time. Shortening a hold requires the privilege to lift it.
     case heldUntil(Int64)
     case isWatched(Bool)
-    /// Ends the second factor of who has lost it, a day later; `false`: it stays.
+    /// `true` schedules a lost second factor for removal a day later; `false` cancels the removal.
     case factorEnds(Bool)
   }
 
   public var person: PersonID
   public var change: Change
-  /// Why, for the trail: 0 to 128 printable ASCII characters.
+  /// The reason for the audit log: 0 to 128 printable ASCII characters.
   public var note: String
 
   public init(person: PersonID, change: Change, note: String = "") {
@@ -274,36 +284,38 @@ public struct SetPerson: Hashable, Sendable {
   }
 }
 
-/// What the venue asks of persons.
+/// The exchange's policy for sign-up, authentication, approvals and retention.
 public struct PeoplePolicy: Hashable, Sendable {
-  /// Whether people can sign up by themselves.
+  /// Whether customers can register themselves.
   public enum SignUp: UInt8, Sendable, CaseIterable {
     case off = 0
-    /// An operator approves each.
+    /// An operator must approve each sign-up.
     case approval = 1
     case open = 2
   }
 
   public var signUp: SignUp
-  /// Every customer needs a second factor.
+  /// Whether every customer must have a second factor.
   public var requiresFactor: Bool
-  /// The admin token may only do what `Privilege` leaves it: people do the rest.
+  /// Whether operators must use personal logins. If set, the admin token keeps only the privileges
+  /// that `Privilege` grants it.
   public var requiresPeople: Bool
-  /// How many more people agree to what is listed in `Privilege`; 0 to 2.
+  /// The number of additional operators, 0 to 2, who must approve sensitive actions (see
+  /// `Privilege`).
   public var others: UInt8
-  /// How long after its entry an address of the address book can be used; 0 to 168.
+  /// The delay before a new payee becomes usable, from 0 to 168 hours.
   public var newAddressHours: UInt16
-  /// For how many days data is kept about those who have left: nobody can erase it before, and then it goes by itself.
-  /// 0: until somebody erases it.
+  /// The retention period in days for closed customers' data. The data cannot be erased earlier,
+  /// and is erased automatically afterwards. 0 keeps it until it is erased manually.
   public var keepDays: UInt16
-  /// For how many days lines of the trail are kept; 0: for ever.
+  /// The retention period of the audit log in days, or 0 to keep records forever.
   public var auditDays: UInt16
-  /// How many movements of money the exchange books in all. Every node keeps the id of each in memory.
+  /// The maximum total number of funds movements. Every node keeps each movement's id in memory.
   public var movementsMax: UInt32
 
-  /// Mails and proposals look back for days.
+  /// The shortest audit log retention. Emails and proposals refer to records that are days old.
   public static let auditDaysMin: UInt16 = 30
-  /// What `movementsMax` may be.
+  /// The valid range of `movementsMax`.
   public static let movementsRange: ClosedRange<Int64> = 1...1_000_000_000
 
   public static let standard = PeoplePolicy(

@@ -1,6 +1,6 @@
-// PeopleFields: the parts that commands, rows and records about persons share, as bytes.
+// PeopleFields: field encodings shared by user commands, rows and audit records.
 //
-// Layouts are stored and replicated: change one only under a new version of the row or command.
+// Layouts are stored and replicated: a change requires a new row or command version.
 
 import Wire
 

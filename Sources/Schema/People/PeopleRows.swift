@@ -1,20 +1,20 @@
-// PeopleRows: persons, sessions and records of the trail as rows.
+// PeopleRows: row encodings for users, sessions and audit records.
 //
-// Invariants: decoding never traps; bytes after a value are refused.
-// Not here: when rows are written (Engine/People, Market).
+// Invariants: decoding never traps, and rejects trailing bytes.
+// Not here: writing rows (Engine/People, Market).
 
 import Wire
 
 extension EngineRows {
-  /// All persons, in id order.
+  /// The key prefix of all users, in id order.
   public static let personPrefix = RowKeys.of(RowKind.person)
-  /// All sessions that are open, in id order.
+  /// The key prefix of all open sessions, in id order.
   public static let sessionPrefix = RowKeys.of(RowKind.session)
-  /// What the venue asks of persons. There is none while it is as at first.
+  /// The key of the user policy. The row is absent until the policy is first changed.
   public static let policyKey = RowKeys.of(RowKind.policy)
-  /// Number and hash of the newest record of the trail, and how far it was mailed.
+  /// The key of the audit log's head and its email notification progress.
   public static let trailKey = RowKeys.of(RowKind.trail)
-  /// What the venue tells everybody. There is none while it tells nothing.
+  /// The key of the public notice. The row is absent while there is no notice.
   public static let noticeKey = RowKeys.of(RowKind.notice)
 
   public static func personKey(_ id: PersonID) -> [UInt8] { RowKeys.of(RowKind.person, id.value) }
@@ -146,8 +146,8 @@ extension EngineRows {
     return policy
   }
 
-  /// `mailed`: all records up to this number were mailed, or need no mail; 0: nothing ever was. `cut`: the last one
-  /// that was cut off, or 0.
+  /// Decodes the audit log's state. `mailed` is the last record processed for email, and `cut` is
+  /// the last record removed by retention. Each is 0 if there is none.
   public static func decodeTrail(
     value: [UInt8]
   ) throws(WireError) -> (head: TrailHead, mailed: UInt64, cut: TrailHead) {
@@ -168,9 +168,9 @@ extension EngineRows {
   }
 }
 
-/// Records of the trail as bytes.
+/// Encodes and decodes audit records.
 public enum AuditCodec {
-  /// What the hash covers, after the hash of the record before it.
+  /// Returns the bytes that are hashed after the previous record's hash.
   public static func body(_ record: AuditRecord) -> [UInt8] {
     var w = ByteWriter(capacity: 256)
     w.u8(1)
@@ -182,7 +182,7 @@ public enum AuditCodec {
     return w.bytes
   }
 
-  /// The body and the hash.
+  /// Returns the record's body followed by its hash.
   public static func encode(_ record: AuditRecord) -> [UInt8] { body(record) + record.hash }
 
   public static func decode(_ bytes: [UInt8]) throws(WireError) -> AuditRecord {

@@ -1,13 +1,13 @@
-// Person: who logs in: a customer, who owns one account, or an operator, who has roles and no account.
+// Person: a user, either a customer with one account or an operator with roles and no account.
 //
-// Names, secrets and whatever else tells who somebody is are sealed or hashed at the edge: the replicated state holds
-// bytes that only a node with the cluster's secret can read.
-// Raw values are stored: never renumber, only add.
-// Not here: what persons may do (Engine/People), how secrets are sealed and compared (Gateway).
+// The API layer encrypts or hashes names, secrets and other personal data, so only a node with the
+// cluster secret can read them from the replicated state. Raw values are stored: add new ones, but
+// never renumber.
+// Not here: authorisation (Engine/People), encrypting and verifying secrets (Gateway).
 
 import Wire
 
-/// A person. Counted from 1, never reused; 0 is nobody.
+/// A user id. Ids start at 1 and are never reused; 0 means no user.
 public struct PersonID: Hashable, Comparable, Sendable {
   public let value: UInt64
   @inlinable public init(_ value: UInt64) { self.value = value }
@@ -16,22 +16,23 @@ public struct PersonID: Hashable, Comparable, Sendable {
   public static let nobody = PersonID(0)
 }
 
-/// Whether a person may log in and trade.
+/// The lifecycle state that determines whether a user can log in and trade.
 public enum PersonState: UInt8, Sendable, CaseIterable {
-  /// Has no password yet: was invited by a link.
+  /// Invited by link, and has not set a password yet.
   case invited = 1
-  /// Waits for an operator's approval: logs in, but neither trades nor withdraws.
+  /// Awaiting operator approval. The user can log in, but cannot trade or withdraw.
   case pending = 2
   case active = 3
-  /// Sessions have ended; API keys may cancel orders, and nothing else.
+  /// All sessions have ended, and API keys cannot place orders or move funds. They can still
+  /// cancel.
   case locked = 4
-  /// For good. Only what is owed is still paid out, by operators.
+  /// Permanently closed. Only operators can pay out remaining balances.
   case closed = 5
-  /// Closed, and without anything that tells who it was.
+  /// Closed, with all personal data removed.
   case erased = 6
 }
 
-/// What an operator, or a service that logs in, may do (`Privilege`).
+/// The roles that grant privileges to an operator or service (see `Privilege`).
 public struct Roles: OptionSet, Hashable, Sendable {
   public let rawValue: UInt16
   public init(rawValue: UInt16) { self.rawValue = rawValue }
@@ -41,61 +42,64 @@ public struct Roles: OptionSet, Hashable, Sendable {
   public static let treasury = Roles(rawValue: 1 << 2)
   public static let admin = Roles(rawValue: 1 << 3)
   public static let auditor = Roles(rawValue: 1 << 4)
-  /// A service: the wallets' connector.
+  /// The service role of a wallet connector.
   public static let custody = Roles(rawValue: 1 << 5)
-  /// A service: who checks identities.
+  /// The service role of an identity verification provider.
   public static let identity = Roles(rawValue: 1 << 6)
 
-  /// All that are known.
+  /// All known roles.
   public static let all = Roles(rawValue: (1 << 7) - 1)
 
-  /// Their names, in the order of their bits, as the admin port and `exctl` spell them.
+  /// The role names used by the admin API and `exctl`, in bit order.
   public static let names: [(Roles, String)] = [
     (.support, "support"), (.risk, "risk"), (.treasury, "treasury"), (.admin, "admin"),
     (.auditor, "auditor"), (.custody, "custody"), (.identity, "identity"),
   ]
 }
 
-/// A person as every replica knows one: small, because there may be millions. What is sealed or hashed stands in rows
-/// only (`PersonSecrets`).
+/// A user's in-memory state.
+///
+/// It is kept small because there may be millions of users. Secrets are stored only in rows
+/// (`PersonSecrets`).
 public struct Person: Hashable, Sendable {
   public var id: PersonID
-  /// The account that a customer owns; `.operator`: none.
+  /// The customer's account, or `.operator` if the user has none.
   public var account: AccountID
-  /// A keyed hash of the login name in lower case.
+  /// A keyed hash of the lower-case login name.
   public var name: ShortHash
-  /// The time step of the last code that was taken. Only codes of later ones are.
+  /// The time step of the last accepted authenticator code. Only later steps are accepted.
   public var lastStep: Int64 = 0
-  /// Withdrawals are refused before this time, in microseconds since 1970, because login details changed.
-  /// An invited operator cannot accept the invitation before it.
+  /// The end of the withdrawal hold after a credential change, in microseconds since 1970. An
+  /// invited operator cannot accept the invitation before this time.
   public var heldUntil: Int64 = 0
-  /// When the second factor ends because its owner has lost it; 0: it stays. A login with it keeps it.
+  /// The time at which a lost second factor is removed, or 0. Logging in with the factor cancels
+  /// the removal.
   public var factorEnds: Int64 = 0
   public var createdAt: Int64
-  /// Grows with each change of name, password or factor. What was proven at another version does not count: older
-  /// links and proofs end with it.
+  /// Incremented on each change of name, password or second factor, which invalidates earlier links
+  /// and proofs.
   public var version: UInt32 = 1
   /// Empty for customers.
   public var roles: Roles
-  /// How many API keys the person has made; how many of them on `keysDay`, in days since 1970.
+  /// The number of API keys that the user has created in total, and on `keysDay` (days since 1970).
   public var keysMade: UInt16 = 0
   public var keysDay: UInt16 = 0
   public var keysToday: UInt8 = 0
-  /// When they left, in days since 1970; 0: they have not.
+  /// The day the user was closed, in days since 1970, or 0.
   public var closedOn: UInt16 = 0
   public var state: PersonState
-  /// How well the venue knows the customer, 0 to `levelMax`; allowances go by it.
+  /// The verification level, from 0 to `levelMax`. It determines the daily withdrawal limits.
   public var level: UInt8
-  /// The first day on which only the level below it holds, in days since 1970; 0: it does not end.
+  /// The day on which the level expires and drops by one, in days since 1970, or 0 for never.
   public var levelEnds: UInt16 = 0
-  /// A bit for each recovery code that was not used, by its place in `PersonSecrets.codes`.
+  /// A bit mask of the unused recovery codes, indexed like `PersonSecrets.codes`.
   public var codesLeft: UInt8 = 0
   public var hasPassword = false
-  /// Whether there is a second factor; it may have ended (`needsCode`).
+  /// Whether a second factor is stored. It may have expired; see `needsCode(at:)`.
   public var hasFactor = false
-  /// Each withdrawal is looked at.
+  /// Whether every withdrawal requires manual review.
   public var isWatched = false
-  /// One of their withdrawals has arrived.
+  /// Whether the user has completed a withdrawal.
   public var hasWithdrawn = false
 
   public static let levelMax: UInt8 = 3
@@ -113,40 +117,40 @@ public struct Person: Hashable, Sendable {
     self.createdAt = createdAt
   }
 
-  /// The unit of `levelEnds`, in microseconds.
+  /// One day in microseconds, the unit of `levelEnds`.
   public static let day: Int64 = 86_400_000_000
 
-  /// The level that holds at `time`.
+  /// Returns the verification level in effect at `time`.
   public func level(at time: Int64) -> UInt8 {
     levelEnds != 0 && time / Self.day >= levelEnds && level > 0 ? level - 1 : level
   }
 
-  /// Operators and services have roles, customers an account.
+  /// Whether the user is an operator or service rather than a customer.
   public var isOperator: Bool { !roles.isEmpty }
 
-  /// Whether a proof takes a code at `time`, or the password alone is enough.
+  /// Returns whether authentication at `time` requires a code in addition to the password.
   public func needsCode(at time: Int64) -> Bool {
     hasFactor && (factorEnds == 0 || time < factorEnds)
   }
 }
 
-/// What a login is compared with, and the key of all that is sealed about the person.
+/// A user's credentials and the key that encrypts their personal data.
 public struct PersonSecrets: Hashable, Sendable {
-  /// The sealed hash of the password with its parameters, at most `verifierMax` bytes; empty: none yet.
+  /// The encrypted password hash and its parameters, at most `verifierMax` bytes. Empty if unset.
   public var verifier: [UInt8]
-  /// The sealed secret of the second factor (TOTP), at most `factorMax` bytes; empty: none.
+  /// The encrypted TOTP secret, at most `factorMax` bytes. Empty if there is no second factor.
   public var factor: [UInt8]
-  /// Hashes of the recovery codes, used ones too, at most `codesMax`.
+  /// Hashes of up to `codesMax` recovery codes, including used ones.
   public var codes: [ShortHash]
-  /// The person's own key, sealed, at most `keyMax` bytes: name, mail address and devices are sealed under it, so that
-  /// nobody can read them once it is deleted.
+  /// The user's encrypted data key, at most `keyMax` bytes. It protects the name, email address and
+  /// device details, so deleting it makes them unreadable.
   public var key: [UInt8]
 
   public static let verifierMax = 128
   public static let factorMax = 96
   public static let codesMax = 8
   public static let keyMax = 80
-  /// Of a profile, which is sealed under `key`.
+  /// The maximum size in bytes of a profile encrypted with `key`.
   public static let profileMax = 480
 
   public init(
@@ -158,7 +162,7 @@ public struct PersonSecrets: Hashable, Sendable {
     self.key = key
   }
 
-  /// Whether all fields are within their bounds. Recovery codes stand in for a factor.
+  /// Whether all fields are within their limits. Recovery codes require a second factor.
   public var isValid: Bool {
     verifier.count <= Self.verifierMax && factor.count <= Self.factorMax
       && codes.count <= Self.codesMax && key.count <= Self.keyMax

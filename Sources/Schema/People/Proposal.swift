@@ -1,30 +1,31 @@
-// Proposal: a command that waits until more people agree to it (`PeoplePolicy.others`).
+// Proposal: a command that awaits approval by other operators (`PeoplePolicy.others`).
 //
-// Invariant: it holds the command itself, so nothing can change between the proposal and the last yes.
-// Not here: which commands take more people, and running them (Engine/People).
+// Invariant: a proposal stores the command itself, so the command cannot change before the final
+// approval.
+// Not here: which commands need approval, and their execution (Engine/People).
 
 import Wire
 
-/// A command that waits for others to agree.
+/// A command that awaits approval.
 public struct Proposal: Hashable, Sendable {
-  /// That of the record in the trail that tells of it.
+  /// The number of the audit record that created the proposal.
   public var number: UInt64
-  /// Who proposed it, and by which session.
+  /// The proposer and their session.
   public var person: PersonID
   public var key: KeyID
   public var command: Command
-  /// Who has agreed, besides.
+  /// The operators who have approved, excluding the proposer.
   public var agreed: [PersonID]
-  /// Gone from this time on, in microseconds since 1970.
+  /// The expiry time, in microseconds since 1970.
   public var end: Int64
-  /// Of what the command puts something whole in the place of, as it was then; `.none`: of nothing.
+  /// A hash of the state that the command replaces, taken when it was proposed, or `.none`.
   public var base: ShortHash
 
-  /// 72 hours.
+  /// The lifetime of a proposal: 72 hours.
   public static let life: Int64 = 72 * 3_600_000_000
-  /// The most bytes of a command that can be proposed.
+  /// The maximum encoded size of a proposed command, in bytes.
   public static let commandMax = 1024
-  /// The most that wait at a time.
+  /// The maximum number of pending proposals.
   public static let countMax = 1_000
 
   public init(
@@ -41,7 +42,7 @@ public struct Proposal: Hashable, Sendable {
   }
 }
 
-/// Says yes or no to a proposal. The last yes that it takes runs the command, and answers as that does.
+/// Approves or rejects a proposal. The final approval runs the command and returns its reply.
 public struct Decide: Hashable, Sendable {
   public var proposal: UInt64
   public var agrees: Bool
@@ -53,7 +54,7 @@ public struct Decide: Hashable, Sendable {
 }
 
 extension EngineRows {
-  /// All proposals that wait, in the order in which they were made.
+  /// The key prefix of all pending proposals, oldest first.
   public static let proposalPrefix = RowKeys.of(RowKind.proposal)
 
   package static func proposalKey(_ number: UInt64) -> [UInt8] {

@@ -1,19 +1,20 @@
-// Reseal: what moves to another secret of the cluster, sealed anew at the edge.
+// Reseal: values re-encrypted by the API layer during cluster secret rotation.
 //
-// Invariant: no secret is in any of it, only sealed bytes, keyed hashes, and names that tell secrets apart.
-// Not here: sealing (Gateway), taking it over (Engine/People).
+// Invariant: these types hold only ciphertext, keyed hashes and secret identifiers, never a secret.
+// Not here: encryption (Gateway), applying the new values (Engine/People).
 
 import Wire
 
-/// Tells one secret of the cluster from another, and nothing else about it.
+/// Identifies a cluster secret without revealing it.
 public struct SecretName: Hashable, Sendable, CustomStringConvertible {
   public let value: UInt32
   public init(_ value: UInt32) { self.value = value }
 
-  /// What stands where none was ever named: the secret with which the exchange began.
+  /// The exchange's original secret, in effect until the first rotation.
   public static let first = SecretName(0)
 
-  /// Under which secret a value was sealed: its first byte is 2, and the name follows. `nil`: it does not say.
+  /// Reads the identifier of the secret that encrypted `sealed`. It follows a leading byte of 2.
+  /// Returns `nil` if the value has no identifier.
   public init?(in sealed: [UInt8]) {
     guard sealed.first == 2, sealed.count > Self.bytes else { return nil }
     self.init(sealed[1...Self.bytes].reduce(0) { $0 << 8 | UInt32($1) })
@@ -25,7 +26,7 @@ public struct SecretName: Hashable, Sendable, CustomStringConvertible {
   public var description: String { Hex.encode(value) }
 }
 
-/// Values that were sealed anew. What has changed since they were read stays as it is.
+/// A batch of re-encrypted values. Entries that have changed since they were read are skipped.
 public struct Reseal: Hashable, Sendable {
   /// The secret of an API key.
   public struct Key: Hashable, Sendable {
@@ -38,10 +39,10 @@ public struct Reseal: Hashable, Sendable {
     }
   }
 
-  /// All of a person that hangs on the cluster's secret.
+  /// The parts of a user that depend on the cluster secret.
   public struct Login: Hashable, Sendable {
     public var person: PersonID
-    /// `Person.version` at which it was read.
+    /// The `Person.version` at which the values were read.
     public var version: UInt32
     public var name: ShortHash
     public var secrets: PersonSecrets
@@ -57,7 +58,7 @@ public struct Reseal: Hashable, Sendable {
   public var keys: [Key]
   public var logins: [Login]
 
-  /// The most of each in one command.
+  /// The maximum number of keys, and of logins, in one command.
   public static let countMax = 64
 
   public init(keys: [Key] = [], logins: [Login] = []) {
@@ -108,7 +109,8 @@ extension ByteReader {
 }
 
 extension EngineRows {
-  /// The name of the secret under which values are sealed. There is none before it was changed for the first time.
+  /// The key of the current cluster secret's identifier. The row is absent until the first
+  /// rotation.
   public static let secretKey = RowKeys.of(RowKind.secret)
 
   package static func row(_ secret: SecretName) -> [UInt8] { value { $0.u32(secret.value) } }

@@ -1,32 +1,35 @@
-// Session: a login that goes on: of a browser, of `exctl`, or of a service.
+// Session: a login session of a browser, `exctl` or a service.
 //
-// A session is a key: its id stands in the header of commands where an API key's stands, so that every replica refuses
-// it from the log index on at which it ended.
-// Not here: cookies and tokens (Gateway), when sessions end (Engine/People).
+// A session id takes the place of an API key id in command headers, so every replica rejects the
+// session from the log index at which it ended.
+// Not here: cookies and tokens (Gateway), ending sessions (Engine/People).
 
 import Wire
 
 extension KeyID {
-  /// What a node does by itself: books tries, opens sessions that it has checked, signs people up.
+  /// The id of a node acting by itself, for example to count attempts, open verified sessions or
+  /// register users.
   @inlinable public static var edge: KeyID { KeyID(UInt64(Int64.max)) }
-  /// Whether it names a session, and not an API key.
+  /// Whether the id identifies a session rather than an API key.
   @inlinable public var isSession: Bool { value >> 63 == 1 }
-  /// The session that the record with this number of the trail tells of.
+  /// Creates the id of the session that was opened in the given audit record.
   @inlinable public init(openedIn record: UInt64) { self.init(1 << 63 | record) }
-  /// The number of the record that tells how the session was opened. Address and device are sealed in it.
+  /// The number of the audit record that opened the session. That record holds the encrypted IP
+  /// address and device details.
   @inlinable public var openingRecord: UInt64 { value & ~(1 << 63) }
 }
 
-/// Where a session counts.
+/// The API for which a session is valid.
 public enum SessionScope: UInt8, Sendable, CaseIterable {
-  /// A customer's: the client port.
+  /// A customer session on the client port.
   case customer = 1
-  /// An operator's: the admin port.
+  /// An operator session on the admin port.
   case `operator` = 2
-  /// A service's: the admin port, until it is ended.
+  /// A service session on the admin port. It does not expire.
   case service = 3
 
-  /// How long it lives at most, and how long unused, in microseconds; `nil`: for ever.
+  /// The maximum lifetime and idle timeout in microseconds, or `nil` if the session does not
+  /// expire.
   public var life: (most: Int64, idle: Int64)? {
     let hour: Int64 = 3_600_000_000
     return switch self {
@@ -37,14 +40,14 @@ public enum SessionScope: UInt8, Sendable, CaseIterable {
   }
 }
 
-/// A session.
+/// An open login session.
 public struct Session: Hashable, Sendable {
   public var id: KeyID
   public var person: PersonID
-  /// Of the token that the holder has.
+  /// The hash of the session token.
   public var token: ShortHash
   public var openedAt: Int64
-  /// Told by `useSession`, so seldom: at most a tenth of the idle time ago while it is used.
+  /// The last recorded use. `useSession` updates it at most once per tenth of the idle timeout.
   public var usedAt: Int64
   public var scope: SessionScope
 
@@ -60,7 +63,7 @@ public struct Session: Hashable, Sendable {
     self.usedAt = usedAt
   }
 
-  /// Refused from this time on, in microseconds since 1970.
+  /// The expiry time, in microseconds since 1970.
   public var end: Int64 {
     guard let life = scope.life else { return .max }
     return min(openedAt + life.most, usedAt + life.idle)

@@ -1,19 +1,19 @@
-// ShortHash: the first half of a keyed hash, by which the replicated state knows login names, tokens and whose tries
-// count together.
+// ShortHash: a truncated keyed hash that represents login names, tokens and rate limit keys in the
+// replicated state.
 //
-// 128 bits are enough, because only who has the key, or the token, can make one.
+// 128 bits suffice, because computing a hash requires the key or the token.
 // Not here: the keys (Gateway).
 
 import Wire
 
-/// 16 bytes of a hash.
+/// A hash truncated to 16 bytes.
 public struct ShortHash: Hashable, Comparable, Sendable {
-  // Two words: a `UInt128` would cost padding in each of a million persons.
+  // Two words, because the alignment of `UInt128` would add padding to every user.
   private let high: UInt64
   private let low: UInt64
 
   public static let byteCount = 16
-  /// What stands where there is none.
+  /// The absence of a hash.
   public static let none = ShortHash(bits: 0)
 
   public init(bits: UInt128) {
@@ -21,7 +21,7 @@ public struct ShortHash: Hashable, Comparable, Sendable {
     low = UInt64(truncatingIfNeeded: bits)
   }
 
-  /// Takes the first 16 bytes of a SHA-256 or an HMAC. Traps if there are fewer.
+  /// Creates a hash from the first 16 bytes of a SHA-256 or HMAC. Traps if there are fewer.
   public init(_ hash: [UInt8]) {
     precondition(hash.count >= Self.byteCount, "a hash has 16 bytes at least")
     self.init(bits: hash[..<Self.byteCount].reduce(0) { $0 << 8 | UInt128($1) })
@@ -29,16 +29,18 @@ public struct ShortHash: Hashable, Comparable, Sendable {
 
   public var bits: UInt128 { UInt128(high) << 64 | UInt128(low) }
 
-  /// Of a login name's hash: under what tries at an operator's login count. Those at the customers' port, which anybody
-  /// reaches, count under the name itself, so they keep no operator out. Twice it is the name again.
+  /// The rate limit key for operator logins with this login name hash.
+  ///
+  /// Attempts on the public client port count under the name hash itself, so they cannot lock out
+  /// an operator. Applying this twice returns the original hash.
   public var ofOperator: ShortHash { ShortHash(bits: ~bits) }
 
-  /// Of a login name's hash: the attempt subject that records when the name was given up, by renaming or erasure.
+  /// The attempt subject that records when this login name was released by a rename or erasure.
   public var released: ShortHash {
     ShortHash(SHA256.of("castle released \(high) \(low)".utf8))
   }
 
-  /// For tables.
+  /// 64 bits of the hash, for use as a hash table key.
   package var word: UInt64 { low }
 
   public static func < (a: Self, b: Self) -> Bool { (a.high, a.low) < (b.high, b.low) }

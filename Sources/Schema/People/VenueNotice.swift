@@ -1,17 +1,17 @@
-// VenueNotice: what operators tell everybody: a planned stop, or a market that closes.
+// VenueNotice: a public announcement, such as planned maintenance or a market closure.
 //
-// Not here: who may set it (Engine's Permits), where it is shown (Gateway, the page).
+// Not here: who may set it (Engine's Permits), displaying it (Gateway, the web page).
 
 import Wire
 
-/// One notice for all customers.
+/// An announcement to all customers.
 public struct VenueNotice: Hashable, Sendable {
   /// Plain text, 1 to `textMax` bytes, without line breaks.
   public var text: String
-  /// From when to when it holds, in microseconds since 1970. It is told before, too.
+  /// The period that the notice covers, in microseconds since 1970. It is also shown in advance.
   public var begins: Int64
   public var ends: Int64
-  /// The exchange stands still in that time.
+  /// Whether the notice announces downtime for that period.
   public var stops: Bool
 
   public static let textMax = 400

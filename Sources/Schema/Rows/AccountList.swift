@@ -1,23 +1,23 @@
-// AccountList: accounts and API keys in memory, as the bytes of their rows.
+// AccountList: accounts and API keys, held in memory as encoded rows.
 //
-// A struct of strings and arrays for each of a million keys takes twice the memory; reading one back takes a moment of
-// the time of a request.
-// Invariant: definitions come in the order of their ids.
-// Not here: locks (AccountRegister).
+// For a million keys, structs with strings and arrays would use twice the memory. Decoding a row
+// adds little to a request.
+// Invariant: definitions are added in id order.
+// Not here: locking (AccountRegister).
 
 import Wire
 
-/// Accounts, and the keys of each.
+/// Accounts and their keys.
 struct AccountList: ~Copyable {
   private var accounts = RowList()
   private var keys = RowList()
   private var accountNamed = SlotMap()
   private var keyNamed = SlotMap()
-  /// Of each account the newest key, and of each key the one that the same account got before it, or -1.
+  /// Linked lists of keys: each account's newest key and each key's predecessor, or -1.
   private var newestKeys = List<Int32>()
   private var olderKeys = List<Int32>()
 
-  // MARK: Look-ups
+  // MARK: Lookups
 
   func account(_ id: AccountID) -> AccountInfo? {
     accounts.index(of: id.value).map { account(at: $0) }
@@ -49,7 +49,8 @@ struct AccountList: ~Copyable {
     return nil
   }
 
-  /// The newest first: at most `limit` that are older than the account's key `before`, or than none.
+  /// Returns up to `limit` keys of the account, newest first, starting below `before` if it is
+  /// given.
   func keys(of account: AccountID, before: KeyID?, limit: Int) -> [KeyInfo] {
     guard let owner = accounts.index(of: account.value) else { return [] }
     var found: [KeyInfo] = []
@@ -105,7 +106,7 @@ struct AccountList: ~Copyable {
   }
 }
 
-/// Rows under ids that count up.
+/// Rows with ascending ids.
 struct RowList: ~Copyable {
   private var ids = List<UInt64>()
   private var rows = DefinitionRows()
@@ -116,7 +117,7 @@ struct RowList: ~Copyable {
 
   subscript(index: Int) -> [UInt8] { rows[index] }
 
-  /// Returns the index of a new id, or `nil` if the row took the place of another.
+  /// Stores a row. Returns its index if the id is new, or `nil` if it replaced an existing row.
   mutating func put(_ id: UInt64, _ row: [UInt8]) -> Int? {
     let isNewest = count == 0 || id > ids[count - 1]
     if !isNewest, let at = index(of: id) {
@@ -128,14 +129,14 @@ struct RowList: ~Copyable {
     return ids.count - 1
   }
 
-  /// The index of the first id above `id`; `count` if there is none.
+  /// Returns the index of the first id above `id`, or `count` if there is none.
   func firstIndex(after id: UInt64) -> Int {
     (0..<count).partitionPoint { ids[$0] <= id }
   }
 
   func index(of id: UInt64) -> Int? {
     guard count > 0, id >= ids[0] else { return nil }
-    // Ids have no gaps as a rule.
+    // Ids are usually contiguous.
     let guess = Int(clamping: id - ids[0])
     if guess < count, ids[guess] == id { return guess }
     let at = firstIndex(after: id) - 1

@@ -1,15 +1,15 @@
-// AccountRegister: the definitions of accounts and API keys, once in a node's memory.
+// AccountRegister: a node's single in-memory copy of the account and API key definitions.
 //
-// The engine writes them, and needs them again when one changes; every thread looks them up to check requests. Held by
-// both, a million keys take 300 MiB more.
-// Invariants: one thread writes; a reader sees a definition whole, at the newest log index that the writer has applied.
-// The engine must not wait for who reads many: a lock is held for `partMax` definitions at most.
-// Not here: how they lie in memory (AccountList), what orders need of them (AccountTable in Engine).
+// The engine writes the definitions and rereads them on change; other threads read them to
+// authenticate requests. A second copy would cost 300 MiB per million keys.
+// Invariants: only one thread writes. A reader sees a complete definition as of the writer's
+// applied index. The lock is held for at most `partMax` definitions, so bulk reads do not stall the
+// engine.
+// Not here: the memory layout (AccountList), state used for orders (Engine's AccountTable).
 
 import Synchronization
 
-/// Accounts and API keys. Every method may be called on any thread, and takes the lock for as long as one look-up
-/// lasts.
+/// A thread-safe store of accounts and API keys. Each method holds the lock only briefly.
 public final class AccountRegister: Sendable {
   private static let partMax = 64
 
@@ -17,15 +17,15 @@ public final class AccountRegister: Sendable {
 
   public init() {}
 
-  /// The account with this id.
+  /// Returns the account with this id.
   public func account(_ id: AccountID) -> AccountInfo? { list.withLock { $0.account(id) } }
 
-  /// The account with this name.
+  /// Returns the account with this name.
   public func account(named name: String) -> AccountInfo? {
     list.withLock { $0.account(named: name) }
   }
 
-  /// At most `limit` accounts in id order, beginning after the id `after`, or with the first one.
+  /// Returns up to `limit` accounts in id order, starting after `after` if it is given.
   public func accounts(after: AccountID?, limit: Int) -> [AccountInfo] {
     var found: [AccountInfo] = []
     while found.count < limit {
@@ -37,13 +37,15 @@ public final class AccountRegister: Sendable {
     return found
   }
 
-  /// The key with this number.
+  /// Returns the key with this id.
   public func key(_ id: KeyID) -> KeyInfo? { list.withLock { $0.key(id) } }
 
-  /// The key with this text; revoked ones are returned too.
+  /// Returns the key with this API key string, even if it is revoked.
   public func key(named apiKey: String) -> KeyInfo? { list.withLock { $0.key(named: apiKey) } }
 
-  /// All keys of the account, revoked ones too, in id order. O(keys of the account).
+  /// Returns all keys of the account in id order, including revoked ones.
+  ///
+  /// - Complexity: O(keys of the account).
   public func keys(of account: AccountID) -> [KeyInfo] {
     var found: [KeyInfo] = []
     while true {
@@ -55,15 +57,15 @@ public final class AccountRegister: Sendable {
     }
   }
 
-  /// The value of the account's row, byte for byte as it was put.
+  /// Returns the account's row value exactly as it was stored.
   public func row(of account: AccountID) -> [UInt8]? { list.withLock { $0.row(of: account) } }
 
-  /// The value of the key's row, byte for byte as it was put.
+  /// Returns the key's row value exactly as it was stored.
   public func row(of key: KeyID) -> [UInt8]? { list.withLock { $0.row(of: key) } }
 
-  /// Takes a new account, or one that changed. `row`: the value of its row.
+  /// Adds or replaces an account. `row` is its encoded row value.
   public func put(_ info: AccountInfo, row: [UInt8]) { list.withLock { $0.put(info, row: row) } }
 
-  /// Takes a new key, or one that changed. `row`: the value of its row.
+  /// Adds or replaces a key. `row` is its encoded row value.
   public func put(_ info: KeyInfo, row: [UInt8]) { list.withLock { $0.put(info, row: row) } }
 }

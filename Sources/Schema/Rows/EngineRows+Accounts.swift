@@ -1,12 +1,12 @@
-// EngineRows+Accounts: the values of the rows of accounts and API keys, which the engine and Market keep in memory as
-// they are: there can be a million of each.
+// EngineRows+Accounts: encodes account and API key rows. There can be a million of each, so they
+// are also held in memory in this form.
 //
-// Not here: reading them (EngineRows), when they are written (Engine).
+// Not here: decoding (EngineRows), writing rows (Engine).
 
 import Wire
 
 extension EngineRows {
-  // Versions that say more are written only where there is more to say.
+  // A newer row version is written only when its extra fields are needed.
   package static func row(_ info: AccountInfo) -> [UInt8] {
     var w = ByteWriter(capacity: 128)
     w.u8(info.usesDiscount ? 4 : 3)

@@ -1,73 +1,72 @@
-// EngineRows: reading the engine's stored rows from outside (queries on the publisher thread,
-// exctl).
+// EngineRows: lets code outside the engine, such as publisher queries and exctl, read stored rows.
 //
-// Invariants: decoding never traps; bytes after a value are refused.
-// Not here: rows that only the engine itself reads (RowValues in Engine), writing (Exchange+Collect).
+// Invariants: decoding never traps, and rejects trailing bytes.
+// Not here: engine-private rows (Engine's RowValues), writing rows (Exchange+Collect).
 
 import Wire
 
-/// Keys and decoders of the rows that others may read.
+/// Keys and decoders for the engine's public rows.
 public enum EngineRows {
-  /// All assets, in id order.
+  /// The key prefix of all assets, in id order.
   public static let assetPrefix = RowKeys.of(RowKind.asset)
-  /// All symbols, in id order.
+  /// The key prefix of all symbols, in id order.
   public static let symbolPrefix = RowKeys.of(RowKind.symbol)
-  /// All customer accounts, in id order.
+  /// The key prefix of all customer accounts, in id order.
   public static let accountPrefix = RowKeys.of(RowKind.account)
-  /// All API keys, in id order.
+  /// The key prefix of all API keys, in id order.
   public static let keyPrefix = RowKeys.of(RowKind.key)
-  /// The row that holds the identity of the cluster.
+  /// The key of the cluster identity.
   public static let genesisKey = RowKeys.of(RowKind.genesis)
-  /// The row of the exchange's settings. There is none while they are as they were at first.
+  /// The key of the exchange settings. The row is absent until the settings are first changed.
   public static let settingsKey = RowKeys.of(RowKind.settings)
 
-  /// The row of one asset.
+  /// Returns the row key of an asset.
   public static func assetKey(_ asset: AssetID) -> [UInt8] {
     RowKeys.of(RowKind.asset, asset.value)
   }
-  /// The row of one symbol.
+  /// Returns the row key of a symbol.
   public static func symbolKey(_ symbol: SymbolID) -> [UInt8] {
     RowKeys.of(RowKind.symbol, symbol.value)
   }
-  /// The row of one customer account.
+  /// Returns the row key of a customer account.
   public static func accountKey(_ account: AccountID) -> [UInt8] {
     RowKeys.of(RowKind.account, account.value)
   }
-  /// The row of one API key.
+  /// Returns the row key of an API key.
   public static func keyKey(_ key: KeyID) -> [UInt8] { RowKeys.of(RowKind.key, key.value) }
 
-  /// The row of one balance. There is none while both amounts are zero.
+  /// Returns the row key of a balance. The row is absent while both amounts are zero.
   public static func balanceKey(account: AccountID, asset: AssetID) -> [UInt8] {
     RowKeys.of(RowKind.balance, account.value, asset.value)
   }
 
-  /// All balances, by account.
+  /// The key prefix of all balances, ordered by account.
   public static let balances = RowKeys.of(RowKind.balance)
 
-  /// All balances of an account, in asset order.
+  /// Returns the key prefix of an account's balances, ordered by asset.
   public static func balancePrefix(account: AccountID) -> [UInt8] {
     RowKeys.of(RowKind.balance, account.value)
   }
 
-  /// The row of one open order. There is none once the order is closed.
+  /// Returns the row key of an open order. The row is deleted when the order closes.
   public static func openOrderKey(account: AccountID, symbol: SymbolID, id: OrderID) -> [UInt8] {
     RowKeys.openOrder(account, symbol, id)
   }
 
-  /// All open orders, by account.
+  /// The key prefix of all open orders, ordered by account.
   public static let openOrders = RowKeys.of(RowKind.openOrder)
 
-  /// All open orders of an account, by symbol and order id.
+  /// Returns the key prefix of an account's open orders, ordered by symbol and order id.
   public static func openOrderPrefix(account: AccountID) -> [UInt8] {
     RowKeys.of(RowKind.openOrder, account.value)
   }
 
-  /// All open orders of an account on a symbol, by order id.
+  /// Returns the key prefix of an account's open orders on a symbol, ordered by order id.
   public static func openOrderPrefix(account: AccountID, symbol: SymbolID) -> [UInt8] {
     RowKeys.of(RowKind.openOrder, account.value, symbol.value)
   }
 
-  /// The row of an account's order counts. There is none before its first order.
+  /// Returns the row key of an account's order counts. The row is absent until its first order.
   public static func orderCounts(account: AccountID) -> [UInt8] {
     RowKeys.of(RowKind.orderCounts, account.value)
   }
@@ -88,15 +87,15 @@ public enum EngineRows {
     return change
   }
 
-  /// Reads an open order; refuses one that stands under the key of another.
+  /// Reads an open order. Throws if the value does not match the key.
   public static func decodeOpenOrder(key: [UInt8], value: [UInt8]) throws(WireError) -> OrderView {
     try openOrder(key: key, value: value) { version, reader throws(WireError) in
       _ = try reader.raw(version == 1 ? 8 : 42)
     }
   }
 
-  /// Reads an open order. `head` reads what its row says before it, for the engine alone, in the given version: its
-  /// queue priority, and from version 2 on its conditional state.
+  /// Reads an open order. `head` receives the row version and reads the engine-private prefix: the
+  /// queue priority and, from version 2 on, the conditional state.
   package static func openOrder(
     key: [UInt8], value: [UInt8], head: (UInt8, inout ByteReader) throws(WireError) -> Void
   ) throws(WireError) -> OrderView {
@@ -178,7 +177,7 @@ public enum EngineRows {
     return info
   }
 
-  /// The identity of the cluster, from the row under `genesisKey`.
+  /// Reads the cluster identity from the row at `genesisKey`.
   public static func decodeGenesis(value: [UInt8]) throws(WireError) -> GenesisMark {
     var v = ByteReader(value)
     try v.rowVersion()
@@ -189,15 +188,16 @@ public enum EngineRows {
     return mark
   }
 
-  /// The row of what an account pays on a symbol; `.operator`: every account without its own.
+  /// Returns the row key of an account's commission rates on a symbol. `.operator` selects the
+  /// default for accounts without their own rates.
   public static func commissionKey(_ account: AccountID, _ symbol: SymbolID) -> [UInt8] {
     RowKeys.of(RowKind.commission, account.value, symbol.value)
   }
 
-  /// All terms that differ from a symbol's plain rates.
+  /// The key prefix of all commission overrides.
   public static let commissionPrefix = RowKeys.of(RowKind.commission)
 
-  /// Reads what an account pays on a symbol.
+  /// Reads an account's commission rates on a symbol.
   public static func decodeCommission(
     key: [UInt8], value: [UInt8]
   ) throws(WireError) -> AccountCommission {
@@ -213,10 +213,10 @@ public enum EngineRows {
     return AccountCommission(account: account, symbol: symbol, commission: commission)
   }
 
-  /// The row of a movement between two accounts.
+  /// Returns the row key of an internal transfer.
   public static func transferKey(_ id: String) -> [UInt8] { RowKeys.funds(.transfer, id: id) }
 
-  /// Reads a movement between two accounts.
+  /// Reads an internal transfer.
   public static func decodeTransfer(
     id: String, value: [UInt8]
   ) throws(WireError) -> InternalTransfer {
@@ -225,14 +225,14 @@ public enum EngineRows {
       from: record.account, to: record.to, asset: record.asset, amount: record.amount, id: id)
   }
 
-  /// The row of one withdrawal in two phases, open or not.
+  /// Returns the row key of a two-phase withdrawal, whether open or closed.
   public static func withdrawalKey(_ id: String) -> [UInt8] {
     var writer = RowKey.start(RowKind.withdrawal)
     writer.raw(id.utf8)
     return writer.bytes
   }
 
-  /// All withdrawals in two phases, by id.
+  /// The key prefix of all two-phase withdrawals, ordered by id.
   public static let withdrawalPrefix = RowKeys.of(RowKind.withdrawal)
 
   /// Reads a withdrawal.
@@ -250,7 +250,7 @@ public enum EngineRows {
     return withdrawal
   }
 
-  /// The exchange's settings, from the row under `settingsKey`.
+  /// Reads the exchange settings from the row at `settingsKey`.
   public static func decodeSettings(value: [UInt8]) throws(WireError) -> ExchangeSettings {
     var v = ByteReader(value)
     let version = try v.rowVersion(upTo: 2)

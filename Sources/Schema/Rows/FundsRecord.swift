@@ -1,11 +1,11 @@
-// FundsRecord: a booked movement of money as its row says it.
+// FundsRecord: the stored record of a booked funds movement.
 //
-// Invariant: equal records have equal bytes, so that a repeated id can be compared by a fingerprint of them.
-// Not here: which ids were booked (FundsIDs), withdrawals in two phases (Withdrawal).
+// Invariant: equal records encode to equal bytes, so a retry can be compared by fingerprint.
+// Not here: the set of booked ids (FundsIDs), two-phase withdrawals (Withdrawal).
 
 import Wire
 
-/// What kind of movement an id belongs to. Each has an id space of its own.
+/// The kind of a funds movement. Each kind has its own id space.
 package enum FundsKind: UInt8 {
   case deposit = 1
   case withdraw = 2
@@ -15,25 +15,26 @@ package enum FundsKind: UInt8 {
   case small = 5
 }
 
-/// A movement of money that was booked: what must be the same if its id comes again.
+/// The fields of a booked movement that a retry with the same id must match.
 package struct FundsRecord: Equatable {
   package var account: AccountID
   package var asset: AssetID
   package var amount: Int64
-  /// Who received a transfer; else 0.
+  /// The recipient of a transfer, or 0 for other movements.
   package var to = AccountID.operator
   package var fee: Int64 = 0
-  /// Where a withdrawal goes; not in rows of funds.
+  /// The destination of a withdrawal. Empty in funds rows.
   package var detail = ""
 
-  /// What a customer asks for: the fee is the network's, and may be another one when the id comes again.
+  /// Creates the record of a customer withdrawal. It omits the fee, because the network's fee may
+  /// change before a retry.
   package init(_ pay: PayOut) {
     self.init(
       account: pay.account, asset: pay.asset, amount: pay.amount,
       detail: "\(pay.network)\n\(pay.address)\n\(pay.tag)")
   }
 
-  /// What the row or the request of a withdrawal in two phases says.
+  /// Creates the record of a two-phase withdrawal.
   package init(_ withdrawal: Withdrawal) {
     if withdrawal.isCounted {
       self.init(
@@ -64,7 +65,7 @@ package struct FundsRecord: Equatable {
 extension FundsRecord {
   package static let version: UInt8 = 2
 
-  /// The value of its row.
+  /// The encoded row value.
   package var row: [UInt8] {
     var writer = ByteWriter(capacity: 256)
     writer.u8(Self.version)
@@ -77,7 +78,7 @@ extension FundsRecord {
     return writer.bytes
   }
 
-  /// Reads the value of a row.
+  /// Decodes a row value.
   package init(row: [UInt8]) throws(WireError) {
     var reader = ByteReader(row)
     let version = try reader.rowVersion(upTo: Self.version)

@@ -1,7 +1,7 @@
 // RowKeys: the keys of the engine's rows.
 //
-// Prefixes are stored: never reuse one. Fields are big-endian, so rows sort by them.
-// Not here: values (EngineRows; RowValues in Engine), when a row is written (Exchange+Collect).
+// Prefixes are stored: never reuse one. Fields are big-endian, so that rows sort by them.
+// Not here: row values (EngineRows, Engine's RowValues), writing rows (Exchange+Collect).
 
 import Wire
 
@@ -46,7 +46,7 @@ package enum RowKind {
   package static let secret: UInt8 = 0x3E
   package static let trailDay: UInt8 = 0x3F
 
-  /// All of them: each row counts in the state hash.
+  /// All row kinds. Every row contributes to the state hash.
   package static let all = [
     genesis, asset, symbol, account, key, balance, openOrder, orderCounts, symbolCounters,
     averagePrice, closedID, funds, engineCounters, settings, withdrawal, commission, countdown,
@@ -56,9 +56,9 @@ package enum RowKind {
   ]
 }
 
-/// Builds the keys. `start` is the prefix byte and the shard.
+/// Builds row keys. Each key starts with the kind byte and the shard.
 package enum RowKeys {
-  /// No key but those of funds is longer.
+  /// The maximum key length, except for keys of funds movements.
   package static let bytesMax = 23
 
   package static func of(_ kind: UInt8) -> [UInt8] { Packer.bytes(3) { $0.key(kind) } }
@@ -93,7 +93,7 @@ package enum RowKeys {
     }
   }
 
-  /// A symbol of 0: all of them.
+  /// Returns the key of a countdown. Symbol 0 means all symbols.
   package static func countdown(
     _ deadline: Int64, _ account: AccountID, _ symbol: UInt32
   ) -> [UInt8] {
@@ -128,7 +128,7 @@ package enum RowKeys {
   }
 }
 
-// The same, in place.
+// Packs row keys in place.
 extension Packer {
   @inlinable @inline(__always)
   package mutating func key(_ kind: UInt8) {
@@ -175,14 +175,14 @@ extension ByteReader {
     guard try u8() == kind, try u16() == 0 else { throw .invalid("row key") }
   }
 
-  /// Reads the version byte of a row that has changed its layout; versions count from 1.
+  /// Reads the version byte of a row with several layouts. Versions start at 1.
   package mutating func rowVersion(upTo newest: UInt8) throws(WireError) -> UInt8 {
     let version = try u8()
     guard version >= 1, version <= newest else { throw .invalid("row version") }
     return version
   }
 
-  /// Reads what is written only if it is true.
+  /// Reads a flag that is written only when it is true.
   package mutating func isTrue() throws(WireError) -> Bool {
     guard try bool() else { throw .invalid("row field") }
     return true

@@ -1,27 +1,27 @@
-// Amounts: the one place where amounts are multiplied, divided and rounded.
+// Amounts: all multiplication, division and rounding of amounts.
 //
-// Invariants: products are taken in 128 bits; nothing here traps on any non-negative input;
-// rounding is down, except for holds, which are rounded up so that what is held always covers what
-// can be taken.
-// Not here: who pays what (Ledger, Exchange+Matching).
+// Invariants: products use 128 bits, and non-negative inputs never trap. Results round down, except
+// for holds, which round up so that they always cover the amount due.
+// Not here: settlement (Ledger, Exchange+Matching).
 
 /// Exact integer arithmetic on amounts.
 public enum Amounts {
-  /// No supply of an asset, no quantity and no notional of an order is ever above this. Sums of two
-  /// such amounts fit in an Int64, and so does every balance, since all balances of an asset add up
-  /// to its supply.
+  /// The upper bound on an asset's supply and on an order's quantity and notional value.
+  ///
+  /// The sum of two such amounts fits in an `Int64`. So does every balance, because an asset's
+  /// balances add up to its supply.
   @inlinable public static var amountMax: Int64 { 1 << 61 }
 
-  /// The unit of commission rates: a rate of 10^8 would be the whole amount.
+  /// The denominator of commission rates: a rate of 10^8 is 100 %.
   @inlinable public static var rateUnit: Int64 { 100_000_000 }
 
   /// The highest commission rate: 10 %.
   @inlinable public static var rateMax: Int64 { 10_000_000 }
 
-  /// The highest number of decimals of an asset.
+  /// The maximum number of decimal places of an asset.
   public static let scaleMax: UInt8 = 8
 
-  /// 10^scale, for scales up to `scaleMax`.
+  /// Returns 10^`scale`. `scale` must not exceed `scaleMax`.
   public static func unit(scale: UInt8) -> Int64 {
     precondition(scale <= scaleMax, "scale above the maximum")
     var unit: Int64 = 1
@@ -29,8 +29,10 @@ public enum Amounts {
     return unit
   }
 
-  /// `a * b / divisor`, rounded down, or up if `up`. `nil` if the result is above Int64.max, or if
-  /// `a` or `b` is negative or `divisor` is not positive.
+  /// Returns `a * b / divisor`, rounded down, or rounded up if `up` is true.
+  ///
+  /// Returns `nil` if the result exceeds `Int64.max`, `a` or `b` is negative, or `divisor` is not
+  /// positive.
   @inlinable @inline(__always)
   public static func scaled(_ a: Int64, times b: Int64, over divisor: Int64, up: Bool = false)
     -> Int64?
@@ -39,7 +41,8 @@ public enum Amounts {
     return quotient + (up && !isExact ? 1 : 0)
   }
 
-  /// `a * b / divisor`, rounded down, and whether nothing was rounded off; `nil` as `scaled`.
+  /// Returns `a * b / divisor` rounded down, and whether the division was exact. Returns `nil` in
+  /// the same cases as `scaled`.
   @inlinable @inline(__always)
   public static func scaledExactly(
     _ a: Int64, times b: Int64, over divisor: Int64
@@ -58,9 +61,10 @@ public enum Amounts {
     return (Int64(quotient), remainder == 0)
   }
 
-  /// The commission at `rate` on what is worth `amount`, in an asset of which one whole, `unit`
-  /// units, costs `price`: `amount * rate * unit / (rateUnit * price)`, rounded down. `nil` if that is
-  /// above Int64.max. Amounts, rates and units within their bounds never overflow it.
+  /// Returns the commission on `amount`, converted to an asset that costs `price` per `unit` units.
+  ///
+  /// The result is `amount * rate * unit / (rateUnit * price)`, rounded down, or `nil` if it
+  /// exceeds `Int64.max`. Intermediate values cannot overflow for arguments within their bounds.
   public static func commission(
     on amount: Int64, rate: Int64, unit: Int64, price: Int64
   ) -> Int64? {
@@ -71,7 +75,7 @@ public enum Amounts {
     return Int64(exactly: dividend / (UInt128(UInt64(rateUnit)) * UInt128(UInt64(price))))
   }
 
-  /// The commission on `received` at `rate`. Never above `received`.
+  /// Returns the commission on `received` at `rate`. It never exceeds `received`.
   @inlinable @inline(__always)
   public static func commission(on received: Int64, rate: Int64) -> Int64 {
     guard let fee = scaled(received, times: rate, over: rateUnit) else {

@@ -1,4 +1,4 @@
-// Commission as bytes: in its command and its row.
+// Commission+Codec: encodes commission rates for commands and rows.
 
 import Wire
 

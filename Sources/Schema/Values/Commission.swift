@@ -1,11 +1,11 @@
-// Commission: what an account pays on a symbol, in three layers.
+// Commission: an account's commission rates on a symbol, in standard, tax and special components.
 //
-// Rates are in 10^-8 of what is received. An order pays, in each layer, its rate as maker or taker
-// and its rate as buyer or seller; the sum is frozen in the order when it is accepted.
-// Not here: the amount and its rounding (Amounts), when it is taken (Exchange+Matching, TradeFees), who gets it
+// Rates are in units of 10^-8 of the amount received. For each component, an order pays the maker
+// or taker rate plus the buyer or seller rate. The total is fixed when the order is accepted.
+// Not here: rounding (Amounts), charging (Exchange+Matching, TradeFees), crediting the fee
 // (Ledger).
 
-/// The rates of one layer.
+/// The rates of one commission component.
 public struct CommissionRates: Hashable, Sendable {
   public var maker: Int64
   public var taker: Int64
@@ -19,7 +19,7 @@ public struct CommissionRates: Hashable, Sendable {
     self.seller = seller
   }
 
-  /// Nothing.
+  /// Zero rates.
   public static let none = CommissionRates()
 
   public var isValid: Bool {
@@ -27,7 +27,7 @@ public struct CommissionRates: Hashable, Sendable {
   }
 }
 
-/// All layers.
+/// The standard, tax and special commission rates.
 public struct Commission: Hashable, Sendable {
   public var standard: CommissionRates
   public var tax: CommissionRates
@@ -41,11 +41,13 @@ public struct Commission: Hashable, Sendable {
     self.special = special
   }
 
-  /// In a command and its event: there are no such terms any more. No rates are below 0, so a program that does not
-  /// know it refuses it, as does every program below `Behaviour.endedTerms`.
+  /// A sentinel that removes a commission override, in both the command and its event.
+  ///
+  /// It uses a negative rate, so it is rejected as invalid below `Behaviour.endedTerms` and by
+  /// older binaries.
   public static let ended = Commission(standard: CommissionRates(maker: -1))
 
-  /// What an order of `side` pays as maker and as taker.
+  /// Returns the total maker and taker rates for an order on `side`.
   public func rates(_ side: Side) -> (maker: Int64, taker: Int64) {
     var sum: (maker: Int64, taker: Int64) = (0, 0)
     for layer in [standard, tax, special] {
@@ -56,7 +58,7 @@ public struct Commission: Hashable, Sendable {
     return sum
   }
 
-  /// True if no order pays more than the highest rate, nor anything negative.
+  /// Whether no rate is negative and no total exceeds `Amounts.rateMax`.
   public var isValid: Bool {
     guard standard.isValid, tax.isValid, special.isValid else { return false }
     return [Side.buy, .sell].allSatisfy {
@@ -66,9 +68,9 @@ public struct Commission: Hashable, Sendable {
   }
 }
 
-/// What one account pays on one symbol.
+/// The commission rates of one account on one symbol.
 public struct AccountCommission: Hashable, Sendable {
-  /// `.operator`: every account that has no terms of its own.
+  /// The account, or `.operator` for all accounts without their own rates.
   public var account: AccountID
   public var symbol: SymbolID
   public var commission: Commission

@@ -1,12 +1,12 @@
-// ConditionalTerms: what only some orders ask for (stop price, trailing, iceberg, peg), and what is
-// known only of such orders.
+// ConditionalTerms: optional order parameters (stop price, trailing delta, iceberg, peg) and
+// related state.
 //
-// They lie apart from what every order has, so that unconditional orders neither store nor encode them.
-// Raw values are stored and replicated: never renumber, only add.
-// Not here: what they do (SymbolTriggers, Exchange+Icebergs, Exchange+ConditionalAdmission), Binance's spelling of
-// them (Gateway).
+// They are separate from the common fields, so that plain orders need not store or encode them. Raw
+// values are stored and replicated: add new ones, but never renumber.
+// Not here: their effects (SymbolTriggers, Exchange+Icebergs, Exchange+ConditionalAdmission),
+// Binance's names for them (Gateway).
 
-/// Which price a pegged order takes (Binance's `pegPriceType`).
+/// The reference price of a pegged order (Binance's `pegPriceType`).
 public enum PegPrice: UInt8, Sendable, CaseIterable {
   case none = 0
   /// The best price of the order's own side.
@@ -15,20 +15,17 @@ public enum PegPrice: UInt8, Sendable, CaseIterable {
   case market = 2
 }
 
-/// What an order asks for beyond side, type, time in force, quantity and price. All zero for an
-/// unconditional order.
+/// The optional parameters of a conditional order. All are zero for an unconditional order.
 public struct ConditionalTerms: Hashable, Sendable {
-  /// The trigger price in quote units for one whole base, or 0.
+  /// The trigger price in quote units per whole base asset, or 0.
   public var stopPrice: Int64
-  /// How far the price must come back from its extreme to fire, in hundredths of a per cent; 0: not
-  /// a trailing order.
+  /// The price reversal that triggers a trailing order, in basis points, or 0 for other orders.
   public var trailingDelta: UInt32
-  /// What is on display at a time, in base units; 0: all of it.
+  /// The visible quantity in base units, or 0 to show the whole order.
   public var icebergQuantity: Int64
-  /// Whose price the order takes when it enters the book.
+  /// The price that the order adopts when it enters the book.
   public var peg: PegPrice
-  /// How many price levels away from that price (`pegOffsetType` PRICE_LEVEL); `nil` if none was
-  /// asked for.
+  /// The offset from that price in price levels (`pegOffsetType` PRICE_LEVEL), or `nil`.
   public var pegLevels: UInt8?
 
   @inlinable public init(
@@ -42,33 +39,33 @@ public struct ConditionalTerms: Hashable, Sendable {
     self.pegLevels = pegLevels
   }
 
-  /// An unconditional order's.
+  /// The terms of an unconditional order.
   @inlinable public static var none: ConditionalTerms { ConditionalTerms() }
 
-  /// Nothing but perhaps a discount.
+  /// Whether no conditional parameter is set.
   @inlinable @inline(__always)
   public var isPlain: Bool {
     stopPrice | icebergQuantity | Int64(trailingDelta) == 0 && peg == .none && pegLevels == nil
   }
 }
 
-/// What is known of an order beyond what every order has. `.none` for an unconditional order.
+/// Order fields that most orders do not use. `.none` for a plain order.
 public struct OrderExtras: Hashable, Sendable {
   public var terms: ConditionalTerms
-  /// For a pegged order the limit that its client sent, or 0; its `price` is the one that it was
-  /// given.
+  /// The limit price that the client sent for a pegged order, or 0. The order's `price` is the
+  /// pegged price.
   public var sentPrice: Int64
-  /// Since when a trailing order has been following the price, or -1.
+  /// The time at which a trailing order started tracking the price, or -1.
   public var trailingSince: Int64
-  /// Base quantity that self-trade prevention took out.
+  /// The base quantity removed by self-trade prevention.
   public var prevented: Int64
-  /// The last prevented match that the order was in, or 0.
+  /// The order's most recent prevented match, or 0.
   public var preventedMatch: PreventedMatchID
   /// The list that the order belongs to, or `.none`.
   public var list: OrderListID
-  /// How often it was amended.
+  /// The number of amendments.
   public var amendments: UInt16
-  /// What it pays in the discount asset.
+  /// The rates that apply when commission is paid in the discount asset.
   public var discount: DiscountTerms
 
   @inlinable public init(
@@ -86,10 +83,10 @@ public struct OrderExtras: Hashable, Sendable {
     self.discount = discount
   }
 
-  /// An unconditional order's.
+  /// The extras of a plain order.
   @inlinable public static var none: OrderExtras { OrderExtras() }
 
-  /// `self == .none`, field by field.
+  /// Whether every field except `discount` has its default value.
   @inlinable @inline(__always)
   public var isPlain: Bool {
     sentPrice | ~trailingSince | prevented | preventedMatch.value | Int64(amendments) == 0
@@ -97,11 +94,11 @@ public struct OrderExtras: Hashable, Sendable {
   }
 }
 
-/// What a symbol and an account say about trades with oneself.
+/// The self-trade prevention modes of a symbol.
 public struct SelfTradeRules: Hashable, Sendable {
-  /// One bit for each mode's raw value.
+  /// A bit mask of the allowed modes, indexed by raw value.
   public var allowed: UInt8
-  /// The mode of an order that names none. Always one of the allowed ones.
+  /// The default mode. It must be an allowed mode.
   public var standard: SelfTradePrevention
 
   public init(allowed: UInt8, standard: SelfTradePrevention) {
@@ -113,7 +110,7 @@ public struct SelfTradeRules: Hashable, Sendable {
     self.init(allowed: modes.reduce(0) { $0 | 1 << $1.rawValue }, standard: standard)
   }
 
-  /// Every mode; NONE unless the order says otherwise.
+  /// Allows every mode, with NONE as the default.
   public static let all = SelfTradeRules(
     allowing: SelfTradePrevention.allCases, standard: .none)
 
@@ -121,7 +118,7 @@ public struct SelfTradeRules: Hashable, Sendable {
     allowed & (1 << mode.rawValue) != 0
   }
 
-  /// True if the standard mode is allowed, and no unknown one is.
+  /// Whether the default mode is allowed and all allowed modes are known.
   public var isValid: Bool {
     allows(standard) && allowed >> UInt8(SelfTradePrevention.allCases.count) == 0
   }

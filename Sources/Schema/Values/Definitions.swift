@@ -1,6 +1,6 @@
-// Definitions: assets, symbols, accounts and keys as they are known outside of the engine.
+// Definitions: the public descriptions of assets, symbols, accounts and keys.
 //
-// Invariant: amounts are integers in units of the asset: 10^-scale of a whole, scale 0...8.
+// Invariant: amounts are integers in units of 10^-scale of the asset, with a scale of 0 to 8.
 // Not here: balances and orders.
 
 import Wire
@@ -10,9 +10,9 @@ public struct AssetInfo: Hashable, Sendable {
   public var id: AssetID
   /// For example "BTC".
   public var name: String
-  /// Decimals: one whole asset is 10^scale units. 0...8.
+  /// The number of decimal places, from 0 to 8. One whole asset is 10^scale units.
   public var scale: UInt8
-  /// MAX_ASSET: the most of it in one order; 0: no bound.
+  /// MAX_ASSET: the maximum amount in one order, or 0 for no limit.
   public var orderMax: Int64
 
   public init(id: AssetID, name: String, scale: UInt8, orderMax: Int64 = 0) {
@@ -23,9 +23,9 @@ public struct AssetInfo: Hashable, Sendable {
   }
 }
 
-/// The filters of a symbol. 0 switches a bound off, as at Binance.
+/// The filters of a symbol. As on Binance, 0 disables a bound.
 public struct SymbolFilters: Hashable, Sendable {
-  /// PRICE_FILTER, in quote units for one whole base. `tickSize` is never 0.
+  /// PRICE_FILTER, in quote units per whole base asset. `tickSize` is never 0.
   public var minPrice: Int64
   public var maxPrice: Int64
   public var tickSize: Int64
@@ -33,7 +33,7 @@ public struct SymbolFilters: Hashable, Sendable {
   public var minQuantity: Int64
   public var maxQuantity: Int64
   public var stepSize: Int64
-  /// MARKET_LOT_SIZE, in base units. A step of 0 means that only LOT_SIZE counts.
+  /// MARKET_LOT_SIZE, in base units. If the step is 0, only the LOT_SIZE step applies.
   public var marketMinQuantity: Int64
   public var marketMaxQuantity: Int64
   public var marketStepSize: Int64
@@ -42,11 +42,13 @@ public struct SymbolFilters: Hashable, Sendable {
   public var applyMinToMarket: Bool
   public var maxNotional: Int64
   public var applyMaxToMarket: Bool
-  /// Minutes of the average price that values a MARKET order; 0: the last price.
+  /// The window in minutes of the average price used to value a MARKET order. 0 uses the last
+  /// price.
   public var averagePriceMinutes: UInt32
-  /// MAX_NUM_ORDERS: open orders of one account on the symbol; 0: no limit but the engine's own.
+  /// MAX_NUM_ORDERS: the open order limit per account on this symbol. If 0, only `openOrdersMax`
+  /// applies.
   public var maxOpenOrders: UInt32
-  /// Bands, conditional counts, position.
+  /// Price bands, conditional order limits and the position limit.
   public var rules: SymbolRules
 
   public init(
@@ -76,11 +78,11 @@ public struct SymbolFilters: Hashable, Sendable {
 
   /// The highest `averagePriceMinutes`.
   public static let averageMinutesMax: UInt32 = 60
-  /// The most open orders of one account on one symbol, whatever `maxOpenOrders` says. It bounds the answer of a
-  /// cancel-all: see `ReplyCodec.bytesMax`.
+  /// The hard limit on open orders per account and symbol, regardless of `maxOpenOrders`. It bounds
+  /// the size of a cancel-all reply (`ReplyCodec.bytesMax`).
   public static let openOrdersMax: UInt32 = 40_000
 
-  /// True if no bound contradicts another and none is negative. Symbols with other filters are refused.
+  /// Whether all bounds are non-negative and consistent. Invalid filters are rejected.
   public var isValid: Bool {
     let bounds = [
       minPrice, maxPrice, minQuantity, maxQuantity, marketMinQuantity, marketMaxQuantity,
@@ -91,7 +93,7 @@ public struct SymbolFilters: Hashable, Sendable {
       marketMaxQuantity == 0 || marketMaxQuantity >= marketMinQuantity,
       maxNotional == 0 || maxNotional >= minNotional
     else { return false }
-    // What a MARKET order by quote quantity comes to must pass both steps.
+    // The quantity derived for a MARKET order by quote quantity must satisfy both step sizes.
     return marketStepSize % stepSize == 0
       && averagePriceMinutes <= Self.averageMinutesMax && rules.isValid
   }
@@ -106,11 +108,11 @@ public struct SymbolInfo: Hashable, Sendable {
   public var quote: AssetID
   public var status: SymbolStatus
   public var filters: SymbolFilters
-  /// Commission rates in 10^-8 of what is received (100,000 = 0.1 %). 0...10^7.
+  /// Commission rates in 10^-8 of the amount received, from 0 to 10^7. 100,000 is 0.1 %.
   public var makerRate: Int64
   public var takerRate: Int64
   public var selfTrade: SelfTradeRules
-  /// Whether orders may pay in the discount asset.
+  /// Whether commission may be paid in the discount asset.
   public var offersDiscount: Bool
 
   public init(
@@ -131,8 +133,7 @@ public struct SymbolInfo: Hashable, Sendable {
   }
 }
 
-/// How many new orders an account may place per calendar window of log time (Binance's ORDERS
-/// limiter).
+/// An account's order rate limits, in fixed windows of cluster time (Binance's ORDERS limiter).
 public struct OrderLimits: Hashable, Sendable {
   public var per10Seconds: UInt32
   public var perDay: UInt32
@@ -149,16 +150,16 @@ public struct OrderLimits: Hashable, Sendable {
 /// An account.
 public struct AccountInfo: Hashable, Sendable {
   public var id: AccountID
-  /// Chosen by the operator; unique.
+  /// A unique name chosen by the operator.
   public var name: String
   public var permissions: Permissions
   public var limits: OrderLimits
   public var createdAt: Int64
-  /// Accounts of one group count as one for self-trade prevention.
+  /// Self-trade prevention treats the accounts of a trade group as one account.
   public var tradeGroup: TradeGroupID
-  /// The account that it stands under; `.operator`: none.
+  /// The parent account, or `.operator` if there is none.
   public var parent: AccountID
-  /// Whether its orders pay in the discount asset where they can.
+  /// Whether the account pays commission in the discount asset when possible.
   public var usesDiscount: Bool
 
   public init(
@@ -176,7 +177,7 @@ public struct AccountInfo: Hashable, Sendable {
   }
 }
 
-/// An API key. The secret of an HMAC key is sealed (encrypted) at the edge; the engine only stores it.
+/// An API key. The API layer encrypts the secret of an HMAC key; the engine only stores it.
 public struct KeyInfo: Hashable, Sendable {
   public var id: KeyID
   public var account: AccountID
@@ -188,7 +189,7 @@ public struct KeyInfo: Hashable, Sendable {
   public var revoked: Bool
   public var createdAt: Int64
   public var terms: KeyTerms
-  /// Listen keys that it got until then have ended, microseconds since 1970; 0: none has.
+  /// Listen keys issued up to this time are invalid. In microseconds since 1970, or 0 for none.
   public var listensAfter: Int64
 
   public init(
@@ -206,12 +207,12 @@ public struct KeyInfo: Hashable, Sendable {
     self.listensAfter = listensAfter
   }
 
-  /// Whether it can still be used at `time`, in microseconds: one that has ended is like a revoked one.
+  /// Returns whether the key is neither revoked nor expired at `time`, in microseconds since 1970.
   public func isLiving(at time: Int64) -> Bool {
     !revoked && (terms.end == 0 || time < terms.end)
   }
 
-  /// Whether it may be used from `address`; one that is bound to addresses not from an unknown one.
+  /// Returns whether the key may be used from `address`. An IP-restricted key rejects `nil`.
   public func allows(_ address: IPAddress?) -> Bool {
     guard !terms.addresses.isEmpty else { return true }
     return address.map { address in terms.addresses.contains { $0.contains(address) } } ?? false

@@ -1,15 +1,15 @@
-// Discount: commission that is paid in the exchange's discount asset, at a lower rate.
+// Discount: paying commission at a reduced rate in the exchange's discount asset.
 //
-// Binance calls it paying fees with BNB. What an order would pay so is frozen in it when it is
-// accepted, like the rest of its terms; each trade decides whether it does.
-// Not here: the plain rates (Commission), who pays (TradeFees).
+// This is Binance's "pay fees with BNB". An order's discounted rates are fixed when it is accepted,
+// and each trade decides whether they apply.
+// Not here: regular rates (Commission), charging (TradeFees).
 
-/// What the exchange offers.
+/// The exchange-wide commission discount.
 public struct DiscountSettings: Hashable, Sendable {
-  /// The asset that commission may be paid in; 0: none.
+  /// The asset in which commission may be paid, or 0 for none.
   public var asset: AssetID
-  /// What the standard commission is multiplied by then, in 10^-8: 75,000,000 takes off a quarter.
-  /// Tax and special commission stay whole. 0...10^8.
+  /// The multiplier for the standard commission in units of 10^-8, from 0 to 10^8. For example,
+  /// 75,000,000 is a 25 % discount. Tax and special commission are not discounted.
   public var factor: Int64
 
   public init(asset: AssetID, factor: Int64) {
@@ -17,7 +17,7 @@ public struct DiscountSettings: Hashable, Sendable {
     self.factor = factor
   }
 
-  /// Nothing is offered.
+  /// No discount.
   public static let none = DiscountSettings(asset: AssetID(0), factor: 0)
 
   public var isValid: Bool {
@@ -25,7 +25,7 @@ public struct DiscountSettings: Hashable, Sendable {
   }
 }
 
-/// The rates of one order in 10^-8, if its commission is paid in the discount asset.
+/// An order's rates, in units of 10^-8, when it pays commission in the discount asset.
 public struct DiscountTerms: Hashable, Sendable {
   public var maker: UInt32
   public var taker: UInt32
@@ -35,10 +35,10 @@ public struct DiscountTerms: Hashable, Sendable {
     self.taker = taker
   }
 
-  /// The order never pays so.
+  /// The terms of an order that never pays in the discount asset.
   @inlinable public static var none: DiscountTerms { DiscountTerms(maker: .max, taker: .max) }
 
-  /// True if the order may pay so.
+  /// Whether the order may pay in the discount asset.
   @inlinable @inline(__always)
   public var isOn: Bool { maker != .max }
 
@@ -46,8 +46,8 @@ public struct DiscountTerms: Hashable, Sendable {
 }
 
 extension Commission {
-  /// What an order of `side` pays if it pays in the discount asset: the standard layer times
-  /// `factor`, rounded down to 10^-8, and the others whole.
+  /// Returns the discounted rates for `side`: the standard rate times `factor`, rounded down, plus
+  /// the full tax and special rates.
   package func discounted(_ side: Side, factor: Int64) -> DiscountTerms {
     let isBuyer = side == .buy
     let own = isBuyer ? standard.buyer : standard.seller
@@ -60,7 +60,7 @@ extension Commission {
   }
 }
 
-/// Offers the discount on a symbol, or no more. Orders that rest keep what they were accepted with.
+/// Enables or disables the discount on a symbol. Resting orders keep their rates.
 public struct SetSymbolDiscount: Hashable, Sendable {
   public var symbol: SymbolID
   /// Whether new orders on the symbol may pay in the discount asset.
@@ -71,10 +71,11 @@ public struct SetSymbolDiscount: Hashable, Sendable {
   }
 }
 
-/// Binance's `spotBNBBurn`. The account's own key may set it, or the operator.
+/// Enables or disables the discount for an account (Binance's `spotBNBBurn`). An operator or a key
+/// of the account may send it.
 public struct SetAccountDiscount: Hashable, Sendable {
   public var account: AccountID
-  /// Whether new orders of the account pay in the discount asset where they can.
+  /// Whether new orders of the account pay commission in the discount asset when possible.
   public var isUsed: Bool
   public init(account: AccountID, isUsed: Bool) {
     self.account = account

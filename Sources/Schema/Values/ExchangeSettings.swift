@@ -1,11 +1,10 @@
-// ExchangeSettings: what the operator sets for the whole exchange: the behaviour version, the switches of
-// features, the limits over all symbols.
+// ExchangeSettings: exchange-wide settings: the behaviour version, feature switches and global
+// limits.
 //
-// Replicated, one row. Raw values are stored: never renumber, only add.
-// Not here: who may set them (Exchange+Settings).
+// The settings are replicated in one row. Raw values are stored: add new ones, but never renumber.
+// Not here: changing them (Exchange+Settings).
 
-/// Things that the operator can refuse, each by itself, while the rest goes on. Cancels cannot be
-/// refused.
+/// Features that an operator can disable individually. Cancels cannot be disabled.
 public struct Features: OptionSet, Hashable, Sendable {
   public let rawValue: UInt32
   public init(rawValue: UInt32) { self.rawValue = rawValue }
@@ -23,16 +22,16 @@ public struct Features: OptionSet, Hashable, Sendable {
   public static let withdrawals = Features(rawValue: 1 << 10)
   public static let transfers = Features(rawValue: 1 << 11)
 
-  /// All that are known.
+  /// All known features.
   public static let all = Features(rawValue: (1 << 12) - 1)
 }
 
-/// The exchange's own settings.
+/// The exchange-wide settings.
 public struct ExchangeSettings: Hashable, Sendable {
-  /// Which behaviour version is in force. Grows only, by a command, so that every replica changes at the
-  /// same log index.
+  /// The current behaviour version. Only a command can raise it, so every replica switches at the
+  /// same log index. It never decreases.
   public var behaviour: UInt32 = Behaviour.first
-  /// Features that are refused.
+  /// The disabled features.
   public var refused: Features = []
   public var limits = ExchangeLimits.none
   public var discount = DiscountSettings.none
@@ -40,32 +39,33 @@ public struct ExchangeSettings: Hashable, Sendable {
   public init() {}
 }
 
-/// The versions of behaviour, and what each changed.
+/// The behaviour versions, named after the changes that they introduced.
 public enum Behaviour {
-  /// What the first version did.
+  /// The original behaviour.
   @inlinable public static var first: UInt32 { 1 }
-  /// Fills lower the counts of unfilled orders.
+  /// Fills reduce the unfilled order counts.
   @inlinable public static var loweredCounts: UInt32 { 2 }
-  /// Commission in the discount asset is converted over a third asset, too, and at no price that is older than a day.
+  /// Discounted commission can be converted through a third asset, and prices older than a day are
+  /// ignored.
   @inlinable public static var bridgedDiscount: UInt32 { 3 }
-  /// A withdrawal that is moved on without a note keeps the one that it has.
+  /// A withdrawal keeps its note when a state change supplies none.
   @inlinable public static var keptNotes: UInt32 { 4 }
-  /// Terms of commission can end.
+  /// Commission overrides can be removed.
   @inlinable public static var endedTerms: UInt32 { 4 }
 
-  /// API keys have a kind, a label, address ranges and an end.
+  /// API keys have a kind, a label, IP restrictions and an expiry time.
   @inlinable public static var publicKeys: UInt32 { 5 }
-  /// A cancel-replace whose cancel fails tells, too, that the order limit was reached.
+  /// A cancel-replace whose cancel fails also reports an exceeded order rate limit.
   @inlinable public static var toldOrderLimits: UInt32 { 5 }
 
   /// Accounts have countdowns that cancel their orders.
   @inlinable public static var countdowns: UInt32 { 5 }
-  /// What an OPO list bought is passed on whole where other money pays its commission.
+  /// An OPO list sells its full proceeds if other funds cover the commission.
   @inlinable public static var wholeProceeds: UInt32 { 5 }
 
-  /// Persons log in, their sessions are keys, and what they and operators do stands in a trail.
+  /// Adds user logins, sessions and the audit log.
   @inlinable public static var people: UInt32 { 6 }
-  /// A listen key can be ended before its time.
+  /// A listen key can be invalidated before it expires.
   @inlinable public static var endedListenKeys: UInt32 { 6 }
 
   /// No single operator can credit or redirect money or gain access to a customer's account, and the
@@ -90,6 +90,6 @@ public enum Behaviour {
   /// A symbol can be listed halted, and its tick and step sizes can change until its first order.
   @inlinable public static var symbolCorrections: UInt32 { 7 }
 
-  /// The newest version that this program can apply.
+  /// The newest version that this binary supports.
   @inlinable public static var newest: UInt32 { 7 }
 }

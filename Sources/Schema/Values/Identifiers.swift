@@ -1,54 +1,54 @@
-// Identifiers: the names that replicated state gives to things. All are drawn from counters in
-// `apply`, never reused.
-// Not here: API keys and secrets (random, drawn at the edge).
+// Identifiers: the id types of the replicated state. `apply` allocates ids from counters and never
+// reuses them.
+//
+// Not here: API key strings and secrets, which the API layer generates randomly.
 
-/// An account. 0 is the operator (the admin port); fees and custody are accounts too
-/// (`AccountID.fees`, `.custody`).
+/// An account id. 0 is the operator (the admin port); `fees` and `custody` are system accounts.
 public struct AccountID: Hashable, Comparable, Sendable {
   public let value: UInt64
   @inlinable public init(_ value: UInt64) { self.value = value }
   @inlinable public static func < (a: Self, b: Self) -> Bool { a.value < b.value }
 
-  /// The operator: no balances, may use every administrative command.
+  /// The operator, which has no balances and may send every administrative command.
   @inlinable public static var `operator`: AccountID { AccountID(0) }
-  /// The other side of deposits and withdrawals. Its balance is minus what the venue owes its
-  /// customers.
+  /// The counterparty of deposits and withdrawals. Its balance is the negative of all other
+  /// balances combined.
   @inlinable public static var custody: AccountID { AccountID(1) }
   /// Receives commissions.
   @inlinable public static var fees: AccountID { AccountID(2) }
-  /// The first account of a customer; smaller ids belong to the venue.
+  /// The first customer account. Lower ids are reserved for the exchange.
   @inlinable public static var firstCustomer: AccountID { AccountID(1001) }
 }
 
-/// An asset, for example BTC. Never reused.
+/// The id of an asset, such as BTC. Never reused.
 public struct AssetID: Hashable, Comparable, Sendable {
   public let value: UInt32
   @inlinable public init(_ value: UInt32) { self.value = value }
   @inlinable public static func < (a: Self, b: Self) -> Bool { a.value < b.value }
 }
 
-/// A trading pair, for example BTCUSDT. Never reused.
+/// The id of a trading pair, such as BTCUSDT. Never reused.
 public struct SymbolID: Hashable, Comparable, Sendable {
   public let value: UInt32
   @inlinable public init(_ value: UInt32) { self.value = value }
   @inlinable public static func < (a: Self, b: Self) -> Bool { a.value < b.value }
 }
 
-/// An order of one symbol, counted from 1. Unique within the symbol.
+/// An order id, unique within its symbol and starting at 1.
 public struct OrderID: Hashable, Comparable, Sendable {
   public let value: Int64
   @inlinable public init(_ value: Int64) { self.value = value }
   @inlinable public static func < (a: Self, b: Self) -> Bool { a.value < b.value }
 }
 
-/// A trade of one symbol, counted from 1 without gaps.
+/// A trade id, sequential within its symbol and starting at 1.
 public struct TradeID: Hashable, Comparable, Sendable {
   public let value: Int64
   @inlinable public init(_ value: Int64) { self.value = value }
   @inlinable public static func < (a: Self, b: Self) -> Bool { a.value < b.value }
 }
 
-/// A list of orders, counted from 1 over all symbols.
+/// An order list id, unique across all symbols and starting at 1.
 public struct OrderListID: Hashable, Comparable, Sendable {
   public let value: Int64
   @inlinable public init(_ value: Int64) { self.value = value }
@@ -58,21 +58,21 @@ public struct OrderListID: Hashable, Comparable, Sendable {
   @inlinable public static var none: OrderListID { OrderListID(-1) }
 }
 
-/// A prevented match of one symbol, counted from 1 without gaps.
+/// A prevented match id, sequential within its symbol and starting at 1.
 public struct PreventedMatchID: Hashable, Comparable, Sendable {
   public let value: Int64
   @inlinable public init(_ value: Int64) { self.value = value }
   @inlinable public static func < (a: Self, b: Self) -> Bool { a.value < b.value }
 }
 
-/// A change of an order other than by a trade, counted from 1 within its symbol.
+/// The id of an order change other than a trade, unique within its symbol and starting at 1.
 public struct ExecutionID: Hashable, Comparable, Sendable {
   public let value: Int64
   @inlinable public init(_ value: Int64) { self.value = value }
   @inlinable public static func < (a: Self, b: Self) -> Bool { a.value < b.value }
 }
 
-/// Accounts that count as one for self-trade prevention.
+/// The id of a group of accounts that self-trade prevention treats as one account.
 public struct TradeGroupID: Hashable, Comparable, Sendable {
   public let value: Int64
   @inlinable public init(_ value: Int64) { self.value = value }
@@ -82,7 +82,7 @@ public struct TradeGroupID: Hashable, Comparable, Sendable {
   @inlinable public static var none: TradeGroupID { TradeGroupID(-1) }
 }
 
-/// An API key's number in the replicated state. 0 stands for the admin port.
+/// The id of an API key or session in the replicated state. 0 is the admin port.
 public struct KeyID: Hashable, Comparable, Sendable {
   public let value: UInt64
   @inlinable public init(_ value: UInt64) { self.value = value }
@@ -92,13 +92,13 @@ public struct KeyID: Hashable, Comparable, Sendable {
   @inlinable public static var admin: KeyID { KeyID(0) }
 }
 
-/// Names one request for duplicate suppression: the same id is executed once, and answered with the
-/// first result.
+/// Identifies a request for duplicate detection. A request runs once, and a retry receives the
+/// original result.
 public struct RequestID: Hashable, Sendable {
   public let words: (UInt64, UInt64, UInt64, UInt64)
   public init(_ a: UInt64, _ b: UInt64, _ c: UInt64, _ d: UInt64) { words = (a, b, c, d) }
 
-  /// Takes 32 bytes (for example a SHA-256), big-endian. Traps on another count.
+  /// Creates an id from 32 big-endian bytes, such as a SHA-256 hash. Traps on any other length.
   public init(bytes: [UInt8]) {
     precondition(bytes.count == 32, "a request id has 32 bytes")
     func word(_ i: Int) -> UInt64 { bytes[i..<i + 8].reduce(0) { $0 << 8 | UInt64($1) } }

@@ -1,29 +1,29 @@
-// KeyTerms: how the holder of an API key signs, and what binds the key.
+// KeyTerms: an API key's signature algorithm and restrictions.
 //
-// Raw values are stored: never renumber, only add.
-// Not here: checking signatures (Gateway), who may make keys (Engine).
+// Raw values are stored: add new ones, but never renumber.
+// Not here: verifying signatures (Gateway), who may create keys (Engine).
 
 import Wire
 
-/// How requests are signed.
+/// The algorithm used to sign requests.
 public enum KeyKind: UInt8, Sendable, CaseIterable {
-  /// HMAC-SHA256 with a secret that both sides know.
+  /// HMAC-SHA256 with a shared secret.
   case hmac = 0
   case ed25519 = 1
   /// PKCS#1 v1.5 with SHA-256.
   case rsa = 2
 }
 
-/// What an API key has beside its account and its permissions.
+/// The signature algorithm, label and restrictions of an API key.
 public struct KeyTerms: Hashable, Sendable {
   public var kind: KeyKind
   /// SubjectPublicKeyInfo (DER), at most `CommandCodec.Limit.publicKey` bytes; empty for `.hmac`.
   public var publicKey: [UInt8]
-  /// 0 to 64 bytes for people.
+  /// A human-readable label of up to 64 bytes.
   public var label: String
-  /// Where it may be used from; empty: anywhere. At most `rangesMax`, each once.
+  /// Up to `rangesMax` distinct IP ranges from which the key may be used. Empty allows any address.
   public var addresses: [AddressRange]
-  /// When it ends, in microseconds since 1970; 0: never.
+  /// The expiry time in microseconds since 1970, or 0 for never.
   public var end: Int64
 
   public init(
@@ -37,13 +37,13 @@ public struct KeyTerms: Hashable, Sendable {
     self.end = end
   }
 
-  /// What every key had below `Behaviour.publicKeys`.
+  /// An unrestricted HMAC key, the only kind before `Behaviour.publicKeys`.
   public static let plain = KeyTerms()
 
-  /// The most address ranges of a key.
+  /// The maximum number of IP ranges per key.
   public static let rangesMax = 10
 
-  /// Whether they are within their bounds and fit together.
+  /// Whether all fields are within their limits and consistent.
   public var isValid: Bool {
     (kind == .hmac) == publicKey.isEmpty && publicKey.count <= CommandCodec.Limit.publicKey
       && label.utf8.count <= CommandCodec.Limit.label
@@ -54,7 +54,8 @@ public struct KeyTerms: Hashable, Sendable {
 }
 
 extension Command {
-  /// The lowest behaviour version at which the command may stand in a log: older programs cannot read it there.
+  /// The lowest behaviour version at which the command may enter the log. Older binaries cannot
+  /// decode it.
   public var behaviour: UInt32 {
     switch self {
     case .createKey(let create) where create.terms != .plain: Behaviour.publicKeys
@@ -89,7 +90,8 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-  /// Plain terms have no bytes: they are refused, so that a key has one form.
+  /// Reads key terms. Plain terms are never encoded, and are rejected so that each key has one
+  /// encoding.
   package mutating func keyTerms() throws(WireError) -> KeyTerms {
     guard let kind = KeyKind(rawValue: try u8()) else { throw .invalid("kind of key") }
     var terms = KeyTerms(

@@ -1,44 +1,44 @@
-// OrderLists: lists of orders that depend on each other, as they are known outside of the engine.
+// OrderLists: the public description of order lists, whose orders depend on each other.
 //
-// Raw values are stored and replicated: never renumber, only add.
-// Not here: what the legs do to each other (Exchange+Lists).
+// Raw values are stored and replicated: add new ones, but never renumber.
+// Not here: interactions between legs (Exchange+Lists).
 
 /// How the legs of a list depend on each other.
 public enum OrderListKind: UInt8, Sendable, CaseIterable {
-  /// Two legs; one that begins to work ends the other.
+  /// One cancels the other: when either leg trades or triggers, the other expires.
   case oco = 1
-  /// The second leg is placed once the first is filled.
+  /// One triggers the other: the second leg is placed once the first is filled.
   case oto = 2
-  /// Two legs that are an OCO are placed once the first is filled.
+  /// An OCO pair is placed once the first leg is filled.
   case otoco = 3
-  /// OTO whose second leg sells what the first bought.
+  /// An OTO whose second leg sells the proceeds of the first.
   case opo = 4
-  /// OTOCO whose second and third leg sell what the first bought.
+  /// An OTOCO whose OCO pair sells the proceeds of the first leg.
   case opoco = 5
 
-  /// How many legs it has.
+  /// The number of legs.
   public var legCount: Int { self == .otoco || self == .opoco ? 3 : 2 }
-  /// True if legs wait for the first to be filled.
+  /// Whether the other legs wait for the first leg to fill.
   public var hasPendingLegs: Bool { self != .oco }
-  /// True if its last two legs are a pair, of which one trades at most.
+  /// Whether the last two legs are an OCO pair, of which at most one trades.
   public var hasPair: Bool { self != .oto && self != .opo }
-  /// True if the pending legs sell what the first leg bought.
+  /// Whether the pending legs sell the proceeds of the first leg.
   public var passesProceeds: Bool { self == .opo || self == .opoco }
 }
 
-/// What became of a list (Binance's `listStatusType`).
+/// The kind of change to an order list (Binance's `listStatusType`).
 public enum ListStatusType: UInt8, Sendable, CaseIterable {
-  /// The list was refused.
+  /// The list was rejected.
   case response = 1
-  /// It was placed, or changed its state.
+  /// The list was placed or changed state.
   case execStarted = 2
   /// The client order id of a leg changed.
   case updated = 3
-  /// It ended.
+  /// The list has finished.
   case allDone = 4
 }
 
-/// Where a list is in its life (Binance's `listOrderStatus`).
+/// The status of an order list (Binance's `listOrderStatus`).
 public enum ListOrderStatus: UInt8, Sendable, CaseIterable {
   case executing = 1
   case allDone = 2
@@ -64,10 +64,10 @@ public struct OrderListView: Hashable, Sendable {
   public var statusType: ListStatusType
   public var status: ListOrderStatus
   public var clientListID: ShortText
-  /// Stamps of its placement and of its last change.
+  /// The timestamps of the list's placement and last change.
   public var createdAt: Int64
   public var updatedAt: Int64
-  /// In the order of the command: the working leg first, or above before below.
+  /// The legs in command order: the working leg first, and the above leg before the below leg.
   public var legs: [ListLeg]
 
   public init(

@@ -1,9 +1,8 @@
-// OrderView: everything that is known of one order at one moment, as a plain value without
-// references.
+// OrderView: a snapshot of an order, as a plain value without references.
 //
-// It is what events, replies and history rows carry.
+// Events, replies and history rows carry this type.
 // Invariant: 0 <= executed + prevented <= quantity.
-// Not here: the order's place in the book (Book), and its text forms (Gateway).
+// Not here: queue position (Book), text formats (Gateway).
 
 /// A snapshot of an order. Amounts are integers in units of the asset (10^-scale); times are
 /// microseconds since 1970.
@@ -18,11 +17,12 @@ public struct OrderView: Hashable, Sendable {
   public var selfTradePrevention: SelfTradePrevention
   public var status: OrderStatus
   public var expiryReason: ExpiryReason
-  /// Limit price in quote units for one whole base unit; 0 for MARKET. For a pegged order: the
-  /// price that it was given, or 0 until then.
+  /// The limit price in quote units per whole base asset, or 0 for MARKET. For a pegged order, this
+  /// is the pegged price, or 0 until it is assigned.
   public var price: Int64
-  /// Ordered quantity in base units. For an order by quote quantity: the quantity that the book offered
-  /// for it. Before `Behaviour.plannedQuantity` that starts at 0 and grows with each fill.
+  /// The order quantity in base units. For an order by quote quantity, this is the base quantity
+  /// available in the book; before `Behaviour.plannedQuantity`, it starts at 0 and grows with each
+  /// fill.
   public var quantity: Int64
   /// Ordered quantity in quote units, or 0.
   public var quoteOrderQuantity: Int64
@@ -30,18 +30,18 @@ public struct OrderView: Hashable, Sendable {
   public var executed: Int64
   /// Executed quote quantity (Binance's `cummulativeQuoteQty`).
   public var executedQuote: Int64
-  /// Stamp of the entry that created the order.
+  /// The timestamp of the entry that created the order.
   public var createdAt: Int64
-  /// Stamp of the entry that changed it last.
+  /// The timestamp of the entry that last changed the order.
   public var updatedAt: Int64
-  /// When it began to work on the book, or -1.
+  /// The time at which the order started working, or -1.
   public var workingAt: Int64
   /// Maker and taker commission rates in 10^-8, frozen when the order was accepted.
   public var makerRate: Int64
   public var takerRate: Int64
   public var strategyID: Int64
   public var strategyType: Int64
-  /// What only some orders have.
+  /// Fields that most orders do not use.
   public var extras: OrderExtras
 
   @inlinable public init(
@@ -77,14 +77,14 @@ public struct OrderView: Hashable, Sendable {
     self.extras = extras
   }
 
-  /// True if it has nothing that only few orders have.
+  /// Whether all rarely used fields have their default values.
   @inlinable @inline(__always)
   public var isPlain: Bool {
     strategyID | strategyType | quoteOrderQuantity | (workingAt &- createdAt) == 0
       && extras.discount == .none && extras.isPlain
   }
 
-  /// Stands where an order is to come.
+  /// An empty value to be overwritten with an order.
   @inlinable @inline(__always)
   package static var blank: OrderView {
     OrderView(

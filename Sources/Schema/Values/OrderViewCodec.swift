@@ -1,14 +1,18 @@
-// OrderViewCodec: an order as bytes, in replies, in the rows of open orders and in Market's history
+// OrderViewCodec: the binary encoding of orders in replies, open order rows and Market's history
 // rows.
 //
-// Layout: version u8, head u64 (the enumerations, whether rarities follow, and the lengths of the
-// numbers that most orders have), the client order id, those numbers (see NumberPacker), then the
-// lengths u64 and the numbers that few orders have, if there are any. So a field costs the bytes that
-// its value needs, and one that is zero costs none.
-// `createdAt` is kept as what it is below a stamp that reader and writer know, `updatedAt` and
-// `workingAt` as what they are above `createdAt`.
-// Invariants: decode(encode(x)) == x; decoding never traps; one order has one encoding.
-// Not here: queue position (State/Rows).
+// The layout is:
+// - The version (u8).
+// - A head (u64) with the enum values, a flag for rare fields, and the lengths of the common
+//   numbers.
+// - The client order id and the common numbers (see NumberPacker).
+// - If flagged, the lengths (u64) and values of the rare fields.
+//
+// Each number uses only the bytes it needs, and zero uses none. `createdAt` is stored as an offset
+// before a timestamp known to both sides; `updatedAt` and `workingAt` are offsets after
+// `createdAt`.
+// Invariants: decode(encode(x)) == x. Decoding never traps. Each order has exactly one encoding.
+// Not here: queue position (RowValues).
 
 import Wire
 
@@ -20,11 +24,12 @@ public enum OrderViewCodec {
   private static let raritiesBytesMax = 8 + 16 * 8
 
   private static let version: UInt8 = 4
-  /// In the head, above the enumerations and below the lengths.
+  /// The head's flag for rare fields. It lies above the enum values and below the lengths.
   private static let raritiesBit: UInt64 = 1 << 17
   private static let lengthsShift: UInt64 = 20
 
-  /// Encodes an order. `stamp` is at or after its creation, and known where it is decoded.
+  /// Encodes an order. `stamp` must not precede the order's creation, and the decoder needs the
+  /// same value.
   public static func encode(
     _ view: OrderView, at stamp: Int64 = 0, into writer: inout ByteWriter
   ) {
@@ -71,7 +76,7 @@ public enum OrderViewCodec {
     return view
   }
 
-  /// Packs an order, which comes by address: a value would be copied. `isPlain` if it has no rarities.
+  /// Packs an order, passed `inout` to avoid a copy. `isPlain` means that it has no rare fields.
   package static func pack(
     _ view: inout OrderView, isPlain: Bool, at stamp: Int64, into packer: inout Packer
   ) {
@@ -79,7 +84,7 @@ public enum OrderViewCodec {
     if !isPlain { pack(rarities: view, into: &packer) }
   }
 
-  // All but the rarities. Answers how many bytes that are.
+  // Packs the common fields and returns their size in bytes.
   private static func pack(
     plain view: inout OrderView, _ isPlain: Bool, _ stamp: Int64,
     into memory: UnsafeMutableRawPointer
@@ -182,7 +187,7 @@ public enum OrderViewCodec {
 }
 
 extension Packer {
-  /// The count of the text, then its bytes in whole words of eight.
+  /// Packs the text's length, then its bytes padded to 8-byte words.
   @inline(__always)
   package mutating func text(_ text: ShortText) {
     block(atMost: ShortText.bytesMax) { text.store(to: $0) }

@@ -1,17 +1,17 @@
-// OrderWindows: how many orders an account placed in the present windows of ten seconds and of a day.
+// OrderWindows: an account's order counts in the current 10-second and daily windows.
 //
-// Windows are calendar windows of log time, so every replica counts the same.
-// Not here: the limits (OrderLimits) and who checks them (Exchange+Orders).
+// The windows are aligned to cluster time, so all replicas count alike.
+// Not here: the limits (OrderLimits) and their enforcement (Exchange+Orders).
 
-/// How many orders an account placed, and in which calendar windows of log time.
+/// An account's order counts and the windows that they belong to.
 public struct OrderWindows: Hashable, Sendable {
-  /// The window's number: stamp divided by its length.
+  /// The number of the 10-second window: the timestamp divided by the window length.
   public var window10Seconds: Int64
-  /// The day's number.
+  /// The day, counted from 1970.
   public var windowDay: Int64
-  /// Orders placed in the window of ten seconds.
+  /// The number of orders in the 10-second window.
   public var count10Seconds: UInt32
-  /// Orders placed on that day.
+  /// The number of orders on that day.
   public var countDay: UInt32
 
   @inlinable public init(
@@ -33,22 +33,22 @@ public struct OrderWindows: Hashable, Sendable {
   /// A day, in microseconds.
   @inlinable public static var day: Int64 { 86_400_000_000 }
 
-  /// The counts in the windows of `stamp`: those of earlier windows have run out.
+  /// Returns the counts at `stamp`. Counts from earlier windows are treated as zero.
   @inlinable public func counts(at stamp: Int64) -> OrderCounts {
     OrderCounts(
       in10Seconds: window10Seconds == stamp / Self.tenSeconds ? count10Seconds : 0,
       inDay: windowDay == stamp / Self.day ? countDay : 0)
   }
 
-  /// The counts in the windows of the order that was counted last.
+  /// The counts as of the most recent update.
   @inlinable @inline(__always)
   public var latest: OrderCounts { OrderCounts(in10Seconds: count10Seconds, inDay: countDay) }
 
-  /// How much an order's first fill takes off the counts.
+  /// The amounts by which an order's first fill reduces the counts, as taker and as maker.
   @inlinable public static var takerCredit: UInt32 { 1 }
   @inlinable public static var makerCredit: UInt32 { 5 }
 
-  /// The windows of `stamp` after an order's first fill.
+  /// Returns the windows after an order's first fill at `stamp`.
   @inlinable public func filling(isMaker: Bool, at stamp: Int64) -> OrderWindows {
     let now = counts(at: stamp)
     let credit = isMaker ? Self.makerCredit : Self.takerCredit
@@ -58,7 +58,7 @@ public struct OrderWindows: Hashable, Sendable {
       windowDay: stamp / Self.day, countDay: now.inDay - min(credit, now.inDay))
   }
 
-  /// The windows with one more order at `stamp`. Counts stop at their highest value.
+  /// Returns the windows after counting one more order at `stamp`. Counts saturate.
   @inlinable public func counting(at stamp: Int64) -> OrderWindows {
     let now = counts(at: stamp)
     return OrderWindows(

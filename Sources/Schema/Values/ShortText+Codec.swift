@@ -1,20 +1,21 @@
-// ShortText as bytes: a count, then whole words of eight bytes, zero-padded, so that reading it
-// allocates nothing.
-// Not here: the other texts (ByteReader.text).
+// ShortText+Codec: encodes a ShortText as a length followed by zero-padded 8-byte words, so that
+// decoding does not allocate.
+//
+// Not here: other strings (ByteReader.text).
 
 import Wire
 
 extension ShortText {
-  /// How many words of eight bytes the text takes when encoded.
+  /// The number of 8-byte words in the encoding.
   var wordCount: Int { (Int(count) + 7) / 8 }
 
-  /// Its words; those at and above `wordCount` are zero.
+  /// The text as words. Words from index `wordCount` on are zero.
   var words: InlineArray<5, UInt64> { [w0, w1, w2, w3, UInt64(w4) << 32] }
 
   /// The longest encoding, in bytes.
   static let bytesMax = 41
 
-  /// Encodes to memory that has `bytesMax` bytes. Answers how many of them count.
+  /// Encodes the text into `memory`, which must hold `bytesMax` bytes. Returns the encoded length.
   @inline(__always)
   func store(to memory: UnsafeMutableRawPointer) -> Int {
     memory.storeBytes(of: count, as: UInt8.self)
@@ -33,12 +34,12 @@ extension ShortText {
     for i in 0..<wordCount { writer.u64(words[i]) }
   }
 
-  /// Decodes; refuses what `init?` would refuse, and padding that is not zero.
+  /// Decodes a text. Throws if it is too long, is not printable ASCII or has non-zero padding.
   public static func decode(_ reader: inout ByteReader) throws(WireError) -> ShortText {
     try reader.borrowing { raw throws(WireError) in try decode(&raw) }
   }
 
-  /// The same.
+  /// Decodes a text. Throws if it is too long, is not printable ASCII or has non-zero padding.
   @inline(__always)
   static func decode(_ reader: inout RawReader) throws(WireError) -> ShortText {
     let count = Int(try reader.u8())
@@ -61,9 +62,10 @@ extension ShortText {
     var text: UInt64 = 0
   }
 
-  // A word of a text of `count` bytes, or 0 after its end. All of its bytes must be from 0x21 to
-  // 0x7E: a byte with its high bit clear reaches 0x80 by adding 0x5F exactly if it is at least 0x21,
-  // and by adding 0x01 exactly if it is 0x7F; neither sum carries into the next byte.
+  // Returns one word of a text of `count` bytes, or 0 past its end, and checks that each byte is in
+  // 0x21...0x7E. For a byte with its high bit clear, adding 0x5F sets that bit exactly if the byte
+  // is at least 0x21, and adding 0x01 sets it exactly if the byte is 0x7F. Neither sum carries into
+  // the next byte.
   @inline(__always)
   private static func word(
     _ number: Int, _ start: UnsafeRawPointer, _ count: Int, _ faults: inout Faults
@@ -74,7 +76,7 @@ extension ShortText {
     let word = start.big(UInt64.self, 8 * number)
     var text = word
     if left < 8 {
-      // What is not text must be zero; there, 0x21 takes its place for the check.
+      // Padding must be zero. Substitute 0x21 for it so that it passes the range check.
       let padding: UInt64 = ~0 &>> UInt64(8 * left)
       faults.padding |= word & padding
       text |= padding & 0x2121_2121_2121_2121

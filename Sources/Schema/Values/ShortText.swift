@@ -1,12 +1,11 @@
-// ShortText: up to 36 ASCII bytes stored inline, so that an order carries its client id without an
-// allocation.
+// ShortText: up to 36 ASCII bytes stored inline, so that an order's client id needs no allocation.
 //
-// Invariants: bytes past `count` are zero; every byte is printable ASCII (0x21 to 0x7E).
-// Not here: which characters a given field allows (Gateway checks Binance's ranges).
+// Invariants: bytes past `count` are zero, and all others are printable ASCII (0x21 to 0x7E).
+// Not here: the characters allowed in a particular field (Gateway checks Binance's ranges).
 
 /// An immutable inline text of at most 36 printable ASCII characters.
 public struct ShortText: Hashable, Sendable {
-  /// The longest text, in bytes (the longest client order id that Binance takes).
+  /// The maximum length in bytes, equal to Binance's limit for client order ids.
   public static let countMax = 36
 
   @usableFromInline let w0: UInt64
@@ -22,10 +21,10 @@ public struct ShortText: Hashable, Sendable {
     ShortText(words: (0, 0, 0, 0, 0), count: 0)
   }
 
-  /// `nil` if the text is too long or holds anything but printable ASCII.
+  /// Creates a text, or returns `nil` if the input is too long or not printable ASCII.
   @inlinable public init?(_ text: some Collection<UInt8>) { self.init(bytes: Array(text)) }
 
-  /// `init(_:)` without generics, which cost 3 us a call from another module.
+  /// A non-generic `init(_:)`. The generic version costs 3 microseconds per call across modules.
   @usableFromInline init?(bytes: [UInt8]) {
     guard bytes.count <= Self.countMax, bytes.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
       return nil
@@ -33,7 +32,7 @@ public struct ShortText: Hashable, Sendable {
     self.init(unchecked: bytes)
   }
 
-  /// `nil` if the text is too long or holds anything but printable ASCII.
+  /// Creates a text, or returns `nil` if the input is too long or not printable ASCII.
   public init?(_ text: String) { self.init(Array(text.utf8)) }
 
   private init(unchecked text: [UInt8]) {
@@ -59,7 +58,7 @@ public struct ShortText: Hashable, Sendable {
     return withUnsafeBytes(of: &words) { Array($0.prefix(Int(count))) }
   }
 
-  /// The text as a String. Allocates above 15 bytes; not for the matching path.
+  /// The text as a `String`. This allocates above 15 bytes, so avoid it on the matching path.
   public var string: String { String(decoding: bytes, as: UTF8.self) }
 
   /// A 64-bit fingerprint that is the same on every node and in every run (unlike `hashValue`).
@@ -72,7 +71,8 @@ public struct ShortText: Hashable, Sendable {
     return h
   }
 
-  /// Names an account, a symbol and a client order id with 64 bits, the same on every node.
+  /// Returns a 64-bit fingerprint of an account, symbol and client order id. It is the same on
+  /// every node.
   public static func fingerprint(_ account: AccountID, _ symbol: SymbolID, _ text: ShortText)
     -> UInt64
   {

@@ -1,4 +1,5 @@
-// SymbolRules as bytes: in the rows and commands of symbols, from their version 2 on.
+// SymbolRules+Codec: encodes symbol rules, which symbol rows and commands include from version 2
+// on.
 
 import Wire
 

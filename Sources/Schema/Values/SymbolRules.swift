@@ -1,10 +1,11 @@
-// SymbolRules: what a symbol asks of orders beyond the grid, the sizes and the notional: price
-// bands, counts of conditional orders, a largest position, bounds of trailing deltas.
+// SymbolRules: a symbol's price bands, conditional order limits, position limit and trailing delta
+// bounds.
 //
-// Binance's names stand beside the fields. A bound of 0 is switched off.
-// Not here: checking orders (Exchange+Rules), the older filters (SymbolFilters).
+// Each field is documented with its Binance name. 0 disables a bound.
+// Not here: checking orders (Exchange+Rules), tick size, lot size and notional filters
+// (SymbolFilters).
 
-/// A band around a reference price, in 10^-4 of it. 0: that side is open.
+/// A band around a reference price, as multipliers in units of 10^-4. 0 leaves that side unbounded.
 public struct PriceBand: Hashable, Sendable {
   public var up: UInt32
   public var down: UInt32
@@ -14,13 +15,13 @@ public struct PriceBand: Hashable, Sendable {
     self.down = down
   }
 
-  /// Any price.
+  /// A band that allows any price.
   public static let open = PriceBand(up: 0, down: 0)
 
-  /// 1 in the unit of the multipliers.
+  /// The multiplier that represents 1.
   public static let unit: Int64 = 10_000
 
-  /// No multiplier is above this: 1,000 times the reference.
+  /// The largest multiplier: 1,000 times the reference price.
   public static let multiplierMax: UInt32 = 10_000_000
 
   public var isOpen: Bool { self == .open }
@@ -29,7 +30,8 @@ public struct PriceBand: Hashable, Sendable {
     up <= Self.multiplierMax && down <= Self.multiplierMax && (up == 0 || up >= down)
   }
 
-  /// The prices of the band: its bounds are rounded towards the reference, and may be traded at.
+  /// Returns the band's inclusive price range, with both bounds rounded towards the reference
+  /// price.
   package func range(around reference: Int64) -> PriceRange {
     let high =
       up == 0 ? nil : Amounts.scaled(reference, times: Int64(up), over: Self.unit)
@@ -45,7 +47,8 @@ package struct PriceRange: Equatable {
   package var low: Int64
   package var high: Int64
 
-  /// All prices. Each order begins with it: a stored constant would be looked up each time.
+  /// The range of all prices. It is computed because every order uses it, and a stored constant
+  /// would need a lookup each time.
   @inline(__always)
   package static var open: PriceRange { PriceRange(low: 0, high: .max) }
 
@@ -74,23 +77,23 @@ public struct TrailingBounds: Hashable, Sendable {
   }
 }
 
-/// The rules of a symbol beyond `SymbolFilters`' own fields.
+/// The trading rules that supplement the fields of `SymbolFilters`.
 public struct SymbolRules: Hashable, Sendable {
   /// PERCENT_PRICE.
   public var percentPrice = PriceBand.open
-  /// PERCENT_PRICE_BY_SIDE: of BUY and of SELL orders.
+  /// PERCENT_PRICE_BY_SIDE, for BUY and SELL orders.
   public var percentPriceBid = PriceBand.open
   public var percentPriceAsk = PriceBand.open
-  /// The execution rule PRICE_RANGE: at which prices a BUY or SELL taker may trade.
+  /// The PRICE_RANGE execution rule: the prices at which a BUY or SELL taker may trade.
   public var executionBid = PriceBand.open
   public var executionAsk = PriceBand.open
   /// ICEBERG_PARTS.
   public var icebergParts: UInt32 = 0
-  /// MAX_NUM_ALGO_ORDERS, MAX_NUM_ICEBERG_ORDERS and MAX_NUM_ORDER_LISTS of one account.
+  /// MAX_NUM_ALGO_ORDERS, MAX_NUM_ICEBERG_ORDERS and MAX_NUM_ORDER_LISTS, per account.
   public var maxAlgoOrders: UInt32 = 0
   public var maxIcebergOrders: UInt32 = 0
   public var maxOrderLists: UInt32 = 0
-  /// MAX_NUM_ORDER_AMENDS of one order.
+  /// MAX_NUM_ORDER_AMENDS, per order.
   public var maxOrderAmends: UInt32 = 0
   /// MAX_POSITION, in base units.
   public var maxPosition: Int64 = 0
@@ -99,7 +102,7 @@ public struct SymbolRules: Hashable, Sendable {
 
   public init() {}
 
-  /// Everything switched off.
+  /// All rules disabled.
   public static let none = SymbolRules()
 
   public var isValid: Bool {
@@ -109,7 +112,7 @@ public struct SymbolRules: Hashable, Sendable {
   }
 }
 
-/// Bounds over all symbols, of one account. 0: switched off.
+/// Per-account limits across all symbols. 0 disables a limit.
 public struct ExchangeLimits: Hashable, Sendable {
   /// EXCHANGE_MAX_NUM_ORDERS, _ALGO_ORDERS, _ICEBERG_ORDERS and _ORDER_LISTS.
   public var maxOrders: UInt32

@@ -1,8 +1,7 @@
-// Terms: what an order asks for, in Binance's words (side, type, time in force, status, self-trade
-// prevention).
+// Terms: Binance's order enums: side, type, time in force, status and self-trade prevention.
 //
-// Raw values are stored and replicated: never renumber, only add.
-// Not here: Binance's spelling of them (Gateway), and what they do (Exchange+Orders, Book).
+// Raw values are stored and replicated: add new ones, but never renumber.
+// Not here: Binance's names for them (Gateway), their effects (Exchange+Orders, Book).
 
 /// Buy or sell.
 public enum Side: UInt8, Sendable, CaseIterable {
@@ -23,7 +22,7 @@ public enum OrderType: UInt8, Sendable, CaseIterable {
   case takeProfit = 6
   case takeProfitLimit = 7
 
-  /// Stop and take-profit orders: what Binance calls algo orders.
+  /// Whether this is a stop-loss or take-profit type, which Binance calls an algo order.
   @inlinable public var waitsForPrice: Bool {
     switch self {
     case .limit, .market, .limitMaker: false
@@ -31,7 +30,7 @@ public enum OrderType: UInt8, Sendable, CaseIterable {
     }
   }
 
-  /// What it is once it works.
+  /// The type that the order executes as once it is triggered.
   @inlinable public var working: OrderType {
     switch self {
     case .limit, .stopLossLimit, .takeProfitLimit: .limit
@@ -41,17 +40,17 @@ public enum OrderType: UInt8, Sendable, CaseIterable {
   }
 }
 
-/// How long an order works.
+/// How long an order remains active.
 public enum TimeInForce: UInt8, Sendable, CaseIterable {
   /// Good till cancelled.
   case gtc = 1
-  /// Immediate or cancel: what does not trade at once expires.
+  /// Immediate or cancel: any quantity that cannot trade immediately expires.
   case ioc = 2
-  /// Fill or kill: trades in full at once, or expires untouched.
+  /// Fill or kill: the order fills completely and immediately, or expires without trading.
   case fok = 3
 }
 
-/// Where an order is in its life.
+/// The status of an order.
 public enum OrderStatus: UInt8, Sendable, CaseIterable {
   case new = 1
   case partiallyFilled = 2
@@ -62,7 +61,7 @@ public enum OrderStatus: UInt8, Sendable, CaseIterable {
   case expiredInMatch = 7
   case pendingNew = 8
 
-  /// True if the order may still trade.
+  /// Whether the order can still trade.
   @inlinable public var isOpen: Bool {
     self == .new || self == .partiallyFilled || self == .pendingNew
   }
@@ -81,24 +80,24 @@ public enum ExpiryReason: UInt8, Sendable, CaseIterable {
   case executionRulePriceRangeExceeded = 8
 }
 
-/// What happens when an account, or two accounts of a trade group, would trade with themselves. The
-/// new order's mode decides.
+/// The action taken when two orders of the same account or trade group would match. The taker's
+/// mode applies.
 public enum SelfTradePrevention: UInt8, Sendable, CaseIterable {
-  /// They trade.
+  /// The orders trade normally.
   case none = 0
-  /// What is left of the new order expires.
+  /// The remainder of the taker order expires.
   case expireTaker = 1
   /// The resting order expires.
   case expireMaker = 2
   case expireBoth = 3
-  /// Both lose what they would have traded.
+  /// Both orders are reduced by the quantity that would have traded.
   case decrement = 4
-  /// As `decrement`; between two accounts of a group, if both orders ask for it, the amounts change
-  /// hands without a trade.
+  /// Like `decrement`. If both orders use this mode and belong to different accounts of a trade
+  /// group, the funds are also exchanged without a trade.
   case transfer = 5
 }
 
-/// What a cancel insists on (Binance's `cancelRestrictions`).
+/// The status that an order must have to be cancelled (Binance's `cancelRestrictions`).
 public enum CancelRestriction: UInt8, Sendable, CaseIterable {
   case none = 0
   case onlyNew = 1
@@ -114,7 +113,7 @@ public enum SymbolStatus: UInt8, Sendable, CaseIterable {
   case endOfDay = 5
 }
 
-/// What an API key may do. Reading needs no bit: every valid key may read its account.
+/// The permissions of an API key. Every valid key can read its account, so reading has no flag.
 public struct Permissions: OptionSet, Hashable, Sendable {
   public let rawValue: UInt16
   @inlinable public init(rawValue: UInt16) { self.rawValue = rawValue }

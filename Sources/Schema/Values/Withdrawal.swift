@@ -1,15 +1,15 @@
-// Withdrawal: money on its way out, in two phases: held when it is asked for, then posted once, or
-// given back once.
+// Withdrawal: a two-phase withdrawal. Funds are locked on request, then debited or released exactly
+// once.
 //
-//   requested -> approved [-> sending] -> sent -> confirmed (posted)
-//   requested, approved -> cancelled (by its owner) or rejected (by an operator);
-//   approved, sending, sent -> failed  (all: given back)
-//   approved -> requested  (a deposit of the account was reversed)
+// requested -> approved [-> sending] -> sent -> confirmed (debited)
+// requested, approved -> cancelled by the owner or rejected by an operator (released)
+// approved, sending, sent -> failed (released)
+// approved -> requested (a deposit of the account was reversed)
 //
-// Raw values are stored: never renumber, only add.
-// Not here: the moves (Exchange+Withdrawals), asking for one (Engine/Money).
+// Raw values are stored: add new ones, but never renumber.
+// Not here: state transitions (Exchange+Withdrawals), customer requests (Engine/Money).
 
-/// Where a withdrawal is.
+/// The state of a withdrawal.
 public enum WithdrawalState: UInt8, Sendable, CaseIterable {
   case requested = 1
   case approved = 2
@@ -18,10 +18,10 @@ public enum WithdrawalState: UInt8, Sendable, CaseIterable {
   case cancelled = 5
   case rejected = 6
   case failed = 7
-  /// A connector has claimed it, and is the only one that sends it.
+  /// A connector has claimed the withdrawal, and only that connector may send it.
   case sending = 8
 
-  /// True while its amount is held.
+  /// Whether the withdrawal's funds are still locked.
   public var isOpen: Bool {
     switch self {
     case .requested, .approved, .sending, .sent: true
@@ -29,15 +29,15 @@ public enum WithdrawalState: UInt8, Sendable, CaseIterable {
     }
   }
 
-  /// True if a withdrawal may be moved from here to `next`. `MoneyCommand.claim` and `.release` lead to `sending` and
-  /// back.
+  /// Returns whether a transition to `next` is allowed. `MoneyCommand.claim` and `.release` handle
+  /// the transitions to `sending` and back.
   public func leads(to next: WithdrawalState) -> Bool {
     switch (self, next) {
     case (.requested, .approved), (.requested, .cancelled), (.requested, .rejected),
       (.approved, .sent), (.approved, .failed), (.sent, .confirmed), (.sent, .failed),
       (.sending, .sent), (.sending, .failed):
       true
-    // Below `Behaviour.people` its owner could not.
+    // Requires `Behaviour.people`.
     case (.approved, .cancelled): true
     // Requires `Behaviour.custodyChecks`.
     case (.approved, .rejected): true
@@ -48,33 +48,35 @@ public enum WithdrawalState: UInt8, Sendable, CaseIterable {
 
 /// A withdrawal. Its amounts never change.
 public struct Withdrawal: Hashable, Sendable {
-  /// Chosen by who asked; unique for ever.
+  /// A permanently unique id chosen by the requester.
   public var id: String
   public var account: AccountID
   public var asset: AssetID
-  /// What leaves, and what the venue keeps of it; both are held.
+  /// The amount sent and the fee charged. Both are locked while the withdrawal is open.
   public var amount: Int64
   public var fee: Int64
   public var network: String
   public var address: String
   public var state: WithdrawalState
-  /// What was said of it last, for example a transaction hash. Customers read it as such once it is confirmed.
+  /// The latest note, such as a transaction hash. Once the withdrawal is confirmed, customers see
+  /// the note as its transaction hash.
   public var note: String
   public var requestedAt: Int64
   public var updatedAt: Int64
-  /// What the address takes besides; empty: none.
+  /// The destination tag (memo), or empty if there is none.
   public var tag = ""
-  /// Its hash on the chain; empty before it is sent.
+  /// The on-chain transaction hash, or empty until the withdrawal is sent.
   public var transaction = ""
-  /// The service that has claimed it; `.nobody`: none.
+  /// The connector that claimed the withdrawal, or `.nobody`.
   public var connector = PersonID.nobody
-  /// Who has agreed to it, and how many people it takes.
+  /// The operators who have approved, and the number of approvals required.
   public var approvers: [PersonID] = []
   public var needed: UInt8 = 1
-  /// A customer asked for it (`MoneyCommand.withdraw`): it counts in the allowance.
+  /// Whether a customer requested it with `MoneyCommand.withdraw`, so that it counts towards the
+  /// daily withdrawal limit.
   public var isCounted = false
 
-  /// How many customers have open at a time.
+  /// The maximum number of open withdrawals per customer account.
   public static let openMax = 10
 
   public init(
