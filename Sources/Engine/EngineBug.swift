@@ -1,20 +1,20 @@
-// EngineBug: deliberate faults of the engine, each of which a test must find.
+// EngineBug: bugs that tests inject into the engine. Each must be detected by a test.
 //
-// Not here: how they are planted (Planted), who finds them (Tests/EngineTests).
+// Not here: the injection mechanism (Planted), the tests (Tests/EngineTests).
 
-/// Bugs that a test plants to see that its checks catch them. Never set outside tests.
+/// Bugs that tests inject to verify their own checks. Never set outside tests.
 package enum EngineBug: UInt8, Sendable, CaseIterable {
-  /// The next order on the symbol `plantedSymbol` finds the engine's state broken.
+  /// The next order on `plantedSymbol` hits an engine fault.
   case fault
-  /// The next order that enters the market on `plantedSymbol` later than its command does so.
+  /// The next activation on `plantedSymbol` hits an engine fault.
   case activationFault
-  /// A fault like `fault`, after which the symbol is not halted.
+  /// Like `fault`, but the symbol is not halted.
   case faultUnhalted
-  /// A buyer's fee is taken, and given to nobody.
+  /// A fee is charged but not credited to the fee account.
   case feeLost
   /// A partial fill of a resting BUY order releases one unit less than it should.
   case holdKept
-  /// A cancelled order keeps what it held.
+  /// A cancelled order's hold is not released.
   case cancelKeepsHold
   /// Trade ids advance by two.
   case tradeIDSkips
@@ -22,104 +22,104 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   case countsNotLowered
   /// A MARKET BUY by quote quantity may take one step more than it pays for.
   case overspends
-  /// A withdrawal that failed is posted as if it had arrived.
+  /// A failed withdrawal is debited as if it were confirmed.
   case failedIsPosted
-  /// A withdrawal that is moved on without a note loses the one that it had.
+  /// A state change without a note erases the withdrawal's note.
   case noteErased
-  /// A deposit's id is not kept.
+  /// A deposit's id is not recorded.
   case depositForgotten
-  /// FOK orders take what there is.
+  /// FOK orders fill partially.
   case fokPartial
-  /// Orders are taken in CANCEL_ONLY.
+  /// Orders are accepted in CANCEL_ONLY.
   case statusIgnored
-  /// The price band is not looked at when a taker trades.
+  /// Matching ignores the execution price range.
   case rangeIgnored
-  /// An order that took at a better price than its limit locks one unit more than its rest needs.
+  /// After price improvement, an order locks one unit more than its remainder needs.
   case improvementKept
   /// An amended order goes to the end of its queue.
   case amendLosesPlace
-  /// A cancel-replace goes on after its cancel failed, whatever its mode.
+  /// A cancel-replace continues after a failed cancel, regardless of its mode.
   case replaceGoesOn
   /// An all-or-nothing replace cancels the old order without checking the new one.
   case replaceUnchecked
   /// Pending legs are placed although the first leg was not filled.
   case pendingAnyway
-  /// A stop fires only beyond its price.
+  /// A stop order triggers only beyond its stop price, not at it.
   case stopLate
-  /// Self-trade prevention is left out for LIMIT orders.
+  /// Self-trade prevention is skipped for LIMIT orders.
   case selfTradeAllowed
-  /// Deposits may exceed what can be issued.
+  /// Deposits may exceed the maximum supply.
   case issueUnbounded
-  /// An iceberg's next slice is all that is left of it.
+  /// An iceberg's next slice shows its entire remainder.
   case sliceWhole
-  /// A transfer arrives at the fee account.
+  /// A transfer is credited to the fee account.
   case transferAstray
-  /// Levels that become empty are not told.
+  /// No event is emitted for a level that becomes empty.
   case levelUntold
   /// Orders with a strategy id do not rest.
   case strategyMatters
-  /// Withdrawals by the operator may take more than there is.
+  /// Operator withdrawals may overdraw the account.
   case overdraft
-  /// Sizes off the grid are taken.
+  /// Quantities that violate the step size are accepted.
   case stepIgnored
-  /// LIMIT orders that rest do not look at the other side before.
+  /// LIMIT orders rest without matching first.
   case bookCrossed
-  /// A cancel is told twice.
+  /// A cancel emits its event twice.
   case toldTwice
-  /// An order that was executed in part cannot be cancelled.
+  /// A partially filled order cannot be cancelled.
   case cancelRefused
-  /// A trailing order's extreme follows the price back until it is met.
+  /// A trailing order's extreme price also follows adverse moves.
   case trailingBack
-  /// Orders that are met together take their activations from the last to the first.
+  /// Orders that trigger together are activated in reverse order.
   case activationsReversed
-  /// A closed order's slot is not used again.
+  /// A closed order's slot is never reused.
   case slotLeaked
-  /// Counters of symbols are not stored.
+  /// Symbol counters are not stored.
   case counterStale
-  /// An amendment of an order that will trade at any price is not checked against NOTIONAL.
+  /// Amending an order that executes at market skips the NOTIONAL check.
   case amendUnchecked
-  /// A client id that an open order has is taken again.
+  /// An open order's client order id is accepted again.
   case openIDTaken
-  /// The discount is taken off tax and special commission too.
+  /// The discount also applies to tax and special commission.
   case discountOnTax
-  /// What free money of the discount asset a taker's own order needs is taken from it.
+  /// Discounted commission uses funds that the taker's own order needs.
   case discountPromised
-  /// A commission in the discount asset is told and not taken.
+  /// Commission in the discount asset is reported but not charged.
   case discountUntaken
-  /// A commission that is converted over a third asset is not converted into it first.
+  /// Conversion through a third asset skips the first step.
   case discountUnbridged
-  /// A price that is older than a day says what the discount asset is worth.
+  /// Prices older than a day are used to convert commission.
   case discountStale
-  /// A key goes on after its end.
+  /// An expired key still works.
   case keyOutlivesEnd
-  /// A countdown that ran out cancels only what its account has open on one symbol.
+  /// An expired all-symbols countdown cancels orders on only one symbol.
   case countdownSpares
 
-  /// Sessions go on where they should end.
+  /// Sessions stay open when they should end.
   case sessionSurvives
-  /// The code of a time step can be used again.
+  /// An authenticator code can be reused.
   case stepReused
-  /// What proved a command is not used up.
+  /// A command's proof is not consumed.
   case proofKept
-  /// Records of the trail advance by two.
+  /// Audit record numbers advance by two.
   case recordSkips
-  /// Operators may do everything, whatever their roles.
+  /// Operator roles are not enforced.
   case rolesIgnored
-  /// Who has tried too often need not wait.
+  /// Repeated failed attempts cause no delay.
   case waitIgnored
-  /// What takes more people runs at once.
+  /// Commands that need approval run immediately.
   case approvalAlone
-  /// Who has agreed, or proposed, can agree again.
+  /// The same operator can approve twice.
   case approvalTwice
-  /// Locked accounts place orders.
+  /// Locked accounts can place orders.
   case lockIgnored
 
-  /// Customers withdraw while their login details are fresh.
+  /// The withdrawal hold after a credential change is ignored.
   case holdIgnored
-  /// An address can be used as soon as it is entered.
+  /// A new payee is usable immediately.
   case payeeAtOnce
-  /// What was withdrawn before does not count in the allowance.
+  /// Earlier withdrawals do not count towards the daily limit.
   case hoursForgotten
-  /// A deposit's id is not kept, so it is credited with each report.
+  /// A deposit's id is not recorded, so every report credits it again.
   case creditTwice
 }

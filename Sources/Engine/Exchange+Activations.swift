@@ -1,25 +1,24 @@
-// Exchange+Activations: orders that enter the market although no command places them now: those whose price was
-// met, and legs whose list has come to them.
+// Exchange+Activations: activates orders that enter the market after their own command: triggered
+// conditional orders and pending list legs.
 //
-// Such an order is checked again like a new one (not its ids and not its counts). What fails the
-// checks expires with the reason REJECTED; what finds an engine fault does so too, and halts its
-// symbol, so that the activations after it wait for the operator. Activations that a command leaves over run
-// with the next ones on the symbol: before a new order is looked at, after a cancel or an amendment,
-// and when a halted symbol trades again.
-// Invariant: an order keeps its id, its slot and its place on the account's sheet.
-// Not here: when an order fires (SymbolTriggers).
+// An activated order is validated like a new one, except for its ids and order counts. If it fails,
+// it expires with reason REJECTED. An engine fault also halts the symbol, so later activations wait
+// for the operator. Activations left over from one command run before the next order on the symbol,
+// after a cancel or amendment, or when trading resumes.
+// Invariant: an order keeps its id, its slot and its position among the account's open orders.
+// Not here: trigger conditions (SymbolTriggers).
 
 import Schema
 
 extension Exchange {
-  /// Runs the activations that the command brought about, its own and those that they bring about.
+  /// Runs the activations that the command caused, directly or indirectly.
   @inline(__always)
   mutating func runActivations(_ symbol: Int32, _ stamp: Int64, _ events: inout EventBatch) {
     if symbols.states[symbol].watchers > 0 { runWaitingActivations(symbol, stamp, &events) }
   }
 
-  /// Runs what earlier commands left over, before an order is evaluated. It is their business: it
-  /// stands, and is told, whatever becomes of the order.
+  /// Runs activations left over from earlier commands before an order is evaluated. Their effects
+  /// and events remain even if the order is rejected.
   @inline(__always)
   mutating func finishActivations(_ market: SymbolID, _ stamp: Int64, _ events: inout EventBatch) {
     guard let symbol = symbols.index(of: market), symbols.states[symbol].watchers > 0,
@@ -48,7 +47,7 @@ extension Exchange {
       fire(symbol, stamp, &events)
       activationsRun += 1
     }
-    // The answer tells of the command's own order only.
+    // The reply reports only the command's own order.
     while fills.count > told.0 { _ = fills.popLast() }
     while preventions.count > told.1 { _ = preventions.popLast() }
   }
@@ -64,7 +63,7 @@ extension Exchange {
     enter(slot, type: book.orders[view: slot].type.working, stamp, &events)
   }
 
-  /// Lets an order that holds nothing enter the market as an order of `type`.
+  /// Activates an order as `type`. The order must have no hold.
   mutating func enter(
     _ slot: Int32, type: OrderType, _ stamp: Int64, _ events: inout EventBatch
   ) {
@@ -77,7 +76,7 @@ extension Exchange {
     }
   }
 
-  /// An order that fails its checks when its activation comes.
+  /// Expires an order that failed validation on activation.
   mutating func reject(_ slot: Int32, _ stamp: Int64, _ events: inout EventBatch) {
     var view = book.orders[view: slot]
     view.status = .expired
@@ -86,8 +85,8 @@ extension Exchange {
     expire(slot, view, stamp, &events)
   }
 
-  /// The command that would place what is left of an open order. An iceberg that was amended, or
-  /// that sells proceeds, shows no more than it has.
+  /// Returns a command that would place the remainder of an open order. The iceberg quantity is
+  /// capped at the remainder, which can be smaller after an amendment or when selling proceeds.
   func again(_ slot: Int32, _ type: OrderType) -> PlaceOrder {
     let view = book.orders[view: slot]
     var conditional = view.extras.terms
@@ -104,7 +103,7 @@ extension Exchange {
       selfTradePrevention: view.selfTradePrevention, conditional: conditional)
   }
 
-  // Parks the order, or runs its taker phase and leaves the rest in the book.
+  // Parks the order until it triggers, or matches it and rests the remainder.
   mutating func start(
     _ slot: Int32, _ admission: OrderAdmission, _ stamp: Int64, _ events: inout EventBatch
   ) {
@@ -125,8 +124,7 @@ extension Exchange {
     _ = run(slot, admission, stamp, &events)
   }
 
-  /// Runs the taker phase of an order that holds nothing, and leaves the rest in the book. Answers
-  /// the order after it.
+  /// Matches an order that has no hold and rests the remainder. Returns the updated order.
   mutating func run(
     _ slot: Int32, _ admission: OrderAdmission, _ stamp: Int64, _ events: inout EventBatch
   ) -> OrderView {
@@ -146,7 +144,7 @@ extension Exchange {
     return view
   }
 
-  /// Gives a parked order its hold and its place.
+  /// Locks a conditional order's funds and parks it until it triggers.
   mutating func wait(_ slot: Int32, _ admission: OrderAdmission) {
     withConditional(slot) {
       $0.phase = admission.phase
@@ -157,7 +155,7 @@ extension Exchange {
     park(slot, admission.phase)
   }
 
-  /// Gives what is left of an order after its taker phase its hold and its place in the book.
+  /// Locks the funds for an order's remainder and adds it to the book.
   mutating func show(_ slot: Int32, _ admission: OrderAdmission, left: Int64) {
     let iceberg = book.orders[view: slot].extras.terms.icebergQuantity
     let hidden = iceberg > 0 ? max(0, left - iceberg) : 0
@@ -183,8 +181,8 @@ extension Exchange {
       amount: held(slot))
   }
 
-  /// Ends an order that holds nothing more: out of the slab, told (unless its last trade did), and
-  /// on with its list.
+  /// Closes an order whose hold is already released, emits an event unless it was filled, and
+  /// advances its list.
   mutating func expire(
     _ slot: Int32, _ view: OrderView, _ stamp: Int64, _ events: inout EventBatch
   ) {

@@ -1,9 +1,9 @@
-// Exchange+Admin: accounts, keys, assets, symbols and the genesis mark. Only the operator's key reaches
-// these, but for the end of what a customer's key listens with.
+// Exchange+Admin: commands for accounts, keys, assets, symbols and genesis. Most require the
+// operator's key; customers can invalidate their own listen keys.
 //
-// Invariants: names and API keys are unique; a key may do no more than its account; definitions are
-// checked wholly before anything is added; an unchanged definition writes no row.
-// Not here: who the operator is (Admin/AdminAPI checks the token), money (Exchange+Funds).
+// Invariants: names and API keys are unique. A key's permissions never exceed its account's.
+// Definitions are fully validated before anything is added. An unchanged definition writes no row.
+// Not here: authenticating the admin token (Admin/AdminAPI), funds (Exchange+Funds).
 
 import Schema
 import Wire
@@ -19,7 +19,7 @@ extension Exchange {
     else { throw .invalidDefinition }
     try checkKey(create.apiKey, create.sealedSecret)
     if create.parent != .operator {
-      // One level: what stands under an account has nothing under it.
+      // Sub-accounts cannot be nested.
       guard let parent = customer(create.parent), accounts.info(parent).parent == .operator else {
         throw .accountUnknown
       }
@@ -101,7 +101,7 @@ extension Exchange {
     return .done
   }
 
-  /// Of a customer's own key: what it got to listen with has ended.
+  /// Invalidates the listen keys issued to the signing API key.
   mutating func endListening(
     _ end: EndListening, _ id: KeyID, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
@@ -115,7 +115,7 @@ extension Exchange {
     return .done
   }
 
-  // A key changed: its row, its hash, its event.
+  // Stores a changed key, updates the state hash and emits an event.
   mutating func rewrite(_ key: KeyInfo, _ events: inout EventBatch) {
     let rowKey = EngineRows.keyKey(key.id)
     let old = RowHash.of(key: rowKey, value: accounts.keyRow(key.id))
@@ -147,7 +147,7 @@ extension Exchange {
     return .done
   }
 
-  // An account's definition changed: its row, its hash, its event.
+  // Stores a changed account, updates the state hash and emits an event.
   mutating func rewrite(
     _ account: Int32, _ info: AccountInfo, _ events: inout EventBatch
   ) {

@@ -1,16 +1,15 @@
-// Exchange+Amend: lowering an open order's quantity without giving up its place in the queue.
+// Exchange+Amend: reduces an open order's quantity without losing its queue priority.
 //
-// Both legs of an untouched pair are lowered together, whether they are placed or still wait for the
-// first leg of their list. What is cut off an iceberg comes out of what it hides as long as there is
-// any.
-// Invariants: the legs of a pair have the same quantity; no quantity ever grows; queue position,
-// order id and fee terms stay; what is not needed any more is unlocked at once.
-// Not here: raising a quantity (cancel-replace does that).
+// Both legs of an intact OCO pair are reduced together, whether placed or still pending. An iceberg
+// loses hidden quantity first.
+// Invariants: the legs of a pair have equal quantities. Quantities never grow. Queue position,
+// order id and commission rates are unchanged. Excess funds are unlocked immediately.
+// Not here: increasing a quantity, which needs a cancel-replace.
 
 import Schema
 
 extension Exchange {
-  /// Amendments of one order, whatever the filter says.
+  /// The hard limit on amendments per order, regardless of the filter.
   static let amendmentsMax: UInt16 = 10_000
 
   mutating func amend(
@@ -54,7 +53,7 @@ extension Exchange {
     return result
   }
 
-  // Everything that can refuse an amendment. Answers the fingerprint of the new client id.
+  // Validates an amendment and returns the fingerprint of the new client order id.
   private func check(
     _ amend: AmendOrder, _ slot: Int32, _ account: Int32, _ stamp: Int64
   ) throws(Rejection) -> UInt64 {
@@ -93,8 +92,8 @@ extension Exchange {
     return fingerprint
   }
 
-  // NOTIONAL, at the order's price or at the reference price if it will trade at any; and
-  // MARKET_LOT_SIZE. A pegged order that has no price yet is checked when it gets one.
+  // Checks NOTIONAL at the limit price. For an order that executes at market, uses the reference
+  // price and also checks MARKET_LOT_SIZE. A pegged order is checked once it has a price.
   private func checkValue(
     _ view: OrderView, _ quantity: Int64, _ symbol: Int32, _ stamp: Int64
   ) throws(Rejection) {
@@ -114,7 +113,7 @@ extension Exchange {
     }
   }
 
-  // Lowers one order, and gives it another client id if one is given. Its hold is the caller's.
+  // Reduces one order and optionally changes its client order id. The caller adjusts the hold.
   private mutating func lower(
     _ slot: Int32, to quantity: Int64, _ name: (text: ShortText, fingerprint: UInt64)?,
     _ stamp: Int64, _ events: inout EventBatch
@@ -147,7 +146,7 @@ extension Exchange {
     return amendment
   }
 
-  // Takes `amount` out of what an order has left, out of what it hides first.
+  // Subtracts `amount` from the order's remainder, hidden quantity first.
   private mutating func cut(_ slot: Int32, _ amount: Int64) {
     precondition(amount >= 0 && amount <= left(slot), "an amendment that raises a quantity")
     guard phase(slot) == .working else {

@@ -1,8 +1,9 @@
-// Exchange+Cancels: ending open orders on request, by either id, by both, or all of an account on a symbol.
+// Exchange+Cancels: cancels one order by order id or client order id, or all of an account's orders
+// on a symbol.
 //
-// Invariants: a cancel needs neither funds nor an open market (it works in every market state); it
-// returns exactly what the order still holds.
-// Not here: orders that end by trading or expire at entry (Exchange+Matching, Exchange+Orders).
+// Invariants: a cancel needs no funds and works in every market state. It releases exactly the
+// order's remaining hold.
+// Not here: orders that fill or expire on entry (Exchange+Matching, Exchange+Orders).
 
 import Schema
 
@@ -43,7 +44,7 @@ extension Exchange {
       } else {
         all.append(end(slot, cancel.cancelClientOrderID, stamp, &events))
       }
-      // Whatever was closed, the oldest that is left is next.
+      // Cancelling a list can close several orders, so restart from the oldest remaining one.
       slot = accounts.sheet(account, symbol).head
     }
     runActivations(symbol, stamp, &events)
@@ -51,7 +52,7 @@ extension Exchange {
     return .cancelledAll(all, lists: ended)
   }
 
-  /// The open order that a cancel names, if its restriction lets it be cancelled.
+  /// Returns the slot of the order to cancel, after checking the cancel's restriction.
   func find(_ cancel: CancelOrder, _ account: Int32) throws(Rejection) -> Int32 {
     let slot = try find(
       cancel.orderID, cancel.originalClientOrderID, cancel.account, cancel.symbol, account)
@@ -66,7 +67,7 @@ extension Exchange {
     return slot
   }
 
-  /// The account's open order with this id, this client id, or both.
+  /// Returns the slot of the account's open order with this id, client order id or both.
   func find(
     _ id: OrderID?, _ text: ShortText, _ owner: AccountID, _ market: SymbolID, _ account: Int32
   ) throws(Rejection) -> Int32 {
@@ -96,7 +97,7 @@ extension Exchange {
     return Cancelled(order: view, cancelClientOrderID: cancelID)
   }
 
-  /// The same, given the order as it stands; it becomes what it is afterwards.
+  /// Cancels the order in `slot`. `view` must be its current state and is updated in place.
   mutating func end(
     _ slot: Int32, _ view: inout OrderView, _ cancelID: ShortText, _ stamp: Int64,
     _ events: inout EventBatch

@@ -1,5 +1,7 @@
-// Invariants of conditional orders, and of lists. For tests and checks.
-// Not here: repairing anything.
+// Exchange+ConditionalInvariants: checks the invariants of conditional orders and order lists, for
+// tests and diagnostics.
+//
+// Not here: repairs.
 
 import Schema
 
@@ -56,7 +58,7 @@ extension Exchange {
     }
   }
 
-  // What is counted of each account's orders and lists, against the orders and lists themselves.
+  // Compares each account's cached counts with its actual orders and lists.
   func checkCounts(_ broken: inout [String]) {
     struct Counts: Equatable {
       var orders: Int32 = 0

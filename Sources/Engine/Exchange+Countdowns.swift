@@ -1,20 +1,23 @@
-// Exchange+Countdowns: a dead man's switch: an account that stays silent for too long loses its open orders.
+// Exchange+Countdowns: a dead man's switch that cancels an account's open orders unless it is
+// renewed in time.
 //
-// What is to be cancelled was open when the countdown ran out: orders that were placed before. The first entry whose
-// stamp reaches the deadline begins with that, before its own requests. It may be more than one entry should do: the
-// next ones go on, and neither a late call nor a new order changes what is left to do.
-// Invariants: an account has at most one countdown that runs for each symbol, and one for all; one entry cancels at
-// most `countdownCancelsPerEntryMax` orders, lists counted as one, and looks at a bounded number of symbols.
-// Not here: bringing an entry when a countdown has run out (Replica).
+// An expired countdown cancels the orders placed before its deadline. The first entry whose
+// timestamp reaches the deadline does this before applying its requests. If there is too much work
+// for one entry, later entries continue it; neither a late renewal nor a new order changes the
+// remaining work.
+// Invariants: an account has at most one running countdown per symbol, plus one for all symbols.
+// One entry cancels at most `countdownCancelsPerEntryMax` orders, counting a list as one, and scans
+// a bounded number of symbols.
+// Not here: proposing an entry when a countdown expires (Replica).
 
 import Schema
 import Wire
 
-/// An account's countdown, in the order of deadlines.
+/// An account's countdown. Countdowns sort by deadline.
 struct Countdown: Comparable {
   var deadline: Int64
   var account: Int32
-  /// -1: all symbols.
+  /// The symbol index, or -1 for all symbols.
   var symbol: Int32
 
   static func < (a: Self, b: Self) -> Bool {
@@ -22,17 +25,17 @@ struct Countdown: Comparable {
   }
 }
 
-/// All countdowns that run, or have run out with something left to cancel.
+/// The countdowns that are running, or have expired with orders still to cancel.
 struct Countdowns {
-  /// Changing one costs a move of those after it.
+  /// Bounded because each change shifts the later elements of `sorted`.
   static let countMax = 100_000
-  /// Of one account, so that none takes the room of all others.
+  /// Prevents one account from using up the shared capacity.
   static let perAccountMax: Int32 = 100
 
   private var sorted: [Countdown] = []
   /// The latest deadline of each account and symbol.
   private var deadlines: [UInt64: Int64] = [:]
-  /// How many each account has.
+  /// The number of countdowns per account.
   private var counts: [Int32: Int32] = [:]
 
   var first: Countdown? { sorted.first }
@@ -45,7 +48,7 @@ struct Countdowns {
     UInt64(UInt32(bitPattern: account)) << 32 | UInt64(UInt32(bitPattern: symbol))
   }
 
-  /// The one that runs at `stamp`.
+  /// Returns the countdown that is running at `stamp`, if any.
   func running(_ account: Int32, _ symbol: Int32, at stamp: Int64) -> Countdown? {
     guard let deadline = deadlines[Self.name(account, symbol)], deadline > stamp else { return nil }
     return Countdown(deadline: deadline, account: account, symbol: symbol)
@@ -73,13 +76,15 @@ struct Countdowns {
 extension Exchange {
   public static let countdownCancelsPerEntryMax = 1_000
 
-  /// When the next countdown runs out; in the past while one has something left to cancel.
+  /// The earliest countdown deadline. It is in the past while an expired countdown still has orders
+  /// to cancel.
   public var nextCountdown: Int64? { countdowns.first?.deadline }
 
-  /// The log's time has come to `stamp`: cancels what countdowns that ran out want cancelled. Call it once for each
-  /// entry, before its requests.
+  /// Cancels the orders of countdowns that have expired by `stamp`. Call this once per log entry,
+  /// before applying its requests.
   ///
-  /// - Complexity: O(1) if none has; else O(orders cancelled), and O(symbols) for each countdown over all of them.
+  /// - Complexity: O(1) if no countdown has expired. Otherwise O(orders cancelled), plus O(symbols)
+  ///   for each all-symbols countdown.
   public mutating func passTime(to stamp: Int64, _ events: inout EventBatch) {
     guard let first = countdowns.first, first.deadline <= stamp else { return }
     events.claim()
@@ -92,7 +97,7 @@ extension Exchange {
     report(&events)
   }
 
-  /// Returns whether nothing is left of what was open when the countdown ran out.
+  /// Cancels orders for an expired countdown. Returns whether it has finished.
   private mutating func cancelOrders(
     of due: Countdown, _ left: inout Int, _ stamp: Int64, _ events: inout EventBatch
   ) -> Bool {
@@ -100,11 +105,11 @@ extension Exchange {
     var isDone = true
     for symbol in due.symbol < 0 ? all : due.symbol..<due.symbol + 1 {
       guard isDone, accounts.states[due.account].openOrders > 0 else { break }
-      // Looking at so many symbols takes about as long as a cancel.
+      // Scanning 64 symbols costs about as much as one cancel.
       if symbol % 64 == 63 { left -= 1 }
       var slot = accounts.sheet(due.account, symbol).head
       guard slot >= 0 else { continue }
-      // The oldest come first.
+      // Orders are listed oldest first.
       while slot >= 0, book.orders[view: slot].createdAt < due.deadline {
         guard left > 0 else {
           isDone = false
@@ -124,7 +129,7 @@ extension Exchange {
     return isDone
   }
 
-  /// What such a cancel is called, as clients name theirs.
+  /// The client id reported for cancels caused by a countdown.
   private static let countdownName = ShortText("countdown") ?? .empty
 
   mutating func setCountdown(
@@ -159,7 +164,7 @@ extension Exchange {
 
   // MARK: Rows
 
-  /// All there is to say stands in the key.
+  /// The value is only a version byte, because the key holds all the data.
   private static let countdownRow: [UInt8] = [1]
 
   private func row(_ countdown: Countdown) -> [UInt8] {

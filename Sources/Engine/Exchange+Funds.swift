@@ -1,10 +1,10 @@
-// Exchange+Funds: deposits and withdrawals by the operator, and transfers between accounts, booked once per
-// id.
+// Exchange+Funds: operator deposits and withdrawals, and internal transfers. Each id is booked
+// once.
 //
-// Invariants: the other side of a deposit or withdrawal is always custody, whose free amount is
-// minus what was issued; no asset is issued beyond `Amounts.amountMax`, which is what proves that no
-// balance can overflow; an id is never forgotten (see FundsIDs).
-// Not here: what a deposit's evidence is worth (the operator checks), withdrawals in two phases
+// Invariants: the counterparty of a deposit or withdrawal is custody, whose free balance is the
+// negative of the supply. No supply exceeds `Amounts.amountMax`, so balances cannot overflow. Ids
+// are never forgotten (see FundsIDs).
+// Not here: verifying that a deposit is real (the operator's job), two-phase withdrawals
 // (Exchange+Withdrawals).
 
 import Schema
@@ -18,7 +18,7 @@ extension Exchange {
     let record = FundsRecord(
       account: deposit.account, asset: deposit.asset, amount: deposit.amount)
     if let reply = try repeated(.deposit, deposit.id, record, account) { return reply }
-    // A connector has seen it, and it will be credited.
+    // A connector has reported this deposit, so it will be credited automatically.
     guard money.deposits[deposit.id] == nil else { throw .fundsIDReused }
     try checkFeature(.deposits)
     let issued = -ledger.free(AccountTable.custody, deposit.asset)
@@ -79,8 +79,8 @@ extension Exchange {
     return .funds(free: ledger.free(from, transfer.asset), repeated: false)
   }
 
-  // Who may move money between these two: the operator; a key of the parent of both, or of one that
-  // is the other's parent; a key of `from` towards its own parent.
+  // An operator may make any transfer. A key may transfer among its account and that account's
+  // sub-accounts, or from its account to the parent.
   private func authorize(
     _ key: KeyID, _ transfer: InternalTransfer, _ stamp: Int64
   ) throws(Rejection) {
@@ -97,7 +97,7 @@ extension Exchange {
     guard !accounts.isLocked(state.account) else { throw .personStateRefused }
   }
 
-  // The account that another one stands under, or `nil`.
+  // Returns the parent of a sub-account, or `nil`.
   private func parent(_ account: AccountID) -> AccountID? {
     guard account >= AccountID.firstCustomer, let index = accounts.index(of: account) else {
       return nil
@@ -106,7 +106,8 @@ extension Exchange {
     return parent == .operator ? nil : parent
   }
 
-  /// Funds move for customers, and to and from the fee account.
+  /// Validates a funds movement and returns the account's index. Only customer accounts and the fee
+  /// account are eligible.
   func checkFunds(
     _ account: AccountID, _ asset: AssetID, _ amount: Int64, _ id: String
   ) throws(Rejection) -> Int32 {
@@ -119,7 +120,7 @@ extension Exchange {
     return index
   }
 
-  /// The answer to a movement that was booked before; `nil` if it is new.
+  /// Returns the reply for a movement that was already booked, or `nil` if it is new.
   func repeated(
     _ kind: FundsKind, _ id: String, _ record: FundsRecord, _ account: Int32
   ) throws(Rejection) -> Reply? {
@@ -130,10 +131,10 @@ extension Exchange {
     }
   }
 
-  /// How many movements of money were ever booked; `policy.movementsMax` bounds them.
+  /// The total number of funds movements ever booked, limited by `policy.movementsMax`.
   public var movementsCount: Int { funds.count }
 
-  /// Refuses a movement whose id the policy leaves no room for.
+  /// Rejects a new movement once `policy.movementsMax` is reached.
   func checkMovementRoom() throws(Rejection) {
     guard funds.count < Int(policy.movementsMax) else { throw .limitReached }
   }
@@ -152,7 +153,7 @@ extension Exchange {
         FundsMoved(account: account, asset: asset, amount: amount, id: id, stamp: stamp)))
   }
 
-  /// Writes the row of something that changes rarely, at once. Answers the row's hash.
+  /// Writes a rarely changed row immediately and returns its hash.
   @discardableResult
   mutating func write(_ key: [UInt8], _ value: [UInt8], replacing old: UInt128) -> UInt128 {
     let hash = RowHash.of(key: key, value: value)

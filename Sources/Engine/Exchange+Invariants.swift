@@ -1,11 +1,12 @@
-// Exchange+Invariants: what must hold between commands, recomputed from scratch. For tests and checks, not
-// for the order path.
-// Not here: repairing anything.
+// Exchange+Invariants: recomputes and checks the invariants that hold between commands. Intended
+// for tests and diagnostics, not for the order path.
+//
+// Not here: repairs.
 
 import Schema
 
 extension Exchange {
-  /// For each asset the sum of all balances, custody's included. Must be zero.
+  /// Returns each asset's sum over all balances, including custody. Every sum must be zero.
   public func conservation() -> [(AssetID, Int128)] {
     symbols.assets.map { asset in
       var sum: Int128 = 0
@@ -17,14 +18,16 @@ extension Exchange {
     }
   }
 
-  /// Slots of orders ever used, and orders that are open: what memory grows with.
+  /// The numbers of order slots ever used and of open orders, for checking memory growth.
   package var orderSlots: (used: Int, open: Int) {
     var open = 0
     for account in 0..<accounts.states.count { open += Int(accounts.states[account].openOrders) }
     return (Int(book.orders.slotBound), open)
   }
 
-  /// One sentence for each invariant that does not hold; empty if all do. O(state).
+  /// Returns a description of each violated invariant, or an empty array if all hold.
+  ///
+  /// - Complexity: O(size of the state).
   public borrowing func checkInvariants() -> [String] {
     var broken: [String] = []
     for (asset, sum) in conservation() where sum != 0 {

@@ -1,44 +1,43 @@
-// Exchange+Orders: admitting a new order, and what becomes of it after its taker phase.
+// Exchange+Orders: validates a new order, then rests or expires its remainder after matching.
 //
-// Invariants: `admit` only reads; once it has passed, nothing can be refused and no amount can
-// overflow, because the order's quantity and notional are at most `Amounts.amountMax` and so is
-// what exists of each asset.
-// Not here: trading (Exchange+Matching), walks over the book for MARKET and FOK (Exchange+Plan), filters
+// Invariants: `admit` is read-only. An admitted order cannot be rejected and cannot overflow,
+// because its quantity, its notional value and each asset's supply are at most `Amounts.amountMax`.
+// Not here: matching (Exchange+Matching), book walks for MARKET and FOK (Exchange+Plan), filters
 // (SymbolFilters+Checks).
 
 import Schema
 
-/// What was decided about an order before anything changed.
+/// The result of validating an order, computed before any state changes.
 struct OrderAdmission {
   var account: Int32
   var symbol: Int32
-  /// The order's slot if it is open already, or -1.
+  /// The order's slot if it is already open, or -1.
   var slot: Int32 = -1
   var fingerprint: UInt64 = 0
   /// Base quantity that may trade.
   var quantity: Int64
-  /// 0 for MARKET. A pegged order's own price.
+  /// The limit or pegged price, or 0 for MARKET.
   var price: Int64
-  /// The prices at which it may trade.
+  /// The prices at which the order may trade.
   var range = PriceRange.open
-  /// What is left after the taker phase stays in the book.
+  /// Whether the remainder rests in the book after matching.
   var rests: Bool
-  /// What the whole order would hold if it rested, or a MARKET BUY by quantity would cost, and the
-  /// level of its price, if they are known; else -1.
+  /// The hold for the entire order (or the cost of a MARKET BUY by quantity), and the order's price
+  /// level. Each is -1 if unknown.
   var needed: Int64 = -1
   var level: Int32 = -1
-  /// What happens instead of trades with itself.
+  /// The self-trade prevention mode.
   var mode = SelfTradePrevention.none
-  /// FOK that cannot be filled: expires without trading.
+  /// Whether this is an unfillable FOK order, which expires without trading.
   var killed = false
-  /// Why a remainder expires.
+  /// The expiry reason for an unfilled remainder.
   var expiry: ExpiryReason
-  /// A MARKET order by quote quantity that the book could not satisfy: expires although `quantity`
-  /// was traded.
+  /// Whether the book cannot satisfy a MARKET order by quote quantity. The order then expires even
+  /// though all of `quantity` trades.
   var ranDry = false
-  /// `working`, or where it waits.
+  /// The order's initial phase.
   var phase = OrderPhase.working
-  /// For an order that waits: see `ConditionalState`.
+  /// Set for conditional orders; see `ConditionalState`.
   var holdPrice: Int64 = 0
   var extreme: Int64 = 0
 }
@@ -55,7 +54,8 @@ extension Exchange {
     return placed
   }
 
-  /// Everything that can refuse an order, of whose client order id the fingerprint is known. Changes nothing.
+  /// Runs every check on a new order without changing state. `fingerprint` is that of its client
+  /// order id.
   func admit(
     _ order: PlaceOrder, _ fingerprint: UInt64, _ account: Int32, _ stamp: Int64
   ) throws(Rejection) -> OrderAdmission {
@@ -81,7 +81,7 @@ extension Exchange {
     return admission
   }
 
-  /// The checks of an order that enters the market later than it was accepted.
+  /// Validates an order on activation. Skips the id and order count checks.
   func evaluate(
     _ order: PlaceOrder, _ account: Int32, _ stamp: Int64, slot: Int32 = -1
   ) throws(Rejection) -> OrderAdmission {
@@ -98,7 +98,7 @@ extension Exchange {
     return admission
   }
 
-  /// What the symbol and the order's own terms say.
+  /// Validates the order's parameters against the symbol's filters.
   func terms(
     of order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64
   ) throws(Rejection) -> OrderAdmission {
@@ -110,7 +110,7 @@ extension Exchange {
       : try terms(ofLimit: order, account, symbol)
   }
 
-  /// What the book, the last price and the account's funds say.
+  /// Validates the order against the book, the last price and the account's funds.
   private func plan(
     _ order: PlaceOrder, _ admission: inout OrderAdmission, _ stamp: Int64
   ) throws(Rejection) {
@@ -127,7 +127,7 @@ extension Exchange {
     }
   }
 
-  /// The mode of self-trade prevention that the order asks for, or the symbol's standard.
+  /// Returns the order's self-trade prevention mode, or the symbol's default.
   @inline(__always)
   func mode(of order: PlaceOrder, _ symbol: Int32) throws(Rejection) -> SelfTradePrevention {
     guard let mode = order.selfTradePrevention else {
@@ -139,7 +139,7 @@ extension Exchange {
     return mode
   }
 
-  /// Refuses a client order id that is in use.
+  /// Rejects a client order id that is in use.
   func checkID(
     _ order: PlaceOrder, _ fingerprint: UInt64, _ account: Int32, _ symbol: Int32, _ stamp: Int64
   ) throws(Rejection) {
@@ -217,8 +217,8 @@ extension Exchange {
     guard book.orders.used + Int(orders) <= Self.openOrdersMax else { throw .limitReached }
   }
 
-  /// Lets an admitted order do what it does at once. The order afterwards goes to `view`, which is one
-  /// place all the way: a value would be copied from hand to hand. Answers whether it has no rarities.
+  /// Executes an admitted order and writes the result to `view`, which is passed `inout` to avoid
+  /// copies. `isPlain` is true if the order has no rare fields.
   mutating func execute(
     _ order: PlaceOrder, _ admission: OrderAdmission, _ stamp: Int64, _ events: inout EventBatch,
     into view: inout OrderView
@@ -259,8 +259,8 @@ extension Exchange {
     return (accounts.states[admission.account].windows.latest, isPlain)
   }
 
-  // Gives what is left of an unconditional order its slot, its hold and its place in the book: `add` and
-  // `show` in one.
+  // Stores an unconditional order's remainder, locks its funds and adds it to the book. This is a
+  // fast path that combines `add` and `show`.
   @inline(__always)
   private mutating func rest(
     _ view: inout OrderView, _ isPlain: Bool, _ admission: OrderAdmission, left: Int64
@@ -282,14 +282,14 @@ extension Exchange {
       slot, &symbols.states[symbol], known: isWhole ? admission.level : -1)
   }
 
-  /// True if what is left of an order after its taker phase goes into the book.
+  /// Returns whether the order's remainder rests in the book after matching.
   @inline(__always)
   func stays(_ view: OrderView, _ admission: OrderAdmission, left: Int64) -> Bool {
     left > 0 && admission.rests && view.status != .expiredInMatch
       && !isStoppedByRange(view.side, admission)
   }
 
-  /// Ends an order that does not stay: what is left of it expires.
+  /// Expires the remainder of an order that does not rest.
   func conclude(
     _ view: inout OrderView, _ admission: OrderAdmission, left: Int64, _ stamp: Int64
   ) {
@@ -301,8 +301,7 @@ extension Exchange {
     view.updatedAt = stamp
   }
 
-  /// The view of an order that was just accepted. One without an admission waits for the first leg
-  /// of its list.
+  /// Returns the view of a newly accepted order. `admission` is `nil` for a pending list leg.
   mutating func newView(
     _ order: PlaceOrder, _ admission: OrderAdmission?, _ symbol: Int32, _ stamp: Int64
   ) -> OrderView {
@@ -346,7 +345,7 @@ extension Exchange {
     }
   }
 
-  /// Adds an order to the slab and to its account's sheet. It holds nothing yet and is in no queue.
+  /// Adds an order to the slab and to its account's open orders, without a hold or queue position.
   mutating func add(
     _ view: OrderView, _ state: ConditionalState?, _ symbol: Int32, _ fingerprint: UInt64
   ) -> Int32 {
@@ -365,8 +364,8 @@ extension Exchange {
     return slot
   }
 
-  /// What an open order keeps locked: the base left of a SELL; for a BUY the quote that what is
-  /// left can cost, rounded up.
+  /// Returns the amount that an open order locks: the remaining base for a SELL, or the remainder's
+  /// maximum cost in quote, rounded up, for a BUY.
   @inline(__always)
   func hold(_ side: Side, price: Int64, left: Int64, _ symbol: Int32) -> Int64 {
     if side == .sell { return left }
@@ -377,7 +376,7 @@ extension Exchange {
     return hold
   }
 
-  // Takes an conditional order from where it stands.
+  // Removes a conditional order from the book or from the triggers.
   private mutating func detach(_ slot: Int32, _ index: Int32, _ side: Side) {
     let phase = book.conditionals[index].phase
     if phase == .working {
@@ -423,11 +422,12 @@ extension Exchange {
     accounts.states[record.account].openOrders -= 1
   }
 
-  // Takes a closed order out of its queue, its sheet and its maps; reserves its client id; drops
-  // its row.
+  // Removes a closed order from its queue, its account and the indexes. Retains its client order id
+  // and deletes its row.
   mutating func close(_ slot: Int32, side: Side, _ stamp: Int64) {
     let record = book.orders[slot]
-    // By its terms, as when it was added: an iceberg that hides nothing has no conditional half.
+    // Count by the order's terms, as `add` did: an iceberg with no hidden quantity has no
+    // conditional state.
     if book.orders.hasTerms(slot) { count(conditional: slot, by: -1) }
     if record.conditional < 0 {
       book.dequeue(slot, side: side, &symbols.states[record.symbol])

@@ -1,23 +1,23 @@
-// Exchange+Prefetch: loads memory ahead of time: what the next commands will look up.
+// Exchange+Prefetch: prefetches the memory that upcoming commands will access.
 //
-// Three looks at the same commands: what a command names, what that names in turn, and the
-// neighbours of the orders that will probably go. By the time of the second look the answers to the
-// first are there.
-// Invariant: nothing is changed and nothing decided here; what is guessed wrong costs time only.
-// Not here: which commands come next (Replica).
+// It makes three passes over the same commands: the records that they name, the records that those
+// refer to, and the neighbours of orders likely to be removed. Each pass uses data that the
+// previous one loaded into the cache.
+// Invariant: prefetching changes no state or result, so a wrong guess only costs time.
+// Not here: choosing the upcoming commands (Replica).
 
 import Schema
 
 extension Exchange {
-  /// No more commands are looked at in one go.
+  /// The maximum number of commands to prefetch at once.
   public static let prefetchDistance = 32
 
-  /// The orders that will probably go.
+  /// The orders likely to be removed from the book.
   private struct Leaving: ~Copyable {
     var slots = InlineArray<32, Int32>(repeating: -1)
     var count = 0
 
-    /// The order that trades next against orders of the side and symbol of the last one that took.
+    /// The predicted next maker for the symbol and side of the most recent taker.
     var symbol: Int32 = -1
     var side = Side.buy
     var maker: Int32 = -1
@@ -29,7 +29,7 @@ extension Exchange {
     }
   }
 
-  /// Looks at the requests at `positions`, which will be applied soon.
+  /// Prefetches the state needed by the requests at `positions`, which are about to be applied.
   public func prefetch(_ batch: borrowing RequestBatch, _ positions: Range<Int>) {
     var placed: Int64 = 0
     for position in positions {
@@ -57,7 +57,7 @@ extension Exchange {
     }
   }
 
-  /// What every request on a symbol needs of its account. The symbol's index, if both are known.
+  /// First pass: prefetches the account's records. Returns the symbol's index if both exist.
   @inline(__always)
   private func prefetchRecords(_ symbol: SymbolID, _ account: AccountID) -> Int32? {
     guard let symbol = symbols.index(of: symbol), let account = accounts.index(of: account) else {
@@ -85,7 +85,7 @@ extension Exchange {
     if let id = cancel.orderID { book.orders.prefetch(symbol, id) }
   }
 
-  /// The same for the second look: its orders on the symbol, and both balances.
+  /// Second pass: prefetches the account's open orders on the symbol and both balances.
   @inline(__always)
   private func prefetchDetails(_ symbol: SymbolID, _ account: AccountID) -> Int32? {
     guard let symbol = symbols.index(of: symbol), let account = accounts.index(of: account) else {

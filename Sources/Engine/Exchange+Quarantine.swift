@@ -1,23 +1,22 @@
-// Exchange+Quarantine: what becomes of a command in which the engine finds its own state broken.
+// Exchange+Quarantine: halts a symbol when a command detects inconsistent engine state.
 //
-// The fault is a value, found before the first change, so the command is refused with nothing done;
-// its symbol is halted, on every replica at the same log index, and the other symbols go on. The
-// operator looks, and sets the symbol to TRADING again (or to CANCEL_ONLY first).
-// This is the one refusal that changes state: the symbol's status, its row and its event.
-// A fault that an order finds later than its command (a stop that fired, a leg, the second half of
-// a cancel-replace) ends that order alone, and halts the symbol just so.
-// Not here: faults that nothing foresaw: a node that died twice at one log index (Node).
+// The fault is detected before any change, so the command is rejected without effect. Every replica
+// halts the symbol at the same log index, and other symbols keep trading. After investigating, the
+// operator sets the symbol to TRADING, or first to CANCEL_ONLY. This is the only rejection that
+// changes state: the symbol's status, row and event. A fault found later (by a triggered stop, a
+// list leg or the second half of a cancel-replace) ends only that order, and also halts the symbol.
+// Not here: unforeseen faults that crash a node twice at the same log index (Node).
 
 import Schema
 
 extension Exchange {
-  /// Refuses the command and halts its symbol.
+  /// Halts the symbol of a command that hit an engine fault.
   mutating func quarantine(_ command: Command, _ events: inout EventBatch) {
     guard let id = command.tradedSymbol, let symbol = symbols.index(of: id) else { return }
     halt(symbol, after: .engineFault, &events)
   }
 
-  /// Halts a symbol on which an order met an engine fault; nothing for any other reason.
+  /// Halts the symbol if `reason` is an engine fault.
   mutating func halt(_ symbol: Int32, after reason: Rejection, _ events: inout EventBatch) {
     guard reason == .engineFault, symbols.states[symbol].status != .halt,
       !planted.has(.faultUnhalted)
@@ -26,8 +25,8 @@ extension Exchange {
     noteChanged(symbol, &events)
   }
 
-  /// Whether what an order is about to trade with is in order: the book not crossed, the best level
-  /// as its first order says, that order's hold in its account. O(1).
+  /// Checks in O(1) that the book is not crossed, and that the best opposite level starts with a
+  /// live order whose account has locked funds.
   @inline(__always)
   func checkSound(_ admission: OrderAdmission, _ side: Side) throws(Rejection) {
     let state = symbols.states[admission.symbol]
@@ -54,7 +53,7 @@ extension Exchange {
 }
 
 extension Command {
-  /// The symbol whose orders the command is about.
+  /// The symbol that an order command refers to, or `nil` for other commands.
   var tradedSymbol: SymbolID? {
     switch self {
     case .placeOrder(let order): order.symbol

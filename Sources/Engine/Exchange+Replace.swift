@@ -128,13 +128,13 @@ extension Exchange {
     return view
   }
 
-  // The cancel failed, and the old order is as it was.
+  // Handles a failed cancel. The old order is unchanged.
   private mutating func withoutCancel(
     _ replace: CancelReplace, _ reason: Rejection, _ overLimit: Rejection?, _ account: Int32,
     _ stamp: Int64, _ events: inout EventBatch
   ) -> Replaced {
     guard replace.mode == .allowFailure || planted.has(.replaceGoesOn) else {
-      // Binance counts the order that it did not attempt.
+      // Binance counts the new order even though it was not attempted.
       if overLimit == nil { accounts.countOrder(account, at: stamp) }
       let told = isAt(Behaviour.toldOrderLimits) ? overLimit : nil
       return Replaced(cancel: .failed(reason), order: told.map { .failed($0) } ?? .notAttempted)

@@ -1,8 +1,9 @@
-// Exchange+Settings: the operator's changes to a running exchange: filters, limits, behaviour version, switches.
+// Exchange+Settings: operator changes to filters, limits, feature switches and the behaviour
+// version.
 //
-// Invariants: a setting is checked wholly before it is taken; one that changes nothing writes no row
-// and makes no event; resting orders stay as they are.
-// Not here: adding things (Exchange+Admin), checks of orders (Exchange+Rules).
+// Invariants: a setting is fully validated before it is applied. An unchanged setting writes no row
+// and emits no event. Resting orders are unaffected.
+// Not here: adding definitions (Exchange+Admin), checking orders (Exchange+Rules).
 
 import Schema
 
@@ -77,7 +78,7 @@ extension Exchange {
     return .done
   }
 
-  /// Writes a symbol's row and tells of its change.
+  /// Writes a symbol's row and emits `symbolChanged`.
   mutating func noteChanged(_ symbol: Int32, _ events: inout EventBatch) {
     let info = symbols.infos[Int(symbol)]
     symbolHashes[Int(symbol)] = write(
@@ -89,7 +90,7 @@ extension Exchange {
   @inline(__always)
   func isAt(_ version: UInt32) -> Bool { settings.behaviour >= version }
 
-  /// Refuses a kind of order that the operator switched off.
+  /// Rejects an order that uses a disabled feature.
   @inline(__always)
   func checkFeatures(_ order: PlaceOrder) throws(Rejection) {
     if settings.refused.isEmpty { return }
@@ -105,7 +106,7 @@ extension Exchange {
     guard settings.refused.isDisjoint(with: needed) else { throw .featureRefused }
   }
 
-  /// Refuses what the operator switched off.
+  /// Rejects the command if the feature is disabled.
   func checkFeature(_ feature: Features) throws(Rejection) {
     guard settings.refused.isDisjoint(with: feature) else { throw .featureRefused }
   }

@@ -1,23 +1,21 @@
-// Exchange: the replicated state machine. Commands in log order go in; replies, events and changed
-// rows come out.
+// Exchange: the replicated state machine. It applies commands in log order and produces replies,
+// events and changed rows.
 //
-// Invariants: `apply` is total (any decodable command gets a reply; none traps), deterministic
-// (state, command and stamp decide everything), and checks a command wholly before it changes
-// anything, so a refusal leaves every bit as it was. Every piece of state has a row, and can be
-// rebuilt from rows alone.
-// Not here: duplicates and deadlines (Replica), bytes of the log (Replica), names and JSON
-// (Gateway).
+// Invariants: `apply` returns a reply for every decodable command and never traps. Its result
+// depends only on the state, the command and the timestamp. It validates a command fully before
+// changing anything, so a rejection leaves the state unchanged. All state can be rebuilt from rows.
+// Not here: duplicate detection, deadlines and log encoding (Replica), names and JSON (Gateway).
 
 import Schema
 import Wire
 
-/// Accounts, ledger, symbols, books and orders.
+/// A deterministic spot exchange: accounts, balances, symbols and order books.
 public struct Exchange: ~Copyable {
-  /// The most open orders of all accounts together.
+  /// The maximum number of open orders across all accounts.
   public static let openOrdersMax = 8_000_000
 
-  /// Fills that an answer lists. An order that trades with more makers trades with all of them; the
-  /// rest is in the trade history only.
+  /// The maximum number of fills listed in a reply. Further trades still execute, and appear in the
+  /// trade history.
   public static let fillsPerReplyMax = 10_000
 
   var accounts: AccountTable
@@ -26,18 +24,19 @@ public struct Exchange: ~Copyable {
   var book = Book()
   var clientIDs: ClientIDs
   var lists = OrderListTable()
-  /// What waits for prices, by symbol; shorter than the symbols.
+  /// Untriggered orders by symbol index. Grown on demand, so it may not cover every symbol.
   var triggers: [SymbolTriggers] = []
-  /// The trades of the running order, for its answer.
+  /// The current order's fills, for its reply.
   var fills = List<Fill>()
-  /// The trades with itself that the running order was kept from, for its answer.
+  /// The current order's prevented matches, for its reply.
   var preventions = List<Prevention>()
   var genesis: GenesisMark?
-  /// Level, switches and limits over all symbols.
+  /// The behaviour version, feature switches and exchange-wide limits.
   public internal(set) var settings = ExchangeSettings()
-  /// The newest behaviour version that this program applies: lower than `Behaviour.newest` where it plays an older one.
+  /// The newest behaviour version that this instance applies. Set it below `Behaviour.newest` to
+  /// emulate an older binary.
   public var newestBehaviour = Behaviour.newest
-  /// The ids of booked movements of money.
+  /// The ids of booked funds movements.
   var funds = FundsIDs()
   var withdrawals = OpenWithdrawals()
   var commissions = CommissionTable()
@@ -47,35 +46,34 @@ public struct Exchange: ~Copyable {
   var money = MoneyTables()
   var attempts = AttemptTable()
   var trail = Trail()
-  /// Of the days whose records are kept, oldest first.
+  /// The start of each retained day of the audit log, oldest first.
   var trailDays: [TrailDay] = []
   var proposals = ProposalTable()
-  /// What the venue asks of persons.
+  /// The policy for sign-up, authentication, approvals and retention.
   public internal(set) var policy = PeoplePolicy.standard
   var policyHash: UInt128 = 0
-  /// What the venue tells everybody.
+  /// The current public notice, if any.
   public internal(set) var notice: VenueNotice?
   var noticeHash: UInt128 = 0
-  /// Under which secret of the cluster nodes seal.
+  /// The cluster secret that nodes currently encrypt with.
   var secret = SecretName.first
   var secretHash: UInt128 = 0
-  /// Less than the standard in tests only.
+  /// Only tests lower this limit.
   package var countdownCancelsMax = Exchange.countdownCancelsPerEntryMax
-  /// Activations that the running command ran, and how many it may: less than a thousand in tests only.
+  /// The number of activations run by the current command, and the limit, which only tests lower.
   var activationsRun = 0
   package var activationsMax = Exchange.activationsPerCommandMax
-  /// What a test planted; nothing otherwise.
+  /// The bugs injected by a test. Empty in production.
   package var planted = Planted<EngineBug>() {
     didSet { ledger.planted = planted }
   }
   package var plantedSymbol = SymbolID(0)
-  /// Rows that were encoded when their command ran, and keys of rows that are gone.
+  /// Rows written or deleted directly by commands since the last `collectRows`.
   var written = RowBatch()
   var countersHash: UInt128 = 0
   var countersWritten: UInt64 = 1
   var listsWritten: Int64 = 1
-  /// The hash of each definition row: genesis, settings, assets, symbols. Those of accounts and keys are
-  /// computed again when they are needed.
+  /// The hashes of the definition rows. Account and key hashes are recomputed on demand.
   var genesisHash: UInt128 = 0
   var settingsHash: UInt128 = 0
   var assetHashes: [UInt128] = []
@@ -84,24 +82,28 @@ public struct Exchange: ~Copyable {
   /// The sum of the hashes of all logical rows, mod 2^128. Valid after `collectRows`.
   public internal(set) var stateHash: UInt128 = 0
 
-  /// An empty exchange, which writes into the empty register `accounts`. Every node of a cluster must use the same
-  /// horizon.
+  /// Creates an empty exchange.
+  ///
+  /// - Parameters:
+  ///   - horizon: The retention of closed client order ids. It must be the same on every node.
+  ///   - accounts: An empty register, which the exchange fills with accounts and keys.
   public init(horizon: ClientIDHorizon = .standard, accounts: AccountRegister = AccountRegister()) {
     self.accounts = AccountTable(accounts)
     clientIDs = ClientIDs(horizon: horizon)
     for _ in 0..<AccountTable.firstCustomer { ledger.addAccount() }
   }
 
-  /// Applies one command at `stamp` (microseconds since 1970, never decreasing) and appends its
-  /// events to the entry that was begun last. One that is refused has none of its own, but may come
-  /// after activations that earlier commands left over.
+  /// Applies one request and appends the reply, encoded by `ReplyCodec` at `stamp`, to `reply`.
   ///
-  /// Checks the key, its account and its permissions. Does not check duplicates and deadlines:
-  /// Replica did.
-  /// - Complexity: O(trades) for orders, O(orders) for cancel-all, else O(1), all but for the price
-  /// levels touched.
+  /// `stamp` is in microseconds since 1970 and must never decrease. Events are appended to the
+  /// current entry of `events`. A rejected command has no events of its own, but may run
+  /// activations left over from earlier commands.
   ///
-  /// Appends the answer, as `ReplyCodec` encodes it at `stamp`, to `reply`.
+  /// This method checks the key, its account and its permissions. The caller (Replica) must check
+  /// for duplicates and deadlines.
+  ///
+  /// - Complexity: O(trades) for an order, O(orders) for a cancel-all and O(1) otherwise, plus the
+  ///   price levels touched.
   public mutating func apply(
     _ request: Request, stamp: Int64, _ events: inout EventBatch, reply: inout PackedBytes
   ) {
@@ -116,7 +118,7 @@ public struct Exchange: ~Copyable {
     }
   }
 
-  /// Applies the request at `position` of a batch, without making a value of it.
+  /// Applies the request at `position` in a batch without constructing a `Request`.
   public mutating func apply(
     _ batch: borrowing RequestBatch, at position: Int, stamp: Int64, _ events: inout EventBatch,
     reply: inout PackedBytes
@@ -141,7 +143,7 @@ public struct Exchange: ~Copyable {
     }
   }
 
-  /// The same, answering a value.
+  /// Applies one request and returns the decoded reply. See `apply(_:stamp:_:reply:)`.
   public mutating func apply(_ request: Request, stamp: Int64, _ events: inout EventBatch) -> Reply
   {
     var bytes = PackedBytes()
@@ -238,7 +240,7 @@ public struct Exchange: ~Copyable {
     }
   }
 
-  /// Runs a command that is no order, for who may send it.
+  /// Runs a non-order command on behalf of `actor`.
   mutating func carryOut(
     _ command: Command, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
@@ -298,7 +300,8 @@ public struct Exchange: ~Copyable {
     }
   }
 
-  // The index of the account that `key` may trade for. The operator trades for nobody.
+  // Checks that `key` may trade for `account` and returns the account's index. The admin key cannot
+  // trade.
   func trader(
     _ key: KeyID, for account: AccountID, at stamp: Int64
   ) throws(Rejection) -> Int32 {
@@ -310,7 +313,7 @@ public struct Exchange: ~Copyable {
     return state.account
   }
 
-  /// The same for what places orders: a locked account cancels only.
+  /// Like `trader`, but also rejects a locked account, which may only cancel.
   @inline(__always)
   func buyer(
     _ key: KeyID, for account: AccountID, at stamp: Int64
@@ -320,7 +323,7 @@ public struct Exchange: ~Copyable {
     return index
   }
 
-  /// The same for cancels, which operators may send for every account.
+  /// Like `trader`, but also lets operators cancel for any account.
   @inline(__always)
   func canceller(
     _ key: KeyID, for account: AccountID, at stamp: Int64
@@ -329,7 +332,7 @@ public struct Exchange: ~Copyable {
     return try canceller(person: key, for: account, at: stamp)
   }
 
-  /// What a customer's key may do. One that has ended is refused like a revoked one.
+  /// Returns the state of a customer's key or session. An expired key is rejected as revoked.
   @inline(__always)
   func living(_ key: KeyID, _ stamp: Int64) throws(Rejection) -> KeyState {
     guard let state = accounts.keyState(key) else {
@@ -342,26 +345,26 @@ public struct Exchange: ~Copyable {
     return state
   }
 
-  /// The key with this id, or `nil`. O(1).
+  /// Returns the key with this id, or `nil`. O(1).
   public func key(_ id: KeyID) -> KeyInfo? { accounts.key(id) }
 
-  /// The id that the next new account gets: all that exist are below it.
+  /// The id that the next account will receive. All existing ids are lower.
   public var nextAccount: AccountID { accounts.nextAccount }
 
-  /// Whose key or session it is, or `nil` if there is none. O(1).
+  /// Returns the account of a key or session, or `nil` if it is unknown. O(1).
   public func account(of key: KeyID) -> AccountID? {
     if let state = accounts.keyState(key) { return accounts.id(state.account) }
     return people.session(key).flatMap { people.index(of: people.sessions[$0].session.person) }
       .map { people[$0].account }
   }
 
-  /// Open orders of all accounts.
+  /// The number of open orders across all accounts.
   public var openOrders: Int { book.orders.used }
 
   /// The identity of the cluster, or `nil` before the genesis command.
   public var genesisMark: GenesisMark? { genesis }
 
-  /// Appends an event for each level and each balance that the command changed, and ends both
+  /// Emits an event for each level and balance that the command changed, and clears both change
   /// lists.
   mutating func report(_ events: inout EventBatch) {
     for i in 0..<book.touched.count {

@@ -1,48 +1,48 @@
-// AccountTable: accounts and keys, and each account's order counts and open orders per symbol.
+// AccountTable: accounts and keys, with each account's order counts and open orders per symbol.
 //
-// Accounts lie densely: the venue's own first, then customers in the order of their creation.
-// Invariants: ids are never reused; names and API keys are unique; the register has the very bytes of their rows, so
-// that a row's hash is known without being kept.
+// Accounts are stored contiguously: system accounts first, then customers in creation order.
+// Invariants: ids are never reused. Names and API keys are unique. The register holds the exact row
+// bytes, so row hashes can be recomputed instead of stored.
 // Not here: definitions (AccountRegister), balances (Ledger), orders (OrderSlab).
 
 import Schema
 import Wire
 
-/// What the order path needs of an account.
+/// The account state used on the order path.
 struct AccountState {
   var limits: OrderLimits
   var tradeGroup = TradeGroupID.none
   var windows = OrderWindows.none
-  // Stored here because the windows leave padding.
+  // Placed here to fill the padding after `windows`.
   var permissions: Permissions = []
   var windowsTag = RowTag()
-  // Stored here because the tag leaves padding, and there can be a million of these.
+  // Placed here to fill the padding after the tag, because there can be a million accounts.
   var usesDiscount = false
-  /// Its owner may not trade at present.
+  /// Whether the owner is currently barred from trading.
   var isLocked = false
-  /// It stands under another account, whose lock holds for it, too.
+  /// Whether this is a sub-account, to which the parent's lock also applies.
   var isChild = false
-  /// Its open orders on all symbols.
+  /// The number of open orders on all symbols.
   var openOrders: Int32 = 0
-  /// Of them, stop and take-profit orders, and icebergs; and its open lists.
+  /// The numbers of open algo orders, iceberg orders and order lists.
   var openAlgorithmic: Int32 = 0
   var openIcebergs: Int32 = 0
   var openLists: Int32 = 0
   /// Open orders per symbol.
   var sheets = Block()
-  /// The ids of its closed orders that are still refused, oldest and newest (ClientIDs).
+  /// The oldest and newest of the account's retained client order ids (see ClientIDs).
   var oldestClosed: Int32 = -1
   var newestClosed: Int32 = -1
   var closedCount: Int32 = 0
 }
 
-/// What belongs to an account, as indexes, or -1.
+/// An account's links to related accounts and its owner, as indexes or -1.
 struct AccountLinks {
   var parent: Int32 = -1
   var newestChild: Int32 = -1
-  /// The one that the same parent got before it.
+  /// The parent's next older sub-account.
   var sibling: Int32 = -1
-  /// The person who owns it.
+  /// The user who owns the account.
   var owner: Int32 = -1
 }
 
@@ -51,19 +51,19 @@ struct Sheet {
   var head: Int32 = -1
   var tail: Int32 = -1
   var count: Int32 = 0
-  /// Of them, stop and take-profit orders, parked or not.
+  /// The number of stop-loss and take-profit orders, triggered or not.
   var algorithmic: Int32 = 0
-  /// Of them, iceberg orders.
+  /// The number of iceberg orders.
   var icebergs: Int32 = 0
-  /// Open lists.
+  /// The number of open order lists.
   var lists: Int32 = 0
 }
 
-/// What the order path needs of a key.
+/// The key state used on the order path.
 struct KeyState {
   var account: Int32
   var permissions: Permissions
-  /// From when on it is refused; a revoked one always is.
+  /// The expiry time: `.min` for a revoked key, `.max` for a key that never expires.
   var end: Int64
 
   init(account: Int32, _ key: KeyInfo) {
@@ -81,7 +81,7 @@ struct KeyState {
 
 /// Accounts and keys.
 struct AccountTable: ~Copyable {
-  /// Indexes of the venue's own accounts.
+  /// The indexes of the system accounts.
   static let custody: Int32 = 1
   static let fees: Int32 = 2
   static let firstCustomer: Int32 = 3
@@ -94,10 +94,10 @@ struct AccountTable: ~Copyable {
   var dirtyWindows = List<Int32>()
   private(set) var links = List<AccountLinks>()
   private(set) var keyStates = Slab<KeyState>(capacity: 64)
-  /// The definitions of customers and keys.
+  /// The account and key definitions.
   private let register: AccountRegister
 
-  /// `register`: an empty one that nobody else writes.
+  /// `register` must be empty and have no other writer.
   init(_ register: AccountRegister) {
     self.register = register
     for _ in 0..<Self.firstCustomer {
@@ -106,7 +106,7 @@ struct AccountTable: ~Copyable {
     }
   }
 
-  /// The index of an account, or `nil` if there is none.
+  /// Returns the index of an account, or `nil` if it does not exist.
   @inline(__always)
   func index(of id: AccountID) -> Int32? {
     if id >= AccountID.firstCustomer {
@@ -116,11 +116,11 @@ struct AccountTable: ~Copyable {
     return id.value < UInt64(Self.firstCustomer) ? Int32(id.value) : nil
   }
 
-  /// The account at an index.
+  /// Returns the id of the account at `index`.
   @inline(__always)
   func id(_ index: Int32) -> AccountID { Self.id(index) }
 
-  /// The same: accounts are numbered without gaps.
+  /// Computes an account's id from its index. Accounts are numbered without gaps.
   @inline(__always)
   static func id(_ index: Int32) -> AccountID {
     index < firstCustomer
@@ -128,17 +128,17 @@ struct AccountTable: ~Copyable {
       : AccountID(AccountID.firstCustomer.value + UInt64(index - firstCustomer))
   }
 
-  /// How many customers and keys there are.
+  /// The numbers of customer accounts and keys.
   var count: Int { Int(states.count - Self.firstCustomer) }
   var keyCount: Int { Int(keyStates.count) }
 
-  /// The account's definition, decoded from its row: for what is rare.
+  /// Decodes the account's definition from its row. Avoid this on hot paths.
   func info(_ index: Int32) -> AccountInfo {
     guard let info = register.account(id(index)) else { preconditionFailure("no such account") }
     return info
   }
 
-  /// The value of the account's row.
+  /// Returns the account's row value.
   func row(_ index: Int32) -> [UInt8] {
     guard let row = register.row(of: id(index)) else { preconditionFailure("no such account") }
     return row
@@ -153,7 +153,7 @@ struct AccountTable: ~Copyable {
     id.value >= 1 && id.value <= UInt64(keyStates.count) ? keyStates[Int32(id.value - 1)] : nil
   }
 
-  /// The key's definition, decoded from its row: for what is rare.
+  /// Decodes the key's definition from its row. Avoid this on hot paths.
   func key(_ id: KeyID) -> KeyInfo? { register.key(id) }
 
   /// Returns all keys of an account and of its sub-accounts, including revoked ones.
@@ -167,7 +167,7 @@ struct AccountTable: ~Copyable {
     return keys
   }
 
-  /// The value of the key's row.
+  /// Returns the key's row value.
   func keyRow(_ id: KeyID) -> [UInt8] {
     guard let row = register.row(of: id) else { preconditionFailure("no such key") }
     return row
@@ -177,7 +177,7 @@ struct AccountTable: ~Copyable {
   var nextAccount: AccountID { AccountID(AccountID.firstCustomer.value + UInt64(count)) }
   var nextKey: KeyID { KeyID(UInt64(keyCount) + 1) }
 
-  /// Adds an account under `nextAccount`; `row` is the value of its row.
+  /// Adds an account, whose id must be `nextAccount`. `row` is its encoded row value.
   mutating func add(_ info: AccountInfo, row: [UInt8]) {
     precondition(info.id == nextAccount, "accounts are numbered in order")
     register.put(info, row: row)
@@ -193,40 +193,40 @@ struct AccountTable: ~Copyable {
     states[index].isChild = true
   }
 
-  /// Notes whose account it is, and whether that person may trade.
+  /// Sets the account's owner and lock state.
   mutating func own(_ index: Int32, by person: Int32, isLocked: Bool) {
     links[Int(index)].owner = person
     states[index].isLocked = isLocked
   }
 
-  /// Whether its owner, who may own the account above it, may not trade at present.
+  /// Returns whether the account or its parent is locked.
   @inline(__always)
   func isLocked(_ index: Int32) -> Bool {
     if states[index].isLocked { return true }
     return states[index].isChild && states[links[Int(index)].parent].isLocked
   }
 
-  /// The person who owns it, or the account above it; -1: nobody.
+  /// Returns the index of the user who owns the account or its parent, or -1.
   func owner(_ index: Int32) -> Int32 {
     let parent = links[Int(index)].parent
     return links[Int(parent >= 0 ? parent : index)].owner
   }
 
-  /// Adds a key under `nextKey`; `row` is the value of its row.
+  /// Adds a key, whose id must be `nextKey`. `row` is its encoded row value.
   mutating func add(_ key: KeyInfo, account: Int32, row: [UInt8]) {
     precondition(key.id == nextKey, "keys are numbered in order")
     register.put(key, row: row)
     _ = keyStates.allocate(KeyState(account: account, key))
   }
 
-  /// Takes what changed in a key, which may be that it is revoked.
+  /// Updates a key, for example after revocation.
   mutating func change(_ key: KeyInfo) {
     let slot = Int32(key.id.value - 1)
     keyStates[slot] = KeyState(account: keyStates[slot].account, key)
     register.put(key, row: EngineRows.row(key))
   }
 
-  /// Takes what changed in an account: anything but its name.
+  /// Updates an account. Its name must not change.
   mutating func change(_ index: Int32, _ info: AccountInfo) {
     states[index].limits = info.limits
     states[index].tradeGroup = info.tradeGroup
@@ -241,7 +241,7 @@ struct AccountTable: ~Copyable {
     markWindows(index)
   }
 
-  /// Lowers the counts of unfilled orders for an order's first fill. They never go below zero.
+  /// Reduces the unfilled order counts after an order's first fill, but not below zero.
   mutating func countFirstFill(_ index: Int32, isMaker: Bool, at stamp: Int64) {
     let counts = states[index].windows.counts(at: stamp)
     guard counts.in10Seconds > 0 || counts.inDay > 0 else { return }
@@ -260,20 +260,21 @@ struct AccountTable: ~Copyable {
   @inline(__always)
   func prefetch(key id: KeyID) { keyStates.prefetch(Int32(truncatingIfNeeded: id.value) &- 1) }
 
-  /// Prefetches what an account has open on a symbol.
+  /// Prefetches the account's list of open orders on a symbol.
   @inline(__always)
   func prefetchSheet(_ index: Int32, _ symbol: Int32) {
     sheets.prefetch(states[index].sheets, symbol)
   }
 
-  /// The open orders of an account on a symbol.
+  /// Returns the account's list of open orders on a symbol.
   @inline(__always)
   func sheet(_ index: Int32, _ symbol: Int32) -> Sheet {
     let found = sheets.find(states[index].sheets, symbol)
     return found >= 0 ? sheets[found] : Sheet()
   }
 
-  /// Makes room for a sheet, so that it can be changed in place. Answers its index in `sheets`.
+  /// Returns the index in `sheets` of the account's open orders on a symbol, creating the entry if
+  /// needed.
   @inline(__always)
   mutating func openSheet(_ index: Int32, _ symbol: Int32) -> Int {
     sheets.findOrInsert(&states[index].sheets, symbol)

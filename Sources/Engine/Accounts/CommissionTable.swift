@@ -1,6 +1,6 @@
-// CommissionTable: the terms of accounts and symbols that differ from the symbol's own rates.
+// CommissionTable: commission rates that override a symbol's own, for one account or for all.
 //
-// Invariant: dictionaries are only looked up, never iterated.
+// Invariant: dictionaries are never iterated.
 // Not here: rows (State), the symbol's own rates (SymbolTable).
 
 import Schema
@@ -32,8 +32,8 @@ struct CommissionTable {
 }
 
 extension Exchange {
-  /// What the account pays on the symbol: its own terms, or those of every account, or the symbol's
-  /// plain rates.
+  /// Returns the account's rates on the symbol: its own override, else the override for all
+  /// accounts, else the symbol's rates.
   func commission(_ account: AccountID, _ symbol: Int32) -> Commission {
     let state = symbols.states[symbol]
     if !commissions.isEmpty {
@@ -44,7 +44,7 @@ extension Exchange {
       standard: CommissionRates(maker: state.makerRate, taker: state.takerRate))
   }
 
-  /// The rates that an order accepted now freezes.
+  /// Returns the rates that a new order keeps for its lifetime.
   @inline(__always)
   func frozenRates(
     _ account: AccountID, _ side: Side, _ symbol: Int32
@@ -80,7 +80,7 @@ extension Exchange {
     return .done
   }
 
-  /// Takes terms away, with their row, whose hash is `hash`.
+  /// Removes an override and its row, whose hash is `hash`.
   private mutating func end(
     _ entry: AccountCommission, hash: UInt128, _ events: inout EventBatch
   ) {

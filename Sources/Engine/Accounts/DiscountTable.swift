@@ -1,10 +1,10 @@
-// DiscountTable: the discount asset, and the markets that say what it is worth; who may pay in it.
+// DiscountTable: the discount asset, the markets that price it, and the commands that enable it.
 //
-// Derived from the settings and the symbols, so it has no rows of its own. While nothing is offered
-// the order path asks one flag.
-// Invariants, while the discount is on: `markets` has an entry for each asset; the bridges of an asset lie
-// together, in the order of the symbols.
-// Not here: paying (TradeFees), the settings' row (Exchange+Settings).
+// The table is derived from the settings and symbols, so it has no rows. While the discount is off,
+// the order path checks only one flag.
+// Invariants: while the discount is on, `markets` has an entry for every asset, and each asset's
+// bridges are contiguous and in symbol order.
+// Not here: charging (TradeFees), the settings row (Exchange+Settings).
 
 import Schema
 
@@ -13,18 +13,18 @@ struct DiscountTable {
   private(set) var isOn = false
   private(set) var asset = AssetID(0)
   private(set) var factor: Int64 = 0
-  /// Units of one whole discount asset.
+  /// The number of units in one whole discount asset.
   private(set) var unit: Int64 = 1
-  // By asset: the first symbol that trades the discount asset for it, or -1.
+  // For each asset, the first symbol that quotes the discount asset in it, or -1.
   private var markets: [Int32] = []
-  // Every symbol whose quote asset is the discount asset, or what that is traded for too, by its base asset; those of
-  // one asset begin at its entry in `starts`, and end where the next one's begin.
+  // A bridge is a symbol quoted in the discount asset or in an asset that has an entry in
+  // `markets`. Bridges are grouped by base asset, and `starts` holds each group's offset.
   private var bridges: [Int32] = []
   private var starts: [Int32] = []
-  /// What the running taker may pay of the asset that its order gives; see `Exchange.budget`.
+  /// The most that the current taker may pay in the discount asset; see `Exchange.openBudget`.
   var budget: Int64 = .max
 
-  /// Nothing is offered.
+  /// No discount.
   init() {}
 
   init(_ settings: DiscountSettings, unit: Int64, _ symbols: borrowing SymbolTable) {
@@ -56,21 +56,21 @@ struct DiscountTable {
     return symbols.states[index].base != asset && (quote == asset || market(for: quote) >= 0)
   }
 
-  /// The symbols that trade `asset` for the discount asset, or for what that is traded for too, in their order.
+  /// Returns the bridge symbols whose base is `asset`, in symbol order.
   func bridges(from asset: AssetID) -> ArraySlice<Int32> {
     guard Int(asset.value) < markets.count else { return [] }
     return bridges[Int(starts[Int(asset.value)])..<Int(starts[Int(asset.value) + 1])]
   }
 
-  /// The symbol on which the discount asset is traded for `asset`, or -1.
+  /// Returns the symbol that quotes the discount asset in `asset`, or -1.
   func market(for asset: AssetID) -> Int32 {
     Int(asset.value) < markets.count ? markets[Int(asset.value)] : -1
   }
 }
 
 extension Exchange {
-  /// Brings the table in line with settings and symbols. False if the settings name no asset that
-  /// there is.
+  /// Rebuilds the table from the settings and symbols. Returns false if the configured asset does
+  /// not exist.
   @discardableResult
   mutating func openDiscount() -> Bool {
     if settings.discount.asset.value == 0 {
@@ -119,7 +119,7 @@ extension Exchange {
     return .done
   }
 
-  /// What an order accepted now pays in the discount asset.
+  /// Returns the discounted rates that a new order keeps for its lifetime.
   @inline(__always)
   func frozenDiscount(_ account: AccountID, _ side: Side, _ symbol: Int32) -> DiscountTerms {
     guard discount.isOn, symbols.states[symbol].offersDiscount,

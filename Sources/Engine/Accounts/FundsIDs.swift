@@ -1,26 +1,26 @@
-// FundsIDs: which movements of money were booked, as 64-bit fingerprints: of kind and id, and of the
-// contents.
+// FundsIDs: detects duplicate funds movements using two 64-bit fingerprints, one of the kind and id
+// and one of the contents.
 //
-// The full records are rows, which nothing on this path reads. Two words an id stay in memory for
-// ever, because an id that was forgotten could be booked twice; the policy bounds them, and the next
-// movement is refused, not the oldest evicted. Ids whose fingerprints are equal by chance (10^-6 at
-// ten million ids) are refused as reused, never booked.
-// Invariant: an id is added once.
-// Not here: rows (State), what is booked (Exchange+Funds).
+// The full records are rows, which this path never reads. Fingerprints stay in memory forever,
+// because a forgotten id could be booked twice. At the policy's limit, new movements are rejected
+// instead of evicting old ones. A fingerprint collision (probability 10^-6 at ten million ids)
+// rejects the id as reused and never books it.
+// Invariant: each id is added once.
+// Not here: rows (State), booking (Exchange+Funds).
 
 import Schema
 import Wire
 
-/// What was booked under an id.
+/// The result of looking up a movement's id.
 enum FundsBooking {
   case new
-  /// The same contents; for a withdrawal that is closed, how it ended.
+  /// The id was booked with the same contents. For a closed withdrawal, carries its final state.
   case same(WithdrawalState?)
   case other
 }
 
 struct FundsIDs: ~Copyable {
-  // The low three bits of the contents' fingerprint hold how a withdrawal ended, or 0.
+  // The low three bits of each content fingerprint hold a withdrawal's final state, or 0.
   private var contents = WordMap()
 
   var count: Int { contents.count }
@@ -44,7 +44,7 @@ struct FundsIDs: ~Copyable {
     return .same(WithdrawalState(rawValue: UInt8(found & 7)))
   }
 
-  /// How the withdrawal under this id ended: `nil` if there is none, or it is open.
+  /// Returns a withdrawal's final state, or `nil` if it is open or unknown.
   func ending(_ id: String) -> WithdrawalState? {
     contents[Self.fingerprint(.request, id)].flatMap { WithdrawalState(rawValue: UInt8($0 & 7)) }
   }
@@ -53,23 +53,23 @@ struct FundsIDs: ~Copyable {
     contents.set(Self.fingerprint(kind, id), Self.fingerprint(of: record))
   }
 
-  /// The same for a record that was read from `row`.
+  /// Adds a record that was decoded from `row`.
   mutating func load(_ kind: FundsKind, _ id: String, _ record: FundsRecord, row: [UInt8]) {
-    // What an older version wrote says the same in fewer bytes.
+    // Re-encode older row versions, so that equal records have equal fingerprints.
     let row = row.first == FundsRecord.version ? row : record.row
     contents.set(Self.fingerprint(kind, id), Self.fingerprint(row: row))
   }
 
-  /// Notes how a withdrawal ended.
+  /// Records a withdrawal's final state.
   mutating func close(_ id: String, _ state: WithdrawalState) {
     let name = Self.fingerprint(.request, id)
     contents.set(name, (contents[name] ?? 0) | UInt64(state.rawValue))
   }
 }
 
-/// The withdrawals that are open.
+/// The open withdrawals.
 struct OpenWithdrawals {
-  /// In no particular order: rows are found by id.
+  /// Unordered; withdrawals are looked up by id.
   private(set) var all: [Withdrawal] = []
   private(set) var hashes: [UInt128] = []
   private var indexes: [String: Int] = [:]

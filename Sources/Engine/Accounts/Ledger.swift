@@ -1,25 +1,24 @@
-// Ledger: free and locked amounts of every account and asset, changed only by postings whose sides
-// cancel out.
+// Ledger: the free and locked balances of all accounts. They change only through balanced postings.
 //
-// Invariants: the balances of an asset over all accounts (custody and fees included) add up to
-// zero; all but custody's free amount are never negative; what is issued of an asset never exceeds
-// `Amounts.amountMax`, so no sum can overflow. A posting that would break one of these is a bug in
-// its caller, which must have checked first: it traps.
-// Not here: why money moves (Exchange+Matching, Exchange+Funds), row bytes (State).
+// Invariants: an asset's balances sum to zero over all accounts, including custody and fees. Only
+// custody's free balance can be negative. An asset's supply never exceeds `Amounts.amountMax`, so
+// sums cannot overflow. Callers must check first: a posting that would break an invariant is a bug
+// and traps.
+// Not here: the reasons for postings (Exchange+Matching, Exchange+Funds), row encoding (State).
 
 import Schema
 import Wire
 
-/// One account's amounts of one asset.
+/// An account's balance of one asset.
 struct Balance {
   var free: Int64 = 0
   var locked: Int64 = 0
   var tag = RowTag()
-  /// True while the balance waits in the command's list of changed balances.
+  /// Whether the balance is in the current command's list of changed balances.
   var touched = false
 }
 
-/// Names a balance: the account's index in the account table, and the asset.
+/// Identifies a balance by account index and asset.
 struct BalanceName: Equatable {
   var account: Int32
   var asset: AssetID
@@ -28,19 +27,19 @@ struct BalanceName: Equatable {
 /// All balances.
 struct Ledger: ~Copyable {
   private var balances = Blocks<Balance>(blank: Balance())
-  /// Per account: where its balances are.
+  /// The location of each account's balances.
   private var blocks = Slab<Block>(capacity: 64)
   /// Balances whose rows are out of date, in order of their first change.
   private(set) var dirty = List<BalanceName>()
-  /// Balances that the running command changed, in order of their first change.
+  /// Balances that the current command changed, in order of first change.
   private(set) var touched = List<BalanceName>()
 
   var planted = Planted<EngineBug>()
 
-  /// How many accounts there are.
+  /// The number of accounts.
   var accountCount: Int32 { blocks.count }
 
-  /// Makes room for one more account.
+  /// Adds an account with no balances.
   mutating func addAccount() { _ = blocks.allocate(Block()) }
 
   @inline(__always)
@@ -55,7 +54,7 @@ struct Ledger: ~Copyable {
     return index >= 0 ? balances[index] : Balance()
   }
 
-  /// Whether nothing is left in an account.
+  /// Returns whether all of the account's balances are zero.
   func isEmpty(_ account: Int32) -> Bool {
     !balances.contains(blocks[account]) { $0.free != 0 || $0.locked != 0 }
   }
@@ -70,19 +69,19 @@ struct Ledger: ~Copyable {
     balances.prefetch(blocks[account], Int32(truncatingIfNeeded: asset.value))
   }
 
-  /// Moves `amount` of free money.
+  /// Transfers `amount` between two free balances.
   mutating func transfer(_ asset: AssetID, from payer: Int32, to payee: Int32, amount: Int64) {
     change(payer, asset, free: -amount, locked: 0)
     change(payee, asset, free: amount, locked: 0)
   }
 
-  /// Locks `amount` of the account's free money.
+  /// Moves `amount` from free to locked.
   @inline(__always)
   mutating func hold(_ account: Int32, _ asset: AssetID, amount: Int64) {
     change(account, asset, free: -amount, locked: amount)
   }
 
-  /// Frees `amount` of the account's locked money.
+  /// Moves `amount` from locked to free.
   @inline(__always)
   mutating func release(_ account: Int32, _ asset: AssetID, amount: Int64) {
     change(account, asset, free: amount, locked: -amount)
@@ -98,9 +97,8 @@ struct Ledger: ~Copyable {
     balances[index].locked -= amount
   }
 
-  /// One leg of a trade: the payer gives `amount`, out of `fromLocked` that is unlocked for it
-  /// (what is unlocked and not needed becomes free) or, if nothing is unlocked, out of its free
-  /// money; the payee gets it less the fee.
+  /// Settles one leg of a trade. Unlocks `fromLocked` for the payer, debits `amount` from the
+  /// payer's free balance, and credits the payee with `amount` minus `fee`.
   @inline(__always)
   mutating func settle(
     _ asset: AssetID, from payer: Int32, unlocking fromLocked: Int64, to payee: Int32,
@@ -112,7 +110,7 @@ struct Ledger: ~Copyable {
     if fee > 0, !planted.has(.feeLost) { change(collector, asset, free: fee, locked: 0) }
   }
 
-  // One side of a posting. Private, so that no caller can post one side alone.
+  // Posts one side. Private, so that callers cannot make an unbalanced posting.
   @inline(__always)
   private mutating func change(_ account: Int32, _ asset: AssetID, free: Int64, locked: Int64) {
     let index = balances.findOrInsert(&blocks[account], Int32(asset.value))
@@ -122,7 +120,7 @@ struct Ledger: ~Copyable {
     if news.touched { touched.append(BalanceName(account: account, asset: asset)) }
   }
 
-  // Changes one balance. Answers which lists it is new to.
+  // Changes one balance and returns the change lists that it must be added to.
   @inline(__always)
   private static func apply(
     _ balance: inout Balance, _ free: Int64, _ locked: Int64, mayOwe: Bool
@@ -137,7 +135,7 @@ struct Ledger: ~Copyable {
     return news
   }
 
-  /// The change at `position` of the command's list of changed balances. Its balance is not in the list any more.
+  /// Returns the changed balance at `position` and clears its `touched` flag.
   @inline(__always)
   mutating func untouch(
     _ position: Int
@@ -148,12 +146,11 @@ struct Ledger: ~Copyable {
     return (name.account, name.asset, balances[index].free, balances[index].locked)
   }
 
-  /// Ends the list, all of which was taken by `untouch`.
+  /// Clears the change list. `untouch` must have been called for every entry.
   @inline(__always)
   mutating func endTouched() { touched.removeAll() }
 
-  /// Ends the list of balances with rows out of date, storing each row's new hash (given by `hash`,
-  /// 0 for no row).
+  /// Marks a balance's row as up to date and stores its hash, or 0 if there is no row.
   mutating func clean(_ name: BalanceName, hash: UInt128) {
     let index = balances.find(blocks[name.account], Int32(name.asset.value))
     balances[index].tag.hash = hash
@@ -162,7 +159,7 @@ struct Ledger: ~Copyable {
 
   mutating func forgetDirty() { dirty.removeAll() }
 
-  /// Puts back a stored balance.
+  /// Restores a stored balance.
   mutating func load(_ name: BalanceName, free: Int64, locked: Int64, hash: UInt128) {
     let index = balances.findOrInsert(&blocks[name.account], Int32(name.asset.value))
     var tag = RowTag()

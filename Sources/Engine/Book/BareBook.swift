@@ -1,27 +1,28 @@
-// BareBook: one order book of the engine without accounts, money and events, for those who measure or
-// check matching alone.
+// BareBook: the engine's order book without accounts, funds or events, for benchmarking and testing
+// the matching alone.
 //
-// It is the exchange's own book (levels, order slab, choice of the maker) with a smaller interface, so
-// what is true of the one is true of the other.
-// Invariant: prices are at least `priceMin`; quantities are above 0.
+// It wraps the exchange's own levels, order slab and maker selection, so its results apply to the
+// real book.
+// Invariants: prices are at least `priceMin`, and quantities are positive.
 // Not here: filters, holds, fees, client order ids (Exchange).
 
 import Schema
 import Wire
 
-/// A bare order book. Ids are the caller's; an id may be used again once its order is gone.
+/// A standalone order book. The caller assigns order ids, and may reuse an id once its order has
+/// left the book.
 public struct BareBook: ~Copyable {
-  /// The lowest price that has a place.
+  /// The lowest supported price.
   public static let priceMin: Int64 = -(1 << 22) + 1
 
-  /// One trade of the last call, at the maker's price.
+  /// A trade from the most recent `place` call, at the maker's price.
   public struct Fill {
     public var maker: UInt64
     public var price: Int64
     public var quantity: Int64
   }
 
-  /// An order that was taken out.
+  /// The remainder of a cancelled order.
   public struct Rest {
     public var isBuy: Bool
     public var price: Int64
@@ -34,14 +35,14 @@ public struct BareBook: ~Copyable {
 
   public init() { book.notesChanges = false }
 
-  /// A trade of the last `place`.
+  /// Returns a trade from the most recent `place` call.
   public func fill(_ position: Int) -> Fill { fills[position] }
 
-  /// Open orders.
+  /// The number of open orders.
   public var count: Int { book.orders.used }
 
-  /// Trades what crosses, and puts the rest into the book if it `rests`. Answers what did not trade,
-  /// and how many trades there were.
+  /// Matches an order and, if `rests` is true, adds the remainder to the book. Returns the unfilled
+  /// quantity and the number of trades.
   public mutating func place(
     _ id: UInt64, isBuy: Bool, price: Int64, quantity: Int64, rests: Bool
   ) -> (left: Int64, fills: Int) {
@@ -76,7 +77,7 @@ public struct BareBook: ~Copyable {
     return (left, fills.count)
   }
 
-  /// Takes an order out, or answers `nil` if it is not open.
+  /// Cancels an order and returns its remainder, or `nil` if it is not open.
   public mutating func cancel(_ id: UInt64) -> Rest? {
     let slot = book.orders.take(bare: OrderID(Int64(bitPattern: id)), of: 0)
     if slot < 0 { return nil }
@@ -87,13 +88,13 @@ public struct BareBook: ~Copyable {
     return rest
   }
 
-  /// The best price of a side, or `nil` if it is empty.
+  /// Returns the best price of a side, or `nil` if the side is empty.
   public func best(isBuy: Bool) -> Int64? {
     let level = isBuy ? state.bids.best : state.asks.best
     return level < 0 ? nil : book.levels[level].price + Self.priceMin - 1
   }
 
-  /// What all orders at a price have left.
+  /// Returns the total remaining quantity at a price.
   public func depth(isBuy: Bool, at price: Int64) -> Int64 {
     guard price >= Self.priceMin else { return 0 }
     let level = book.levels.find(
@@ -103,7 +104,7 @@ public struct BareBook: ~Copyable {
 }
 
 extension SymbolState {
-  // A symbol of no assets whose tick is 1.
+  // Creates a symbol with no assets and a tick size of 1.
   fileprivate init(bare: ()) {
     self.init(
       id: SymbolID(0), base: AssetID(0), quote: AssetID(0), baseUnit: 1, makerRate: 0,

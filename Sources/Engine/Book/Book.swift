@@ -1,13 +1,13 @@
-// Book: putting orders into level queues and taking them out.
+// Book: adds orders to price level queues and removes them.
 //
-// Invariants: a level's quantity and count are the sums over its queue; a level without orders is
-// removed at once; each level that a command changes is noted once, with its last quantity.
-// Not here: which orders trade (Exchange+Matching), the trie (Levels).
+// Invariants: a level's quantity and count are the totals of its queue. An empty level is removed
+// immediately. Each level that a command changes is recorded once, with its final quantity.
+// Not here: matching (Exchange+Matching), the trie (Levels).
 
 import Schema
 import Wire
 
-/// A level that the running command changed.
+/// A price level that the current command changed.
 struct TouchedLevel {
   var symbol: Int32
   var side: Side
@@ -17,22 +17,22 @@ struct TouchedLevel {
   var live: Bool
 }
 
-/// All books: levels, their orders, and what the running command changed in them.
+/// The levels and orders of all books, and the current command's changes to them.
 struct Book: ~Copyable {
   var levels = Levels()
   var orders = OrderSlab()
   var conditionals = Slab<ConditionalState>(capacity: 16)
   private(set) var touched = List<TouchedLevel>()
-  /// False where nobody asks which levels a command changed.
+  /// Whether to track changed levels. `BareBook` turns this off.
   var notesChanges = true
 
-  /// Adds an open order to the end of its level's queue. `known`: that level, or -1.
+  /// Appends an open order to its level's queue. `known` is the level, or -1 to look it up.
   mutating func enqueue(_ slot: Int32, _ state: inout SymbolState, known: Int32 = -1) {
     let side = orders[slot].side
     let price = orders[slot].price
     var level = known
     if level < 0 {
-      // A division takes as long as all the rest of this.
+      // Skip the division when possible: it costs as much as the rest of this function.
       let size = state.filters.tickSize
       let tick = UInt64(size == 1 ? price : price / size)
       level =
@@ -48,21 +48,21 @@ struct Book: ~Copyable {
     touch(level, side, orders[slot].symbol)
   }
 
-  /// True if an order of `side` limited to `limit` (0: not limited) may trade at `price`.
+  /// Returns whether an order on `side` may trade at `price`. A `limit` of 0 means no limit.
   @inline(__always)
   static func crosses(_ side: Side, limit: Int64, price: Int64) -> Bool {
     limit == 0 || (side == .buy ? price <= limit : price >= limit)
   }
 
-  /// The order that an order of `side` trades with next, given the best level of the other side: the
-  /// oldest one there. -1 if there is none, or none within `limit`.
+  /// Returns the oldest order at `best`, the best opposite level, or -1 if there is no such level
+  /// within `limit`.
   @inline(__always)
   func nextMaker(_ best: Int32, for side: Side, limit: Int64) -> Int32 {
     guard best >= 0, Self.crosses(side, limit: limit, price: levels[best].price) else { return -1 }
     return levels[best].head
   }
 
-  /// Lowers what an order has left by `quantity`; it stays in its queue.
+  /// Reduces an order's remaining quantity without changing its queue position.
   @inline(__always)
   mutating func reduce(_ slot: Int32, by quantity: Int64, side: Side) {
     let level = orders[slot].level
@@ -72,7 +72,7 @@ struct Book: ~Copyable {
     touch(level, side, orders[slot].symbol)
   }
 
-  /// Takes an order out of its level's queue, and the level out of the book if it was the last.
+  /// Removes an order from its queue, and removes the level if it becomes empty.
   mutating func dequeue(_ slot: Int32, side: Side, _ state: inout SymbolState) {
     let record = orders[slot]
     let level = record.level
@@ -105,7 +105,7 @@ struct Book: ~Copyable {
         quantity: levels[level].quantity, slot: level, live: true))
   }
 
-  /// The change at `position` of the command's list of changed levels. Its level is not in the list any more.
+  /// Returns the changed level at `position` and clears its `touched` index.
   @inline(__always)
   mutating func untouch(_ position: Int) -> TouchedLevel {
     let change = touched[position]
@@ -113,20 +113,20 @@ struct Book: ~Copyable {
     return change
   }
 
-  /// Ends the command's list of changed levels, of which nobody is told.
+  /// Discards the list of changed levels without reporting them.
   mutating func forgetTouched() {
     for i in 0..<touched.count { _ = untouch(i) }
     touched.removeAll()
   }
 
-  /// Ends the list, all of which was taken by `untouch`.
+  /// Clears the change list. `untouch` must have been called for every entry.
   @inline(__always)
   mutating func endTouched() { touched.removeAll() }
 }
 
-// The queue of a level.
+// Level queue operations.
 extension Book {
-  /// Adds an order to the end of a level's queue, without what matching keeps of levels.
+  /// Appends an order to a level's queue without updating the level's quantities.
   @inline(__always)
   mutating func append(_ slot: Int32, to level: Int32) {
     let tail = levels[level].tail
@@ -138,7 +138,7 @@ extension Book {
     levels[level].count += 1
   }
 
-  /// Takes an order out of its level's queue; the level stays.
+  /// Unlinks an order from its level's queue, keeping the level.
   @inline(__always)
   mutating func unlink(_ record: OrderRecord) {
     if record.older >= 0 {

@@ -1,12 +1,12 @@
-// BookWalk: the orders of one side in the order in which they would trade, slices of icebergs in
-// their turn, without changing anything.
+// BookWalk: a read-only iteration over one side of the book in matching order, including iceberg
+// refills.
 //
-// Invariant: as long as each visit is used up, the visits are the trades that matching would make.
-// Not here: what is decided on the way (Exchange+Plan).
+// Invariant: if each visit is fully consumed, the visits equal the trades that matching would make.
+// Not here: decisions based on the walk (Exchange+Plan).
 
 import Schema
 
-/// A position in the book, and the slices that come up again at this level.
+/// A position in the book, and the iceberg slices still due at that level.
 struct BookWalk {
   fileprivate var level: Int32
   fileprivate var slot: Int32
@@ -14,7 +14,7 @@ struct BookWalk {
   fileprivate var activation = 0
 }
 
-/// What one order offers at once.
+/// The quantity that one order offers in a single trade.
 struct BookVisit {
   var slot: Int32
   var quantity: Int64
@@ -22,13 +22,13 @@ struct BookVisit {
 }
 
 extension Exchange {
-  /// A walk over what an order of `side` would trade with.
+  /// Starts a walk over the orders that an order on `side` would match.
   func walk(against side: Side, _ symbol: Int32) -> BookWalk {
     let best = bestOpposite(side, symbol)
     return BookWalk(level: best, slot: best < 0 ? -1 : book.levels[best].head)
   }
 
-  /// The orders of one side in the order in which they would trade. O(orders).
+  /// Returns the orders of one side in matching order. O(orders).
   package func queue(_ side: Side, _ symbol: SymbolID) -> [OrderView] {
     guard let index = symbols.index(of: symbol) else { return [] }
     var views: [OrderView] = []
@@ -37,7 +37,7 @@ extension Exchange {
     return views
   }
 
-  /// The next offer, or `nil` at the end of the book.
+  /// Returns the next visit, or `nil` at the end of the book.
   func next(_ walk: inout BookWalk) -> BookVisit? {
     guard walk.level >= 0 else { return nil }
     let price = book.levels[walk.level].price

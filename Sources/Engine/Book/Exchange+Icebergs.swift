@@ -1,14 +1,14 @@
-// Exchange+Icebergs: orders that show a slice of what they have left. A slice that is used up is followed by
-// the next one, at the end of the level's queue.
+// Exchange+Icebergs: iceberg orders, which show only a slice of their remaining quantity. When a
+// slice is filled, the next one joins the back of the queue.
 //
-// Invariants: a level's quantity is what is on display, `hidden` the rest of its orders; a new slice
-// has a new place in the queue.
-// Not here: what an iceberg order may be (Conditional).
+// Invariants: a level's `quantity` is the visible total and `hidden` is the rest. Each new slice
+// gets a new queue priority.
+// Not here: validation (Exchange+ConditionalAdmission).
 
 import Schema
 
 extension Exchange {
-  /// Shows the next slice of an order whose slice is used up, after all others of its level.
+  /// Replaces an iceberg's filled slice with a new one at the back of the queue.
   mutating func replenish(_ slot: Int32) {
     let index = book.orders[slot].conditional
     precondition(index >= 0 && book.conditionals[index].hidden > 0, "no slice to show")
@@ -27,8 +27,7 @@ extension Exchange {
 }
 
 extension Book {
-  /// Puts `slice` of an order's hidden rest on display, and the order after all others of its
-  /// level.
+  /// Makes `slice` of the hidden quantity visible and moves the order to the back of the queue.
   mutating func show(_ slot: Int32, _ slice: Int64) {
     let level = orders[slot].level
     orders[slot].remaining += slice

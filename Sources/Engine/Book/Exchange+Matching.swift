@@ -1,14 +1,15 @@
-// Exchange+Matching: trades between a new order and the best orders of the other side, in price-time order.
+// Exchange+Matching: matches a taker against the opposite side of the book in price-time priority.
 //
-// Invariants: a trade is at the maker's price; money moves by the one rounding rule; a fill never
-// exceeds what either order has left; the taker's funds were checked before (Exchange+Plan), so nothing here
-// can fail.
-// Not here: what happens to the taker's rest (Exchange+Orders), commission in the discount asset (TradeFees).
+// Invariants: trades execute at the maker's price and are rounded by `Amounts`. A fill never
+// exceeds either order's remaining quantity. Matching cannot fail, because the taker's funds were
+// already checked (Exchange+Plan).
+// Not here: the taker's remainder (Exchange+Orders), commission in the discount asset (TradeFees).
 
 import Schema
 
 extension Exchange {
-  /// Trades up to the admitted quantity, always with the order that `Book.nextMaker` names. Answers what is left of it.
+  /// Matches up to the admitted quantity against the orders that `Book.nextMaker` selects. Returns
+  /// the unfilled quantity.
   mutating func match(
     _ taker: inout OrderView, _ admission: OrderAdmission, _ stamp: Int64,
     _ events: inout EventBatch
@@ -92,8 +93,8 @@ extension Exchange {
     }
   }
 
-  // Both legs: quote from the buyer to the seller, base from the seller to the buyer, each less the
-  // receiver's fee.
+  // Settles both legs: quote from buyer to seller and base from seller to buyer, each minus the
+  // recipient's fee.
   @inline(__always)
   private mutating func settle(
     _ taker: OrderView, _ admission: OrderAdmission, _ maker: Int32, _ price: Int64,
@@ -140,7 +141,7 @@ extension Exchange {
 }
 
 extension OrderView {
-  /// Notes a trade.
+  /// Applies a fill to the order.
   @inline(__always)
   mutating func fill(_ quantity: Int64, _ quote: Int64, isDone: Bool, _ stamp: Int64) {
     executed += quantity

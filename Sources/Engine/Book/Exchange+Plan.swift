@@ -1,25 +1,24 @@
-// Exchange+Plan: walks over the book that decide, before anything changes, what an order would do there and
-// what it costs.
+// Exchange+Plan: read-only checks of how an order would execute and what it would cost.
 //
-// Not here: doing it (Exchange+Matching), filters (SymbolFilters+Checks).
+// Not here: execution (Exchange+Matching), filters (SymbolFilters+Checks).
 
 import Schema
 
 extension Exchange {
-  /// The best level that an order of `side` would trade with, or -1.
+  /// Returns the best level opposite `side`, or -1.
   @inline(__always)
   func bestOpposite(_ side: Side, _ symbol: Int32) -> Int32 {
     side == .buy ? symbols.states[symbol].asks.best : symbols.states[symbol].bids.best
   }
 
-  /// True if an order of `side` limited to `limit` (0: not limited) may trade at `price`.
+  /// Returns whether an order on `side` may trade at `price`. A `limit` of 0 means no limit.
   @inline(__always)
   static func crosses(_ side: Side, limit: Int64, price: Int64) -> Bool {
     Book.crosses(side, limit: limit, price: price)
   }
 
-  /// True if the best order would trade with an order of `side`, but for its price, which is out of
-  /// the order's range.
+  /// Returns whether the best opposite order crosses the limit price but lies outside the execution
+  /// range.
   func isStoppedByRange(_ side: Side, _ admission: OrderAdmission) -> Bool {
     if admission.range == .open { return false }
     let best = bestOpposite(side, admission.symbol)
@@ -29,8 +28,8 @@ extension Exchange {
       && !admission.range.contains(price)
   }
 
-  /// LIMIT and LIMIT_MAKER: funds for all of it at its limit, the level's sum, and whether it
-  /// takes.
+  /// Checks a LIMIT or LIMIT_MAKER order: funds at the limit price, overflow of the level's total,
+  /// and whether it would take liquidity.
   func plan(limit order: PlaceOrder, _ admission: inout OrderAdmission) throws(Rejection) {
     let symbol = admission.symbol
     let price = admission.price
@@ -46,8 +45,7 @@ extension Exchange {
       ? admission.needed : hold(order.side, price: price, left: order.quantity, symbol)
     guard needed <= ledger.free(admission.account, asset) else { throw .insufficientBalance }
     if admission.rests, order.side == .buy {
-      // Sums of a level's SELL orders are bounded by the supply of base; those of BUY orders only
-      // by this.
+      // The base supply bounds the total of a SELL level. Only this check bounds a BUY level.
       let tick = UInt64(price / symbols.states[symbol].filters.tickSize)
       let level = book.levels.find(symbols.states[symbol].bids, tick: tick)
       admission.level = level
@@ -78,7 +76,7 @@ extension Exchange {
     return left == 0
   }
 
-  // A prevented match would take from the order or end it, unless only the makers pay for it.
+  // A prevented match would reduce or expire the taker, unless the mode expires only the maker.
   private func isFillableByOthers(_ order: PlaceOrder, _ admission: OrderAdmission) -> Bool {
     var left = order.quantity
     var visits = self.walk(against: order.side, admission.symbol)
@@ -95,7 +93,7 @@ extension Exchange {
     return left == 0
   }
 
-  /// MARKET: what base quantity a quote quantity comes to, and funds for what would trade.
+  /// Checks the funds for a MARKET order, converting a quote quantity to a base quantity if needed.
   func plan(market order: PlaceOrder, _ admission: inout OrderAdmission) throws(Rejection) {
     let symbol = admission.symbol
     if order.quoteOrderQuantity > 0 {
@@ -110,8 +108,8 @@ extension Exchange {
     }
   }
 
-  // Walks the asks trade by trade, because each trade's quote amount is rounded by itself. Answers
-  // what it comes to.
+  // Returns the cost of buying `quantity`. Walks the asks trade by trade, because each trade's
+  // quote amount is rounded separately.
   private func checkCost(
     of quantity: Int64, within free: Int64, _ admission: OrderAdmission
   ) throws(Rejection) -> Int64 {
@@ -165,9 +163,9 @@ extension Exchange {
     try checkPosition(admission.account, symbol, order.side, quantity: admission.quantity)
   }
 
-  // The largest quantity, in steps of LOT_SIZE, that the book gives for at most `budget` of quote
-  // in price-time order; and whether the book ended while the budget would have bought another step
-  // at its last price. Orders that would expire instead of trading do not count.
+  // Returns the largest quantity, in LOT_SIZE steps, that `budget` of quote can trade in price-time
+  // priority. `ranDry` is true if the book ran out while the budget covered another step at the
+  // last price. Skips orders that would expire instead of trading.
   private func walk(
     _ budget: Int64, _ side: Side, _ admission: OrderAdmission
   ) -> (quantity: Int64, ranDry: Bool) {

@@ -1,15 +1,14 @@
-// Exchange+SelfTrade: what happens instead of a trade between orders of one account, or of two accounts of a
-// trade group.
+// Exchange+SelfTrade: self-trade prevention between orders of one account or trade group.
 //
-// The new order's mode decides. Invariants: no trade is made unless the mode is NONE; what a side
-// loses is counted as prevented, so that ordered = executed + prevented + left; nothing here can
-// fail.
-// Not here: walking the book (Exchange+Matching).
+// The taker's mode applies.
+// Invariants: such orders trade only in mode NONE. Removed quantity counts as prevented, so ordered
+// = executed + prevented + remaining. Nothing here can fail.
+// Not here: the matching loop (Exchange+Matching).
 
 import Schema
 
 extension Exchange {
-  /// True if the maker belongs to whom the taker belongs to.
+  /// Returns whether the maker and taker share an account or trade group.
   func isSelf(_ admission: OrderAdmission, _ maker: Int32) -> Bool {
     let account = book.orders[maker].account
     if account == admission.account { return true }
@@ -17,13 +16,15 @@ extension Exchange {
     return group != .none && accounts.states[account].tradeGroup == group
   }
 
-  /// True if what both sides lose goes from one account to the other.
+  /// Returns whether the prevented quantity is transferred between the two accounts (mode
+  /// TRANSFER).
   func changesHands(_ admission: OrderAdmission, _ maker: Int32) -> Bool {
     admission.mode == .transfer && book.orders[maker].account != admission.account
       && book.orders[view: maker].selfTradePrevention == .transfer
   }
 
-  /// Applies the taker's mode to both orders. The taker's status tells whether it goes on.
+  /// Applies the taker's mode to both orders. The taker's resulting status indicates whether
+  /// matching continues.
   mutating func prevent(
     _ taker: inout OrderView, _ admission: OrderAdmission, _ maker: Int32, _ price: Int64,
     _ left: inout Int64, _ stamp: Int64, _ events: inout EventBatch
@@ -39,7 +40,7 @@ extension Exchange {
     case .expireBoth: loss = (makerLeft, left)
     case .decrement, .transfer: loss = (overlap, overlap)
     }
-    // A leg that loses nothing was not touched.
+    // An unaffected leg must not expire its OCO partner.
     if loss.maker > 0 { touchLeg(maker, stamp, &events) }
     let id = PreventedMatchID(symbols.states[symbol].counters.nextPrevented)
     symbols.states[symbol].counters.nextPrevented += 1
@@ -86,8 +87,8 @@ extension Exchange {
     view.updatedAt = stamp
   }
 
-  // Gives back what the maker held for what it loses; or, if both sides want it and belong to two
-  // accounts, lets it change hands without a fee.
+  // Releases the maker's hold for the prevented quantity. In TRANSFER mode, exchanges the funds
+  // between the two accounts without a fee instead.
   private mutating func unlock(
     _ maker: Int32, _ loss: Int64, _ makerLeft: Int64, _ price: Int64, _ admission: OrderAdmission,
     _ takerSide: Side

@@ -1,28 +1,28 @@
-// Levels: the price levels of all books. A lazy 64-ary bitmap trie from tick to level for each side
-// of a book, and the levels themselves in a slab, linked from the best to the worst.
+// Levels: the price levels of all books. Each side has a lazily built 64-ary bitmap trie from tick
+// to level. The levels are stored in a slab and linked from best to worst.
 //
-// Each trie node is a bitmap and 64 children; the children of the lowest nodes are levels. A trie
-// is only as high as its highest tick needs, so any tick of 64 bits has a place and an empty side
-// costs nothing.
-// Invariants: a bit is set exactly if the child exists; a level in a trie has at least one order;
-// `better` and `worse` link all levels of a side in price order, `best` is their head.
-// Not here: orders within a level (Book), events.
+// A trie node has a bitmap and 64 children, and the children of leaf nodes are levels. A trie is
+// only as tall as its highest tick requires, so any 64-bit tick fits and an empty side costs
+// nothing.
+// Invariants: a bit is set if and only if the child exists. Every level in a trie has an order.
+// `better` and `worse` link a side's levels in price order, starting at `best`.
+// Not here: the orders within a level (Book), events.
 
 import Schema
 import Wire
 
-/// One side of one book: where its trie begins, and its best level.
+/// One side of a book: its trie root and best level.
 struct Ladder {
   var root: Int32 = -1
-  /// Digits of six bits that the trie looks at; 0 if it is empty.
+  /// The height of the trie in 6-bit digits, or 0 if it is empty.
   var height: Int32 = 0
   var best: Int32 = -1
   var count: Int32 = 0
-  /// The lowest node that was used last, or -1, and what its ticks begin with: most orders come
-  /// close to each other.
+  /// The most recently used leaf (or -1) and its tick prefix, cached because most orders have
+  /// nearby prices.
   fileprivate var leaf: Int32 = -1
   fileprivate var leafPrefix: UInt64 = 0
-  /// The same one step further up.
+  /// The same cache for the leaf's parent.
   fileprivate var branch: Int32 = -1
   fileprivate var branchPrefix: UInt64 = 0
 }
@@ -31,9 +31,9 @@ struct Ladder {
 struct Level {
   var price: Int64
   var tick: UInt64
-  /// Sum of what its orders have on display.
+  /// The total visible quantity.
   var quantity: Int64 = 0
-  /// Sum of what they have left beyond that.
+  /// The total hidden iceberg quantity.
   var hidden: Int64 = 0
   /// The oldest and the newest order.
   var head: Int32 = -1
@@ -41,9 +41,9 @@ struct Level {
   var count: Int32 = 0
   var better: Int32 = -1
   var worse: Int32 = -1
-  /// The trie node that holds it.
+  /// The trie node that holds the level.
   var leaf: Int32 = -1
-  /// Its index in the command's list of changed levels, or -1.
+  /// The level's index in the current command's list of changed levels, or -1.
   var touched: Int32 = -1
 }
 
@@ -52,13 +52,13 @@ struct Levels: ~Copyable {
   private struct Node {
     var bits: UInt64 = 0
     var parent: Int32 = -1
-    /// The digit under which the parent holds it.
+    /// The node's digit in its parent.
     var digit: UInt32 = 0
   }
 
   private var records = Slab<Level>(capacity: 256)
   private var nodes = Slab<Node>(capacity: 64)
-  /// 64 for each node.
+  /// 64 entries per node.
   private var children: UnsafeMutablePointer<Int32>
   private var childrenNodes: Int
 
@@ -70,9 +70,9 @@ struct Levels: ~Copyable {
 
   deinit { children.deallocate() }
 
-  /// Levels in use, of all books.
+  /// The number of levels in all books.
   var used: Int { records.used }
-  /// Trie nodes in use, of all books.
+  /// The number of trie nodes in all books.
   var nodesUsed: Int { nodes.used }
 
   subscript(slot: Int32) -> Level {
@@ -80,7 +80,7 @@ struct Levels: ~Copyable {
     @inline(__always) _modify { yield &records[slot] }
   }
 
-  /// The level at `tick`, or -1. O(height).
+  /// Returns the level at `tick`, or -1. O(height).
   func find(_ ladder: Ladder, tick: UInt64) -> Int32 {
     if ladder.leaf >= 0, ladder.leafPrefix == tick >> 6 {
       let digit = tick & 63
@@ -92,8 +92,8 @@ struct Levels: ~Copyable {
     return children[Int(leaf) * 64 + Int(tick & 63)]
   }
 
-  // The lowest node on the way to `tick`, and how high it is: 1 for the one that holds the level; -1 and 0 if the trie
-  // has no place for it.
+  // Returns the deepest node on the path to `tick` and its height, which is 1 for a leaf. Returns
+  // (-1, 0) if the trie is too short for the tick.
   @inline(__always)
   private func lowest(_ ladder: Ladder, _ tick: UInt64) -> (node: Int32, height: Int32) {
     if ladder.height == 0 || !Self.fits(tick, ladder.height) { return (-1, 0) }
@@ -107,19 +107,19 @@ struct Levels: ~Copyable {
     return (node, height)
   }
 
-  // Where the way to `tick` begins.
+  // Returns the node at which to start searching for `tick`.
   @inline(__always)
   private func start(_ ladder: Ladder, _ tick: UInt64) -> (node: Int32, height: Int32) {
     ladder.branch >= 0 && ladder.branchPrefix == tick >> 12
       ? (ladder.branch, 2) : (ladder.root, ladder.height)
   }
 
-  /// The level at `tick`, made and linked if it is not there. O(height).
+  /// Returns the level at `tick`, creating and linking it if needed. O(height).
   mutating func findOrInsert(_ ladder: inout Ladder, tick: UInt64, price: Int64, side: Side)
     -> Int32
   {
     if ladder.leaf < 0 || ladder.leafPrefix != tick >> 6 {
-      // One way down: from here on, the leaf is at hand.
+      // Descend once and cache the leaf for the steps below.
       let (node, height) = lowest(ladder, tick)
       if height == 1 { remember(&ladder, node, tick) }
     }
@@ -137,7 +137,7 @@ struct Levels: ~Copyable {
     return slot
   }
 
-  /// Takes an empty level out. O(1), and O(height) if nodes become empty.
+  /// Removes an empty level. O(1), or O(height) if nodes become empty.
   mutating func remove(_ ladder: inout Ladder, _ slot: Int32) {
     let level = records[slot]
     precondition(
@@ -167,7 +167,7 @@ struct Levels: ~Copyable {
     if level.worse >= 0 { records[level.worse].better = slot }
   }
 
-  // The level next to `tick` on the better side, or -1 if `tick` would be the best.
+  // Returns the nearest level better than `tick`, or -1 if `tick` would be the best.
   private func betterNeighbour(_ ladder: Ladder, tick: UInt64, price: Int64, side: Side) -> Int32 {
     if ladder.leaf >= 0, ladder.leafPrefix == tick >> 6 {
       let bits = nodes[ladder.leaf].bits
@@ -206,7 +206,8 @@ struct Levels: ~Copyable {
     return branch.node < 0 ? -1 : edge(branch.node, branch.height, above: !above)
   }
 
-  // The level with the highest (or lowest) tick under `node`, which is a level itself at height 0.
+  // Returns the level with the highest (or lowest) tick under `node`. At height 0, `node` is itself
+  // a level.
   private func edge(_ node: Int32, _ height: Int32, above: Bool) -> Int32 {
     var node = node
     for _ in 0..<height {

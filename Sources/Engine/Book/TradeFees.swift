@@ -1,17 +1,16 @@
-// TradeFees: the money of a trade of which a side may pay its commission in the discount asset.
+// TradeFees: settles trades in which a side may pay commission in the discount asset.
 //
-// A side pays so if its order was accepted with a discount and what is free covers the whole
-// commission of that trade; else it pays as every other order does, from what it receives, at the
-// plain rate. The trade is worth its quote amount, or its base quantity; that is converted at the
-// reference price of the market of the discount asset and the quote asset, or else the base asset, or
-// else over a third asset that both are traded for.
-// Invariants: a commission is rounded down, once a price; it is taken in one asset; what an order still
-// needs for its own trades is not taken from it; nothing here can fail.
-// Not here: trades without it (Exchange+Matching), who has it (DiscountTable).
+// A side pays in the discount asset if its order was accepted with a discount and its free balance
+// covers the trade's entire commission. Otherwise it pays the regular rate in the asset that it
+// receives. The trade's value is converted at the reference price of the discount asset in the
+// quote asset, else in the base asset, else through a third asset.
+// Invariants: commission is rounded down once per price conversion and charged in a single asset.
+// It never uses funds that the order still needs for its own trades. Nothing here can fail.
+// Not here: trades without a discount (Exchange+Matching), eligibility (DiscountTable).
 
 import Schema
 
-/// What both sides of a trade paid, and in which asset.
+/// The commission and commission asset of each side of a trade.
 struct TradeFees {
   var maker: Int64
   var taker: Int64
@@ -19,7 +18,7 @@ struct TradeFees {
   var takerAsset: AssetID
 }
 
-/// A trade as one side sees it.
+/// One side of a trade.
 private struct TradeSide {
   var account: Int32
   var received: AssetID
@@ -27,20 +26,20 @@ private struct TradeSide {
   var rate: Int64
   /// The rate in the discount asset, or `nil`.
   var discounted: Int64?
-  /// How much of the discount asset it may pay, whatever is free.
+  /// The most that the side may pay in the discount asset, regardless of its free balance.
   var budget: Int64 = .max
 }
 
 extension Exchange {
-  /// True if one of the sides may pay in the discount asset.
+  /// Returns whether either side may pay in the discount asset.
   @inline(__always)
   func isDiscounted(_ taker: OrderView, _ maker: Int32) -> Bool {
     discount.isOn
       && (taker.extras.discount.isOn || book.orders[view: maker].extras.discount.isOn)
   }
 
-  /// Fixes, when a taker begins, what it may pay of the asset that it gives: what is free beyond all
-  /// that its order can need.
+  /// Sets the taker's commission budget before matching. If the order spends the discount asset,
+  /// the budget is the free balance beyond the most that the order can need.
   mutating func openBudget(_ taker: OrderView, _ admission: OrderAdmission) {
     let asset = heldAsset(taker.side, admission.symbol)
     guard taker.extras.discount.isOn, asset == discount.asset, !planted.has(.discountPromised)
@@ -60,7 +59,7 @@ extension Exchange {
     discount.budget = max(0, ledger.free(admission.account, asset) - need)
   }
 
-  /// Both legs of a trade, and then the commissions: the buyer's first.
+  /// Settles both legs of a trade, then charges the commissions, buyer first.
   mutating func settleDiscounted(
     _ taker: OrderView, _ admission: OrderAdmission, _ maker: Int32, _ price: Int64,
     _ quantity: Int64, _ quote: Int64, _ stamp: Int64
@@ -86,8 +85,8 @@ extension Exchange {
     let makerView = book.orders[view: maker]
     let taking = side(of: taker, isMaker: false, admission.account, symbol, quantity, quote)
     let making = side(of: makerView, isMaker: true, resting, symbol, quantity, quote)
-    // The buyer first, because what the first leg of a list bought is locked before the seller,
-    // who may be the same account, pays.
+    // Charge the buyer first: a list's proceeds must be locked before the seller, who may be the
+    // same account, pays.
     let buyer = charge(isBuyer ? taking : making, symbol, quantity, quote, stamp)
     let fee = buyer.asset == asset ? buyer.fee : 0
     let slot = isBuyer ? admission.slot : maker
@@ -114,8 +113,8 @@ extension Exchange {
       budget: isMaker ? .max : discount.budget)
   }
 
-  // Takes a side's commission. What it pays from what it receives, it has: even if it is both sides,
-  // no two commissions are above a fifth of the trade.
+  // Charges one side's commission. Paying from the received amount always succeeds: even in a
+  // self-trade, both commissions total at most a fifth of the trade.
   private mutating func charge(
     _ side: TradeSide, _ symbol: Int32, _ quantity: Int64, _ quote: Int64, _ stamp: Int64
   ) -> (fee: Int64, asset: AssetID) {
@@ -137,7 +136,7 @@ extension Exchange {
     if fee > 0 { ledger.transfer(asset, from: account, to: AccountTable.fees, amount: fee) }
   }
 
-  // The commission in the discount asset; `nil` while no price says what it is worth.
+  // Returns the commission in the discount asset, or `nil` if no usable price exists.
   private func converted(
     _ rate: Int64, _ side: TradeSide, _ symbol: Int32, _ quantity: Int64, _ quote: Int64,
     _ stamp: Int64
@@ -161,8 +160,8 @@ extension Exchange {
     return Amounts.commission(on: amount, rate: rate, unit: discount.unit, price: price)
   }
 
-  // Over the first symbol of `asset` whose quote asset is the discount asset, or what that is traded for too, and where
-  // all have a price. Complexity: O(symbols of the asset).
+  // Converts through the first bridge symbol of `asset` for which all prices are available.
+  // O(symbols of the asset).
   private func bridged(
     _ rate: Int64, _ asset: AssetID, _ amount: Int64, _ stamp: Int64
   ) -> Int64? {
@@ -179,7 +178,7 @@ extension Exchange {
     return nil
   }
 
-  /// A reference price that is not older than a day.
+  /// Returns the reference price, or `nil` if it is missing or more than a day old.
   private func freshPrice(_ market: Int32, _ stamp: Int64) -> Int64? {
     guard let price = symbols.referencePrice(market, at: stamp), price > 0 else { return nil }
     guard isAt(Behaviour.bridgedDiscount), !planted.has(.discountStale),
@@ -188,6 +187,6 @@ extension Exchange {
     return nil
   }
 
-  /// So many calendar minutes after its trade a price still says what the discount asset is worth.
+  /// The maximum age in minutes of a price used to convert commission.
   private static let priceMinutesMax: Int64 = 1_440
 }

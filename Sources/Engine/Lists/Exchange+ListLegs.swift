@@ -1,17 +1,17 @@
-// Exchange+ListLegs: what the legs of a list do to each other.
+// Exchange+ListLegs: interactions between the legs of an order list.
 //
-// A leg of an untouched pair that begins to trade or whose price is met ends the other one
-// (OCO_TRIGGER). A first leg that is filled brings the others to the market; one that ends otherwise
-// ends them (OTO_PHASE_ONE_EXPIRED). Cancelling a leg cancels its list.
-// Invariants: at most one leg of a pair ever trades; a pair keeps locked what the dearer of its legs
-// would; what a list passes on is locked until it does.
+// When a leg of an intact OCO pair trades or triggers, the other expires (OCO_TRIGGER). When the
+// first leg fills, the pending legs are placed; if it closes unfilled, they expire
+// (OTO_PHASE_ONE_EXPIRED). Cancelling a leg cancels its list.
+// Invariants: at most one leg of a pair trades. A pair locks the larger of its legs' holds.
+// Proceeds stay locked until the pending legs are placed.
 // Not here: placing lists (Exchange+Lists).
 
 import Schema
 
 extension Exchange {
-  /// Called before anything happens to an open order in the market: if it belongs to an untouched
-  /// pair, the other leg ends.
+  /// Expires the other leg if the order belongs to an intact OCO pair. Call this before the order
+  /// trades or triggers.
   @inline(__always)
   mutating func touchLeg(_ slot: Int32, _ stamp: Int64, _ events: inout EventBatch) {
     let index = book.orders[slot].conditional
@@ -37,7 +37,7 @@ extension Exchange {
     save(list, stamp)
   }
 
-  /// What an untouched pair keeps locked: what the dearer leg would.
+  /// Returns the shared hold of an intact pair: the larger of the two legs' holds.
   func pairHold(_ list: Int32) -> Int64 {
     var most: Int64 = 0
     for leg in 0..<3 {
@@ -48,7 +48,7 @@ extension Exchange {
     return most
   }
 
-  /// A leg is gone from the slab.
+  /// Advances a list after one of its legs has closed.
   mutating func legEnded(
     _ list: Int32, _ leg: Int, _ status: OrderStatus, _ stamp: Int64, _ events: inout EventBatch
   ) {
@@ -80,7 +80,7 @@ extension Exchange {
     }
   }
 
-  /// Closes a leg whose hold is somebody else's business.
+  /// Closes a leg without releasing a hold. The caller handles any locked funds.
   @discardableResult
   mutating func end(
     pending slot: Int32, _ status: OrderStatus, _ reason: ExpiryReason, _ cancelID: ShortText,
@@ -95,7 +95,7 @@ extension Exchange {
     return view
   }
 
-  /// Cancels all legs that are left, and with them the list.
+  /// Cancels a list and all of its remaining legs.
   mutating func cancel(
     list: Int32, _ cancelID: ShortText, _ stamp: Int64, _ events: inout EventBatch
   ) -> ListCancelled {
@@ -148,9 +148,9 @@ extension Exchange {
       accounts.id(list.account), symbols.states[list.symbol].id, list.text)
   }
 
-  /// What the first leg of a list bought stays locked if the others will sell it: less its fee, which was paid, unless
-  /// the account has as much more that is free. An account that sells to itself may need that for the rest of its sale,
-  /// which is not locked.
+  /// Locks the base bought by a list's first leg if the pending legs will sell it. The fee is
+  /// deducted unless other free funds cover it. It is always deducted in a self-trade, where the
+  /// rest of the sale may need those free funds.
   mutating func keepProceeds(_ slot: Int32, _ bought: Int64, fee: Int64, soldBy seller: Int32) {
     guard let conditional = conditional(slot), conditional.list >= 0, conditional.leg == 0,
       lists[conditional.list].phase == .first, lists[conditional.list].kind.passesProceeds
@@ -173,7 +173,7 @@ extension Exchange {
     ledger.release(lists[list].account, symbols.states[lists[list].symbol].base, amount: amount)
   }
 
-  /// The first leg is filled: the others enter the market.
+  /// Places the pending legs after the first leg has filled.
   mutating func placePending(_ list: Int32, _ stamp: Int64, _ events: inout EventBatch) {
     let proceeds = lists[list].proceeds
     releaseProceeds(list)
@@ -197,8 +197,8 @@ extension Exchange {
     }
   }
 
-  // What LOT_SIZE lets the pending legs sell of the proceeds, and MARKET_LOT_SIZE if one of them will
-  // trade at any price: both legs of a pair have the same quantity. The rest stays free.
+  // Returns the part of the proceeds that satisfies LOT_SIZE, and also MARKET_LOT_SIZE if either
+  // pending leg executes at market, since both legs have the same quantity. The rest stays free.
   private func sellable(_ proceeds: Int64, by list: Int32) -> Int64 {
     let filters = symbols.states[lists[list].symbol].filters
     var step = filters.stepSize

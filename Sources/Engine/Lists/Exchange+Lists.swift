@@ -1,8 +1,8 @@
-// Exchange+Lists: placing lists of orders, and cancelling them by their own ids.
+// Exchange+Lists: places order lists and cancels them by list id.
 //
-// Invariants: everything that can refuse a list is checked before anything changes; all legs enter
-// with one command, in the order of the command, with consecutive order ids.
-// Not here: what the legs do to each other later (Exchange+ListLegs), the messages for wrong types
+// Invariants: a list is fully validated before anything changes. One command adds all legs, in
+// command order and with consecutive order ids.
+// Not here: later interactions between legs (Exchange+ListLegs), error messages for invalid types
 // and sides (Gateway).
 
 import Schema
@@ -70,7 +70,7 @@ extension Exchange {
     type == .stopLoss || type == .stopLossLimit
   }
 
-  // The upper leg's price lies above the lower leg's, and the last price between them.
+  // Checks that the above leg's price exceeds the below leg's, with the last price between them.
   private func checkRelation(
     _ above: PlaceOrder, _ below: PlaceOrder, _ symbol: Int32, placing: Bool
   ) throws(Rejection) {
@@ -148,7 +148,7 @@ extension Exchange {
     return lists.add(state, fingerprint: fingerprint(list: state))
   }
 
-  // Makes a leg's order. One without an admission waits for the first leg.
+  // Creates a leg's order. `admission` is `nil` for a pending leg.
   private mutating func add(
     _ leg: PlaceOrder, _ admission: OrderAdmission?, to list: Int32, leg number: Int,
     _ symbol: Int32,
@@ -165,7 +165,7 @@ extension Exchange {
     return view
   }
 
-  // A leg of a new pair: none of them takes.
+  // Places a leg of a new OCO pair. Neither leg can trade immediately.
   private mutating func place(_ slot: Int32, _ admission: OrderAdmission) {
     if admission.phase == .working {
       show(slot, admission, left: admission.quantity)

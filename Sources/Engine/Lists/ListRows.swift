@@ -1,7 +1,7 @@
-// ListRows: open lists as rows, by account and list id.
+// ListRows: stores open order lists as rows, keyed by account and list id.
 //
-// A list's row is written when the list changes, and deleted when it ends.
-// Not here: lists that ended (Market keeps the history).
+// A row is written when its list changes and deleted when the list finishes.
+// Not here: the history of finished lists (Market).
 
 import Schema
 import Wire

@@ -1,20 +1,21 @@
-// OrderListState: open lists of orders, found by their ids.
+// OrderListState: open order lists, indexed by list id and client list id.
 //
-// Invariants: a list is here while one of its legs is open; its legs know it (ConditionalState).
-// Not here: what the legs do to each other (Exchange+ListLegs), row bytes (ListRows).
+// Invariants: a list is stored while any leg is open, and each leg refers back to it
+// (ConditionalState).
+// Not here: interactions between legs (Exchange+ListLegs), row encoding (ListRows).
 
 import Schema
 import Wire
 
-/// How far a list has come.
+/// The phase of an open order list.
 enum ListPhase: UInt8 {
-  /// The first leg works, the others wait for it.
+  /// The first leg is working, and the others are pending.
   case first = 1
-  /// The first leg is filled, and the others wait for their activations.
+  /// The first leg is filled, and the others await activation.
   case placing = 2
-  /// Two legs that nothing has touched yet; they share a hold.
+  /// An intact OCO pair: neither leg has traded or triggered, and they share one hold.
   case pair = 3
-  /// One leg is left, and nothing depends on it.
+  /// One independent leg remains.
   case single = 4
 }
 
@@ -28,21 +29,21 @@ struct OrderListState {
   var text: ShortText
   var createdAt: Int64
   var updatedAt: Int64
-  /// Base that the first leg bought and the others will sell.
+  /// The base quantity that the first leg bought for the pending legs to sell.
   var proceeds: Int64 = 0
-  /// Its activation, while it is `placing`.
+  /// The list's activation number while it is `placing`.
   var activation: UInt64 = 0
-  /// Slots of the legs; -1 once one is closed.
+  /// The legs' order slots, or -1 for a closed leg.
   var slots: InlineArray<3, Int32> = [-1, -1, -1]
   var orders: InlineArray<3, OrderID> = [OrderID(0), OrderID(0), OrderID(0)]
   var texts: InlineArray<3, ShortText> = [.empty, .empty, .empty]
-  /// Of its stored row.
+  /// The hash of the stored row.
   var hash: UInt128 = 0
 
   var isPair: Bool { phase == .pair }
 
-  /// The slot of the other leg of the pair that `slot` belongs to, be the pair placed or still
-  /// waiting for the first leg; -1 if it belongs to none.
+  /// Returns the slot of the other leg in `slot`'s OCO pair, whether placed or pending, or -1 if
+  /// there is none.
   func partner(of slot: Int32) -> Int32 {
     guard kind.hasPair, phase != .single else { return -1 }
     let (above, below) = (slots[kind.legCount - 2], slots[kind.legCount - 1])
@@ -104,6 +105,6 @@ struct OrderListTable: ~Copyable {
     return nil
   }
 
-  /// The slots of all open lists, for walks.
+  /// The slots of all open lists.
   var open: [Int32] { (0..<records.count).filter { records[$0].id != .none } }
 }

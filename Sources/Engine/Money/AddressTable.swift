@@ -1,31 +1,31 @@
-// AddressTable: all addresses for deposits: those of accounts, the stock of unused ones, and those that many share.
+// AddressTable: all deposit addresses: assigned, unused and shared.
 //
-// Invariants: on its network an address has one owner; a customer has one address a network; what a customer got stays
-// theirs for ever.
-// Not here: the rows (MoneyRows), who adds addresses (Exchange+Deposits).
+// Invariants: an address has one owner on its network. A customer has at most one address per
+// network and keeps it permanently.
+// Not here: rows (MoneyRows), adding addresses (Exchange+Deposits).
 
 import Schema
 import Wire
 
 struct AddressTable: ~Copyable {
-  /// Each with its owner's number before it, so that another owner takes the same room.
+  /// Each entry starts with a fixed-width owner id, so changing the owner does not change its size.
   private var rows = DefinitionRows()
   private var byAddress = SlotMap()
   private var byOwner = SlotMap()
-  /// The unused ones of each network, the next one last.
+  /// Each network's unused addresses. The last one is assigned next.
   private var stock: [String: [String]] = [:]
 
   func unused(_ network: String) -> Int { stock[network]?.count ?? 0 }
 
-  /// The unused address that the next account gets.
+  /// Returns the next address to assign.
   func next(_ network: String) -> String? { stock[network]?.last }
 
-  /// Whose it is; `nil`: it is not known.
+  /// Returns the owner of an address, or `nil` if the address is unknown.
   func owner(_ network: String, _ address: String) -> AccountID? {
     slot(network, address).map { entry($0).account }
   }
 
-  /// The address that a customer has.
+  /// Returns a customer's address on a network.
   func address(of account: AccountID, _ network: String) -> DepositAddress? {
     var probe = byOwner.probe(Self.fingerprint(account, network))
     while let slot = byOwner.next(&probe) {
@@ -35,7 +35,7 @@ struct AddressTable: ~Copyable {
     return nil
   }
 
-  /// Adds an address, or gives an unused one to an account.
+  /// Adds an address, or assigns an unused one to an account.
   mutating func set(_ address: DepositAddress) {
     var w = ByteWriter(capacity: 96)
     w.u64(address.account.value)
@@ -58,7 +58,8 @@ struct AddressTable: ~Copyable {
     }
   }
 
-  /// In falling order, as rows have no other: so a rebuilt table gives out the same ones.
+  /// Keeps the addresses in descending order. Rows do not preserve insertion order, and a reloaded
+  /// table must assign the same addresses.
   private mutating func insert(_ address: String, unused network: String) {
     let index = stock[network, default: []].partitionPoint { $0 > address }
     stock[network, default: []].insert(address, at: index)

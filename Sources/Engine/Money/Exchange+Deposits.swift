@@ -1,8 +1,8 @@
-// Exchange+Deposits: addresses for deposits, and what the connector sees arrive there.
+// Exchange+Deposits: assigns deposit addresses and processes the connector's deposit reports.
 //
-// Invariants: a deposit is credited once in all spellings of its transaction id, and not below its confirmations; a
-// credit is never taken back; repeating a report changes nothing.
-// Not here: deposits that operators book by hand (Exchange+Funds), reversals (Exchange+Reversals).
+// Invariants: a deposit is credited once, however its transaction id is spelled, and only with
+// enough confirmations. A credit is never taken back. Repeating a report changes nothing.
+// Not here: deposits booked manually (Exchange+Funds), reversals (Exchange+Reversals).
 
 import Schema
 
@@ -59,7 +59,7 @@ extension Exchange {
     return .address(address)
   }
 
-  /// Whom money that arrives there belongs to.
+  /// Returns the index of the account that a reported deposit belongs to.
   private func owner(_ report: ReportDeposit) throws(Rejection) -> Int32 {
     let owner = money.addresses.owner(report.network, report.address)
     let account = owner == .custody ? DepositTag.account(of: report.tag) : owner
@@ -156,7 +156,7 @@ extension Exchange {
       return .deposit(deposit)
     }
     deposit.state = try state(of: deposit, network, isGone: isGone)
-    // What was never seen cannot vanish.
+    // Ignore an unchanged deposit, and a dropped one that was never recorded.
     if deposit == old || (old == nil && deposit.state == .gone) { return .deposit(deposit) }
     if deposit.state == .credited { try checkCredit(deposit) }
     guard old != nil || money.deposits.count < MoneyTables.depositsMax else { throw .limitReached }
@@ -167,7 +167,7 @@ extension Exchange {
     return .deposit(deposit)
   }
 
-  /// How a deposit that is not open ended; `nil`: it is new.
+  /// Returns the final state of a deposit that is not pending, or `nil` if it is new.
   private func ending(
     of id: String, _ record: FundsRecord, isGone: Bool
   ) throws(Rejection) -> DepositState? {
@@ -185,7 +185,8 @@ extension Exchange {
     }
   }
 
-  /// While the network or the venue takes no deposits, none is credited.
+  /// Returns the state that a report implies. Deposits stay pending while they are disabled for the
+  /// network or the exchange.
   private func state(
     of deposit: Deposit, _ network: Network, isGone: Bool
   ) throws(Rejection) -> DepositState {
@@ -230,7 +231,7 @@ extension Deposit {
     FundsRecord(account: account, asset: asset, amount: amount)
   }
 
-  /// Whether another report tells of the same money.
+  /// Returns whether both reports have the same account, asset, amount and destination.
   fileprivate func isSame(as other: Deposit) -> Bool {
     account == other.account && asset == other.asset && amount == other.amount
       && address == other.address && tag == other.tag

@@ -1,12 +1,13 @@
-// Exchange+LoadMoney: networks, address books, addresses and deposits from their rows, and what must hold of them.
+// Exchange+LoadMoney: loads networks, address books, deposit addresses and deposits from rows, and
+// validates them.
 //
-// Not here: their bytes (MoneyRows in Schema), withdrawals (Exchange+Load).
+// Not here: row encoding (Schema's MoneyRows), withdrawals (Exchange+Load).
 
 import Schema
 import Wire
 
 extension Exchange {
-  /// After accounts and persons.
+  /// Must run after accounts and users are loaded.
   mutating func loadMoney(_ rows: any RowReader) throws {
     try loadTerms(rows)
     try each(rows, RowKind.payee) { exchange, key, value, hash throws(WireError) in

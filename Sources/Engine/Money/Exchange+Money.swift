@@ -1,13 +1,14 @@
-// Exchange+Money: customers' money: who handles which command, and what the venue sets: networks, allowances, what the
-// wallets hold.
+// Exchange+Money: dispatches funding commands, and sets networks, withdrawal limits and wallet
+// holdings.
 //
-// Invariant: all is checked before the first change.
-// Not here: the address book (Exchange+Payees), money that leaves (Exchange+PayOut) and comes (Exchange+Deposits).
+// Invariant: a command is fully validated before anything changes.
+// Not here: address books (Exchange+Payees), withdrawals (Exchange+PayOut), deposits
+// (Exchange+Deposits).
 
 import Schema
 import Wire
 
-/// What the engine knows of customers' money beside balances.
+/// The engine's funding state, apart from balances.
 struct MoneyTables: ~Copyable {
   var networks = NetworkTable()
   var payees = PayeeTable()
@@ -15,16 +16,16 @@ struct MoneyTables: ~Copyable {
   var withdrawn = WithdrawnTable()
   var reversals = ReversalTable()
   private(set) var depositIndex = DepositIndex()
-  /// Those that are not credited yet, by id.
+  /// Pending deposits by id.
   private(set) var deposits: [String: Deposit] = [:]
-  /// How many of them each account expects.
+  /// The number of pending deposits per account.
   private var expected: [AccountID: Int] = [:]
 
   static let depositsMax = 100_000
 
   func expectsDeposit(_ account: AccountID) -> Bool { expected[account] != nil }
 
-  /// Indexes a deposit, and keeps all of it while it is pending.
+  /// Indexes a deposit, and keeps the full record while it is pending.
   mutating func note(_ deposit: Deposit) {
     depositIndex.update(deposit)
     let isPending = deposit.state == .pending
@@ -71,7 +72,7 @@ extension Exchange {
     var network = network
     if money.networks[network.asset, network.name] == nil {
       guard money.networks.all.count < Network.countMax else { throw .limitReached }
-      // One more asset of a chain comes to the address that the others have.
+      // A new asset on an existing chain inherits the chain's shared address.
       if network.sharedAddress.isEmpty {
         network.sharedAddress = money.networks.chain(network.name)?.sharedAddress ?? ""
       }
@@ -80,7 +81,7 @@ extension Exchange {
       switch money.addresses.owner(network.name, network.sharedAddress) {
       case AccountID.custody: break
       case nil: add(address: network.sharedAddress, network.name, to: .custody)
-      // It is somebody's own, or will be.
+      // The address is assigned to a customer or reserved for one.
       default: throw .invalidDefinition
       }
     }
@@ -139,14 +140,15 @@ extension Exchange {
     return .done
   }
 
-  /// Puts a row in the place of another; `nil`: there is none.
+  /// Replaces a row and updates the state hash. `nil` means that the row is absent.
   mutating func write(_ key: [UInt8], _ new: [UInt8]?, insteadOf old: [UInt8]?) {
     if new == old { return }
     if let old { stateHash &-= RowHash.of(key: key, value: old) }
     if let new { write(key, new, replacing: 0) } else { written.delete(key) }
   }
 
-  /// The customer's account that a session or an API key names: its own, or one below it.
+  /// Checks that `account` is the key's or session's own account or one of its sub-accounts.
+  /// Returns its index and the key's permissions.
   func own(
     _ account: AccountID, _ key: KeyID, _ stamp: Int64
   ) throws(Rejection) -> (account: Int32, permissions: Permissions) {

@@ -1,12 +1,12 @@
-// Exchange+MoneyNotes: what the trail says of money that comes and goes.
+// Exchange+MoneyNotes: builds the audit log text for deposits and withdrawals.
 //
-// What connectors tell all the time is not in it: only how a deposit ended.
-// Not here: all other commands (Exchange+AuditNotes).
+// Routine connector reports are not audited; only a deposit's final state is.
+// Not here: other commands (Exchange+AuditNotes).
 
 import Schema
 
 extension Exchange {
-  /// Whose money a command moves.
+  /// Returns the user whose funds the command affects.
   func subject(of command: MoneyCommand) -> PersonID {
     switch command {
     case .takeAddress(let account, _), .removePayee(let account, _): owner(of: account)
@@ -25,7 +25,7 @@ extension Exchange {
     withdrawals.index(of: id).map { owner(of: withdrawals.all[$0].account) } ?? .nobody
   }
 
-  /// Action and details; `nil`: nothing happened that anybody has to know.
+  /// Returns the audit action and details, or `nil` if there is nothing to record.
   func words(_ command: MoneyCommand, _ reply: Reply) -> (String, String)? {
     if case .withdrawal(let answer) = reply, answer.isRepeated { return nil }
     switch command {
@@ -85,7 +85,7 @@ extension Exchange {
       details: String(details.prefix(AuditNote.detailsMax)))
   }
 
-  /// The same of what operators book, and of steps of withdrawals.
+  /// Returns the audit action and details for a manual funds movement or a withdrawal state change.
   func moneyWords(_ command: Command, _ reply: Reply) -> (String, String)? {
     if case .funds(_, let isRepeated) = reply, isRepeated { return nil }
     switch command {
@@ -102,7 +102,7 @@ extension Exchange {
       guard case .withdrawal(let answer) = reply else {
         return ("withdrawal.\(move.state)", "id=\(move.id)" + Self.why(move.note))
       }
-      // More people have to agree.
+      // The withdrawal needs further approvals.
       guard !answer.isRepeated else { return nil }
       return (
         "withdrawal.agree",
@@ -112,7 +112,7 @@ extension Exchange {
     }
   }
 
-  /// What somebody gave as the reason.
+  /// Formats an optional reason for the audit details.
   static func why(_ note: String) -> String { note.isEmpty ? "" : " note=\(note)" }
 
   private func funds(

@@ -1,9 +1,9 @@
-// Exchange+PayOut: a customer's withdrawal, from the asking to the connector that sends it.
+// Exchange+PayOut: customer withdrawals, from the request to the connector's claim.
 //
-// Invariants: money leaves only to an address of the book that is old enough, within the allowance, and not while login
-// details are fresh; what counts for the allowance and for who looks at it are the last 24 hours together; one
-// connector alone sends it.
-// Not here: reviews and what follows (Exchange+Withdrawals).
+// Invariants: funds go only to a payee whose waiting period has passed, within the daily limit, and
+// never during a withdrawal hold. The limit and the approval thresholds apply to the 24-hour total.
+// Only one connector sends a withdrawal.
+// Not here: approval and later states (Exchange+Withdrawals).
 
 import Schema
 
@@ -51,12 +51,12 @@ extension Exchange {
     return answer(pay.id, nil, isRepeated: false)
   }
 
-  /// An API key reaches money only from the addresses that it is bound to.
+  /// Returns whether the key is a session or an IP-restricted API key. Other keys cannot withdraw.
   private func isBound(_ key: KeyID) -> Bool {
     key.isSession || accounts.key(key)?.terms.addresses.isEmpty == false
   }
 
-  /// Whether anything may leave to there now.
+  /// Checks that the user may make this withdrawal now, and returns its network.
   private func checkTerms(
     _ pay: PayOut, _ account: Int32, _ person: Person, _ stamp: Int64
   ) throws(Rejection) -> Network {
@@ -86,16 +86,16 @@ extension Exchange {
     }
   }
 
-  /// How many people have to agree, where `sum` was asked for within 24 hours: the first that reaches an address is
-  /// looked at, and any of a watched customer.
+  /// Returns the approvals required for a 24-hour total of `sum`. A watched customer, or one who
+  /// has never completed a withdrawal, always needs at least one.
   private func reviewers(for sum: Int64, _ network: Network, _ person: Person) -> UInt8 {
     let needed: UInt8 = sum <= network.aloneMax ? 0 : sum <= network.oneMax ? 1 : 2
     return person.isWatched || !person.hasWithdrawn ? max(1, needed) : needed
   }
 
-  // MARK: The allowance
+  // MARK: Daily withdrawal limit
 
-  /// Counts what was asked for at `time`; below 0: what of it was given back.
+  /// Adds an amount requested at `time` to the withdrawal total. A negative amount is a refund.
   mutating func count(
     _ amount: Int64, of name: WithdrawnTable.Name, at time: Int64, now stamp: Int64
   ) {
@@ -123,7 +123,7 @@ extension Exchange {
       return answer(id, nil, isRepeated: true)
     }
     guard withdrawal.state == .approved else { throw .withdrawalStateRefused }
-    // What the operator has closed since waits.
+    // The withdrawal waits if withdrawals have been disabled since it was approved.
     try checkFeature(.withdrawals)
     guard money.networks[withdrawal.asset, withdrawal.network]?.takesWithdrawals ?? true else {
       throw .networkClosed
@@ -141,7 +141,7 @@ extension Exchange {
     var withdrawal = withdrawals.all[index]
     if withdrawal.state == .approved { return answer(id, nil, isRepeated: true) }
     guard withdrawal.state == .sending else { throw .withdrawalStateRefused }
-    // Had it not been claimed, the lock would have ended it.
+    // Locking the account would have cancelled the withdrawal had it not been claimed.
     let isLocked = accounts.index(of: withdrawal.account).map { accounts.isLocked($0) } ?? false
     withdrawal.state = isLocked ? .cancelled : .approved
     withdrawal.connector = .nobody
@@ -158,7 +158,7 @@ extension Exchange {
     return index
   }
 
-  /// What became of a withdrawal, which ended as `ending` says, or is open.
+  /// Returns a withdrawal's status. `ending` is its final state, or `nil` if it is open.
   func answer(_ id: String, _ ending: WithdrawalState?, isRepeated: Bool) -> Reply {
     guard let index = withdrawals.index(of: id) else {
       return .withdrawal(

@@ -1,7 +1,8 @@
-// Exchange+Payees: customers enter addresses, which can be used a while later, and take them out.
+// Exchange+Payees: adds and removes payees. A new payee becomes usable after a waiting period.
 //
-// Invariant: a stolen API key enters none; who has taken over a login waits as long as its owner.
-// Not here: withdrawing to them (Exchange+PayOut), whether an address fits its pattern (the edge).
+// Invariants: API keys cannot add payees, so a stolen key cannot either. The waiting period applies
+// to every session, including a hijacked one.
+// Not here: withdrawing (Exchange+PayOut), address pattern matching (the API layer).
 
 import Schema
 
@@ -18,7 +19,7 @@ extension Exchange {
     let mark = PayeeEntry.mark(add.network, add.address, add.tag)
     guard money.payees.find(account, mark) == nil else { throw .payeeExists }
     guard money.payees.count(account) < Payee.countMax else { throw .payeesFull }
-    // The record of this command has the next number.
+    // This command's audit record will have the next number.
     let payee = Payee(
       account: account, number: trail.number + 1, asset: add.asset, network: add.network,
       address: add.address, tag: add.tag, addedAt: stamp,
@@ -40,7 +41,7 @@ extension Exchange {
     return .done
   }
 
-  /// Empties the address book of who is erased.
+  /// Empties the address book of an erased user.
   mutating func removePayees(of account: AccountID) {
     while let entry = money.payees.removeFirst(of: account) { delete(entry, of: account) }
   }
@@ -60,7 +61,7 @@ extension Exchange {
     written.delete(EngineRows.payeeKey(account, entry.number))
   }
 
-  /// The account, if the person behind a session owns it.
+  /// Returns `account` if the session's user owns it, and throws otherwise.
   private func owner(of account: AccountID, _ actor: Actor) throws(Rejection) -> AccountID {
     guard actor.person >= 0, account != .operator, people[actor.person].account == account else {
       throw customer(account).map { accounts.owner($0) } == actor.person
@@ -71,6 +72,6 @@ extension Exchange {
 }
 
 extension Network {
-  /// Without a pattern there are no tags.
+  /// The maximum tag length. A network without a tag pattern allows no tags.
   fileprivate var tagMax: Int { tagPattern.isEmpty ? 0 : CommandCodec.Limit.address }
 }

@@ -1,9 +1,9 @@
-// Exchange+Withdrawals: asking for one, and moving it on until it is posted or given back.
+// Exchange+Withdrawals: two-phase withdrawals, from the request until they are debited or released.
 //
-// Invariants: amount and fee are held while it is open, and posted (to custody and to the fee
-// account) or released exactly once; they never change; a move that its state does not allow is
-// refused and changes nothing.
-// Not here: withdrawals that the operator books at once (Exchange+Funds), those that customers ask for (Money).
+// Invariants: the amount and fee never change and stay locked while the withdrawal is open. They
+// are then either posted to custody and the fee account or released, exactly once. An invalid
+// transition is rejected and changes nothing.
+// Not here: immediate operator withdrawals (Exchange+Funds), customer requests (Exchange+PayOut).
 
 import Schema
 
@@ -15,7 +15,7 @@ extension Exchange {
     let account = try checkFunds(request.account, request.asset, request.amount, request.id)
     if key != .admin {
       guard !accounts.isLocked(account) else { throw .personStateRefused }
-      // Customers withdraw to the addresses of their book.
+      // Customers with a login must withdraw through their address book.
       let owner = accounts.owner(account)
       guard owner < 0 || people[owner].state == .invited else { throw .permissionMissing }
     }
@@ -49,7 +49,7 @@ extension Exchange {
     events.append(.withdrawalChanged(withdrawal))
   }
 
-  // MARK: Moving
+  // MARK: State transitions
 
   mutating func moveWithdrawal(
     _ move: MoveWithdrawal, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
@@ -64,7 +64,8 @@ extension Exchange {
       throw .invalidDefinition
     }
     guard let index = withdrawals.index(of: move.id) else {
-      // Its owner is not known any more; only the operator asks for a second end.
+      // A closed withdrawal's owner is no longer in memory, so only an operator may repeat the
+      // final transition.
       guard key == .admin, funds.ending(move.id) == move.state else { throw .withdrawalUnknown }
       return isAt(Behaviour.people) ? answer(move.id, move.state, isRepeated: true) : .done
     }
@@ -76,7 +77,7 @@ extension Exchange {
         move.note != withdrawal.transaction
       else { return isAt(Behaviour.people) ? answer(move.id, nil, isRepeated: true) : .done }
       try checkConnector(withdrawal, actor)
-      // A wallet that has sent it twice must hear of it.
+      // A second transaction hash may mean that the wallet sent it twice, so report an error.
       guard withdrawal.transaction.isEmpty else { throw .fundsIDReused }
       (withdrawal.note, withdrawal.transaction) = (move.note, move.note)
       change(index, withdrawal, stamp, &events)
@@ -93,7 +94,7 @@ extension Exchange {
     let isEnough = withdrawal.approvers.count >= Int(withdrawal.needed)
     withdrawal.state =
       move.state == .approved && actor.person >= 0 && !isEnough ? .requested : move.state
-    // An empty note says nothing: it leaves the transaction's hash where it is.
+    // An empty note must not erase the transaction hash.
     if !move.note.isEmpty || !isAt(Behaviour.keptNotes) || planted.has(.noteErased) {
       withdrawal.note = move.note
     }
@@ -103,7 +104,7 @@ extension Exchange {
     return withdrawal.state == move.state ? .done : answer(move.id, nil, isRepeated: false)
   }
 
-  /// Whether it may go from where it is to `next`, for who asks.
+  /// Checks that `actor` may move the withdrawal to `next`.
   private func check(
     _ next: WithdrawalState, _ withdrawal: Withdrawal, _ actor: Actor
   ) throws(Rejection) {
@@ -112,13 +113,14 @@ extension Exchange {
       isAt(Behaviour.custodyChecks) || next != .rejected || withdrawal.state == .requested
     else { throw .withdrawalStateRefused }
     let isConnector = try checkConnector(withdrawal, actor)
-    // People look at the chain before what was sent comes back.
+    // A sent withdrawal is refunded only after an operator has checked the chain.
     guard !isConnector || withdrawal.state != .sent || next != .failed else {
       throw .withdrawalStateRefused
     }
   }
 
-  /// A connector moves only what it has claimed. Returns whether it is one who asks.
+  /// Rejects a connector that has not claimed the withdrawal. Returns whether the actor is a
+  /// connector.
   @discardableResult
   private func checkConnector(
     _ withdrawal: Withdrawal, _ actor: Actor
@@ -130,7 +132,7 @@ extension Exchange {
     return true
   }
 
-  /// Takes what became of an open withdrawal, and settles one that has ended.
+  /// Stores a changed withdrawal, and settles it if it has closed.
   mutating func change(
     _ index: Int, _ withdrawal: Withdrawal, _ stamp: Int64, _ events: inout EventBatch
   ) {
@@ -147,7 +149,7 @@ extension Exchange {
     events.append(.withdrawalChanged(withdrawal))
   }
 
-  /// Gives back what nobody has claimed of a person's withdrawals.
+  /// Cancels a user's unclaimed withdrawals and releases their funds.
   mutating func cancelWithdrawals(
     of person: Int32, _ stamp: Int64, _ events: inout EventBatch,
     where isAffected: (Withdrawal) -> Bool = { _ in true }
@@ -164,7 +166,7 @@ extension Exchange {
     report(&events)
   }
 
-  // Posts or gives back what a withdrawal held.
+  // Debits or releases a closed withdrawal's locked funds.
   private mutating func settle(
     _ withdrawal: Withdrawal, _ stamp: Int64, _ events: inout EventBatch
   ) {
@@ -189,7 +191,8 @@ extension Exchange {
           id: withdrawal.id, stamp: stamp)))
   }
 
-  /// What a customer got back may be asked for again; after the first that arrived, not each is looked at.
+  /// Removes a refunded withdrawal from the daily total, or records the user's first confirmed
+  /// withdrawal, which ends mandatory review.
   private mutating func note(
     ending withdrawal: Withdrawal, _ stamp: Int64, _ events: inout EventBatch
   ) {

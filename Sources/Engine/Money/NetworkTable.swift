@@ -1,7 +1,7 @@
-// NetworkTable: the terms of all networks, what may leave at each level, and what the wallets hold. There are few.
+// NetworkTable: networks, daily withdrawal limits and wallet holdings. All three are small.
 //
-// Invariant: networks lie in the order of their rows, so that changes of several are told in one order everywhere.
-// Not here: what the terms do (Exchange+PayOut, Exchange+Deposits).
+// Invariant: networks are kept in row order, so every replica emits their events in the same order.
+// Not here: enforcement (Exchange+PayOut, Exchange+Deposits).
 
 import Schema
 
@@ -14,7 +14,7 @@ struct NetworkTable {
     all.first { $0.asset == asset && $0.name == name }
   }
 
-  /// The first of a chain: what belongs to the chain is the same in all.
+  /// Returns the first network with this name. Chain-wide settings are the same for all assets.
   func chain(_ name: String) -> Network? { all.first { $0.name == name } }
 
   mutating func set(_ network: Network) {
@@ -26,7 +26,7 @@ struct NetworkTable {
     }
   }
 
-  /// 0: nothing may leave.
+  /// Returns the daily withdrawal limit. 0 allows no withdrawals.
   func allowance(_ asset: AssetID, level: UInt8) -> Int64 {
     allowances.first { $0.asset == asset && $0.level == level }?.amount ?? 0
   }

@@ -1,7 +1,8 @@
-// PayeeTable: the address books of all accounts, as far as `apply` decides by them.
+// PayeeTable: the parts of all address books that `apply` needs.
 //
-// What an entry says is known by 16 bytes of a SHA-256: nobody finds an address that is taken for another one.
-// Not here: labels (rows alone), who enters addresses (Exchange+Payees).
+// A payee is identified by 16 bytes of a SHA-256 hash, so it is infeasible to find another address
+// that matches it.
+// Not here: labels (stored only in rows), adding payees (Exchange+Payees).
 
 import Schema
 import Wire
@@ -13,14 +14,14 @@ struct PayeeEntry {
   var usableFrom: Int64
   var hash: UInt128
 
-  /// Names network, address and tag.
+  /// Returns the hash that identifies a network, address and tag.
   static func mark(_ network: String, _ address: String, _ tag: String) -> ShortHash {
     ShortHash(SHA256.of("\(network)\n\(address)\n\(tag)".utf8))
   }
 }
 
 struct PayeeTable {
-  /// Oldest first.
+  /// Each account's payees, oldest first.
   private var books: [AccountID: [PayeeEntry]] = [:]
 
   func count(_ account: AccountID) -> Int { books[account]?.count ?? 0 }
@@ -36,12 +37,12 @@ struct PayeeTable {
     books[account, default: []].append(entry)
   }
 
-  /// Takes the oldest entry out.
+  /// Removes and returns the oldest entry.
   mutating func removeFirst(of account: AccountID) -> PayeeEntry? {
     books[account]?.first.flatMap { remove($0.number, from: account) }
   }
 
-  /// Takes an entry out; `nil`: there is none.
+  /// Removes and returns an entry, or returns `nil` if it does not exist.
   mutating func remove(_ number: UInt64, from account: AccountID) -> PayeeEntry? {
     guard let index = books[account]?.firstIndex(where: { $0.number == number }) else { return nil }
     let entry = books[account]?.remove(at: index)

@@ -1,8 +1,8 @@
-// WithdrawnTable: what customers have withdrawn within the last hours.
+// WithdrawnTable: customers' recent withdrawal totals.
 //
-// Invariant: what does not count any more leaves memory, some of it with each new withdrawal, in an order that rows
-// tell too.
-// Not here: the hours of one account (Withdrawn), the allowance (NetworkTable).
+// Invariant: each new withdrawal evicts some expired totals, in an order that can be rebuilt from
+// rows.
+// Not here: one account's hourly totals (Withdrawn), the limits (NetworkTable).
 
 import Schema
 import Wire
@@ -15,7 +15,7 @@ struct WithdrawnTable {
     static func < (a: Self, b: Self) -> Bool { (a.account, a.asset) < (b.account, b.asset) }
   }
 
-  /// An hour of one name.
+  /// One hourly total of an account and asset.
   private struct Expiry: Comparable {
     var hour: Int64
     var name: Name
@@ -23,11 +23,11 @@ struct WithdrawnTable {
     static func < (a: Self, b: Self) -> Bool { (a.hour, a.name) < (b.hour, b.name) }
   }
 
-  /// How many hours are looked at with each withdrawal.
+  /// The maximum number of expired hours evicted per withdrawal.
   static let forgottenPerWithdrawal = 16
 
   private var sums: [Name: Withdrawn] = [:]
-  /// The hours of all names, oldest first.
+  /// All hourly totals, oldest first.
   private var expiries: [Expiry] = []
 
   subscript(name: Name) -> Withdrawn { sums[name] ?? Withdrawn() }
@@ -44,7 +44,8 @@ struct WithdrawnTable {
     sums[name] = withdrawn.hours.isEmpty ? nil : withdrawn
   }
 
-  /// Whose oldest hours do not count any more at `stamp`, each once, and only the first of them.
+  /// Returns the distinct owners of the oldest expired hours, examining at most
+  /// `forgottenPerWithdrawal` hours.
   func forgettable(at stamp: Int64) -> [Name] {
     let first = Withdrawn.hour(of: stamp) - Withdrawn.span + 1
     var names: [Name] = []

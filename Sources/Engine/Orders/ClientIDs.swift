@@ -1,24 +1,24 @@
-// ClientIDs: the client order ids of closed orders, refused for a while so that a retry cannot run
+// ClientIDs: retains the client order ids of closed orders, so that a retried order cannot run
 // twice.
 //
-// Open ids are not here (the order slab knows them exactly, and never forgets them). A closed id is
-// kept as a 64-bit fingerprint until it is older than the horizon, or too many are kept for its
-// account or in all.
-// Invariants: entries leave in log order; what is older than the horizon counts as absent even
-// while it is still stored; all of it changes only when an order closes.
-// Not here: what a refusal is called (Exchange+Orders).
+// The order slab tracks the ids of open orders exactly. A closed id is kept as a 64-bit fingerprint
+// until it expires or the per-account or total limit evicts it.
+// Invariants: entries are evicted in log order. An expired entry counts as absent even while it is
+// stored. The table changes only when an order closes.
+// Not here: rejecting duplicates (Exchange+Orders).
 
 import Schema
 import Wire
 
-/// How long closed client order ids are refused. Every node of a cluster must use the same values.
+/// The retention of closed orders' client order ids, during which reuse is rejected. Every node in
+/// a cluster must use the same values.
 public struct ClientIDHorizon: Hashable, Sendable {
-  /// Microseconds of log time; 0 is Binance's rule: an id is free again as soon as its order is
-  /// closed.
+  /// The retention period in microseconds. 0 matches Binance, where an id can be reused as soon as
+  /// its order closes.
   public var duration: Int64
-  /// Closed ids kept for one account.
+  /// The maximum number of ids retained per account.
   public var perAccountMax: Int
-  /// Closed ids kept in all.
+  /// The maximum number of ids retained in total.
   public var totalMax: Int
 
   public init(duration: Int64, perAccountMax: Int, totalMax: Int) {
@@ -27,12 +27,12 @@ public struct ClientIDHorizon: Hashable, Sendable {
     self.totalMax = totalMax
   }
 
-  /// 24 hours, 100,000 for an account, 4 million in all.
+  /// Retains ids for 24 hours, up to 100,000 per account and 4 million in total.
   public static let standard = ClientIDHorizon(
     duration: 86_400_000_000, perAccountMax: 100_000, totalMax: 4_000_000)
 }
 
-/// A closed id and its neighbours in the two queues: of all, and of its account.
+/// A retained id and its links in the global and per-account queues.
 struct ClosedID {
   var fingerprint: UInt64
   var closedAt: Int64
@@ -43,9 +43,9 @@ struct ClosedID {
   var ownOlder: Int32 = -1
   var ownNewer: Int32 = -1
   var live = true
-  /// Waits in the list of rows to write.
+  /// Whether the entry is in the list of rows to write.
   var dirty = false
-  /// Its row is stored and counts in the state hash.
+  /// Whether the entry's row is stored and included in the state hash.
   var stored = false
 }
 
@@ -68,7 +68,7 @@ struct ClientIDs: ~Copyable {
   /// False if an id can be reused as soon as its order is closed.
   var retainsIDs: Bool { horizon.duration > 0 && horizon.perAccountMax > 0 && horizon.totalMax > 0 }
 
-  /// Kept entries.
+  /// The number of retained ids.
   var count: Int { entries.used }
 
   subscript(slot: Int32) -> ClosedID { entries[slot] }
@@ -78,19 +78,21 @@ struct ClientIDs: ~Copyable {
   @inline(__always)
   func prefetch(_ fingerprint: UInt64) { map.prefetch(fingerprint) }
 
-  /// True if the id was closed within the horizon before `stamp`.
+  /// Returns whether the id is still retained at `stamp`.
   func refuses(_ fingerprint: UInt64, account: Int32, at stamp: Int64) -> Bool {
     guard let slot = find(fingerprint, account) else { return false }
     return !hasExpired(entries[slot], at: stamp)
   }
 
-  /// Adds the id of an order that closed at `stamp`, and evicts what must go. Amortised O(1).
+  /// Adds the id of an order that closed at `stamp`, evicting expired or excess entries. Amortised
+  /// O(1).
   mutating func close(
     _ fingerprint: UInt64, account: Int32, at stamp: Int64, accounts: inout Slab<AccountState>
   ) {
     guard retainsIDs else { return }
     if let earlier = find(fingerprint, account) { evict(earlier, &accounts) }
-    // Two for one: the table shrinks as fast as orders close, and no command pays for many.
+    // Evict up to two per insertion, so that the table shrinks steadily and each command does
+    // bounded work.
     for _ in 0..<2 where oldest >= 0 && hasExpired(entries[oldest], at: stamp) {
       evict(oldest, &accounts)
     }
@@ -109,20 +111,20 @@ struct ClientIDs: ~Copyable {
     }
   }
 
-  /// Puts back a stored entry; entries must come in the order of their sequence.
+  /// Restores a stored entry. Entries must be loaded in sequence order.
   mutating func load(_ entry: ClosedID, accounts: inout Slab<AccountState>) {
     _ = append(entry, &accounts)
   }
 
   mutating func load(nextSequence: UInt64) { self.nextSequence = nextSequence }
 
-  /// Notes that the row of an entry was written.
+  /// Marks an entry's row as written.
   mutating func clean(_ slot: Int32) {
     entries[slot].dirty = false
     entries[slot].stored = true
   }
 
-  /// Notes that a slot in the list holds no entry any more.
+  /// Clears the dirty flag of a slot whose entry was evicted before its row was written.
   mutating func skip(_ slot: Int32) { entries[slot].dirty = false }
 
   mutating func forgetDirty() {

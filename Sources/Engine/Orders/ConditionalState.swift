@@ -1,62 +1,62 @@
-// ConditionalState: what the engine keeps of open conditional orders: icebergs, orders that wait
-// for a price or for another order, legs of lists.
+// ConditionalState: the extra state of open icebergs, untriggered orders and list legs.
 //
-// An unconditional order has no record here, and the matching path reads one number of it to know.
-// Invariants: an order is in the book exactly if its phase is `working`; only icebergs that work
-// hide something.
-// Not here: what fires (SymbolTriggers), how lists go on (OrderLists).
+// An unconditional order has no such record, which the matching path detects by reading one field.
+// Invariants: an order is in the book if and only if its phase is `working`. Only working icebergs
+// have hidden quantity.
+// Not here: triggering (SymbolTriggers), list progress (Exchange+ListLegs).
 
 import Schema
 
-/// Where an order stands.
+/// The phase of an open order.
 enum OrderPhase: UInt8 {
   /// In the book.
   case working = 0
-  /// For its stop price.
+  /// Waiting for its stop price.
   case waiting = 1
-  /// Its trailing delta follows the price.
+  /// Tracking the price as a trailing order.
   case following = 2
-  /// Its price was met; it waits for its activation.
+  /// Triggered and awaiting activation.
   case fired = 3
-  /// For the first leg of its list.
+  /// Waiting for the first leg of its list to fill.
   case pending = 4
 }
 
-/// What only some open orders have.
+/// The state that only conditional orders need.
 struct ConditionalState: Equatable {
   var phase = OrderPhase.working
-  /// What is left beyond what is on display.
+  /// The remaining quantity that is not visible.
   var hidden: Int64 = 0
-  /// For a BUY that does not work yet: the price at which its hold is valued.
+  /// The price used to compute the hold of a BUY that is not working yet.
   var holdPrice: Int64 = 0
-  /// The best price since a trailing order follows it; 0 before the first.
+  /// The most favourable price since a trailing order started tracking, or 0 before the first
+  /// trade.
   var extreme: Int64 = 0
-  /// When it fired, among the symbol's fired orders and lists.
+  /// The order's sequence number in the symbol's activation queue.
   var activation: UInt64 = 0
-  /// Its list and its index there; -1: none.
+  /// The order's list (or -1) and its leg index.
   var list: Int32 = -1
   var leg: UInt8 = 0
 
-  /// Nothing that an unconditional order does not have.
+  /// Whether all fields have their default values.
   var isPlain: Bool { self == ConditionalState() }
 }
 
 extension Exchange {
-  /// The conditional half of an order, or `nil` for an unconditional one.
+  /// Returns an order's conditional state, or `nil` for an unconditional order.
   @inline(__always)
   func conditional(_ slot: Int32) -> ConditionalState? {
     let index = book.orders[slot].conditional
     return index < 0 ? nil : book.conditionals[index]
   }
 
-  /// Where an order stands.
+  /// Returns an order's phase.
   @inline(__always)
   func phase(_ slot: Int32) -> OrderPhase {
     let index = book.orders[slot].conditional
     return index < 0 ? .working : book.conditionals[index].phase
   }
 
-  /// What an order has left, on display or not.
+  /// Returns an order's remaining quantity, including any hidden part.
   @inline(__always)
   func left(_ slot: Int32) -> Int64 {
     let index = book.orders[slot].conditional
@@ -64,7 +64,7 @@ extension Exchange {
     return index < 0 ? shown : shown + book.conditionals[index].hidden
   }
 
-  /// What an order keeps locked by itself. Legs of an untouched pair keep nothing: their list does.
+  /// Returns an order's own hold. This is 0 for a leg of an intact pair, whose list owns the hold.
   func held(_ slot: Int32) -> Int64 {
     let side = book.orders[view: slot].side
     let symbol = book.orders[slot].symbol
@@ -76,7 +76,7 @@ extension Exchange {
     return held(alone: slot, conditional)
   }
 
-  /// What an order would keep locked if its list did not.
+  /// Returns the hold that an order would need outside its list.
   func held(alone slot: Int32, _ conditional: ConditionalState) -> Int64 {
     let view = book.orders[view: slot]
     let price: Int64
@@ -88,13 +88,13 @@ extension Exchange {
     return hold(view.side, price: price, left: left(slot), book.orders[slot].symbol)
   }
 
-  /// The asset that an order of the side locks.
+  /// Returns the asset that an order on `side` locks.
   @inline(__always)
   func heldAsset(_ side: Side, _ symbol: Int32) -> AssetID {
     side == .buy ? symbols.states[symbol].quote : symbols.states[symbol].base
   }
 
-  /// Changes the conditional half of an order, giving it one if it has none.
+  /// Modifies an order's conditional state, creating it if needed.
   mutating func withConditional(_ slot: Int32, _ body: (inout ConditionalState) -> Void) {
     var index = book.orders[slot].conditional
     if index < 0 {
@@ -105,7 +105,8 @@ extension Exchange {
     book.orders.markDirty(slot)
   }
 
-  /// Adds to what is counted of the account's conditional orders: 1 when one is added, -1 when it goes.
+  /// Updates the account's conditional order counts. `change` is 1 for an added order and -1 for a
+  /// removed one.
   mutating func count(conditional slot: Int32, by change: Int32) {
     let view = book.orders[view: slot]
     let symbol = book.orders[slot].symbol
@@ -121,8 +122,8 @@ extension Exchange {
     }
   }
 
-  /// MAX_NUM_ALGO_ORDERS, MAX_NUM_ICEBERG_ORDERS and MAX_NUM_ORDER_LISTS, of the symbol and of the
-  /// exchange.
+  /// Checks MAX_NUM_ALGO_ORDERS, MAX_NUM_ICEBERG_ORDERS and MAX_NUM_ORDER_LISTS for the symbol and
+  /// the exchange.
   func checkConditionalCounts(
     _ account: Int32, _ symbol: Int32, _ more: ConditionalCounts
   ) throws(Rejection) {
@@ -157,7 +158,7 @@ extension Exchange {
   }
 }
 
-/// What a command adds to the counts of conditional orders.
+/// The numbers of conditional orders and lists that a command adds.
 struct ConditionalCounts {
   var algorithmic: UInt32 = 0
   var icebergs: UInt32 = 0

@@ -1,18 +1,19 @@
-// admission of conditional orders: stop and take-profit orders, icebergs, pegged orders.
+// Exchange+ConditionalAdmission: validates stop-loss, take-profit, iceberg and pegged orders.
 //
-// Nothing here changes anything.
-// Not here: unconditional orders (Exchange+Orders), filters that only count (Exchange+Orders).
+// All checks are read-only.
+// Not here: unconditional orders and order count filters (Exchange+Orders).
 
 import Schema
 
 extension Exchange {
-  /// Slices that an iceberg order may have. It bounds the trades that one order can be good for.
+  /// The maximum number of slices in an iceberg order. It bounds the trades that one order can
+  /// cause.
   static let icebergPartsMax: Int64 = 100
-  /// Hundredths of a per cent that a trailing order may lag behind.
+  /// The maximum trailing delta, in basis points.
   static let trailingDeltaMax: UInt32 = 9_999
 
-  /// What can be said of a leg that sells proceeds before it is known how much: all but its size and
-  /// its value.
+  /// Validates a leg that sells proceeds. Its quantity is not known yet, so size and notional
+  /// checks are skipped.
   func checkWithoutQuantity(_ order: PlaceOrder, _ symbol: Int32) throws(Rejection) {
     try checkCombination(order)
     try checkPeg(order)
@@ -50,7 +51,7 @@ extension Exchange {
         admission.rests = true
       }
     } else if order.conditional.peg != .none, order.price == 0 {
-      // Its price is checked once it is known.
+      // The price is checked once it is known.
       try filters.checkLot(order.quantity)
       guard order.quantity <= Amounts.amountMax else { throw .quantityTooLarge }
       admission = OrderAdmission(
@@ -117,7 +118,7 @@ extension Exchange {
     }
   }
 
-  /// Gives a pegged order its price, and checks it like one that was sent.
+  /// Assigns a pegged order's price and validates it like a limit price.
   func peg(
     _ order: PlaceOrder, _ admission: inout OrderAdmission, _ stamp: Int64
   ) throws(Rejection) {
@@ -139,8 +140,8 @@ extension Exchange {
     }
   }
 
-  /// Stop and take-profit orders: the last price must not meet them yet, and funds for what they
-  /// may cost.
+  /// Checks that a stop-loss or take-profit order would not trigger immediately, and that the
+  /// account can fund it.
   func plan(stop order: PlaceOrder, _ admission: inout OrderAdmission) throws(Rejection) {
     let symbol = admission.symbol
     let stop = order.conditional.stopPrice
@@ -165,7 +166,7 @@ extension Exchange {
     }
   }
 
-  // What a BUY may cost a unit: its limit, or where it would fire.
+  // Returns the price for a BUY's hold: its limit price, or else its trigger price.
   private func holdPrice(_ order: PlaceOrder, _ anchor: Int64) throws(Rejection) -> Int64 {
     if order.type.working != .market, order.price > 0 { return order.price }
     let factor = 10_000 + Int64(order.conditional.trailingDelta)

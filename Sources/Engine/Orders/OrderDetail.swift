@@ -1,22 +1,24 @@
-// OrderDetail: what an open order has beside what matching reads, without what only few orders have.
+// OrderDetail: the fields of an open order that matching does not read, with rare fields stored
+// separately.
 //
-// A million open orders take 175 MiB less than as whole views, and each a little more than two lines of the cache
-// instead of five.
-// Invariant: the view made of what was taken from a view, with its record and its rarities, is that view.
-// Not here: where all that lies (OrderSlab).
+// Compared with storing full views, this saves 175 MiB per million open orders, and each order
+// spans just over two cache lines instead of five.
+// Invariant: splitting a view into record, detail and rare fields and reassembling it yields the
+// same view.
+// Not here: storage (OrderSlab).
 
 import Schema
 
-/// What only few orders have.
+/// The fields that few orders use.
 struct OrderRarities: Equatable {
   var extras = OrderExtras.none
   var strategyID: Int64 = 0
   var strategyType: Int64 = 0
   var quoteOrderQuantity: Int64 = 0
-  /// How long after its creation it began to work.
+  /// The time from the order's creation until it started working.
   var workingAfter: Int64 = 0
 
-  /// Those of an order.
+  /// Extracts the rare fields of an order.
   @inline(__always)
   init(of view: OrderView) {
     extras = view.extras
@@ -26,7 +28,7 @@ struct OrderRarities: Equatable {
     workingAfter = view.workingAt &- view.createdAt
   }
 
-  /// Gives them to an order that has all the rest.
+  /// Copies the rare fields into `view`.
   @inline(never)
   func complete(_ view: inout OrderView) {
     view.extras = extras
@@ -37,9 +39,9 @@ struct OrderRarities: Equatable {
   }
 }
 
-/// The rest of an open order. What its record says too is not here.
+/// The common fields of an open order that are not in its `OrderRecord`.
 struct OrderDetail {
-  /// The halves of the hash of its row.
+  /// The two halves of the row hash.
   private var hashHigh: UInt64 = 0
   private var hashLow: UInt64 = 0
   var clientOrderID: ShortText
@@ -50,7 +52,7 @@ struct OrderDetail {
   private var expiryReason: ExpiryReason
   private var makerRate: UInt32
   private var takerRate: UInt32
-  /// Where its rarities are, or -1.
+  /// The index of the order's rare fields, or -1.
   var rarities: Int32 = -1
   private var price: Int64
   private var quantity: Int64
@@ -59,10 +61,10 @@ struct OrderDetail {
   private var createdAt: Int64
   private var updatedAt: Int64
   var priority: UInt64
-  /// Of its client order id (ClientIDs).
+  /// The fingerprint of the client order id (see ClientIDs).
   var fingerprint: UInt64
 
-  /// Of its row.
+  /// The hash of the stored row.
   var hash: UInt128 {
     @inline(__always) get { UInt128(hashHigh) << 64 | UInt128(hashLow) }
     @inline(__always) set {
@@ -93,7 +95,7 @@ struct OrderDetail {
     self.hash = hash
   }
 
-  /// Takes all but the rarities of a view of the same order.
+  /// Updates the common fields from a view of the same order.
   @inline(__always)
   mutating func take(_ view: OrderView) {
     let rarities = rarities
@@ -101,7 +103,7 @@ struct OrderDetail {
     self.rarities = rarities
   }
 
-  /// Notes a trade of an order without rarities.
+  /// Applies a fill to an order without rare fields.
   @inline(__always)
   mutating func fill(_ quantity: Int64, _ quote: Int64, isDone: Bool, _ stamp: Int64) {
     executed += quantity
@@ -110,7 +112,7 @@ struct OrderDetail {
     updatedAt = stamp
   }
 
-  /// The order as it stands, if it has no rarities.
+  /// Returns the order's view, without its rare fields.
   @inline(__always)
   func view(_ record: OrderRecord) -> OrderView {
     OrderView(

@@ -1,30 +1,30 @@
-// OrderSlab: all open orders. What matching reads lies in one record, everything else beside it
-// under the same slot.
+// OrderSlab: all open orders. The fields that matching reads are in one record, and the rest are in
+// a parallel array with the same slot.
 //
-// Invariants: a slot is in exactly one level queue, one account sheet and both id maps while
-// `live`; a slot that was given back keeps its mark in the list of changed rows, so that it is
-// listed once however often it is reused.
-// Not here: which order trades (Exchange+Matching), row bytes (State).
+// Invariants: a `live` slot is in exactly one level queue, one account's order list and both id
+// maps. A freed slot keeps its dirty flag, so it appears once in the dirty list however often it is
+// reused.
+// Not here: matching (Exchange+Matching), row encoding (State).
 
 import Schema
 import Wire
 
-/// What the matching path reads of an open order.
+/// The fields of an open order that matching reads.
 struct OrderRecord {
   var remaining: Int64
   let id: OrderID
-  /// Of the level that holds it.
+  /// The price of the order's level.
   var price: Int64
   var account: Int32
   var symbol: Int32
-  /// The level that holds it, and its neighbours there: `older` trades first.
+  /// The order's level and its neighbours in the queue. `older` trades first.
   var level: Int32 = -1
   var older: Int32 = -1
   var newer: Int32 = -1
-  /// Its neighbours among the account's open orders on the symbol.
+  /// The order's neighbours among the account's open orders on the symbol.
   var sheetOlder: Int32 = -1
   var sheetNewer: Int32 = -1
-  /// Its conditional half, or -1 for an unconditional order.
+  /// The index of the conditional state, or -1 for an unconditional order.
   var conditional: Int32 = -1
   let side: Side
   var live = true
@@ -52,10 +52,10 @@ struct OrderSlab: ~Copyable {
   /// Slots whose rows are out of date.
   private(set) var dirty = List<Int32>()
 
-  /// Open orders.
+  /// The number of open orders.
   var used: Int { records.used }
 
-  /// Slots ever used, for walks over all orders; `live` tells which hold one.
+  /// The number of slots ever used, for iterating over all orders. Occupied slots are `live`.
   var slotBound: Int32 { records.count }
 
   subscript(slot: Int32) -> OrderRecord {
@@ -63,13 +63,13 @@ struct OrderSlab: ~Copyable {
     @inline(__always) _modify { yield &records[slot] }
   }
 
-  /// The order's cold half, in place.
+  /// In-place access to the order's less frequently used fields.
   subscript(detail slot: Int32) -> OrderDetail {
     @inline(__always) _read { yield details[slot] }
     @inline(__always) _modify { yield &details[slot] }
   }
 
-  /// The order as it stands, put together from its parts.
+  /// The full order, assembled from its parts.
   subscript(view slot: Int32) -> OrderView {
     @inline(__always) get { view(slot) }
     @inline(__always) set { put(newValue, slot) }
@@ -105,7 +105,7 @@ struct OrderSlab: ~Copyable {
     }
   }
 
-  /// Notes a trade in which the order was the maker.
+  /// Applies a fill to a maker order.
   @inline(__always)
   mutating func fill(
     _ slot: Int32, _ quantity: Int64, _ quote: Int64, isDone: Bool, _ stamp: Int64
@@ -120,7 +120,7 @@ struct OrderSlab: ~Copyable {
   @inline(__always)
   func detail(_ slot: Int32) -> OrderDetail { details[slot] }
 
-  /// The order as it stands.
+  /// Returns the full order.
   @inline(__always)
   func view(_ slot: Int32) -> OrderView {
     var view = details[slot].view(records[slot])
@@ -129,13 +129,13 @@ struct OrderSlab: ~Copyable {
     return view
   }
 
-  /// True if the order in the slot, of which `view` is the whole, has no rarities.
+  /// Returns whether the order has no rare fields. `view` must be the order in `slot`.
   @inline(__always)
   func isPlain(_ slot: Int32, _ view: OrderView) -> Bool {
     details[slot].rarities < 0 || view.isPlain
   }
 
-  /// Adds an open order; its links are the caller's.
+  /// Adds an open order. The caller links it into its queues.
   mutating func add(
     _ record: OrderRecord, _ view: OrderView, priority: UInt64, fingerprint: UInt64,
     hash: UInt128 = 0
@@ -146,7 +146,7 @@ struct OrderSlab: ~Copyable {
       fingerprint: fingerprint, hash: hash)
   }
 
-  /// The same; `isPlain` if it has no rarities.
+  /// Adds an open order without copying the view. `isPlain` means that it has no rare fields.
   @inline(__always)
   mutating func add(
     _ record: OrderRecord, _ view: inout OrderView, isPlain: Bool, priority: UInt64,
@@ -161,7 +161,8 @@ struct OrderSlab: ~Copyable {
     return slot
   }
 
-  /// Takes an order out of the maps and gives its slot back. Answers its client id's fingerprint.
+  /// Removes an order from the indexes and frees its slot. Returns the fingerprint of its client
+  /// order id.
   mutating func remove(_ slot: Int32) -> UInt64 {
     precondition(records[slot].live, "removal of no order")
     let fingerprint = details[slot].fingerprint
@@ -173,13 +174,13 @@ struct OrderSlab: ~Copyable {
     return fingerprint
   }
 
-  /// What a planted bug does.
+  /// Leaks the free slots. Used only by an injected bug.
   mutating func forgetFree() {
     records.forgetFree()
     details.forgetFree()
   }
 
-  /// Gives an order another client id. Answers the fingerprint of the old one.
+  /// Changes an order's client order id and returns the old id's fingerprint.
   mutating func rename(_ slot: Int32, _ text: ShortText, fingerprint: UInt64) -> UInt64 {
     let old = details[slot].fingerprint
     byClientID.remove(old, slot)
@@ -189,15 +190,14 @@ struct OrderSlab: ~Copyable {
     return old
   }
 
-  /// Adds an order of which nothing but the hot half is kept. A slab holds either such orders or
-  /// whole ones.
+  /// Adds a bare order, which has only a record. A slab must not mix bare and full orders.
   mutating func add(bare record: OrderRecord) -> Int32 {
     let slot = records.allocate(record)
     byID.insert(Self.hash(record.symbol, record.id), slot)
     return slot
   }
 
-  /// Takes out an order that was added bare.
+  /// Removes a bare order.
   mutating func remove(bare slot: Int32) {
     precondition(records[slot].live && details.count == 0, "removal of no bare order")
     byID.remove(Self.hash(records[slot].symbol, records[slot].id), slot)
@@ -205,8 +205,8 @@ struct OrderSlab: ~Copyable {
     records.release(slot)
   }
 
-  /// Takes out the order with this id, which was added bare, in one lookup; -1 if there is none. Its record stays
-  /// readable until the slot is used again.
+  /// Finds and removes a bare order in one lookup. Returns its slot, or -1. The record stays
+  /// readable until the slot is reused.
   mutating func take(bare id: OrderID, of symbol: Int32) -> Int32 {
     precondition(details.count == 0, "bare orders only")
     var probe = byID.probe(Self.hash(symbol, id))
@@ -221,7 +221,7 @@ struct OrderSlab: ~Copyable {
     return -1
   }
 
-  /// The open order with this id, or `nil`.
+  /// Returns the slot of the open order with this id, or `nil`.
   func find(_ symbol: Int32, _ id: OrderID) -> Int32? {
     var probe = byID.probe(Self.hash(symbol, id))
     while let slot = byID.next(&probe) {
@@ -230,7 +230,7 @@ struct OrderSlab: ~Copyable {
     return nil
   }
 
-  /// The open order of the account with this client id, or `nil`.
+  /// Returns the slot of the account's open order with this client order id, or `nil`.
   func find(_ account: Int32, _ symbol: Int32, _ text: ShortText, fingerprint: UInt64) -> Int32? {
     var probe = byClientID.probe(fingerprint)
     while let slot = byClientID.next(&probe) {
@@ -254,7 +254,7 @@ struct OrderSlab: ~Copyable {
   @inline(__always)
   func prefetch(_ symbol: Int32, _ id: OrderID) { byID.prefetch(Self.hash(symbol, id)) }
 
-  /// The slot in which an order with this id probably is, or -1.
+  /// Returns the probable slot of the order with this id, or -1.
   @inline(__always)
   func guess(_ symbol: Int32, _ id: OrderID) -> Int32 { byID.guess(Self.hash(symbol, id)) }
 
@@ -265,7 +265,7 @@ struct OrderSlab: ~Copyable {
     details.prefetch(slot)
   }
 
-  /// Prefetches what the removal of an order changes.
+  /// Prefetches the memory that removing an order modifies.
   @inline(__always)
   func prefetchNeighbours(_ slot: Int32) {
     records.prefetch(records[slot].older)
@@ -276,7 +276,7 @@ struct OrderSlab: ~Copyable {
     byID.prefetch(Self.hash(records[slot].symbol, records[slot].id))
   }
 
-  /// Lists the order's row as out of date.
+  /// Marks the order's row as out of date.
   @inline(__always)
   mutating func markDirty(_ slot: Int32) {
     if !records[slot].dirty {
@@ -285,7 +285,7 @@ struct OrderSlab: ~Copyable {
     }
   }
 
-  /// Notes that the row was written.
+  /// Marks the order's row as written.
   mutating func clean(_ slot: Int32, hash: UInt128?) {
     records[slot].dirty = false
     if let hash { details[slot].hash = hash }

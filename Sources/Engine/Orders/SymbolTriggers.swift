@@ -1,49 +1,50 @@
-// SymbolTriggers: orders that wait for a price, and what happens when a trade meets it.
+// SymbolTriggers: conditional orders that wait for a price, and the logic that triggers them.
 //
-// A stop price stands in one of two ladders per symbol: those met from below (BUY stop losses, SELL
-// take profits) and those met from above. A trailing order follows the price in a list. Each taker
-// phase leaves the prices at which it traded; afterwards all orders that one of them met fire, in
-// the order of their ids, and take their activations; what their own trades meet queues up after them.
-// Invariants: an order fires once; a trailing order's extreme never goes back; no command runs more
-// than `activationsPerCommandMax` activations, and what is left goes on with the next command on the symbol.
-// Not here: what an order does in its activation (Exchange+Activations).
+// Each symbol has two ladders of stop prices: one triggered by rising prices (BUY stop-loss, SELL
+// take-profit) and one by falling prices. Trailing orders are kept in a list. Matching records its
+// trade prices. Afterwards, all orders that those prices trigger are queued for activation in id
+// order, and any orders that they trigger in turn queue behind them.
+// Invariants: an order triggers once. A trailing order's extreme price never retreats. A command
+// runs at most `activationsPerCommandMax` activations, and the next command on the symbol continues
+// with the rest.
+// Not here: running activations (Exchange+Activations).
 
 import Schema
 
-/// An order or a list that waits for its activation.
+/// An order or list queued for activation.
 struct Activation {
   var number: UInt64
-  /// A slot of the orders, or of the lists.
+  /// An order slot, or a list slot if `isList` is true.
   var slot: Int32
   var isList: Bool
 }
 
-/// What waits for the prices of one symbol.
+/// The untriggered orders and queued activations of one symbol.
 struct SymbolTriggers {
-  /// Met by a price at or above theirs; the lowest is the best.
+  /// Orders that trigger at or above their stop price, lowest first.
   var above = Ladder()
-  /// Met by a price at or below theirs; the highest is the best.
+  /// Orders that trigger at or below their stop price, highest first.
   var below = Ladder()
   var followers: [Int32] = []
   var activations: [Activation] = []
-  /// What was traded since the last look, without repetitions.
+  /// The trade prices since the last trigger check, without consecutive duplicates.
   var prices: [Int64] = []
 }
 
 extension Exchange {
-  /// Activations that one command may run.
+  /// The maximum number of activations per command.
   public static let activationsPerCommandMax = 1_000
-  /// A symbol takes no trailing order while so many orders wait on it: each may have to be looked at
-  /// with each trade.
+  /// A symbol rejects new trailing orders once this many orders are waiting, because each trade may
+  /// have to check all of them.
   static let followersMax: Int32 = 10_000
 
-  /// True if an order of the side and type fires at or above its stop price.
+  /// Returns whether an order of this side and type triggers at or above its stop price.
   static func firesAbove(_ side: Side, _ type: OrderType) -> Bool {
     let isStopLoss = type == .stopLoss || type == .stopLossLimit
     return isStopLoss == (side == .buy)
   }
 
-  /// Puts an order where it waits.
+  /// Adds an order to a stop price ladder or to the trailing list.
   mutating func park(_ slot: Int32, _ phase: OrderPhase) {
     let symbol = book.orders[slot].symbol
     openTriggers(symbol)
@@ -64,7 +65,7 @@ extension Exchange {
     book.append(slot, to: level)
   }
 
-  /// Takes an order from where it waits, whatever it waits for.
+  /// Removes an order from its ladder, the trailing list or the activation queue.
   mutating func unpark(_ slot: Int32, _ phase: OrderPhase) {
     let symbol = book.orders[slot].symbol
     switch phase {
@@ -85,7 +86,7 @@ extension Exchange {
     case .fired: triggers[Int(symbol)].activations.removeAll { $0.slot == slot && !$0.isList }
     }
     symbols.states[symbol].watchers -= 1
-    // Whoever comes to wait later must not see prices of before.
+    // Later orders must not be triggered by earlier prices.
     if symbols.states[symbol].watchers == 0 { triggers[Int(symbol)].prices.removeAll() }
   }
 
@@ -93,7 +94,7 @@ extension Exchange {
     while triggers.count <= Int(symbol) { triggers.append(SymbolTriggers()) }
   }
 
-  /// Notes a price for the next look. Only while something waits.
+  /// Records a trade price for the next trigger check. Call this only while orders are waiting.
   mutating func note(price: Int64, _ symbol: Int32) {
     openTriggers(symbol)
     if triggers[Int(symbol)].prices.last != price {
@@ -101,7 +102,7 @@ extension Exchange {
     }
   }
 
-  /// Looks at the prices since the last look: extremes move, and orders fire.
+  /// Processes the recorded trade prices, updating trailing extremes and triggering orders.
   mutating func fire(_ symbol: Int32, _ stamp: Int64, _ events: inout EventBatch) {
     guard Int(symbol) < triggers.count, !triggers[Int(symbol)].prices.isEmpty else { return }
     var met: [Int32] = []
@@ -136,7 +137,7 @@ extension Exchange {
     }
   }
 
-  /// A number for an activation, from the counter of queue positions.
+  /// Returns the symbol's next sequence number, used for both queue priorities and activations.
   mutating func nextQueuePriority(_ symbol: Int32) -> UInt64 {
     let number = symbols.states[symbol].counters.nextPriority
     symbols.states[symbol].counters.nextPriority += 1
@@ -155,7 +156,7 @@ extension Exchange {
     return nil
   }
 
-  // What a planted bug takes for it.
+  // The variant used by the injected bug `stopLate`.
   private func first(_ symbol: Int32, beyond price: Int64) -> Int32? {
     let above = triggers[Int(symbol)].above.best
     if above >= 0, book.levels[above].price < price { return book.levels[above].head }
@@ -177,7 +178,7 @@ extension Exchange {
     park(slot, .following)
   }
 
-  // Moves the extremes and takes out the orders whose price came back far enough.
+  // Updates the trailing extremes and removes the orders whose price has reversed far enough.
   private mutating func follow(_ symbol: Int32, _ price: Int64, _ met: inout [Int32]) {
     let followers = triggers[Int(symbol)].followers
     guard !followers.isEmpty else { return }
@@ -200,7 +201,7 @@ extension Exchange {
     triggers[Int(symbol)].followers = followers.filter { phase($0) == .following }
   }
 
-  /// True if `price` is `delta` hundredths of a per cent away from the extreme.
+  /// Returns whether `price` has reversed at least `delta` basis points from the extreme.
   static func hasTurned(_ side: Side, _ extreme: Int64, _ price: Int64, _ delta: UInt32) -> Bool {
     let now = Int128(price) * 10_000
     return side == .sell

@@ -1,28 +1,28 @@
-// AttemptTable: how often somebody tried a password or a code, or was sent a mail, and how long the next one has to
-// wait.
+// AttemptTable: rate limits for password attempts, code attempts and emails.
 //
-// Invariants: a try is counted before its secret is looked at, so several nodes give no more tries than one; what is
-// forgotten leaves memory, at most two for each new one; at the bound the one that would be forgotten first goes.
-// Not here: comparing (Gateway), whose tries count together (the edge names them).
+// Invariants: an attempt is counted before its secret is verified, so extra nodes allow no extra
+// attempts. Each new attempt evicts at most two expired entries. When the table is full, the entry
+// closest to expiry is evicted.
+// Not here: verifying secrets (Gateway), choosing the rate limit keys (the API layer).
 
 import Schema
 import Wire
 
-/// The tries under one subject.
+/// The attempts counted under one subject.
 struct Attempt: Equatable {
   var subject: ShortHash
   var count: UInt32 = 0
-  /// When the last one was.
+  /// The time of the last attempt.
   var last: Int64 = 0
 
   private static let minute: Int64 = 60_000_000
   static let hour: Int64 = 60 * minute
   static let day: Int64 = 1440 * minute
-  /// After each five tries.
+  /// A delay applies after every five attempts.
   static let triesPerWait = BookAttempt.triesPerWait
   static let mailsPerHour: UInt32 = 3
 
-  /// From when on another may be compared.
+  /// The earliest time at which another attempt is allowed.
   var until: Int64 {
     guard count > 0, count % Self.triesPerWait == 0 else { return last }
     return switch count / Self.triesPerWait {
@@ -36,7 +36,7 @@ struct Attempt: Equatable {
   var forgottenAt: Int64 { until + Self.day }
 }
 
-/// All tries that count.
+/// The attempt counts of all subjects.
 struct AttemptTable {
   static let countMax = 65_536
 
@@ -55,11 +55,11 @@ struct AttemptTable {
   }
 
   private var bySubject: [ShortHash: Attempt] = [:]
-  /// In the order in which they are forgotten.
+  /// Sorted by expiry time.
   private var expiries: [Expiry] = []
 
   var count: Int { expiries.count }
-  /// The one that is forgotten first.
+  /// The entry that expires first.
   var first: Attempt? { expiries.first.flatMap { bySubject[$0.subject] } }
 
   subscript(subject: ShortHash) -> Attempt? { bySubject[subject] }
@@ -82,7 +82,7 @@ struct AttemptTable {
 }
 
 extension Exchange {
-  /// Counts a try, if one may be made now.
+  /// Counts an attempt if one is allowed now.
   mutating func book(
     _ book: BookAttempt, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
@@ -90,7 +90,7 @@ extension Exchange {
     if attempt.forgottenAt <= stamp { attempt = Attempt(subject: book.subject) }
     if book.session != .edge {
       let slot = try login(book.session, stamp)
-      // None of the five was right, or they would be forgotten.
+      // All five attempts failed, because a success would have reset the count.
       if attempt.count >= Attempt.triesPerWait {
         end(session: slot, &events)
         forget(book.subject)
@@ -104,8 +104,8 @@ extension Exchange {
     return .wait(until: 0)
   }
 
-  /// Counts a mail to a name, if one may be sent now. Each hour without one begins anew, so there are never more than
-  /// `mailsPerHour` in an hour.
+  /// Counts an email if one may be sent now. The count resets after an hour without email, so no
+  /// hour has more than `mailsPerHour`.
   mutating func book(mail subject: ShortHash, _ stamp: Int64) -> Reply {
     var attempt = attempts[subject] ?? Attempt(subject: subject)
     let end = attempt.last + Attempt.hour
@@ -137,7 +137,7 @@ extension Exchange {
     _ = write(RowKeys.attempt(attempt.subject), Self.row(attempt), replacing: 0)
   }
 
-  /// The subject has proven who it is: its tries do not count any more.
+  /// Clears a subject's attempts, for example after successful authentication.
   mutating func forget(_ subject: ShortHash) {
     guard let old = attempts[subject] else { return }
     attempts.remove(subject)

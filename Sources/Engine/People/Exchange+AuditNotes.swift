@@ -1,15 +1,16 @@
-// Exchange+AuditNotes: what the trail says of each command: an action, and what it was about.
+// Exchange+AuditNotes: builds the audit log action and details for each command.
 //
-// Orders of customers are not in it, nor what happens all the time: tries, sessions in use.
-// Invariant: details are `name=value` in printable ASCII, without secrets and without anything that tells who somebody
-// is.
-// From `Behaviour.strictApprovals` on, the remaining fields of the command follow the text that this file produces.
-// Not here: those fields (CommandFields), numbers and hashes (Trail), money (Exchange+MoneyNotes).
+// Customers' orders and routine events, such as login attempts and session use, are not audited.
+// Invariant: details are `name=value` pairs in printable ASCII, without secrets or personal data.
+// From `Behaviour.strictApprovals` on, the command's remaining fields follow the text built here.
+// Not here: those fields (CommandFields), numbering and hashing (Trail), funding commands
+// (Exchange+MoneyNotes).
 
 import Schema
 
 extension Exchange {
-  /// Whom a command concerns; asked before it runs, because some things are gone afterwards.
+  /// Returns the user whom a command affects. Call this before the command runs, because it may
+  /// remove the data needed.
   func subject(of command: Command) -> PersonID {
     switch command {
     case .createKey(let create): owner(of: create.account)
@@ -36,7 +37,7 @@ extension Exchange {
 
   private func subject(of command: PeopleCommand) -> PersonID {
     switch command {
-    // Tries under a login name; those of a known device name nobody.
+    // Only attempts under a login name identify a user; those under a known device do not.
     case .bookAttempt(let book):
       (people.find(book.subject) ?? people.find(book.subject.ofOperator)).map { people[$0].id }
         ?? .nobody
@@ -94,7 +95,7 @@ extension Exchange {
       let details = cut("\(start) \(inner?.details ?? "")")
       return AuditNote(subject: subject, action: "proposal.make", details: details)
     }
-    // A proposed user has no id yet: the next one may go to somebody else.
+    // A proposed user has no id yet, and the next id may go to a different user.
     return AuditNote(
       subject: people.index(of: subject) == nil ? .nobody : subject, action: "proposal.make",
       details: cut(fields.appended(to: start)), sealed: inner?.sealed ?? [])
@@ -105,7 +106,7 @@ extension Exchange {
     return String(details.prefix(isComplete ? AuditNote.recordedDetailsMax : AuditNote.detailsMax))
   }
 
-  /// Enough of an API key to know it by.
+  /// Returns a prefix of the API key that is long enough to recognise it.
   private static func start(of apiKey: String) -> String { apiKey.prefix(8) + "..." }
 
   private func words(_ command: Command, _ reply: Reply) -> (String, String)? {
@@ -159,7 +160,7 @@ extension Exchange {
     ("order.cancel", "account=\(account.value) symbol=\(name(symbol))")
   }
 
-  // MARK: Persons
+  // MARK: Users
 
   private func note(
     of command: PeopleCommand, _ reply: Reply, _ subject: PersonID
@@ -169,7 +170,7 @@ extension Exchange {
     }
     switch command {
     case .bookAttempt(let book):
-      // Only a wait that begins.
+      // Record only the attempt that starts a delay.
       guard reply == .wait(until: 0), let attempt = attempts[book.subject],
         attempt.until > attempt.last
       else { return nil }
@@ -187,7 +188,7 @@ extension Exchange {
       return note(
         "session.open", "scope=\(open.scope) proof=\(open.proof.factor.word)", sealed: open.device)
     case .setSecret(let name): return note("secret.change", "secret=\(name)")
-    // Many for one change, of which each says the same.
+    // One secret rotation sends many of these, and their records would be identical.
     case .reseal: return nil
     case .useSession, .bookMail, .noteMailed: return nil
     case .endSessions(let end):
@@ -248,7 +249,7 @@ extension Exchange {
     symbols.index(of: symbol).map { symbols.infos[Int($0)].name } ?? ""
   }
 
-  /// An amount as people write it, without zeros at its end.
+  /// Formats an amount as a decimal without trailing zeros.
   func amount(_ units: Int64, _ asset: AssetID) -> String {
     CommandFields.decimal(units, scale: Int(symbols.asset(asset)?.scale ?? 0))
   }

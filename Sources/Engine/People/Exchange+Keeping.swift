@@ -1,16 +1,17 @@
-// Exchange+Keeping: what is past its time goes: data about those who have left, and the oldest lines of the trail.
+// Exchange+Keeping: enforces retention by erasing closed customers and truncating the audit log.
 //
-// Each command that leaves a line in the trail looks at one person who has left and at the oldest days, so that none
-// has much to do, and all replicas do it in the same entry.
-// Invariant: number and hash of the last line that is cut off stand in the trail, so what is left can be proven.
-// Not here: how long things are kept (PeoplePolicy), removing the lines (Market).
+// Each audited command checks one closed customer and the oldest audit days. This bounds the work
+// per command, and all replicas do it in the same entry.
+// Invariant: the audit log records the number and hash of the last removed record, so the remaining
+// chain can still be verified.
+// Not here: retention periods (PeoplePolicy), deleting the records (Market).
 
 import Schema
 import Wire
 
-/// Where a day begins in the trail: number and hash of the newest record before it.
+/// The start of a day in the audit log, identified by the last record before it.
 struct TrailDay: Equatable {
-  /// Since 1970.
+  /// Days since 1970.
   var day: UInt32
   var before: TrailHead
 
@@ -27,10 +28,11 @@ struct TrailDay: Equatable {
 }
 
 extension Exchange {
-  /// What a node does by itself.
+  /// The actor for automatic retention actions.
   private static let keeper = Actor(key: .edge, acting: .edge)
 
-  /// Of one person, with each line of the trail.
+  /// The maximum number of accounts that a customer may have for automatic erasure. It bounds the
+  /// work per audit record.
   private static let accountsLookedAt = 50
 
   mutating func forgetOld(_ stamp: Int64, _ events: inout EventBatch) {
@@ -38,7 +40,7 @@ extension Exchange {
     cutTrail(stamp, &events)
   }
 
-  /// Whether the time is over for which data about somebody is kept who has left.
+  /// Returns whether a closed user's data is still within its retention period.
   func isKept(_ person: Person, _ stamp: Int64) -> Bool {
     TrailDay.of(stamp) < UInt32(person.closedOn) + UInt32(policy.keepDays)
   }
@@ -47,7 +49,8 @@ extension Exchange {
     guard policy.keepDays > 0, !people.closed.isEmpty else { return }
     let index = Int(trail.number % UInt64(people.closed.count))
     let id = people[people.closed[index]].id
-    // Who still has a balance stays until it is paid out, and who has many accounts until somebody erases them.
+    // A user with a balance is kept until it is paid out. A user with many accounts must be erased
+    // manually.
     guard (try? erasePerson(id, stamp, accountsMax: Self.accountsLookedAt, &events)) != nil else {
       return
     }
@@ -78,7 +81,7 @@ extension Exchange {
     record(note, Self.keeper, stamp, &events)
   }
 
-  /// Notes where a day begins, before its first record.
+  /// Records the start of a day, before its first audit record.
   mutating func noteDay(_ stamp: Int64) {
     let day = TrailDay(
       day: TrailDay.of(stamp), before: TrailHead(number: trail.number, hash: trail.hash))

@@ -1,12 +1,13 @@
-// Exchange+LoadPeople: persons, sessions, tries and the trail's end from their rows, and what must hold of them.
+// Exchange+LoadPeople: loads users, sessions, attempts and the audit log's head from rows, and
+// validates them.
 //
-// Not here: their bytes (PeopleRows in Schema).
+// Not here: row encoding (Schema's PeopleRows).
 
 import Schema
 import Wire
 
 extension Exchange {
-  /// After accounts.
+  /// Must run after accounts are loaded.
   mutating func loadPeople(_ rows: any RowReader) throws {
     try each(rows, RowKind.person) { exchange, key, value, _ throws(WireError) in
       let person = try EngineRows.decodePerson(key: key, value: value)

@@ -1,8 +1,9 @@
-// Exchange+OwnKeys: API keys that customers make and revoke, for their own account and those below it.
+// Exchange+OwnKeys: lets customers create and revoke API keys for their account and its
+// sub-accounts.
 //
-// Invariant: one person makes at most `keysPerDay` keys a day and `keysEver` in all, or the table of keys, where none
-// is ever used again, could be filled.
-// Not here: keys by operators (Exchange+Admin), how many may live at a time (Gateway).
+// Invariant: a user creates at most `keysPerDay` keys per day and `keysEver` in total. Key slots
+// are never reused, so one user could otherwise fill the table.
+// Not here: keys managed by operators (Exchange+Admin), the limit on active keys (Gateway).
 
 import Schema
 

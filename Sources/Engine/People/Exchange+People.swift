@@ -1,8 +1,8 @@
-// Exchange+People: persons come, change, are locked, closed and erased; and what the venue asks of them.
+// Exchange+People: adds, changes, locks, closes and erases users, and sets the user policy.
 //
-// Invariants: all is checked before the first change; an account's lock says what the state of its owner does; a person
-// who may not log in has no session.
-// Not here: who may send these commands (Permits), logins (Exchange+Sessions).
+// Invariants: a command is fully validated before anything changes. An account's lock matches its
+// owner's state. A user who cannot log in has no sessions.
+// Not here: authorisation (Permits), logins (Exchange+Sessions).
 
 import Schema
 import Wire
@@ -107,7 +107,7 @@ extension Exchange {
 
   // MARK: Changing
 
-  /// The person itself, the venue and its nodes, and operators with one of these roles.
+  /// Allows the user themselves, the admin token, nodes, and operators with one of `roles`.
   func checkOwn(
     _ index: Int32, _ actor: Actor, orAnyOf roles: Roles = []
   ) throws(Rejection) {
@@ -132,14 +132,14 @@ extension Exchange {
     if case .password(let secrets) = new, person.hasFactor, !person.needsCode(at: stamp),
       !person.isOperator
     {
-      // The lost factor has ended, and does not come back with the password. Operators bring another one.
+      // A password change must not restore an expired lost factor. Operators supply a new one.
       new = .password(PersonSecrets(verifier: secrets.verifier, key: secrets.key))
     }
     switch new {
     case .password(let secrets):
       guard secrets.isValid, !secrets.verifier.isEmpty else { throw .invalidDefinition }
       if person.needsCode(at: stamp) {
-        // The second factor stays as it is, with the codes that are left.
+        // Keep the second factor and the remaining recovery codes.
         guard !secrets.factor.isEmpty else { throw .invalidDefinition }
         person.hasPassword = true
       } else {
@@ -150,7 +150,7 @@ extension Exchange {
       if person.state == .invited {
         person.state = .active
       } else {
-        // By a link: somebody may have the mailbox, and nothing else.
+        // A reset by link proves only access to the mailbox, so its hold is longer.
         hold(&person, for: actor.key == .edge ? 72 : 24, stamp)
       }
     case .factor(let secrets):
@@ -218,19 +218,21 @@ extension Exchange {
     }
     switch set.change {
     case .state(let state):
-      // Or one could lock out all who might object.
+      // Only admins may change another operator's state. Otherwise any operator could lock out all
+      // approvers.
       if !isOwn, actor.person >= 0, person.isOperator {
         guard people[actor.person].roles.contains(.admin) else { throw .roleMissing }
       }
       guard person.state.leads(to: state) else { throw .personStateRefused }
       if isOwn, !person.isOperator, state == .closed { try checkEmpty(person) }
-      // Nobody lets himself in again.
+      // Users cannot reactivate themselves.
       guard !isOwn || state != .active else { throw .roleMissing }
       person.state = state
       if state == .closed, people[index].state != .closed {
         person.closedOn = UInt16(clamping: stamp / Attempt.day)
       }
-      // An invitation that nobody accepted leaves the account to its keys, and to another person.
+      // Closing an unaccepted invitation frees the account: its keys keep working, and it can get
+      // another owner.
       if state == .closed, !person.hasPassword { person.account = .operator }
     case .roles(let roles):
       guard roles.isValid, !roles.isEmpty, person.isOperator else { throw .invalidDefinition }
@@ -254,7 +256,7 @@ extension Exchange {
     let old = people[index]
     if person == old { return .done }
     change(index, person, &events)
-    // Other rights take another login.
+    // A change of roles requires a new login.
     if !person.state.mayLogIn || person.roles != old.roles {
       endSessions(of: index, but: .edge, &events)
     }
@@ -276,8 +278,8 @@ extension Exchange {
     return .done
   }
 
-  /// Takes away whatever tells who it was. The account and its history stay.
-  /// `accountsMax`: who has more is refused.
+  /// Erases a user's personal data, keeping the account and its history. Rejects a user with more
+  /// than `accountsMax` accounts.
   mutating func erasePerson(
     _ id: PersonID, _ stamp: Int64, accountsMax: Int = .max, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
@@ -292,8 +294,8 @@ extension Exchange {
     return .done
   }
 
-  /// Erases a person whom a later log erased, out of this earlier state. What was open or left in the account then is
-  /// there again, and stays, without anybody who could reach it.
+  /// Reapplies an erasure after restoring a state from before it. Orders and balances in the
+  /// restored account remain, but the user cannot access them.
   package mutating func erase(
     again id: PersonID, stamp: Int64, _ events: inout EventBatch
   ) -> Bool {
@@ -325,7 +327,7 @@ extension Exchange {
     change(index, person, &events)
   }
 
-  /// Nothing open, nothing left and nothing on its way, in the account and in those below it.
+  /// Checks that the user's account and sub-accounts have no balances or pending deposits.
   private func checkEmpty(_ person: Person, _ accountsMax: Int = .max) throws(Rejection) {
     guard person.account != .operator, let own = accounts.index(of: person.account) else { return }
     var (account, looks) = (own, 0)
@@ -340,7 +342,7 @@ extension Exchange {
     }
   }
 
-  /// The operators who can agree to something: each has logged in.
+  /// The active operators who hold an approving role and have logged in.
   var deciders: [Person] {
     people.operators.map { people[$0] }.filter {
       $0.state == .active && $0.lastStep > 0 && !$0.roles.isDisjoint(with: .deciding)
@@ -352,7 +354,7 @@ extension Exchange {
   ) throws(Rejection) -> Reply {
     guard policy.isValid else { throw .invalidDefinition }
     if policy == self.policy { return .done }
-    // Nobody locks everybody out: there are people enough, and each has logged in.
+    // Prevent a lockout: an admin and enough approvers must have logged in.
     if policy.requiresPeople {
       let able = deciders
       guard able.contains(where: { $0.roles.contains(.admin) }), able.count > Int(policy.others)
@@ -381,16 +383,16 @@ extension Exchange {
     return .done
   }
 
-  /// Another second factor, or none, counts from now on.
+  /// Completes a change of second factor and cancels any scheduled removal.
   private func begin(factorOf person: inout Person, _ stamp: Int64) {
     person.factorEnds = 0
-    // The code that confirmed it is used, too.
+    // Also consume the code that confirmed the new factor.
     if person.hasFactor { person.lastStep = max(person.lastStep, stamp / Self.stepLength) }
   }
 
   // MARK: Rows
 
-  /// Takes what every replica has to know of the secrets.
+  /// Copies the flags that describe `secrets` into the user's in-memory state.
   private func take(_ secrets: PersonSecrets, _ person: inout Person) {
     person.hasPassword = !secrets.verifier.isEmpty
     person.hasFactor = !secrets.factor.isEmpty
@@ -431,7 +433,8 @@ extension Exchange {
 
 extension PersonState {
   var mayLogIn: Bool { self == .active || self == .pending }
-  /// Whether accounts place no orders. Who was only invited to an account goes on by its keys.
+  /// Whether the user's accounts are barred from placing orders. An invited user's account keeps
+  /// trading through its keys.
   var isLocked: Bool { self != .active && self != .invited }
 
   func leads(to next: PersonState) -> Bool {
@@ -445,7 +448,7 @@ extension PersonState {
 }
 
 extension Roles {
-  /// Known ones; a service has one alone.
+  /// Whether all roles are known and a service role is not combined with another role.
   var isValid: Bool {
     Roles.all.isSuperset(of: self)
       && (isDisjoint(with: .services) || self == .custody || self == .identity)

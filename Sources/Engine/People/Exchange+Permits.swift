@@ -1,27 +1,27 @@
-// Exchange+Permits: everything but orders comes through here: who asks is looked up, the code is checked and used up,
-// the command runs, and the trail tells of it.
+// Exchange+Permits: the entry point for all non-order commands. It identifies the sender, verifies
+// the proof, runs the command, consumes the proof and writes the audit record.
 //
-// Invariants: a refusal is decided before the first change; a code is used up only with an accepted command; below
-// `Behaviour.people` nothing here happens.
-// Not here: the privilege that a command needs (Permits), what commands do.
+// Invariants: a command is rejected before anything changes. Only an accepted command consumes a
+// code. None of these steps apply below `Behaviour.people`.
+// Not here: the privilege that each command needs (Permits), the commands' effects.
 
 import Schema
 import Wire
 
-/// Who sends a command.
+/// The sender of a command.
 struct Actor {
-  /// What stands in the header.
+  /// The key in the command header.
   var key: KeyID
-  /// The person behind a session, or -1.
+  /// The index of the session's user, or -1.
   var person: Int32 = -1
-  /// As whom the command runs: operators as the venue itself.
+  /// The key that the command runs as. Operators run as `.admin`.
   var acting: KeyID
   /// The number of the approved proposal that is running, if any.
   var proposal: UInt64?
 }
 
 extension Exchange {
-  /// Runs a command that is no order.
+  /// Authorises, runs and audits a non-order command.
   mutating func perform(
     _ command: Command, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
@@ -37,7 +37,7 @@ extension Exchange {
     if let proof {
       guard prover >= 0 else { throw .proofMissing }
       if !command.completesFactorSetup(proof) { try check(proof, of: people[prover], stamp) }
-      // A recovery code holds withdrawals back: it cannot be the code of one.
+      // Using a recovery code starts a withdrawal hold, so it cannot authorise a withdrawal.
       if case .money(.withdraw) = command, case .recovery = proof.factor { throw .withdrawalsHeld }
     }
     let subject = subject(of: command)
@@ -53,7 +53,8 @@ extension Exchange {
     if case .proposed(let number) = reply, isProposal {
       record(note(proposing: command, number, subject: subject, fields), actor, stamp, &events)
     } else if var note = note(of: command, reply, subject: subject, fields) {
-      // Nobody else's key opens it.
+      // The device details are encrypted with the prover's key, so keep them only if the prover is
+      // the subject.
       if note.sealed.isEmpty, prover >= 0, people[prover].id == subject { note.sealed = device }
       record(note, actor, stamp, &events)
     } else {
@@ -67,7 +68,8 @@ extension Exchange {
     return reply
   }
 
-  /// Whose code comes with the command, or -1: the sender's; with a link, which has no session, that of whom it is for.
+  /// Returns the index of the user whose proof accompanies the command, or -1. This is the sender
+  /// or, for a link without a session, the link's recipient.
   private func prover(of command: Command, _ actor: Actor) -> Int32 {
     guard actor.key == .edge, case .people(.setCredentials(let set)) = command else {
       return actor.person
@@ -75,7 +77,7 @@ extension Exchange {
     return people.index(of: set.person) ?? -1
   }
 
-  /// Looks up who sends the command, and whether that is enough for it.
+  /// Identifies the sender and checks that they may send the command.
   private func permit(
     _ command: Command, _ key: KeyID, isProven: Bool, _ stamp: Int64
   ) throws(Rejection) -> Actor {
@@ -88,7 +90,7 @@ extension Exchange {
     } else if key == .edge {
       guard permit.edge else { throw .permissionMissing }
     } else if actor.person < 0 {
-      // API keys: what was theirs before there were persons.
+      // API keys keep only the commands that they had before user logins existed.
       guard permit.customers, command.isForKeys else { throw .permissionMissing }
     } else if !people[actor.person].isOperator {
       guard permit.customers else { throw .roleMissing }
@@ -116,7 +118,7 @@ extension Exchange {
 
   // MARK: Cancels
 
-  /// The account whose orders a session or the token cancels.
+  /// Returns the index of the account whose orders a session or the admin token cancels.
   func canceller(
     person key: KeyID, for account: AccountID, at stamp: Int64
   ) throws(Rejection) -> Int32 {
@@ -127,7 +129,7 @@ extension Exchange {
     return index
   }
 
-  /// What operators cancel stands in the trail.
+  /// Writes an audit record for a cancel by an operator.
   mutating func recordCancel(
     _ command: Command, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch
   ) {
@@ -137,7 +139,8 @@ extension Exchange {
     record(note, actor, stamp, &events)
   }
 
-  /// The operator behind a key who may cancel orders; `nil`: it is a customer's.
+  /// Returns the operator behind a key after checking that they may cancel orders, or `nil` for a
+  /// customer.
   private func venueActor(_ key: KeyID, _ stamp: Int64) throws(Rejection) -> Actor? {
     if key.isSession {
       let session = people.sessions[try login(key, stamp)].session
@@ -151,7 +154,7 @@ extension Exchange {
 
   // MARK: Proofs
 
-  /// Length of a time step of codes, in microseconds.
+  /// The length of a TOTP time step, in microseconds.
   static let stepLength: Int64 = 30_000_000
 
   func check(_ proof: Proof, of person: Person, _ stamp: Int64) throws(Rejection) {
@@ -160,7 +163,7 @@ extension Exchange {
     case .password: guard !person.needsCode(at: stamp) else { throw .proofMissing }
     case .step(let step):
       guard person.hasFactor else { throw .proofOutdated }
-      // One step ahead: clocks of people differ. A wrong one must not lock its owner out.
+      // Allow for clock skew, but reject steps far in the future, which would lock the user out.
       guard step > person.lastStep || planted.has(.stepReused), step <= stamp / Self.stepLength + 2
       else { throw .proofUsed }
     case .recovery(let number):
@@ -168,7 +171,7 @@ extension Exchange {
     }
   }
 
-  /// Uses a code up. A login detail that was recovered by hand holds withdrawals back.
+  /// Consumes a code. A recovery code also starts a withdrawal hold.
   mutating func use(
     _ proof: Proof, of index: Int32, renewed: Bool = false, _ stamp: Int64,
     _ events: inout EventBatch
@@ -178,14 +181,14 @@ extension Exchange {
     case .password: return
     case .step(let step): person.lastStep = max(step, person.lastStep)
     case .recovery(let number):
-      // The command may have brought other codes.
+      // The command may have replaced the recovery codes.
       if !renewed { person.codesLeft &= ~(1 << number) }
       hold(&person, for: 72, stamp)
     }
     change(index, person, &events)
   }
 
-  /// Holds withdrawals back for so many hours. A later change never shortens that.
+  /// Blocks withdrawals for `hours`. An existing longer hold is kept.
   func hold(_ person: inout Person, for hours: Int64, _ stamp: Int64) {
     guard person.account != .operator else { return }
     person.heldUntil = max(person.heldUntil, stamp + hours * 3_600_000_000)
@@ -193,7 +196,7 @@ extension Exchange {
 }
 
 extension KeyID {
-  /// An API key, and neither a session nor the token.
+  /// Whether this is an API key rather than a session, a node or the admin token.
   @inline(__always)
   var isPlain: Bool { value &- 1 < UInt64(Int64.max) - 1 }
 }
@@ -208,7 +211,7 @@ extension Command {
     return set.confirmedStep != 0 && proof == Proof(version: set.version, factor: .password)
   }
 
-  /// Whether there are other recovery codes afterwards.
+  /// Whether the command replaces the recovery codes.
   fileprivate var renewsCodes: Bool {
     guard case .people(.setCredentials(let set)) = self else { return false }
     return switch set.change {
@@ -217,7 +220,7 @@ extension Command {
     }
   }
 
-  /// Whether API keys may send it, if they have the permission.
+  /// Whether an API key with the necessary permission may send the command.
   fileprivate var isForKeys: Bool {
     switch self {
     case .transfer, .requestWithdrawal, .moveWithdrawal, .setAccountDiscount,

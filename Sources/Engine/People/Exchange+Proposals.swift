@@ -1,13 +1,15 @@
-// Exchange+Proposals: what one operator may not do alone is proposed, and runs in the entry of the last yes.
+// Exchange+Proposals: two-person approval. A sensitive command is stored as a proposal and runs in
+// the entry of its final approval.
 //
-// Invariants: neither who proposed nor who has agreed can agree; it runs with all its checks, as if its proposer sent
-// it then; if it is refused, nothing happened, the yes included; it undoes nothing that was set since it was made.
+// Invariants: the proposer cannot approve, and no operator approves twice. The command runs with
+// all its checks, as if the proposer had just sent it. If it is rejected, nothing changes and the
+// approval is not recorded. It never overwrites changes made since it was proposed.
 // Not here: which commands need approval (Schema's Privilege).
 
 import Schema
 import Wire
 
-/// The proposals that wait, in the order in which they were made: that is the order of their ends, too.
+/// Pending proposals in creation order, which is also their expiry order.
 struct ProposalTable {
   private(set) var all: [Proposal] = []
 
@@ -36,7 +38,7 @@ extension Exchange {
     guard w.count <= Proposal.commandMax else { throw .invalidDefinition }
     while let old = proposals.all.first, old.end <= stamp { end(proposal: 0) }
     guard proposals.all.count < Proposal.countMax else { throw .limitReached }
-    // The record of this command has the next number.
+    // This command's audit record will have the next number.
     let proposal = Proposal(
       number: trail.number + 1, person: people[actor.person].id, key: actor.key, command: command,
       agreed: [], end: stamp + Proposal.life, base: base(of: command))
@@ -45,7 +47,8 @@ extension Exchange {
     return .proposed(proposal.number)
   }
 
-  /// What terms the command replaces whole, also those that its sender did not mean to change.
+  /// Returns a hash of the state that the command overwrites, including fields that the sender did
+  /// not mean to change.
   private func base(of command: Command) -> ShortHash {
     switch command {
     case .money(.setNetwork(let network)):
@@ -83,7 +86,7 @@ extension Exchange {
     guard let index = proposals.index(of: decide.proposal), proposals.all[index].end > stamp else {
       throw .proposalUnknown
     }
-    // The token and nodes agree to nothing.
+    // The admin token and nodes cannot approve.
     guard actor.person >= 0 else { throw .roleMissing }
     var proposal = proposals.all[index]
     let person = people[actor.person].id

@@ -1,4 +1,5 @@
-// Exchange+Recovery: removes the access that a stolen login may have left behind, and the keys of erased persons.
+// Exchange+Recovery: removes the access that a stolen login may have left behind, and the keys of
+// erased users.
 //
 // Invariant: log entries below `Behaviour.accountRecovery` never change keys or payees here.
 // Not here: ending sessions (Exchange+Sessions), withdrawal holds (Exchange+Permits).
@@ -18,7 +19,7 @@ enum RecoveryCause: String {
   /// Covers accounts that were locked below `Behaviour.accountRecovery`, and keys issued during a lock.
   case unlock
 
-  /// Returns the cause that an operator's change of a person implies, if any.
+  /// Returns the cause that an operator's change to a user implies, if any.
   init?(from old: Person, to new: Person) {
     switch (old.state, new.state) {
     case (.active, .locked), (.pending, .locked): self = .lock
@@ -33,8 +34,8 @@ extension Exchange {
   /// A payee is recent until it has been usable for this long: the lifetime of the lock link in its notification email.
   private static let recentPayeeAge = 7 * Attempt.day
 
-  /// Revokes the person's withdrawal keys. Except after an ordinary password change, also removes recent payees and
-  /// cancels unclaimed withdrawals to them.
+  /// Revokes the user's withdrawal keys. Except after an ordinary password change, also removes
+  /// recent payees and cancels unclaimed withdrawals to them.
   mutating func secureAccount(
     of person: Int32, after cause: RecoveryCause, _ stamp: Int64, _ events: inout EventBatch
   ) {
@@ -63,7 +64,8 @@ extension Exchange {
     }
   }
 
-  /// Revokes all keys of the person's accounts and deletes their labels, IP addresses, public keys and secrets.
+  /// Revokes all keys of the user's accounts and deletes their labels, IP addresses, public keys
+  /// and secrets.
   ///
   /// - Returns: whether any key changed.
   @discardableResult
@@ -81,7 +83,7 @@ extension Exchange {
     return !keys.isEmpty
   }
 
-  /// Completes the erasures of earlier behaviour versions. O(persons), once in a cluster's life.
+  /// Completes the erasures of earlier behaviour versions. O(users), once in a cluster's life.
   mutating func eraseKeysOfErasedPersons(_ events: inout EventBatch) {
     for index in 0..<Int32(people.count) where people[index].state == .erased {
       eraseKeys(of: index, &events)

@@ -1,14 +1,14 @@
-// Exchange+Reseal: the venue's values move from one cluster secret to another.
+// Exchange+Reseal: rotates stored values from one cluster secret to another.
 //
-// Invariants: what a person or a key may do does not change with it; once a secret is in force nothing comes in that
-// another one has sealed, so a pass over all that is there leaves nothing behind.
-// Not here: secrets and sealing (Gateway); which nodes know which secret (Admin looks before it asks).
+// Invariants: rotation does not change any user's or key's permissions. Once a secret is current,
+// values encrypted with another are rejected, so a single pass re-encrypts everything.
+// Not here: secrets and encryption (Gateway), checking that all nodes have the secret (Admin).
 
 import Schema
 import Wire
 
 extension Exchange {
-  /// From now on nodes seal under this secret.
+  /// Selects the secret that nodes encrypt with from now on.
   mutating func setSecret(
     _ name: SecretName, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
@@ -20,7 +20,8 @@ extension Exchange {
     return .done
   }
 
-  /// Whether what a command brings was sealed by the secret in force. Before one is named, whatever seals is the first.
+  /// Rejects values that were not encrypted with the current secret. Before the first rotation, any
+  /// secret is accepted.
   func check(_ name: SecretName) throws(Rejection) {
     guard secret == .first || name == secret else { throw .secretOutdated }
   }

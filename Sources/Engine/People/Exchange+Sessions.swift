@@ -1,14 +1,14 @@
-// Exchange+Sessions: sessions open, are used, and end.
+// Exchange+Sessions: opens, refreshes and ends sessions.
 //
-// Invariants: only nodes open sessions, for who has proven it; a session whose time is over, or whose person is neither
-// active nor pending, moves nothing.
-// Not here: tokens and cookies (Gateway), what a session may do (Permits).
+// Invariants: only nodes open sessions, and only for authenticated users. A session cannot act once
+// it has expired or its user is neither active nor pending.
+// Not here: tokens and cookies (Gateway), authorisation (Permits).
 
 import Schema
 import Wire
 
 extension Exchange {
-  /// The slot of a session that may act at `stamp`.
+  /// Returns the slot of a session that is valid at `stamp`.
   func login(_ id: KeyID, _ stamp: Int64) throws(Rejection) -> Int32 {
     guard let slot = people.session(id), people.sessions[slot].session.end > stamp else {
       throw .sessionUnknown
@@ -16,7 +16,7 @@ extension Exchange {
     return slot
   }
 
-  /// A customer's session as a key to the account, with all that the account may do.
+  /// Returns a customer's session as a key with all of the account's permissions.
   func keyState(session id: KeyID, _ stamp: Int64) throws(Rejection) -> KeyState {
     guard id.isSession else { throw .keyUnknown }
     let session = people.sessions[try login(id, stamp)].session
@@ -53,7 +53,7 @@ extension Exchange {
     if case .recovery = open.proof.factor {
       secureAccount(of: index, after: .recoveryCode, stamp, &events)
     }
-    // Its owner has the factor after all.
+    // The user still has the second factor, so cancel its removal.
     if person.factorEnds > stamp, open.proof.factor != .password {
       person = people[index]
       person.factorEnds = 0
@@ -65,7 +65,7 @@ extension Exchange {
     {
       end(session: stalest, &events)
     }
-    // The record of this command has the next number.
+    // This command's audit record will have the next number.
     let session = Session(
       id: KeyID(openedIn: trail.number + 1), person: open.person, scope: open.scope,
       token: open.token, openedAt: stamp, usedAt: stamp)
@@ -80,7 +80,8 @@ extension Exchange {
     return .key(session.id)
   }
 
-  /// Takes out sessions whose time is over, the oldest first: none stays for more than a day.
+  /// Removes a bounded number of expired sessions, oldest first. No timed session lasts more than a
+  /// day.
   private mutating func endRunOut(_ stamp: Int64, _ events: inout EventBatch) {
     for _ in 0..<PeopleTable.endedPerSession {
       guard hasRunOut(people.oldest, stamp) else { return }
@@ -92,7 +93,7 @@ extension Exchange {
     slot >= 0 && people.sessions[slot].session.end <= stamp
   }
 
-  /// Notes that a session is in use; more often than in a tenth of its idle time it changes nothing.
+  /// Updates a session's last-used time, at most once per tenth of its idle timeout.
   mutating func useSession(
     _ id: KeyID, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
@@ -123,7 +124,7 @@ extension Exchange {
     return .done
   }
 
-  /// Ends all sessions of a person but one.
+  /// Ends all of a user's sessions except `kept`.
   mutating func endSessions(of index: Int32, but kept: KeyID, _ events: inout EventBatch) {
     if planted.has(.sessionSurvives) { return }
     var slot = people.entries[Int(index)].newestSession

@@ -1,13 +1,14 @@
-// PeopleTable: persons and open sessions in the engine's memory, and what the venue asks of them.
+// PeopleTable: users and open sessions in the engine's memory.
 //
-// Invariants: persons are numbered from 1 without gaps; a login name has one person, and so has an account; a session
-// belongs to a person who may log in; one person has at most `sessionsPerPerson`.
-// Not here: sealed and hashed secrets (rows alone; only their hashes are kept), who may change any of it (Permits).
+// Invariants: users are numbered from 1 without gaps. Each login name and each account belongs to
+// at most one user. Only users who can log in have sessions, at most `sessionsPerPerson` each.
+// Not here: secrets (stored only in rows, with just their row hashes in memory), authorisation
+// (Permits).
 
 import Schema
 import Wire
 
-/// A person with what belongs to one.
+/// A user and the head of their session list.
 struct PersonEntry {
   var person: Person
   /// The newest session, or -1.
@@ -15,43 +16,43 @@ struct PersonEntry {
   var sessionCount: Int32 = 0
 }
 
-/// An open session. Those that end by time stand in a row, in the order of their opening.
+/// An open session. Sessions that can expire are linked in the order in which they were opened.
 struct SessionEntry {
   var session: Session
-  /// The one that the same person opened before it, or -1.
+  /// The user's next older session, or -1.
   var older: Int32
   var next: Int32 = -1
   var previous: Int32 = -1
 }
 
-/// Persons and sessions.
+/// Users and sessions.
 struct PeopleTable: ~Copyable {
   static let countMax = 4_000_000
   static let sessionsMax = 4_000_000
   static let sessionsPerPerson: Int32 = 10
-  /// Those that ran out and are taken out with each new one.
+  /// The maximum number of expired sessions removed each time a session is opened.
   static let endedPerSession = 16
 
   private(set) var entries = List<PersonEntry>()
-  /// Of each person: the hash of the row of secrets, and of that of the profile; 0: no such row.
+  /// The hashes of each user's secrets row and profile row, or 0 if the row is absent.
   var secretsHashes = List<UInt128>()
   var profileHashes = List<UInt128>()
   private var named = SlotMap()
   private(set) var sessions = Slab<SessionEntry>()
   private var sessionAt = SlotMap()
-  /// The ends of the row of sessions that end by time, or -1.
+  /// The ends of the list of sessions that can expire, or -1.
   private(set) var oldest: Int32 = -1
   private var newest: Int32 = -1
-  /// Operators and services, in id order: there are few.
+  /// The few operators and services, in id order.
   private(set) var operators: [Int32] = []
-  /// Customers who have left and are not erased, in id order.
+  /// Customers who are closed but not yet erased, in id order.
   private(set) var closed: [Int32] = []
 
   var count: Int { entries.count }
   var sessionCount: Int { sessions.used }
   var nextPerson: PersonID { PersonID(UInt64(count) + 1) }
 
-  // MARK: Persons
+  // MARK: Users
 
   func index(of id: PersonID) -> Int32? {
     id.value >= 1 && id.value <= UInt64(count) ? Int32(id.value - 1) : nil
@@ -66,7 +67,7 @@ struct PeopleTable: ~Copyable {
     return nil
   }
 
-  /// Adds the person under `nextPerson`.
+  /// Adds a user, whose id must be `nextPerson`.
   mutating func add(_ person: Person) {
     precondition(person.id == nextPerson, "persons are numbered in order")
     let index = Int32(count)
@@ -142,7 +143,7 @@ struct PeopleTable: ~Copyable {
     }
   }
 
-  /// The person's session that ends first, which is the one that was unused for longest.
+  /// Returns the user's session that expires first, normally the least recently used one.
   func stalest(of person: Int32) -> Int32? {
     func priority(_ slot: Int32) -> (Int64, Int64) {
       (sessions[slot].session.end, sessions[slot].session.usedAt)
@@ -150,7 +151,7 @@ struct PeopleTable: ~Copyable {
     var found: Int32?
     var slot = entries[Int(person)].newestSession
     while slot >= 0 {
-      // Of equals the oldest.
+      // On a tie, prefer the oldest.
       if found.map({ priority(slot) <= priority($0) }) ?? true { found = slot }
       slot = sessions[slot].older
     }
@@ -159,12 +160,13 @@ struct PeopleTable: ~Copyable {
 }
 
 extension Person {
-  /// Who approved what has to be known for as long as the trail: operators are erased by hand.
+  /// Whether the user is subject to automatic erasure. Operators are erased manually, because
+  /// approvals must stay attributable for as long as the audit log is kept.
   fileprivate var hasLeft: Bool { state == .closed && !isOperator }
 }
 
 extension [Int32] {
-  /// Where `index` stands in a sorted list, or would stand.
+  /// Returns the position at which `index` is, or would be inserted, in a sorted array.
   fileprivate func partition(_ index: Int32) -> Int {
     partitionPoint { $0 < index }
   }

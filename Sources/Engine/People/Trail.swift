@@ -1,19 +1,20 @@
-// Trail: who did what to whom: number and hash of the newest record, which all replicas agree on.
+// Trail: the head of the audit log: the number and hash of the newest record, on which all replicas
+// agree.
 //
-// Invariant: records count up without gaps, and each one's hash covers the one before it.
-// Not here: what a record says (Exchange+AuditNotes), storing records (Market).
+// Invariant: records are numbered without gaps, and each hash covers the previous one.
+// Not here: record contents (Exchange+AuditNotes), storage (Market).
 
 import Schema
 import Wire
 
-/// The end of the trail.
+/// The replicated state of the audit log.
 struct Trail: Equatable {
-  /// Of the newest record; 0: there is none.
+  /// The number of the newest record, or 0 if there is none.
   var number: UInt64 = 0
   var hash = [UInt8](repeating: 0, count: AuditRecord.hashBytes)
-  /// All records up to this number were mailed, or need no mail.
+  /// Notification emails are sent or unnecessary for all records up to this number.
   var mailed: UInt64 = 0
-  /// The last record that is past its time.
+  /// The last record removed by retention.
   var cut = TrailHead(number: 0, hash: [UInt8](repeating: 0, count: AuditRecord.hashBytes))
 
   var row: [UInt8] {
@@ -59,7 +60,7 @@ extension Exchange {
     events.append(.people(.recorded(record)))
   }
 
-  /// Never goes back: a leader that was slow to note what it sent says nothing new.
+  /// Advances the email position. A late report from a slow leader never moves it back.
   mutating func noteMailed(_ number: UInt64) throws(Rejection) {
     guard number <= trail.number else { throw .invalidDefinition }
     guard number > trail.mailed else { return }
@@ -68,6 +69,6 @@ extension Exchange {
     write(EngineRows.trailKey, trail.row, replacing: old)
   }
 
-  /// Number and hash of the newest record of the trail; 0 and zeros: there is none.
+  /// The number and hash of the newest audit record. Both are zero if the log is empty.
   public var trailHead: (number: UInt64, hash: [UInt8]) { (trail.number, trail.hash) }
 }

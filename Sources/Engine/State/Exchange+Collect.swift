@@ -1,16 +1,16 @@
-// Exchange+Collect: encoding the rows that commands changed, and keeping the state hash in step with them.
+// Exchange+Collect: encodes the rows that commands changed and updates the state hash.
 //
-// A record that changed many times since the last collection is encoded once.
-// Invariants: afterwards the state hash is the sum of the hashes of all rows; the batch turns the
-// stored rows of the last collection into those of now; the hash does not depend on when rows were
-// collected.
+// A record is encoded once per collection, however often it changed.
+// Invariants: after a collection, the state hash is the sum of all row hashes, and the batch brings
+// the previously stored rows up to date. The hash does not depend on when collections happen.
 // Not here: layouts (RowKeys, RowValues).
 
 import Schema
 import Wire
 
 extension Exchange {
-  /// Appends the rows that changed since the last call, and brings `stateHash` up to date.
+  /// Appends the rows that changed since the last call and updates `stateHash`.
+  ///
   /// - Complexity: O(changed rows).
   public mutating func collectRows(into batch: inout RowBatch) {
     batch.take(&written)
@@ -21,7 +21,7 @@ extension Exchange {
     collectClosedIDs(&batch)
   }
 
-  // Adds the row of something that changes all the time. Answers its hash.
+  // Adds a frequently changing row to the batch and returns its hash.
   @inline(__always)
   private mutating func put(
     _ batch: inout RowBatch, replacing old: UInt128, key: (inout Packer) -> Void,
@@ -85,7 +85,7 @@ extension Exchange {
     book.orders.forgetDirty()
   }
 
-  /// Adds the deletion of an order's row, if it has one.
+  /// Deletes an order's row, if it has one.
   mutating func deleteRow(ofOrder slot: Int32) {
     let hash = book.orders[detail: slot].hash
     guard hash != 0 else { return }
@@ -174,7 +174,7 @@ extension Exchange {
       closedAt: entry.closedAt)
   }
 
-  // The hash of the row of a closed id, which is not kept.
+  // Recomputes the row hash of a closed id, because it is not stored.
   private func hash(of entry: ClosedID) -> UInt128 {
     let capacity = RowKeys.bytesMax + RowValues.hotBytesMax
     return withUnsafeTemporaryAllocation(byteCount: capacity, alignment: 8) { memory in

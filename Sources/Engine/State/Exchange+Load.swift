@@ -1,16 +1,17 @@
-// Exchange+Load: rebuilding the exchange from its rows alone.
+// Exchange+Load: rebuilds the exchange from its rows.
 //
-// Invariants: the rebuilt exchange has the state hash of the one whose rows they are, and answers
-// every further command the same; rows that cannot belong together throw, and never trap.
-// Not here: writing (Exchange+Collect), checks across rows (Exchange+Invariants).
+// Invariants: the rebuilt exchange has the same state hash as the original and handles every later
+// command identically. Inconsistent rows throw and never trap.
+// Not here: writing rows (Exchange+Collect), checks across rows (Exchange+Invariants).
 
 import Schema
 import Wire
 
 extension Exchange {
-  /// The exchange whose rows these are; it fills the empty register `accounts`.
-  /// Throws `WireError` if a row cannot be read or refers to something that does not exist, and
-  /// what the reader throws.
+  /// Rebuilds an exchange from its rows and fills `accounts`, which must be empty.
+  ///
+  /// - Throws: `WireError` if a row is malformed or refers to something that does not exist, or any
+  ///   error from the reader.
   /// - Complexity: O(n log n) in the number of rows.
   public init(
     loading rows: any RowReader, horizon: ClientIDHorizon = .standard,
@@ -28,7 +29,7 @@ extension Exchange {
     try loadMoney(rows)
   }
 
-  /// The state hash of the exchange whose rows these are, counted without making it.
+  /// Computes the state hash of `rows` without loading an exchange.
   ///
   /// - Complexity: O(rows).
   public static func stateHash(of rows: any RowReader) throws -> UInt128 {

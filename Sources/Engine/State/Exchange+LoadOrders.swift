@@ -1,8 +1,8 @@
-// Exchange+LoadOrders: open orders and lists from their rows, each where it stood.
+// Exchange+LoadOrders: loads open orders and order lists from rows and restores their positions.
 //
-// Invariants: queues are in the order of the stored positions, sheets in the order of ids, activations in
-// the order of their numbers; rows that cannot belong together throw, and never trap.
-// Not here: the other rows (Exchange+Load), writing (Exchange+Collect, ListRows).
+// Invariants: queues are ordered by stored priority, an account's orders by id, and activations by
+// number. Inconsistent rows throw and never trap.
+// Not here: other rows (Exchange+Load), writing rows (Exchange+Collect, ListRows).
 
 import Schema
 import Wire
@@ -62,13 +62,14 @@ extension Exchange {
     if let conditional = stored.conditional {
       book.orders[slot].conditional = book.conditionals.allocate(conditional)
     }
-    // Rows come by account, symbol and id: the order of the account's sheet.
+    // Rows arrive sorted by account, symbol and id, which is the order that the account's list
+    // needs.
     addToSheet(slot, account, symbol)
     if book.orders.hasTerms(slot) { count(conditional: slot, by: 1) }
     return slot
   }
 
-  // What enqueuing and holding rely on.
+  // Validates the fields that queueing and hold calculation depend on.
   private func check(
     _ stored: StoredOrder, _ left: Int64, _ symbol: Int32
   ) throws(WireError) {
@@ -109,7 +110,7 @@ extension Exchange {
     for symbol in triggers.indices { triggers[symbol].activations.sort { $0.number < $1.number } }
     for slot in 0..<book.orders.slotBound where book.orders[slot].live {
       let belongs = book.orders[view: slot].extras.list != .none
-      // Only an order whose list is gone, or that never had one, stands alone.
+      // A pending order must belong to a list.
       if !belongs, phase(slot) == .pending { throw WireError.invalid("pending order of no list") }
     }
   }

@@ -1,34 +1,34 @@
-// RowValues: the values of the engine's rows. Each starts with a version byte.
+// RowValues: encodes the values of the engine's rows. Each value starts with a version byte.
 //
-// Invariants: what is encoded here decodes to the same fields; every field of the replicated state
-// is in one row.
-// Not here: keys (RowKeys), the public decoders (EngineRows).
+// Invariants: encoded values decode to the same fields. Every field of the replicated state is in
+// one row.
+// Not here: keys (RowKeys), public decoders (EngineRows).
 
 import Schema
 import Wire
 
-/// An open order as stored: with its place in the queue.
+/// A stored open order and its queue priority.
 struct StoredOrder {
   var view: OrderView
-  /// Orders of one level trade in this order.
+  /// Orders at the same price trade in ascending priority.
   var priority: UInt64
-  /// `nil` for an unconditional order. Its list is not part of it.
+  /// `nil` for an unconditional order. The link to the order's list is not stored.
   var conditional: ConditionalState?
 }
 
-/// The numbers of a symbol that only grow, and its last price.
+/// A symbol's increasing counters and its last price.
 struct SymbolCounters: Equatable {
   var nextOrder: Int64 = 1
   var nextTrade: Int64 = 1
   /// The update id given to the last level change.
   var depthUpdate: Int64 = 0
   var nextPriority: UInt64 = 1
-  /// 0 before the first trade.
+  /// The last trade price, or 0 before the first trade.
   var lastPrice: Int64 = 0
   var nextPrevented: Int64 = 1
   var nextExecution: Int64 = 1
 
-  /// No counter reaches this: a million steps a second take 146,000 years.
+  /// An upper bound for all counters. At a million increments per second, it lasts 146,000 years.
   static let countMax: UInt64 = 1 << 62
 
   var isValid: Bool {
@@ -40,7 +40,7 @@ struct SymbolCounters: Equatable {
   }
 }
 
-/// What was traded within one minute of log time.
+/// The volume traded in one minute of cluster time.
 struct PriceBucket {
   var minute: Int64 = 0
   var quote: UInt128 = 0
@@ -48,7 +48,7 @@ struct PriceBucket {
   var hash = RowTag()
 }
 
-/// The id of an order that was closed, as kept against its reuse.
+/// A closed order's client order id, retained to prevent reuse.
 struct StoredClosedID {
   var account: AccountID
   var fingerprint: UInt64
@@ -59,10 +59,10 @@ struct StoredClosedID {
 struct RowTag {
   private var high: UInt64 = 0
   private var low: UInt64 = 0
-  /// True while the record waits in a list of changed records.
+  /// Whether the record is in a list of changed records.
   var dirty = false
 
-  /// 0: no row is stored.
+  /// The row hash, or 0 if no row is stored.
   var hash: UInt128 {
     get { UInt128(high) << 64 | UInt128(low) }
     set {
@@ -74,7 +74,7 @@ struct RowTag {
 
 enum RowValues {
   static let version: UInt8 = 1
-  /// No value of a row that commands change all the time is longer.
+  /// The maximum value size of a frequently changing row.
   static let hotBytesMax = 9 + 34 + OrderViewCodec.bytesMax
 
   @inline(__always)
@@ -84,7 +84,7 @@ enum RowValues {
     packer.i64(locked)
   }
 
-  /// Version 2 has a conditional half.
+  /// Encodes an open order. Version 2 includes the conditional state.
   @inline(__always)
   static func openOrder(
     _ view: inout OrderView, isPlain: Bool, priority: UInt64, conditional: ConditionalState?,
@@ -202,7 +202,7 @@ enum RowValues {
   }
 }
 
-// Definitions: written when a command changes them.
+// Definition rows, written as soon as a command changes them.
 extension RowValues {
   static func asset(_ info: AssetInfo) -> [UInt8] {
     written(version: 2) {
@@ -212,7 +212,7 @@ extension RowValues {
     }
   }
 
-  // Versions that say more are written only where there is more to say.
+  // A newer row version is written only when its extra fields are needed.
   static func symbol(_ info: SymbolInfo) -> [UInt8] {
     written(version: info.offersDiscount ? 4 : 3) {
       $0.text(info.name)

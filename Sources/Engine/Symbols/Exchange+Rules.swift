@@ -1,15 +1,15 @@
-// Exchange+Rules: what a symbol, an asset and the exchange ask of a new order beyond its price grid and
-// sizes.
+// Exchange+Rules: checks new orders against price bands and against asset, position and
+// exchange-wide limits.
 //
-// All of it only reads. Price bands are taken around the reference price of the moment: the average
-// price of `averagePriceMinutes`, or the last price; before the first trade there is none, and the
-// bands are open.
-// Not here: PRICE_FILTER, LOT_SIZE, NOTIONAL (SymbolFilters+Checks), counts per time (AccountTable).
+// All checks are read-only. Price bands surround the current reference price: the average over
+// `averagePriceMinutes`, or the last price. Before the first trade, the bands do not apply.
+// Not here: PRICE_FILTER, LOT_SIZE, NOTIONAL (SymbolFilters+Checks), order rate limits
+// (AccountTable).
 
 import Schema
 
 extension Exchange {
-  /// PERCENT_PRICE and PERCENT_PRICE_BY_SIDE.
+  /// Checks PERCENT_PRICE and PERCENT_PRICE_BY_SIDE.
   func checkPercentPrice(
     _ price: Int64, _ side: Side, _ symbol: Int32, _ stamp: Int64
   ) throws(Rejection) {
@@ -23,8 +23,8 @@ extension Exchange {
     guard own.range(around: reference).contains(price) else { throw .filterPercentPriceBySide }
   }
 
-  /// The prices at which a taker of `side` may trade (the execution rule PRICE_RANGE), fixed when
-  /// its taker phase begins.
+  /// Returns the prices at which a taker on `side` may trade (the PRICE_RANGE execution rule). The
+  /// range is fixed when matching starts.
   @inline(__always)
   func executionRange(_ side: Side, _ symbol: Int32, _ stamp: Int64) -> PriceRange {
     symbols.states[symbol].isRuled ? ruledRange(side, symbol, stamp) : .open
@@ -40,8 +40,7 @@ extension Exchange {
     return band.range(around: reference)
   }
 
-  /// MAX_ASSET: at most so much of the base asset, and at most so much value in the quote asset, in
-  /// one order.
+  /// Checks MAX_ASSET for the order's base quantity and quote value.
   func checkAssets(_ symbol: Int32, quantity: Int64, notional: Int64?) throws(Rejection) {
     let base = symbols.orderMax(symbols.states[symbol].base)
     if base > 0, quantity > base { throw .filterMaxAsset }
@@ -49,16 +48,17 @@ extension Exchange {
     if quote > 0, let notional, notional > quote { throw .filterMaxAsset }
   }
 
-  /// MAX_POSITION: base that the account has, free and locked, with what its open BUY orders and
-  /// this one may still buy. Of a pair only one leg will, so it counts once; none of it does while
-  /// its own legs are checked.
+  /// Checks MAX_POSITION: the free and locked base balance plus the remainder of all BUY orders,
+  /// including this one. An OCO pair counts once, because only one leg can trade, and is excluded
+  /// while its own legs are checked.
   func checkPosition(
     _ account: Int32, _ symbol: Int32, _ side: Side, quantity: Int64, excluding own: Int32 = -1
   ) throws(Rejection) {
     let bound = symbols.states[symbol].filters.rules.maxPosition
     guard bound > 0, side == .buy else { return }
     let balance = ledger.balance(account, symbols.states[symbol].base)
-    // Both are at most `Amounts.amountMax`; a sum beyond the bound ends the walk.
+    // Both terms are at most `Amounts.amountMax`, and the loop stops once the sum exceeds the
+    // bound.
     var position = balance.free + balance.locked
     guard position <= bound, quantity <= bound - position else { throw .filterMaxPosition }
     position += quantity
@@ -73,7 +73,7 @@ extension Exchange {
     }
   }
 
-  // True if an order is a pair's second leg, or its partner is the order that is checked.
+  // Returns whether the order is a pair's second leg, or the partner of the order being checked.
   private func isCounted(byPartnerOf slot: Int32, _ own: Int32) -> Bool {
     guard let conditional = conditional(slot), conditional.list >= 0 else { return false }
     let partner = lists[conditional.list].partner(of: slot)
@@ -81,7 +81,7 @@ extension Exchange {
       && (partner == own || Int(conditional.leg) == lists[conditional.list].kind.legCount - 1)
   }
 
-  /// EXCHANGE_MAX_NUM_ORDERS.
+  /// Checks EXCHANGE_MAX_NUM_ORDERS.
   func checkExchangeCount(_ account: Int32, adding: UInt32 = 1) throws(Rejection) {
     let bound = settings.limits.maxOrders
     guard bound > 0 else { return }
@@ -90,7 +90,7 @@ extension Exchange {
     }
   }
 
-  /// What an order with a known quantity must pass: the bands, its size, the position.
+  /// Checks the price bands, MAX_ASSET and MAX_POSITION for an order whose quantity is known.
   @inline(__always)
   func checkRules(
     _ order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64,
@@ -127,14 +127,14 @@ extension Exchange {
 }
 
 extension SymbolRules {
-  /// ICEBERG_PARTS. Quantities are above 0.
+  /// Checks ICEBERG_PARTS. Both quantities must be positive.
   func checkIceberg(quantity: Int64, visible: Int64) throws(Rejection) {
     guard icebergParts > 0 else { return }
     let parts = quantity / visible + (quantity % visible == 0 ? 0 : 1)
     guard parts <= Int64(icebergParts) else { throw .filterIcebergParts }
   }
 
-  /// TRAILING_DELTA. "Above" is for STOP_LOSS BUY and TAKE_PROFIT SELL.
+  /// Checks TRAILING_DELTA. `isAbove` is true for STOP_LOSS BUY and TAKE_PROFIT SELL.
   func checkTrailing(delta: UInt32, isAbove: Bool) throws(Rejection) {
     let least = isAbove ? trailing.minAbove : trailing.minBelow
     let most = isAbove ? trailing.maxAbove : trailing.maxBelow

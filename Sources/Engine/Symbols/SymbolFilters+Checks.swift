@@ -1,19 +1,19 @@
-// SymbolFilters+Checks: whether a symbol takes an order's price and quantity (Binance's filters).
+// SymbolFilters+Checks: checks an order's price and quantity against Binance's symbol filters.
 //
-// A bound of 0 is switched off.
-// Not here: MAX_NUM_ORDERS (Exchange+Orders, it needs the account), messages (Gateway).
+// 0 disables a bound.
+// Not here: MAX_NUM_ORDERS, which needs the account (Exchange+Orders), error messages (Gateway).
 
 import Schema
 
 extension SymbolFilters {
-  /// PRICE_FILTER.
+  /// Checks PRICE_FILTER.
   @inline(__always)
   func checkPrice(_ price: Int64) throws(Rejection) {
     guard price > 0, price >= minPrice, maxPrice == 0 || price <= maxPrice, price % tickSize == 0
     else { throw .filterPrice }
   }
 
-  /// LOT_SIZE.
+  /// Checks LOT_SIZE.
   @inline(__always)
   func checkLot(_ quantity: Int64) throws(Rejection) {
     guard quantity > 0, quantity >= minQuantity, maxQuantity == 0 || quantity <= maxQuantity,
@@ -21,14 +21,14 @@ extension SymbolFilters {
     else { throw .filterLotSize }
   }
 
-  /// MARKET_LOT_SIZE.
+  /// Checks MARKET_LOT_SIZE.
   func checkMarketLot(_ quantity: Int64) throws(Rejection) {
     guard quantity >= marketMinQuantity, marketMaxQuantity == 0 || quantity <= marketMaxQuantity,
       marketStepSize == 0 || quantity % marketStepSize == 0
     else { throw .filterMarketLotSize }
   }
 
-  /// NOTIONAL.
+  /// Checks NOTIONAL.
   @inline(__always)
   func checkNotional(_ notional: Int64, isMarket: Bool) throws(Rejection) {
     if !isMarket || applyMinToMarket, notional < minNotional { throw .filterNotional }
@@ -37,6 +37,6 @@ extension SymbolFilters {
     }
   }
 
-  /// The step of a MARKET order's base quantity.
+  /// The step size of a MARKET order's base quantity.
   var marketStep: Int64 { marketStepSize > 0 ? marketStepSize : stepSize }
 }

@@ -1,36 +1,35 @@
-// SymbolTable: assets and symbols, and for each symbol its counters, its book's two ladders and its
-// recent prices.
+// SymbolTable: assets and symbols, with each symbol's counters, bid and ask ladders, and recent
+// prices.
 //
-// Assets and symbols are numbered from 1 and lie densely; a symbol's index is its id less one.
-// Invariants: ids are never reused; names are unique; dictionaries are only looked up, never
-// iterated.
-// Not here: orders and levels (Book), which orders a symbol takes (SymbolFilters+Checks).
+// Assets and symbols are numbered from 1 without gaps, and a symbol's index is its id minus 1.
+// Invariants: ids are never reused. Names are unique. Dictionaries are never iterated.
+// Not here: orders and levels (Book), filter checks (SymbolFilters+Checks).
 
 import Schema
 import Wire
 
-/// What the order path needs of a symbol.
+/// The symbol state used on the order path.
 struct SymbolState {
   let id: SymbolID
   let base: AssetID
   let quote: AssetID
-  /// Units of one whole base: 10^scale.
+  /// The number of units in one whole base asset: 10^scale.
   let baseUnit: Int64
   let makerRate: Int64
   let takerRate: Int64
   var filters: SymbolFilters
-  /// Whether any of `filters.rules` is switched on.
+  /// Whether any of `filters.rules` is enabled.
   var isRuled = false
   var status: SymbolStatus
   var selfTrade = SelfTradeRules.all
   var offersDiscount = false
-  /// Orders that wait for a price, and activations that wait to be run.
+  /// The number of untriggered orders and queued activations.
   var watchers: Int32 = 0
   var counters = SymbolCounters()
   var countersTag = RowTag()
   var bids = Ladder()
   var asks = Ladder()
-  /// The first of its price buckets; there are `filters.averagePriceMinutes` of them.
+  /// The index of the first of the symbol's `filters.averagePriceMinutes` price buckets.
   var buckets: Int32
 }
 
@@ -41,27 +40,27 @@ struct SymbolTable: ~Copyable {
   static let minute: Int64 = 60_000_000
 
   var states = Slab<SymbolState>(capacity: 8)
-  /// Symbols (indexes) whose counters changed since their rows were written.
+  /// The indexes of symbols whose counters changed since their rows were written.
   private(set) var dirtyCounters = List<Int32>()
   private(set) var buckets: [PriceBucket] = []
-  /// Which symbol a bucket belongs to, and which of its buckets it is.
+  /// Each bucket's symbol and its position among that symbol's buckets.
   private(set) var bucketOwners: [(symbol: Int32, number: UInt32)] = []
   private(set) var dirtyBuckets = List<Int32>()
   private(set) var assets: [AssetInfo] = []
   private(set) var infos: [SymbolInfo] = []
   private var orderMaxes: [Int64] = []
-  /// Whether any asset has one.
+  /// Whether a MAX_ASSET limit has been set for any asset.
   private(set) var hasOrderMaxes = false
   private var assetByName: [String: Int] = [:]
   private var symbolByName: [String: Int] = [:]
 
-  /// The index of a symbol, or `nil`.
+  /// Returns the index of a symbol, or `nil`.
   @inline(__always)
   func index(of id: SymbolID) -> Int32? {
     id.value >= 1 && id.value <= UInt32(states.count) ? Int32(id.value - 1) : nil
   }
 
-  /// The symbol at an index: symbols are numbered without gaps.
+  /// Computes a symbol's id from its index. Symbols are numbered without gaps.
   @inline(__always)
   static func id(_ index: Int32) -> SymbolID { SymbolID(UInt32(index) + 1) }
 
@@ -84,7 +83,7 @@ struct SymbolTable: ~Copyable {
     if asset.orderMax > 0 { hasOrderMaxes = true }
   }
 
-  /// The most of an asset in one order; 0: no bound.
+  /// Returns the asset's MAX_ASSET limit, or 0 if it has none.
   @inline(__always)
   func orderMax(_ asset: AssetID) -> Int64 { orderMaxes[Int(asset.value) - 1] }
 
@@ -143,7 +142,7 @@ struct SymbolTable: ~Copyable {
     }
   }
 
-  /// Notes that the rows of the counters were written.
+  /// Marks a symbol's counter row as written.
   mutating func cleanCounters(_ index: Int32, hash: UInt128) {
     states[index].countersTag.dirty = false
     states[index].countersTag.hash = hash
@@ -173,13 +172,13 @@ struct SymbolTable: ~Copyable {
 
 // The average price.
 extension SymbolTable {
-  /// Notes a trade at `stamp`.
+  /// Records a trade at `stamp`.
   mutating func noteTrade(_ index: Int32, price: Int64, base: Int64, quote: Int64, stamp: Int64) {
     states[index].counters.lastPrice = price
     let width = states[index].filters.averagePriceMinutes
     guard width > 0 else { return }
     let minute = stamp / Self.minute
-    // Stamps before 1970 share one bucket; there is no such log.
+    // Timestamps before 1970, which no real log has, share one bucket.
     let bucket = states[index].buckets + Int32(max(0, minute) % Int64(width))
     let at = Int(bucket)
     if buckets[at].minute != minute {
@@ -195,8 +194,8 @@ extension SymbolTable {
     }
   }
 
-  /// The price that values a MARKET order: what was paid per base over the last minutes, or the
-  /// last price if nothing was traded in them; `nil` before the first trade.
+  /// Returns the volume-weighted average price over `averagePriceMinutes`, or the last price if
+  /// that window has no trades. Returns `nil` before the first trade.
   func referencePrice(_ index: Int32, at stamp: Int64) -> Int64? {
     let counters = states[index].counters
     guard counters.nextTrade > 1 else { return nil }
@@ -219,7 +218,8 @@ extension SymbolTable {
     return price
   }
 
-  /// Calendar minutes of log time since the last trade; `nil` if the symbol keeps no minutes.
+  /// Returns the calendar minutes since the last trade, or `nil` if the symbol has no price
+  /// buckets.
   func priceAge(_ index: Int32, at stamp: Int64) -> Int64? {
     let first = Int(states[index].buckets)
     let width = Int(states[index].filters.averagePriceMinutes)
