@@ -77,7 +77,7 @@ extension Exchange {
     _ terms: KeyTerms, _ stamp: Int64, _ events: inout EventBatch
   ) -> KeyID {
     guard let index = accounts.index(of: account) else {
-      preconditionFailure("a key of no account")
+      preconditionFailure("the key's account does not exist")
     }
     let key = KeyInfo(
       id: accounts.nextKey, account: account, apiKey: apiKey, sealedSecret: sealedSecret,

@@ -148,7 +148,8 @@ extension Exchange {
 
   // Subtracts `amount` from the order's remainder, hidden quantity first.
   private mutating func cut(_ slot: Int32, _ amount: Int64) {
-    precondition(amount >= 0 && amount <= left(slot), "an amendment that raises a quantity")
+    precondition(
+      amount >= 0 && amount <= left(slot), "an amendment must only reduce the remaining quantity")
     guard phase(slot) == .working else {
       book.orders[slot].remaining -= amount
       return

@@ -26,34 +26,34 @@ extension Exchange {
         }
         let last = symbols.states[Int32(symbol)].counters.lastPrice
         let isMet = Self.firesAbove(view.side, view.type) ? last >= price : last <= price
-        if last > 0, isMet { broken.append("\(name): was met and did not fire") }
+        if last > 0, isMet { broken.append("\(name): reached its stop price but did not trigger") }
       case .following:
         watching[symbol] += 1
         if !triggers[symbol].followers.contains(slot) {
-          broken.append("\(name): follows without being told prices")
+          broken.append("\(name): is missing from the trailing list")
         }
       case .fired:
         watching[symbol] += 1
         if !triggers[symbol].activations.contains(where: { $0.slot == slot && !$0.isList }) {
-          broken.append("\(name): fired without an activation")
+          broken.append("\(name): triggered but is not queued for activation")
         }
       case .pending:
         if view.status != .pendingNew || state.list < 0 {
-          broken.append("\(name): waits for nothing")
+          broken.append("\(name): is pending without a first leg to wait for")
         }
       }
       if state.list >= 0, lists[state.list].slots[Int(state.leg)] != slot {
-        broken.append("\(name): its list does not know it")
+        broken.append("\(name): is missing from its order list")
       }
     }
-    if used != book.conditionals.used { broken.append("conditional halves belong to no order") }
+    if used != book.conditionals.used { broken.append("some conditional states have no order") }
     checkLists(&broken, &watching)
     for symbol in watching.indices {
       if symbols.states[Int32(symbol)].watchers != watching[symbol] {
         broken.append("\(symbols.infos[symbol].name): watchers are miscounted")
       }
       if symbol < triggers.count, !triggers[symbol].prices.isEmpty {
-        broken.append("\(symbols.infos[symbol].name): prices that nobody looked at")
+        broken.append("\(symbols.infos[symbol].name): trade prices were not checked for triggers")
       }
     }
   }
@@ -88,7 +88,7 @@ extension Exchange {
           orders: sheet.count, algorithmic: sheet.algorithmic, icebergs: sheet.icebergs,
           lists: sheet.lists)
         if told != sheets[name(account, symbol)] ?? Counts() {
-          broken.append("account \(accounts.id(account).value): a sheet counts \(told)")
+          broken.append("account \(accounts.id(account).value): wrong per-symbol counts \(told)")
         }
         all.orders += told.orders
         all.algorithmic += told.algorithmic
@@ -99,7 +99,9 @@ extension Exchange {
       let told = Counts(
         orders: state.openOrders, algorithmic: state.openAlgorithmic,
         icebergs: state.openIcebergs, lists: state.openLists)
-      if told != all { broken.append("account \(accounts.id(account).value) counts \(told)") }
+      if told != all {
+        broken.append("account \(accounts.id(account).value): wrong counts \(told)")
+      }
     }
   }
 
@@ -120,7 +122,7 @@ extension Exchange {
       for slot in live.map({ state.slots[$0] }) {
         let partner = state.partner(of: slot)
         if partner >= 0, book.orders.view(partner).quantity != book.orders.view(slot).quantity {
-          broken.append("list \(state.id.value): the legs of its pair differ")
+          broken.append("list \(state.id.value): its OCO legs differ in quantity")
         }
       }
       if !isSound { broken.append("list \(state.id.value): \(live.count) legs in \(state.phase)") }

@@ -40,7 +40,7 @@ extension Exchange {
     checkCounts(&broken)
     checkPeople(&broken)
     if !book.touched.isEmpty || !ledger.touched.isEmpty {
-      broken.append("a command left its lists of changes behind")
+      broken.append("a command did not clear its change lists")
     }
     return broken
   }
@@ -143,15 +143,15 @@ extension Exchange {
       if record.level != levelSlot || record.symbol != symbol || view.price != level.price
         || view.side != side || !record.live || record.older != earlier
       {
-        broken.append("\(name): order \(view.id.value) stands in the wrong queue")
+        broken.append("\(name): order \(view.id.value) is in the wrong queue")
       }
       if earlier >= 0, book.orders.detail(earlier).priority >= detail.priority {
-        broken.append("\(name): order \(view.id.value) out of turn")
+        broken.append("\(name): order \(view.id.value) violates time priority")
       }
       if record.remaining <= 0 || phase(slot) != .working
         || view.executed + view.extras.prevented + left(slot) != view.quantity
       {
-        broken.append("\(name): order \(view.id.value) has a wrong rest")
+        broken.append("\(name): order \(view.id.value) has the wrong remaining quantity")
       }
       if book.orders.find(symbol, view.id) != slot {
         broken.append("\(name): order \(view.id.value) is not found by id")
@@ -175,15 +175,19 @@ extension Exchange {
         while slot >= 0 {
           let record = book.orders[slot]
           if record.account != account || record.symbol != symbol || !record.live {
-            broken.append("an order stands on the wrong sheet")
+            broken.append("an order is listed under the wrong account or symbol")
           }
           count += 1
           slot = record.sheetNewer
         }
-        if count != accounts.sheet(account, symbol).count { broken.append("a sheet miscounts") }
+        if count != accounts.sheet(account, symbol).count {
+          broken.append("an account's open order count is wrong")
+        }
         listed += Int(count)
       }
     }
-    if listed != book.orders.used { broken.append("open orders are missing from the sheets") }
+    if listed != book.orders.used {
+      broken.append("some open orders are not listed under any account")
+    }
   }
 }

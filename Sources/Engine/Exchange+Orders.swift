@@ -350,7 +350,7 @@ extension Exchange {
     _ view: OrderView, _ state: ConditionalState?, _ symbol: Int32, _ fingerprint: UInt64
   ) -> Int32 {
     guard let account = accounts.index(of: view.account) else {
-      preconditionFailure("an order of no account")
+      preconditionFailure("the order's account does not exist")
     }
     let slot = book.orders.add(
       OrderRecord(
@@ -371,7 +371,7 @@ extension Exchange {
     if side == .sell { return left }
     let unit = symbols.states[symbol].baseUnit
     guard let hold = Amounts.scaled(price, times: left, over: unit, up: true) else {
-      preconditionFailure("an order was accepted whose hold overflows")
+      preconditionFailure("the hold of an accepted order overflows")
     }
     return hold
   }

@@ -151,7 +151,7 @@ public struct Exchange: ~Copyable {
     do throws(WireError) {
       return try ReplyCodec.decode(bytes[0..<bytes.count], at: stamp)
     } catch {
-      preconditionFailure("an answer that cannot be read back: \(error)")
+      preconditionFailure("cannot decode the engine's own reply: \(error)")
     }
   }
 

@@ -179,7 +179,7 @@ struct AccountTable: ~Copyable {
 
   /// Adds an account, whose id must be `nextAccount`. `row` is its encoded row value.
   mutating func add(_ info: AccountInfo, row: [UInt8]) {
-    precondition(info.id == nextAccount, "accounts are numbered in order")
+    precondition(info.id == nextAccount, "account ids must be consecutive")
     register.put(info, row: row)
     let index = states.allocate(
       AccountState(
@@ -214,7 +214,7 @@ struct AccountTable: ~Copyable {
 
   /// Adds a key, whose id must be `nextKey`. `row` is its encoded row value.
   mutating func add(_ key: KeyInfo, account: Int32, row: [UInt8]) {
-    precondition(key.id == nextKey, "keys are numbered in order")
+    precondition(key.id == nextKey, "key ids must be consecutive")
     register.put(key, row: row)
     _ = keyStates.allocate(KeyState(account: account, key))
   }

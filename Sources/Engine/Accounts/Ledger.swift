@@ -92,7 +92,7 @@ struct Ledger: ~Copyable {
   mutating func assumeReleased(_ account: Int32, _ asset: AssetID, amount: Int64) {
     guard amount != 0 else { return }
     let index = balances.find(blocks[account], Int32(truncatingIfNeeded: asset.value))
-    precondition(index >= 0, "a hold without a balance")
+    precondition(index >= 0, "cannot release a hold on a missing balance")
     balances[index].free += amount
     balances[index].locked -= amount
   }
@@ -104,7 +104,8 @@ struct Ledger: ~Copyable {
     _ asset: AssetID, from payer: Int32, unlocking fromLocked: Int64, to payee: Int32,
     amount: Int64, fee: Int64, feesTo collector: Int32
   ) {
-    precondition(amount >= 0 && fee >= 0 && fee <= amount, "a posting with a wrong sign")
+    precondition(
+      amount >= 0 && fee >= 0 && fee <= amount, "the fee must be between 0 and the amount")
     change(payer, asset, free: fromLocked - amount, locked: -fromLocked)
     change(payee, asset, free: amount - fee, locked: 0)
     if fee > 0, !planted.has(.feeLost) { change(collector, asset, free: fee, locked: 0) }
@@ -129,7 +130,7 @@ struct Ledger: ~Copyable {
     balance.free += free
     balance.locked += locked
     precondition(
-      balance.locked >= 0 && (balance.free >= 0 || mayOwe), "a posting beyond the balance")
+      balance.locked >= 0 && (balance.free >= 0 || mayOwe), "the posting overdraws the balance")
     balance.tag.dirty = true
     balance.touched = true
     return news

@@ -46,7 +46,7 @@ public struct BareBook: ~Copyable {
   public mutating func place(
     _ id: UInt64, isBuy: Bool, price: Int64, quantity: Int64, rests: Bool
   ) -> (left: Int64, fills: Int) {
-    precondition(price >= Self.priceMin && quantity > 0, "an order that has no place")
+    precondition(price >= Self.priceMin && quantity > 0, "the price or quantity is out of range")
     fills.removeAll()
     let side: Side = isBuy ? .buy : .sell
     let limit = price - Self.priceMin + 1

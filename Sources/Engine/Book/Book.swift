@@ -66,7 +66,7 @@ struct Book: ~Copyable {
   @inline(__always)
   mutating func reduce(_ slot: Int32, by quantity: Int64, side: Side) {
     let level = orders[slot].level
-    precondition(quantity <= orders[slot].remaining, "a fill beyond what is left")
+    precondition(quantity <= orders[slot].remaining, "the fill exceeds the remaining quantity")
     orders[slot].remaining -= quantity
     levels[level].quantity -= quantity
     touch(level, side, orders[slot].symbol)

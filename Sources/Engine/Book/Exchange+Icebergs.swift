@@ -11,7 +11,8 @@ extension Exchange {
   /// Replaces an iceberg's filled slice with a new one at the back of the queue.
   mutating func replenish(_ slot: Int32) {
     let index = book.orders[slot].conditional
-    precondition(index >= 0 && book.conditionals[index].hidden > 0, "no slice to show")
+    precondition(
+      index >= 0 && book.conditionals[index].hidden > 0, "the order has no hidden quantity")
     let slice =
       planted.has(.sliceWhole)
       ? book.conditionals[index].hidden

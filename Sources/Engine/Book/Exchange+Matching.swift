@@ -45,7 +45,7 @@ extension Exchange {
     let symbol = admission.symbol
     let unit = symbols.states[symbol].baseUnit
     guard let quote = Amounts.scaled(price, times: quantity, over: unit) else {
-      preconditionFailure("a trade whose value overflows")
+      preconditionFailure("the trade's quote amount overflows")
     }
     let fees =
       isDiscounted(taker, maker)

@@ -34,7 +34,7 @@ extension Exchange {
     let overlap = min(left, book.orders[maker].remaining)
     let loss: (maker: Int64, taker: Int64)
     switch admission.mode {
-    case .none: preconditionFailure("prevention of a trade that is allowed")
+    case .none: preconditionFailure("mode NONE does not prevent self-trades")
     case .expireTaker: loss = (0, left)
     case .expireMaker: loss = (makerLeft, 0)
     case .expireBoth: loss = (makerLeft, left)
@@ -106,7 +106,7 @@ extension Exchange {
     }
     let unit = symbols.states[symbol].baseUnit
     guard let quote = Amounts.scaled(price, times: loss, over: unit) else {
-      preconditionFailure("a transfer whose value overflows")
+      preconditionFailure("the transfer's quote amount overflows")
     }
     let makerGives = side == .sell ? loss : quote
     let takerGives = side == .sell ? quote : loss

@@ -141,7 +141,7 @@ struct Levels: ~Copyable {
   mutating func remove(_ ladder: inout Ladder, _ slot: Int32) {
     let level = records[slot]
     precondition(
-      level.count == 0 && level.quantity == 0 && level.hidden == 0, "removal of a level with orders"
+      level.count == 0 && level.quantity == 0 && level.hidden == 0, "the level must be empty"
     )
     unlink(&ladder, level)
     ladder.count -= 1

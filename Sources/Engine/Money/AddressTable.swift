@@ -78,7 +78,7 @@ struct AddressTable: ~Copyable {
     var r = ByteReader(rows[Int(slot)])
     guard let account = try? r.u64(), let network = try? r.text(), let address = try? r.text()
     else {
-      preconditionFailure("an address that cannot be read")
+      preconditionFailure("cannot decode a stored deposit address")
     }
     return DepositAddress(account: AccountID(account), network: network, address: address, tag: "")
   }

@@ -171,7 +171,7 @@ extension Exchange {
     _ withdrawal: Withdrawal, _ stamp: Int64, _ events: inout EventBatch
   ) {
     guard let account = accounts.index(of: withdrawal.account) else {
-      preconditionFailure("a withdrawal of no account")
+      preconditionFailure("the withdrawal's account does not exist")
     }
     let asset = withdrawal.asset
     ledger.release(account, asset, amount: withdrawal.amount + withdrawal.fee)

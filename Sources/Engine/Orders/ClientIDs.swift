@@ -165,7 +165,7 @@ struct ClientIDs: ~Copyable {
 
   private mutating func evict(_ slot: Int32, _ accounts: inout Slab<AccountState>) {
     let entry = entries[slot]
-    precondition(entry.live, "eviction of no entry")
+    precondition(entry.live, "cannot evict a client order id from a free slot")
     if entry.older >= 0 { entries[entry.older].newer = entry.newer } else { oldest = entry.newer }
     if entry.newer >= 0 { entries[entry.newer].older = entry.older } else { newest = entry.older }
     if entry.ownOlder >= 0 {

@@ -164,7 +164,7 @@ struct OrderSlab: ~Copyable {
   /// Removes an order from the indexes and frees its slot. Returns the fingerprint of its client
   /// order id.
   mutating func remove(_ slot: Int32) -> UInt64 {
-    precondition(records[slot].live, "removal of no order")
+    precondition(records[slot].live, "cannot remove an order from a free slot")
     let fingerprint = details[slot].fingerprint
     byID.remove(Self.hash(records[slot].symbol, records[slot].id), slot)
     byClientID.remove(fingerprint, slot)
@@ -199,7 +199,7 @@ struct OrderSlab: ~Copyable {
 
   /// Removes a bare order.
   mutating func remove(bare slot: Int32) {
-    precondition(records[slot].live && details.count == 0, "removal of no bare order")
+    precondition(records[slot].live && details.count == 0, "the slot does not hold a bare order")
     byID.remove(Self.hash(records[slot].symbol, records[slot].id), slot)
     records[slot].live = false
     records.release(slot)
@@ -208,7 +208,7 @@ struct OrderSlab: ~Copyable {
   /// Finds and removes a bare order in one lookup. Returns its slot, or -1. The record stays
   /// readable until the slot is reused.
   mutating func take(bare id: OrderID, of symbol: Int32) -> Int32 {
-    precondition(details.count == 0, "bare orders only")
+    precondition(details.count == 0, "the slab must hold only bare orders")
     var probe = byID.probe(Self.hash(symbol, id))
     while let slot = byID.next(&probe) {
       if records[slot].id == id, records[slot].symbol == symbol {

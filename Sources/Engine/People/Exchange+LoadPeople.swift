@@ -82,7 +82,7 @@ extension Exchange {
         if accounts.links[Int(account)].owner != index
           || accounts.states[account].isLocked != person.state.isLocked
         {
-          broken.append("\(name) and the account say different things")
+          broken.append("\(name) does not match the account's owner or lock")
         }
       }
       var slot = people.entries[Int(index)].newestSession
@@ -101,6 +101,6 @@ extension Exchange {
       }
       listed += Int(count)
     }
-    if listed != people.sessionCount { broken.append("sessions belong to nobody") }
+    if listed != people.sessionCount { broken.append("some sessions have no user") }
   }
 }

@@ -69,7 +69,7 @@ struct PeopleTable: ~Copyable {
 
   /// Adds a user, whose id must be `nextPerson`.
   mutating func add(_ person: Person) {
-    precondition(person.id == nextPerson, "persons are numbered in order")
+    precondition(person.id == nextPerson, "user ids must be consecutive")
     let index = Int32(count)
     entries.append(PersonEntry(person: person))
     secretsHashes.append(0)
@@ -101,7 +101,9 @@ struct PeopleTable: ~Copyable {
   }
 
   mutating func add(_ session: Session) {
-    guard let owner = index(of: session.person) else { preconditionFailure("a session of nobody") }
+    guard let owner = index(of: session.person) else {
+      preconditionFailure("the session's user does not exist")
+    }
     let at = sessions.allocate(
       SessionEntry(session: session, older: entries[Int(owner)].newestSession))
     entries[Int(owner)].newestSession = at
@@ -118,7 +120,7 @@ struct PeopleTable: ~Copyable {
   mutating func remove(session slot: Int32) {
     let entry = sessions[slot]
     guard let owner = index(of: entry.session.person).map(Int.init) else {
-      preconditionFailure("a session of nobody")
+      preconditionFailure("the session's user does not exist")
     }
     if entries[owner].newestSession == slot {
       entries[owner].newestSession = entry.older

@@ -76,7 +76,7 @@ struct SymbolTable: ~Copyable {
   var nextSymbol: SymbolID { SymbolID(UInt32(infos.count) + 1) }
 
   mutating func add(_ asset: AssetInfo) {
-    precondition(asset.id == nextAsset, "assets are numbered in order")
+    precondition(asset.id == nextAsset, "asset ids must be consecutive")
     assetByName[asset.name] = assets.count
     assets.append(asset)
     orderMaxes.append(asset.orderMax)
@@ -95,8 +95,8 @@ struct SymbolTable: ~Copyable {
 
   /// Adds a symbol whose assets exist and whose definition is valid.
   mutating func add(_ info: SymbolInfo) {
-    precondition(info.id == nextSymbol, "symbols are numbered in order")
-    guard let base = asset(info.base) else { preconditionFailure("a symbol without its base") }
+    precondition(info.id == nextSymbol, "symbol ids must be consecutive")
+    guard let base = asset(info.base) else { preconditionFailure("the base asset does not exist") }
     symbolByName[info.name] = infos.count
     infos.append(info)
     let index = states.allocate(

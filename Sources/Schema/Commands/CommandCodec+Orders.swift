@@ -152,7 +152,7 @@ extension CommandCodec {
   }
 
   static func encode(_ list: PlaceOrderList, into writer: inout ByteWriter) {
-    precondition(list.legs.count <= 3, "a list of more than three orders")
+    precondition(list.legs.count <= 3, "an order list can have at most three legs")
     writer.u64(list.account.value)
     writer.u32(list.symbol.value)
     writer.u8(list.kind.rawValue)

@@ -131,7 +131,7 @@ public enum ReplyCodec {
     case .stock(let count):
       writer.u8(Tag.stock.rawValue)
       writer.u32(count)
-    default: preconditionFailure("no reply about persons")
+    default: preconditionFailure("expected a reply to a user or funding command")
     }
   }
 

@@ -28,7 +28,7 @@ public struct EventBatch: Sendable {
 
   /// Starts the events of a log entry. `index` must be greater than that of the previous entry.
   public mutating func begin(index: UInt64, stamp: Int64) {
-    precondition(entries.last.map { $0.index < index } ?? true, "entries are applied in order")
+    precondition(entries.last.map { $0.index < index } ?? true, "entry indexes must increase")
     entries.append(Entry(index: index, stamp: stamp, firstEvent: count))
   }
 

@@ -23,7 +23,7 @@ public struct ShortHash: Hashable, Comparable, Sendable {
 
   /// Creates a hash from the first 16 bytes of a SHA-256 or HMAC. Traps if there are fewer.
   public init(_ hash: [UInt8]) {
-    precondition(hash.count >= Self.byteCount, "a hash has 16 bytes at least")
+    precondition(hash.count >= Self.byteCount, "the hash must have at least 16 bytes")
     self.init(bits: hash[..<Self.byteCount].reduce(0) { $0 << 8 | UInt128($1) })
   }
 

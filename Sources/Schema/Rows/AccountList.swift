@@ -76,7 +76,7 @@ struct AccountList: ~Copyable {
   private func account(at index: Int) -> AccountInfo {
     let key = EngineRows.accountKey(AccountID(accounts.id(index)))
     guard let info = try? EngineRows.decodeAccount(key: key, value: accounts[index]) else {
-      preconditionFailure("the row of an account cannot be read back")
+      preconditionFailure("cannot decode a stored account row")
     }
     return info
   }
@@ -84,7 +84,7 @@ struct AccountList: ~Copyable {
   private func key(at index: Int) -> KeyInfo {
     let key = EngineRows.keyKey(KeyID(keys.id(index)))
     guard let info = try? EngineRows.decodeKey(key: key, value: keys[index]) else {
-      preconditionFailure("the row of a key cannot be read back")
+      preconditionFailure("cannot decode a stored key row")
     }
     return info
   }

@@ -23,7 +23,7 @@ public enum Amounts {
 
   /// Returns 10^`scale`. `scale` must not exceed `scaleMax`.
   public static func unit(scale: UInt8) -> Int64 {
-    precondition(scale <= scaleMax, "scale above the maximum")
+    precondition(scale <= scaleMax, "the scale exceeds Amounts.scaleMax")
     var unit: Int64 = 1
     for _ in 0..<scale { unit *= 10 }
     return unit
@@ -79,7 +79,7 @@ public enum Amounts {
   @inlinable @inline(__always)
   public static func commission(on received: Int64, rate: Int64) -> Int64 {
     guard let fee = scaled(received, times: rate, over: rateUnit) else {
-      preconditionFailure("a commission rate above the maximum")
+      preconditionFailure("the commission amount or rate is out of range")
     }
     return fee
   }
