@@ -105,7 +105,7 @@ extension Exchange {
   mutating func endListening(
     _ end: EndListening, _ id: KeyID, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    _ = try living(id, stamp)
+    _ = try activeKeyState(id, stamp)
     guard isAt(Behaviour.endedListenKeys) else { throw .levelRefused }
     guard end.until > 0 else { throw .invalidDefinition }
     guard var key = accounts.key(id) else { throw .keyUnknown }

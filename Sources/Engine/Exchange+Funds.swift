@@ -85,7 +85,7 @@ extension Exchange {
     _ key: KeyID, _ transfer: InternalTransfer, _ stamp: Int64
   ) throws(Rejection) {
     if key == .admin { return }
-    let state = try living(key, stamp)
+    let state = try activeKeyState(key, stamp)
     let own = accounts.id(state.account)
     let parents = (from: parent(transfer.from), to: parent(transfer.to))
     let isFromOwn = transfer.from == own || parents.from == own

@@ -185,7 +185,7 @@ public struct Exchange: ~Copyable {
     _ order: PlaceOrder, _ fingerprint: UInt64, _ key: KeyID, _ stamp: Int64,
     _ events: inout EventBatch, _ reply: inout PackedBytes
   ) throws(Rejection) {
-    let account = try buyer(key, for: order.account, at: stamp)
+    let account = try unlockedTrader(key, for: order.account, at: stamp)
     finishActivations(order.symbol, stamp, &events)
     var view = OrderView.blank
     let placed = try place(order, fingerprint, account, stamp, &events, into: &view)
@@ -221,14 +221,14 @@ public struct Exchange: ~Copyable {
   ) throws(Rejection) -> Reply {
     switch command {
     case .cancelReplace(let replace):
-      let account = try buyer(key, for: replace.cancel.account, at: stamp)
+      let account = try unlockedTrader(key, for: replace.cancel.account, at: stamp)
       finishActivations(replace.order.symbol, stamp, &events)
       return try self.replace(replace, account, stamp, &events)
     case .amendOrder(let amend):
-      let account = try buyer(key, for: amend.account, at: stamp)
+      let account = try unlockedTrader(key, for: amend.account, at: stamp)
       return .amended(try self.amend(amend, account, stamp, &events))
     case .placeOrderList(let list):
-      let account = try buyer(key, for: list.account, at: stamp)
+      let account = try unlockedTrader(key, for: list.account, at: stamp)
       finishActivations(list.symbol, stamp, &events)
       return .listPlaced(try place(list, account, stamp, &events))
     case .cancelOrderList(let cancel):
@@ -306,7 +306,7 @@ public struct Exchange: ~Copyable {
     _ key: KeyID, for account: AccountID, at stamp: Int64
   ) throws(Rejection) -> Int32 {
     guard key != .admin else { throw .permissionMissing }
-    let state = try living(key, stamp)
+    let state = try activeKeyState(key, stamp)
     guard accounts.id(state.account) == account, state.permissions.contains(.trade) else {
       throw .permissionMissing
     }
@@ -315,7 +315,7 @@ public struct Exchange: ~Copyable {
 
   /// Like `trader`, but also rejects a locked account, which may only cancel.
   @inline(__always)
-  func buyer(
+  func unlockedTrader(
     _ key: KeyID, for account: AccountID, at stamp: Int64
   ) throws(Rejection) -> Int32 {
     let index = try trader(key, for: account, at: stamp)
@@ -334,7 +334,7 @@ public struct Exchange: ~Copyable {
 
   /// Returns the state of a customer's key or session. An expired key is rejected as revoked.
   @inline(__always)
-  func living(_ key: KeyID, _ stamp: Int64) throws(Rejection) -> KeyState {
+  func activeKeyState(_ key: KeyID, _ stamp: Int64) throws(Rejection) -> KeyState {
     guard let state = accounts.keyState(key) else {
       guard isAt(Behaviour.people) else { throw .keyUnknown }
       return try keyState(session: key, stamp)

@@ -124,7 +124,7 @@ extension Exchange {
         case .expireMaker: continue
         case .expireTaker, .expireBoth: return free - budget
         case .none, .decrement, .transfer:
-          guard changesHands(admission, visit.slot) else {
+          guard transfersFunds(admission, visit.slot) else {
             left -= traded
             continue
           }

@@ -18,7 +18,7 @@ extension Exchange {
 
   /// Returns whether the prevented quantity is transferred between the two accounts (mode
   /// TRANSFER).
-  func changesHands(_ admission: OrderAdmission, _ maker: Int32) -> Bool {
+  func transfersFunds(_ admission: OrderAdmission, _ maker: Int32) -> Bool {
     admission.mode == .transfer && book.orders[maker].account != admission.account
       && book.orders[view: maker].selfTradePrevention == .transfer
   }
@@ -100,7 +100,7 @@ extension Exchange {
     let freed =
       hold(side, price: own, left: makerLeft, symbol)
       - hold(side, price: own, left: makerLeft - loss, symbol)
-    guard changesHands(admission, maker) else {
+    guard transfersFunds(admission, maker) else {
       ledger.release(account, heldAsset(side, symbol), amount: freed)
       return
     }

@@ -153,7 +153,7 @@ extension Exchange {
     _ account: AccountID, _ key: KeyID, _ stamp: Int64
   ) throws(Rejection) -> (account: Int32, permissions: Permissions) {
     guard key != .admin else { throw .permissionMissing }
-    let state = try living(key, stamp)
+    let state = try activeKeyState(key, stamp)
     guard let index = customer(account),
       index == state.account || accounts.links[Int(index)].parent == state.account
     else { throw .accountUnknown }

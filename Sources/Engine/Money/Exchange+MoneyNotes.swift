@@ -86,7 +86,7 @@ extension Exchange {
   }
 
   /// Returns the audit action and details for a manual funds movement or a withdrawal state change.
-  func moneyWords(_ command: Command, _ reply: Reply) -> (String, String)? {
+  func fundsAuditText(_ command: Command, _ reply: Reply) -> (String, String)? {
     if case .funds(_, let isRepeated) = reply, isRepeated { return nil }
     switch command {
     case .deposit(let f): return ("deposit.book", funds(f.account, f.asset, f.amount, f.id))

@@ -221,7 +221,7 @@ extension Exchange {
     _ key: KeyID, _ account: AccountID, _ permission: Permissions, _ stamp: Int64
   ) throws(Rejection) {
     if key == .admin { return }
-    let state = try living(key, stamp)
+    let state = try activeKeyState(key, stamp)
     guard accounts.id(state.account) == account, state.permissions.contains(permission) else {
       throw .permissionMissing
     }

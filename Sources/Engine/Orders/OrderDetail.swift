@@ -10,7 +10,7 @@
 import Schema
 
 /// The fields that few orders use.
-struct OrderRarities: Equatable {
+struct RareOrderFields: Equatable {
   var extras = OrderExtras.none
   var strategyID: Int64 = 0
   var strategyType: Int64 = 0

@@ -46,7 +46,7 @@ struct OrderRecord {
 struct OrderSlab: ~Copyable {
   private var records = Slab<OrderRecord>(capacity: 1024)
   private var details = Slab<OrderDetail>(capacity: 1024)
-  private var rarities = Slab<OrderRarities>(capacity: 16)
+  private var rarities = Slab<RareOrderFields>(capacity: 16)
   private var byID = SlotMap(bits: 11)
   private var byClientID = SlotMap(bits: 11)
   /// Slots whose rows are out of date.
@@ -91,12 +91,12 @@ struct OrderSlab: ~Copyable {
   private mutating func put(_ view: OrderView, _ slot: Int32) {
     details[slot].take(view)
     if details[slot].rarities >= 0 || !view.isPlain {
-      putRarities(OrderRarities(of: view), slot)
+      putRarities(RareOrderFields(of: view), slot)
     }
   }
 
   @inline(never)
-  private mutating func putRarities(_ rare: OrderRarities, _ slot: Int32) {
+  private mutating func putRarities(_ rare: RareOrderFields, _ slot: Int32) {
     let index = details[slot].rarities
     if index >= 0 {
       rarities[index] = rare
@@ -155,7 +155,7 @@ struct OrderSlab: ~Copyable {
     let slot = records.allocate(record, keeping: { $0.dirty = $1.dirty })
     details.follow(slot)
     details[slot] = OrderDetail(view, priority: priority, fingerprint: fingerprint, hash: hash)
-    if !isPlain { putRarities(OrderRarities(of: view), slot) }
+    if !isPlain { putRarities(RareOrderFields(of: view), slot) }
     byID.insert(Self.hash(record.symbol, record.id), slot)
     byClientID.insert(fingerprint, slot)
     return slot

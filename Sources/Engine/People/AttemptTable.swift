@@ -33,7 +33,7 @@ struct Attempt: Equatable {
     }
   }
 
-  var forgottenAt: Int64 { until + Self.day }
+  var expiresAt: Int64 { until + Self.day }
 }
 
 /// The attempt counts of all subjects.
@@ -41,16 +41,16 @@ struct AttemptTable {
   static let countMax = 65_536
 
   private struct Expiry: Comparable {
-    var forgottenAt: Int64
+    var expiresAt: Int64
     var subject: ShortHash
 
     init(_ attempt: Attempt) {
-      forgottenAt = attempt.forgottenAt
+      expiresAt = attempt.expiresAt
       subject = attempt.subject
     }
 
     static func < (a: Self, b: Self) -> Bool {
-      (a.forgottenAt, a.subject) < (b.forgottenAt, b.subject)
+      (a.expiresAt, a.subject) < (b.expiresAt, b.subject)
     }
   }
 
@@ -87,7 +87,7 @@ extension Exchange {
     _ book: BookAttempt, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     var attempt = attempts[book.subject] ?? Attempt(subject: book.subject)
-    if attempt.forgottenAt <= stamp { attempt = Attempt(subject: book.subject) }
+    if attempt.expiresAt <= stamp { attempt = Attempt(subject: book.subject) }
     if book.session != .edge {
       let slot = try login(book.session, stamp)
       // All five attempts failed, because a success would have reset the count.
@@ -126,7 +126,7 @@ extension Exchange {
   private mutating func count(_ attempt: inout Attempt, _ stamp: Int64) {
     for _ in 0..<2 {
       guard let old = attempts.first,
-        old.forgottenAt <= stamp || attempts.count >= AttemptTable.countMax
+        old.expiresAt <= stamp || attempts.count >= AttemptTable.countMax
       else { break }
       forget(old.subject)
     }

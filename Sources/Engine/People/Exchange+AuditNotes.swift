@@ -129,7 +129,7 @@ extension Exchange {
     case .setAccountDiscount(let set):
       return ("account.discount", "account=\(set.account.value) used=\(set.isUsed)")
     case .deposit, .withdraw, .transfer, .requestWithdrawal, .moveWithdrawal:
-      return moneyWords(command, reply)
+      return fundsAuditText(command, reply)
     case .money(let command): return words(command, reply)
     case .addAsset(let asset): return ("asset.add", "asset=\(asset.name) scale=\(asset.scale)")
     case .addSymbol(let symbol): return ("symbol.add", "symbol=\(symbol.name)")

@@ -33,9 +33,9 @@ extension Exchange {
 
   /// The maximum number of accounts that a customer may have for automatic erasure. It bounds the
   /// work per audit record.
-  private static let accountsLookedAt = 50
+  private static let autoErasureAccountsMax = 50
 
-  mutating func forgetOld(_ stamp: Int64, _ events: inout EventBatch) {
+  mutating func enforceRetention(_ stamp: Int64, _ events: inout EventBatch) {
     eraseNext(stamp, &events)
     cutTrail(stamp, &events)
   }
@@ -51,7 +51,8 @@ extension Exchange {
     let id = people[people.closed[index]].id
     // A user with a balance is kept until it is paid out. A user with many accounts must be erased
     // manually.
-    guard (try? erasePerson(id, stamp, accountsMax: Self.accountsLookedAt, &events)) != nil else {
+    guard (try? erasePerson(id, stamp, accountsMax: Self.autoErasureAccountsMax, &events)) != nil
+    else {
       return
     }
     let note = AuditNote(

@@ -343,7 +343,7 @@ extension Exchange {
   }
 
   /// The active operators who hold an approving role and have logged in.
-  var deciders: [Person] {
+  var activeApprovers: [Person] {
     people.operators.map { people[$0] }.filter {
       $0.state == .active && $0.lastStep > 0 && !$0.roles.isDisjoint(with: .deciding)
     }
@@ -356,7 +356,7 @@ extension Exchange {
     if policy == self.policy { return .done }
     // Prevent a lockout: an admin and enough approvers must have logged in.
     if policy.requiresPeople {
-      let able = deciders
+      let able = activeApprovers
       guard able.contains(where: { $0.roles.contains(.admin) }), able.count > Int(policy.others)
       else { throw .personStateRefused }
     }

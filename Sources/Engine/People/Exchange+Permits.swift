@@ -42,7 +42,7 @@ extension Exchange {
     }
     let subject = subject(of: command)
     let fields = auditFields(of: command)
-    let isProposal = needsOthers(privilege(for: command, actor).permit, actor)
+    let isProposal = needsApproval(privilege(for: command, actor).permit, actor)
     let reply =
       isProposal
       ? try propose(command, actor, stamp) : try carryOut(command, actor, stamp, &events)
@@ -64,7 +64,7 @@ extension Exchange {
     case .people(.setPerson), .people(.decide): dropOrphanedProposals(stamp, &events)
     default: break
     }
-    forgetOld(stamp, &events)
+    enforceRetention(stamp, &events)
     return reply
   }
 
@@ -102,7 +102,7 @@ extension Exchange {
       }
       // Services have no authenticator.
       let needsCode =
-        roles.isDisjoint(with: .services) && (permit.operatorsProve || needsOthers(permit, actor))
+        roles.isDisjoint(with: .services) && (permit.operatorsProve || needsApproval(permit, actor))
       guard isProven || !needsCode else { throw .proofMissing }
     }
     return actor

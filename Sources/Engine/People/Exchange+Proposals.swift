@@ -22,7 +22,7 @@ struct ProposalTable {
 
 extension Exchange {
   /// Returns whether other operators must approve before the actor uses a privilege with this permit.
-  func needsOthers(_ permit: Permit, _ actor: Actor) -> Bool {
+  func needsApproval(_ permit: Permit, _ actor: Actor) -> Bool {
     guard policy.others > 0, actor.person >= 0, let version = permit.approvalFrom, isAt(version)
     else { return false }
     let person = people[actor.person]

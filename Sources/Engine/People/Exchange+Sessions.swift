@@ -44,10 +44,11 @@ extension Exchange {
     guard isFitting else { throw .permissionMissing }
     guard open.scope != .operator || person.needsCode(at: stamp) else { throw .proofMissing }
     try check(open.proof, of: person, stamp)
-    guard people.sessionCount < PeopleTable.sessionsMax || hasRunOut(people.oldest, stamp) else {
+    guard people.sessionCount < PeopleTable.sessionsMax || isSessionExpired(people.oldest, stamp)
+    else {
       throw .limitReached
     }
-    endRunOut(stamp, &events)
+    removeExpiredSessions(stamp, &events)
     use(open.proof, of: index, stamp, &events)
     forget(open.subject)
     if case .recovery = open.proof.factor {
@@ -82,14 +83,14 @@ extension Exchange {
 
   /// Removes a bounded number of expired sessions, oldest first. No timed session lasts more than a
   /// day.
-  private mutating func endRunOut(_ stamp: Int64, _ events: inout EventBatch) {
+  private mutating func removeExpiredSessions(_ stamp: Int64, _ events: inout EventBatch) {
     for _ in 0..<PeopleTable.endedPerSession {
-      guard hasRunOut(people.oldest, stamp) else { return }
+      guard isSessionExpired(people.oldest, stamp) else { return }
       end(session: people.oldest, &events)
     }
   }
 
-  private func hasRunOut(_ slot: Int32, _ stamp: Int64) -> Bool {
+  private func isSessionExpired(_ slot: Int32, _ stamp: Int64) -> Bool {
     slot >= 0 && people.sessions[slot].session.end <= stamp
   }
 

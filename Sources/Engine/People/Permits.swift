@@ -117,7 +117,7 @@ extension Exchange {
 
   /// Returns whether no proposal could pass without `person`.
   private func isLastApprover(_ person: Person) -> Bool {
-    let approvers = deciders
+    let approvers = activeApprovers
     return policy.others > 0 && approvers.count == Int(policy.others) + 1
       && approvers.contains { $0.id == person.id }
   }
@@ -130,7 +130,7 @@ extension Exchange {
     let hasAdmin = people.operators.contains {
       people[$0].state == .active && people[$0].roles.contains(.admin)
     }
-    return !hasAdmin || deciders.count <= Int(policy.others)
+    return !hasAdmin || activeApprovers.count <= Int(policy.others)
   }
 
   /// How long an admin whom the token invited waits before accepting, in microseconds. It applies even when no admin

@@ -27,7 +27,7 @@ extension Exchange {
   /// range is fixed when matching starts.
   @inline(__always)
   func executionRange(_ side: Side, _ symbol: Int32, _ stamp: Int64) -> PriceRange {
-    symbols.states[symbol].isRuled ? ruledRange(side, symbol, stamp) : .open
+    symbols.states[symbol].hasRules ? ruledRange(side, symbol, stamp) : .open
   }
 
   private func ruledRange(_ side: Side, _ symbol: Int32, _ stamp: Int64) -> PriceRange {
@@ -96,7 +96,7 @@ extension Exchange {
     _ order: PlaceOrder, _ account: Int32, _ symbol: Int32, _ stamp: Int64,
     excluding own: Int32 = -1
   ) throws(Rejection) {
-    if symbols.states[symbol].isRuled || symbols.hasOrderMaxes {
+    if symbols.states[symbol].hasRules || symbols.hasOrderMaxes {
       try checkAllRules(order, account, symbol, stamp, excluding: own)
     }
   }

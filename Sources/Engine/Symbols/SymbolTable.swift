@@ -19,7 +19,7 @@ struct SymbolState {
   let takerRate: Int64
   var filters: SymbolFilters
   /// Whether any of `filters.rules` is enabled.
-  var isRuled = false
+  var hasRules = false
   var status: SymbolStatus
   var selfTrade = SelfTradeRules.all
   var offersDiscount = false
@@ -105,7 +105,7 @@ struct SymbolTable: ~Copyable {
         baseUnit: Amounts.unit(scale: base.scale), makerRate: info.makerRate,
         takerRate: info.takerRate, filters: info.filters, status: info.status,
         selfTrade: info.selfTrade, buckets: Int32(buckets.count)))
-    states[index].isRuled = info.filters.rules != .none
+    states[index].hasRules = info.filters.rules != .none
     states[index].offersDiscount = info.offersDiscount
     for number in 0..<info.filters.averagePriceMinutes {
       buckets.append(PriceBucket())
@@ -115,7 +115,7 @@ struct SymbolTable: ~Copyable {
 
   mutating func setFilters(_ index: Int32, _ filters: SymbolFilters) {
     states[index].filters = filters
-    states[index].isRuled = filters.rules != .none
+    states[index].hasRules = filters.rules != .none
     infos[Int(index)].filters = filters
   }
 
