@@ -1,7 +1,7 @@
 // swift-tools-version: 6.2
 //
 // The house: one target a room. Arrows (imports between rooms) go one way; the Tidy test holds them,
-// because the package manager does not. See docs/ARCHITECTURE.md.
+// because the package manager does not. See docs/internals/architecture.md.
 
 import PackageDescription
 

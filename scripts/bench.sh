@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# bench.sh: the numbers of docs/BENCHMARKS.md on this machine, one JSON object a line (make bench).
+# bench.sh: the numbers of docs/internals/benchmarks.md on this machine, one JSON object a line (make bench).
 #
 # PARTS chooses: load, rate, sockets, streams, failover, stop, raft, engine, size (these without being asked; some ten
 # minutes); tls; history; steady and repair (a quarter of an hour each); match, which wants ORDERS, a workload that the

@@ -3,7 +3,7 @@
 // The node's claim is the last entry that it may have acknowledged before the corruption.
 // Invariants:
 //   * The node never campaigns, and votes as if it still held every entry up to its claim. If the
-//     claim is unknown, it does not vote (docs/decisions/0006).
+//     claim is unknown, it does not vote (docs/internals/decisions/0006).
 //   * Normal replication repairs the log. Recovery completes when an entry at or above the claim is
 //     durable or, if the claim is unknown, an entry of a term that the node had not seen.
 //   * The claim is lowered only after all other voters of the newest configuration have replied to

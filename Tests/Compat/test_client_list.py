@@ -1,4 +1,4 @@
-"""docs/COMPATIBILITY.md names the clients that are installed and tested here, and no others.
+"""docs/reference/binance-api.md names the clients that are installed and tested here, and no others.
 
 Not here: its routes and streams (GatewayTests/CompatibilityPageTests).
 """
@@ -18,7 +18,8 @@ TRIED = {
 
 
 def test_the_page_lists_every_client():
-    section = (ROOT / "docs" / "COMPATIBILITY.md").read_text().split("\n## Clients\n")[1].split("\n## ")[0]
+    page = (ROOT / "docs" / "reference" / "binance-api.md").read_text()
+    section = page.split("\n## Clients\n")[1].split("\n## ")[0]
     first_column = "".join(re.findall(r"^\|(.*?)\|", section, re.M))
     assert set(re.findall(r"`(.*?)`", first_column)) == TRIED.keys()
     files = {file.stem.removeprefix("test_") for file in HERE.glob("test_*.py")} - {"client_list"}

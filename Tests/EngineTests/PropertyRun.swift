@@ -1,5 +1,5 @@
 // PropertyRun: a random stream of commands, watched from outside: every property is judged by events,
-// replies and rows, with sums of its own. Numbers name the properties (docs/ENGINE.md lists them).
+// replies and rows, with sums of its own. Numbers name the properties (docs/internals/testing.md).
 // Not here: which planted bug each property must catch (PropertyTests).
 
 import Engine

@@ -1,4 +1,5 @@
-// CompatibilityPageTests: docs/COMPATIBILITY.md lists every route and stream, and says rightly what is served.
+// CompatibilityPageTests: checks that docs/reference/binance-api.md lists every route and stream
+// with the correct status.
 // Whoever adds or removes one changes a row there.
 //
 // Not here: that released routes and streams stay (ContractTests).
@@ -18,7 +19,7 @@ import Testing
 
   /// The names in code font of the first column below `heading`, each with the word of the second column.
   private func table(_ heading: String) throws -> [String: String] {
-    let page = try Self.text("docs/COMPATIBILITY.md")
+    let page = try Self.text("docs/reference/binance-api.md")
     let section = try #require(
       page.components(separatedBy: "\n## ").first { $0.hasPrefix(heading + "\n") })
     var rows: [String: String] = [:]
@@ -41,10 +42,12 @@ import Testing
     }
     let unlisted = Set(served.keys).subtracting(page.keys).sorted()
     #expect(
-      unlisted.isEmpty, "docs/COMPATIBILITY.md needs a row: \(unlisted.joined(separator: ", "))")
+      unlisted.isEmpty,
+      "docs/reference/binance-api.md needs a row: \(unlisted.joined(separator: ", "))")
     for (name, word) in page {
       #expect(["same", "better", "different", "missing"].contains(word), "\(name)")
-      #expect(served[name] == (word != "missing"), "docs/COMPATIBILITY.md is wrong about \(name)")
+      #expect(
+        served[name] == (word != "missing"), "docs/reference/binance-api.md is wrong about \(name)")
     }
   }
 
@@ -54,11 +57,13 @@ import Testing
       for name in names(pattern) {
         let stream = StreamName(name)
         #expect(
-          (stream != nil) == (word != "missing"), "docs/COMPATIBILITY.md is wrong about \(name)")
+          (stream != nil) == (word != "missing"),
+          "docs/reference/binance-api.md is wrong about \(name)")
         if let stream { listed.insert(number(stream.kind)) }
       }
     }
-    #expect(listed == Set(1...12), "docs/COMPATIBILITY.md needs a row for another kind of stream")
+    #expect(
+      listed == Set(1...12), "docs/reference/binance-api.md needs a row for another kind of stream")
   }
 
   /// Counts the kinds. Who adds one is led here by the compiler, raises the number above, and writes a row.

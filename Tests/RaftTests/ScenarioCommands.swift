@@ -1,4 +1,4 @@
-// ScenarioCommands: the words of the transcripts. docs/TESTING.md lists them.
+// ScenarioCommands: the words of the transcripts.
 //
 // Not here: what is written down (Scenario), and the lab that the words drive (Lab).
 

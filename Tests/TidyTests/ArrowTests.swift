@@ -1,6 +1,7 @@
 // ArrowTests: imports between rooms go one way, and pure rooms import nothing that could do I/O.
 //
-// The table is the one of docs/ARCHITECTURE.md. The package manager does not enforce it: a transitive import compiles.
+// docs/internals/architecture.md describes the modules. The package manager does not enforce the
+// import rules, because a transitive import compiles.
 
 import Testing
 

@@ -19,7 +19,8 @@ extension World {
   }
 
   /// Returns the members that are expected to recover without an operator. Excludes nodes that lost
-  /// their disk, and nodes with unreadable votes if there are two or more (docs/decisions/0006).
+  /// their disk, and nodes with unreadable votes if there are two or more
+  /// (docs/internals/decisions/0006).
   func rest(of configuration: Configuration) -> [SimNode] {
     let all = configuration.members.compactMap { node($0.id) }
       .filter { $0.refusal == nil && !$0.harm.isLost }
