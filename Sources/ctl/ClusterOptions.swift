@@ -13,7 +13,7 @@ enum OutputFormat: String, ExpressibleByArgument, CaseIterable {
 
 /// How results are printed.
 struct OutputOptions: ParsableArguments {
-  @Option(name: .shortAndLong, help: "table or json.")
+  @Option(name: .shortAndLong, help: "The output format.")
   var output: OutputFormat = .table
 
   /// Something was printed already.
@@ -53,30 +53,40 @@ struct OutputOptions: ParsableArguments {
 struct ClusterOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
-      "Admin URLs, comma separated; the next one is tried when a node is down. Default: $CASTLE_ADMIN_URLS.",
+      """
+      Comma-separated admin URLs. If a node is down, the next is tried. Default: \
+      $CASTLE_ADMIN_URLS.
+      """,
       valueName: "urls"))
   var adminUrls: String?
 
   @Option(
     help: ArgumentHelp(
-      "File with the admin token, or with your login. Default: $CASTLE_ADMIN_TOKEN_FILE.",
+      """
+      The file that holds the admin token or your login session. Default: \
+      $CASTLE_ADMIN_TOKEN_FILE.
+      """,
       valueName: "file"))
   var adminTokenFile: String?
 
   @Option(
-    help: "The newest code of your authenticator app, for what takes one. Default: asked for.")
+    help: "Your current authenticator code, for commands that require one. Default: prompt for it.")
   var code: String?
 
   @Option(
     help: ArgumentHelp(
       """
-      Certificates (PEM) of those whom https URLs are trusted by, in place of the system's. Default: $CASTLE_CA.
+      CA certificates (PEM) that verify https URLs, replacing the system's. Default: \
+      $CASTLE_CA.
       """, valueName: "file"))
   var ca: String?
 
   @Option(
     help: ArgumentHelp(
-      "Seconds that one node may take to answer. Default: 15, and an hour for a snapshot.",
+      """
+      The timeout for a request to one node, in seconds. Default: 15, or 3600 for a \
+      snapshot.
+      """,
       valueName: "seconds"))
   var timeout: Double?
 
@@ -93,11 +103,11 @@ struct ClusterOptions: ParsableArguments {
   /// - Parameter token: in place of the one in the file; empty: nobody is logged in yet.
   func client(patience: Double = 15, token: String? = nil) throws -> AdminClient {
     guard let text = adminUrls ?? Self.environment("CASTLE_ADMIN_URLS") else {
-      throw ValidationError("no admin URLs: give --admin-urls or set CASTLE_ADMIN_URLS")
+      throw ValidationError("no admin URLs; pass --admin-urls or set CASTLE_ADMIN_URLS")
     }
     guard let urls = NodeURL.list(text) else {
       throw ValidationError(
-        "'\(text)' is no list such as http://127.0.0.1:7081,http://127.0.0.1:7082")
+        "'\(text)' is not a list of URLs such as http://127.0.0.1:7081,http://127.0.0.1:7082")
     }
     return AdminClient(
       urls: urls, token: try token ?? Self.token(try tokenFile()), seconds: timeout ?? patience,
@@ -107,7 +117,7 @@ struct ClusterOptions: ParsableArguments {
   func tokenFile() throws -> String {
     guard let file = adminTokenFile ?? Self.environment("CASTLE_ADMIN_TOKEN_FILE") else {
       throw ValidationError(
-        "no admin token: give --admin-token-file or set CASTLE_ADMIN_TOKEN_FILE")
+        "no admin token; pass --admin-token-file or set CASTLE_ADMIN_TOKEN_FILE")
     }
     return file
   }
@@ -121,7 +131,7 @@ struct ClusterOptions: ParsableArguments {
     let answer = try client(patience: patience).send(try call())
     if let number = answer["proposal"]?.integer {
       let waiting =
-        "Others have to agree: this is proposal \(number) now (exctl proposal approve \(number))"
+        "Approval required: created proposal \(number) (exctl proposal approve \(number))"
       let secrets = ["apiKey", "secretKey", "token"].compactMap { name in
         answer[name]?.text.map { "\(name)  \($0)" }
       }
@@ -141,7 +151,7 @@ struct ClusterOptions: ParsableArguments {
     do throws(PlainText.Failure) {
       let token = try PlainText(bytes).firstWords()
       guard !token.isEmpty, token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
-        throw PlainText.Failure(line: 1, "there is no token (printable ASCII)")
+        throw PlainText.Failure(line: 1, "expected a token of printable ASCII characters")
       }
       return token
     } catch {

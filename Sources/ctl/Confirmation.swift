@@ -5,9 +5,9 @@ import Glibc
 /// Shows `warning` and waits for "yes" on a terminal. Without a terminal it fails, and the caller needs `--yes`.
 func confirmOrFail(_ warning: String) throws(CtlFailure) {
   guard Terminal.isThere else {
-    throw CtlFailure("\(warning), so nothing was changed: give --yes if it is meant")
+    throw CtlFailure("\(warning), so nothing was changed; pass --yes to confirm")
   }
-  print("\(warning). Is it meant? Type 'yes' to go on: ", terminator: "")
+  print("\(warning). Type 'yes' to continue: ", terminator: "")
   fflush(nil)
   guard readLine() == "yes" else { throw CtlFailure("nothing was changed") }
 }

@@ -11,10 +11,10 @@ enum ExitStatus {
 
   static let help = """
     Exit codes:
-      0   done
-      1   refused, failed, or not healthy; the last line of standard error says why
+      0   success
+      1   rejected, failed or unhealthy; standard error has the reason
       2   no node could be reached
-      64  wrong usage
+      64  invalid usage
     """
 }
 

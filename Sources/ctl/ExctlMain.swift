@@ -10,10 +10,15 @@ import Glibc
 @main struct Exctl: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "exctl",
-    abstract: "Administers a Castle cluster.",
+    abstract: "Administer a Castle cluster.",
     discussion: """
-      Nodes are found by --admin-urls (or CASTLE_ADMIN_URLS), the token by --admin-token-file (or \
-      CASTLE_ADMIN_TOKEN_FILE).
+      Most subcommands call the admin API of any node in --admin-urls (or CASTLE_ADMIN_URLS), \
+      and authenticate with --admin-token-file (or CASTLE_ADMIN_TOKEN_FILE). With '-o json', a \
+      command prints one JSON value: the result, or an object with an 'error' field. Commands \
+      that stream records print JSON Lines.
+
+      A subcommand that changes a setting shows it when you pass no value. If two operators \
+      change the same setting at once, the later change wins.
 
       \(ExitStatus.help)
       """,

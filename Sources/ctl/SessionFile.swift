@@ -13,11 +13,14 @@ struct SessionFile {
   init(_ path: String) throws(CtlFailure) {
     self.path = path
     guard access(path, F_OK) == 0 else { return }
-    let bytes = try smallFile(path, what: "file for the login", bytesMax: 4096)
+    let bytes = try smallFile(path, what: "session file", bytesMax: 4096)
     let text = String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isWhitespace)
     guard text.isEmpty || (text.count == 1 && SessionToken(text[0]) != nil) else {
       throw CtlFailure(
-        "\(path) holds the admin token: name another file for your login, by --admin-token-file or CASTLE_ADMIN_TOKEN_FILE"
+        """
+        \(path) holds the admin token; choose another file for your session with \
+        --admin-token-file or CASTLE_ADMIN_TOKEN_FILE
+        """
       )
     }
   }

@@ -21,10 +21,10 @@ enum Spelling {
       let known = below.compactMap { names(of: $0).first }
       // Without a verb another one may be meant, which takes such words.
       if let closest = Closest.to(word, among: known) {
-        return "there is no '\(path) \(word)'; did you mean '\(path) \(closest)'?"
+        return "unknown command '\(path) \(word)'; did you mean '\(path) \(closest)'?"
       }
       guard command.configuration.defaultSubcommand == nil else { return nil }
-      return "there is no '\(path) \(word)'; there are: \(known.joined(separator: ", "))"
+      return "unknown command '\(path) \(word)'; expected one of: \(known.joined(separator: ", "))"
     }
     return nil
   }

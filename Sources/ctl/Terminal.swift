@@ -47,15 +47,17 @@ enum Terminal {
       let count = read(STDIN_FILENO, &byte, 1)
       if count < 0 { throw CtlFailure("interrupted") }
       if count == 0, bytes.isEmpty {
-        throw CtlFailure("no answer to '\(question)': give it on standard input")
+        throw CtlFailure("no input for '\(question)'; provide it on standard input")
       }
       if count == 0 || byte == UInt8(ascii: "\n") { break }
-      guard bytes.count < lineMax else { throw CtlFailure("the answer is too long") }
+      guard bytes.count < lineMax else {
+        throw CtlFailure("the input is longer than \(lineMax) bytes")
+      }
       bytes.append(byte)
     }
     if bytes.last == UInt8(ascii: "\r") { bytes.removeLast() }
     guard let text = String(validating: bytes, as: UTF8.self) else {
-      throw CtlFailure("the answer is no UTF-8 text")
+      throw CtlFailure("the input is not valid UTF-8")
     }
     return isSecret
       ? text : String(text.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())

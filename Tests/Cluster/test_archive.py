@@ -133,7 +133,7 @@ def test_a_time_leads_to_what_was_last_at_it(history):
     snapshot, = history.place.glob("*/snapshot-*")
     _, oldest = history.restore("--to-index", int(snapshot.name.split("-")[1]))
     assert history.restore("--to-time", oldest["time"])[1]["index"] == oldest["index"]
-    assert "begins after" in history.restore("--to-time", oldest["time"] - 1, expect=FAILED)
+    assert "before the earliest" in history.restore("--to-time", oldest["time"] - 1, expect=FAILED)
 
 
 def test_a_time_leads_to_the_snapshot_where_nothing_happened_after_it(history):
@@ -145,7 +145,7 @@ def test_a_time_leads_to_the_snapshot_where_nothing_happened_after_it(history):
     _, out, _ = offline(
         "snapshot", "restore", idle, "--data-dir", idle.with_name("told"), "--id", 9, "--to-time", saved["time"])
     assert "No log is archived" in out
-    assert "begins after" in history.restore("--to-time", saved["time"] - 1, place=idle, expect=FAILED)
+    assert "before the earliest" in history.restore("--to-time", saved["time"] - 1, place=idle, expect=FAILED)
 
 
 def test_a_restored_node_serves_and_goes_on(history):

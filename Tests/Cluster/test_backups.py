@@ -118,8 +118,8 @@ def test_a_place_that_cannot_be_written_is_told_and_left_as_it_was(venue, bucket
     (tmp_path / "old.tar").write_text("mine")
     made = os.listdir(cluster.folder / "node1" / "snapshots")
     for to, words in (
-            (tmp_path / "file" / "folder", "directory"), (tmp_path / "old.tar", "exists already"),
-            ("s3://nobody/place", "NoSuchBucket"), ("ftp://venue/place", "no place for backups"),
+            (tmp_path / "file" / "folder", "directory"), (tmp_path / "old.tar", "already exists"),
+            ("s3://nobody/place", "NoSuchBucket"), ("ftp://venue/place", "not supported for backups"),
             ("s3://", "s3://BUCKET/FOLDER")):
         code, _, err = exctl(cluster, "snapshot", "save", "--to", str(to))
         assert code == FAILED and words in err, err

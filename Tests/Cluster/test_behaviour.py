@@ -64,7 +64,7 @@ def test_a_level_waits_for_the_last_old_program_and_outlives_the_leader(fleet):
         assert known[0] == 3 and known[1] == known[2] > 4
         # exctl asks first; the leader knows by itself, whoever leads.
         said = refused(cluster, "settings", "level", "4")
-        assert f"node {last + 1} does not know behaviour version 4" in said
+        assert f"node {last + 1} does not support behaviour version 4" in said
         said = refused(cluster, "settings", "level", "4", "--force")
         assert f"behaviour version 4 is refused: node {last + 1}" in said and "supports versions 1 to 3" in said
         ok(cluster, "leader", "transfer", "--to", str((last + 1) % 3 + 1))

@@ -255,7 +255,7 @@ def test_two_people_look_at_a_large_withdrawal(venue):
         link = venue.post("people", name=name, roles=[role])["link"]
         looking.append(Operator(venue.cluster, name, link, clock=venue.clock).login())
     large = venue.withdraw(owner, "2000", "large", asset="USDT")
-    assert "1 of 2 agreed" in exctl(venue, looking[0], "withdrawal", "approve", large)
+    assert "1 of 2 approvals" in exctl(venue, looking[0], "withdrawal", "approve", large)
     assert venue.wallet.desk.ask("custody/withdrawals")["withdrawals"] == []
     assert "is approved" in exctl(venue, looking[1], "withdrawal", "approve", large)
     venue.settle()

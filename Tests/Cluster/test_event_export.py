@@ -107,7 +107,7 @@ def test_events_go_into_a_topic_in_their_order_with_a_key(tmp_path):
             code, _, error = exctl(
                 cluster, "events", "export", "--to", to, "--kafka-properties", str(properties))
             assert code == 1 and words in error and len(error.splitlines()) == 1, error
-        assert "give kafka://" in exctl(cluster, "events", "export", "--to", "kafka://x")[2]
+        assert "expected kafka://" in exctl(cluster, "events", "export", "--to", "kafka://x")[2]
 
 
 def test_a_topic_misses_nothing_while_exporters_brokers_and_the_leader_fail(tmp_path):

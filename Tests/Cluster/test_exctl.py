@@ -79,9 +79,9 @@ def test_a_node_is_drained_by_its_id_or_its_address(cluster):
     assert f"node {leader} is not ready: drained by an operator" in exctl(cluster, "status")[1]
     url = f"http://127.0.0.1:{cluster.admin_ports[leader - 1]}"
     code, out, err = exctl(cluster, "node", "undrain", urls=url)
-    assert code == DONE and out == f"node {leader} takes part again\n", err
+    assert code == DONE and out == f"node {leader} is back in service\n", err
     assert exctl(cluster, "health", "--wait", "30")[0] == DONE
-    assert "which node?" in refused(cluster, "node", "drain", code=USAGE)
+    assert "specify the node's id" in refused(cluster, "node", "drain", code=USAGE)
     assert "no such node: 77" in refused(cluster, "node", "drain", "77")
 
 
@@ -129,7 +129,7 @@ def test_each_node_tells_program_and_behaviour(cluster):
         (id, node["version"], node["newestLevel"], True) for id in (2, 3)]
     head, *lines = exctl(cluster, "status", urls=url)[1].splitlines()
     assert [line.split()[:2] for line in lines[1:3]] == [["-", "2"], ["-", "3"]]
-    assert "node 3 did not answer, or no admin URL leads there; the others heard of it " in lines[4]
+    assert "node 3 did not respond or is not among the admin URLs; its peers last heard from it " in lines[4]
 
 
 def test_what_helps_to_find_a_fault_is_collected_without_secrets(cluster, tmp_path):
@@ -159,11 +159,11 @@ def test_a_misspelt_verb_is_told_what_is_meant(cluster):
     def said(*words):
         return refused(cluster, *words, code=USAGE).strip()
 
-    assert said("stauts") == "exctl: there is no 'exctl stauts'; did you mean 'exctl status'?"
+    assert said("stauts") == "exctl: unknown command 'exctl stauts'; did you mean 'exctl status'?"
     assert said("symbol", "hlat", "BTCUSDT") == (
-        "exctl: there is no 'exctl symbol hlat'; did you mean 'exctl symbol halt'?")
+        "exctl: unknown command 'exctl symbol hlat'; did you mean 'exctl symbol halt'?")
     assert said("member", "xyzzy") == (
-        "exctl: there is no 'exctl member xyzzy'; there are: list, add, promote, remove, replace")
+        "exctl: unknown command 'exctl member xyzzy'; expected one of: list, add, promote, remove, replace")
     code, out, _ = exctl(cluster, "symbol")
     assert code == DONE and "SUBCOMMANDS" in out and "halt" in out
 
@@ -334,7 +334,7 @@ def test_settings_of_the_exchange_are_shown_and_changed(cluster):
     assert ok(cluster, "settings", "refuse", "--none")["refused"] == []
     assert ok(cluster, "settings", "limits", "--max-orders", "50")["maxOrders"] == 50
     assert ok(cluster, "settings", "limits", "--none")["maxOrders"] == 0
-    assert "does not know behaviour version" in refused(cluster, "settings", "level", "1000")
+    assert "does not support behaviour version" in refused(cluster, "settings", "level", "1000")
     assert "the leader, supports versions 1 to" in refused(
         cluster, "settings", "level", "1000", "--force")
     assert "only be raised" in refused(cluster, "settings", "level", "1")
@@ -441,7 +441,7 @@ def test_what_is_not_named_stays(quoted):
     assert names(["refuse", "withdrawals"]) == ["withdrawals"]
     assert names(["refuse", "deposits"]) == ["deposits", "withdrawals"]
     assert names(["serve", "withdrawals"]) == ["deposits"]
-    assert "is no feature" in refused(quoted, "settings", "serve", "stops")
+    assert "unknown feature" in refused(quoted, "settings", "serve", "stops")
     assert names(["refuse", "--none"]) == []
     refused(quoted, "settings", "refuse", "deposits", "--none", code=USAGE)
 
@@ -479,14 +479,14 @@ def test_commission_is_set_layer_by_layer_and_ended(quoted):
     assert rates(*own, "--none") == rates()
     assert ok(quoted, "symbol", "show", "QUOTUSDT")["commissions"][0]["account"] is None
     assert rates("--none") == [("0.0010", "0.0010"), nothing, nothing]
-    assert "no commission" in refused(quoted, "symbol", "commission", "QUOTUSDT", "--tax", "0:x")
+    assert "not a commission rate" in refused(quoted, "symbol", "commission", "QUOTUSDT", "--tax", "0:x")
     assert "no such account" in refused(
         quoted, "symbol", "commission", "QUOTUSDT", "--account", "nobody", "--none")
 
 
 def test_a_commission_above_one_per_cent_must_be_meant(quoted):
     high = ("symbol", "commission", "QUOTUSDT", "--standard", "0.1:0.001")
-    assert "10 %, so nothing was changed: give --yes" in refused(quoted, *high)
+    assert "10 %, so nothing was changed; pass --yes" in refused(quoted, *high)
     assert ok(quoted, "symbol", "commission", "QUOTUSDT")["standard"]["maker"] == "0.00100000"
     assert ok(quoted, *high, "--yes")["standard"]["maker"] == "0.10000000"
     ok(quoted, "symbol", "commission", "QUOTUSDT", "--none")
@@ -498,7 +498,7 @@ def test_a_commission_above_one_per_cent_must_be_meant(quoted):
         keyboard, screen = os.openpty()
         os.write(keyboard, f"{answer}\n".encode())
         found, out, err = exctl(quoted, *high, stdin=screen)
-        assert (found, "Is it meant?" in out) == (code, True), err
+        assert (found, "Type 'yes' to continue" in out) == (code, True), err
         os.close(keyboard)
         os.close(screen)
     ok(quoted, "symbol", "commission", "QUOTUSDT", "--none")

@@ -170,7 +170,7 @@ def test_a_notice_of_an_operator_reaches_the_page_and_programs(cluster):
     def status(node):
         return Browser(cluster).send("GET", "/sapi/v1/system/status", node=node)
 
-    assert exctl(cluster, "notice").stdout == "Customers are told nothing.\n"
+    assert exctl(cluster, "notice").stdout == "No notice is set.\n"
     assert "--until" in exctl(cluster, "notice", "We stop").stderr
     assert "such as 2030-12-31" in exctl(cluster, "notice", "We stop", "--until", "soon").stderr
     told = exctl(cluster, "notice", "We stop <b>soon</b>", "--until", "2099-01-01", "--stop")
@@ -248,10 +248,10 @@ def test_after_a_change_of_leader_notices_go_on_under_the_same_names(cluster, ma
 
 
 def test_operators_mail_links_and_hear_what_waits_for_them(cluster, mailbox):
-    assert "has gone to" in exctl(cluster, "person", "invite", "guest@example.com", "--account", "new", "--mail").stdout
+    assert "emailed to" in exctl(cluster, "person", "invite", "guest@example.com", "--account", "new", "--mail").stdout
     guest = Browser(cluster)
     guest.accept(mailbox.token("guest@example.com", "invitation"))
-    assert "has gone to" in exctl(cluster, "person", "password-link", "guest@example.com", "--mail").stdout
+    assert "emailed to" in exctl(cluster, "person", "password-link", "guest@example.com", "--mail").stdout
     guest.send("POST", "recover/confirm", {"token": mailbox.token("guest@example.com", "password"), "password": NEW})
     assert "customers only" in exctl(cluster, "person", "invite", "ops", "--role", "risk", "--mail").stderr
     link = cluster.admin("POST", "/admin/v1/people", {"name": "ann@example.com", "roles": ["admin"]})["link"]

@@ -114,7 +114,7 @@ def test_three_people_open_a_venue_as_the_manual_says():
         shown = opening.shown
         assert "ann (risk,admin)" in shown["exctl whoami"]
         assert "1000" in shown["exctl deposit c4 USDT 1000 --id ada-1"]
-        assert "records are whole" in shown["exctl audit verify trail.jsonl"]
+        assert "records are intact" in shown["exctl audit verify trail.jsonl"]
         assert re.search(r"person \d+\) deposit.book person 4", shown["exctl audit tail"]), shown["exctl audit tail"]
         for name in ("ann", "ben", "cleo"):
             assert (cluster.folder / f"{name}.login").stat().st_mode & 0o777 == 0o600

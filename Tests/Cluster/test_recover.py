@@ -131,7 +131,7 @@ def test_a_snapshot_with_a_wrong_row_is_found_and_not_restored(single):
     good = ok(single, "snapshot", "save")
     node = single.folder / "node1"
     code, out, err = offline("snapshot", "verify", node)
-    assert code == DONE and "whole" in out, err
+    assert code == DONE and "intact" in out, err
     strike(single, customer=customer)
     wrong = ok(single, "snapshot", "save")
     assert wrong["directory"] != good["directory"]
@@ -321,11 +321,11 @@ def test_disks_that_were_all_put_back_to_older_copies_are_not_sent_back_to_be_st
         every = directories(cluster)
         code, out, err = offline("recover", "force-new-cluster", *every, "--confirm", "no")
         assert code == FAILED and "not confirmed" in err, err
-        assert "Put back to an older copy: node 1, node 2." in out and "no quorum" in out, out
+        assert "Rolled back: node 1, node 2." in out and "no quorum" in out, out
         kept = out.split("Kept: everything up to index ")[1].split(",")[0]
         code, out, err = offline(
             "recover", "force-new-cluster", *every, "--confirm", f"lose everything after {kept}")
-        assert code == DONE and "Node 3 is a cluster of its own now" in out, out + err
+        assert code == DONE and "Node 3 is now a single-node cluster" in out, out + err
         cluster.serve(2)
         assert {o["orderId"] for o in customer.orders("BTCUSDT", node=2)} == set(orders)
 

@@ -61,7 +61,7 @@ def test_a_restored_node_opens_no_second_exchange(saved):
     said = restore(cluster, snapshot, 2)
     cluster.start(2)
     gives_way(cluster, 2)
-    assert "begins a new exchange" in said and "exctl member replace" in said
+    assert "creates a new exchange" in said and "exctl member replace" in said
     cluster.wait_log(2, WAITS)
     assert cluster.told(2)["role"] != "leader"
 

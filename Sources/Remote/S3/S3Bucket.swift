@@ -55,7 +55,7 @@ public struct S3Bucket: Sendable {
     }
     guard let bucket = parts.first, isPlain else {
       throw BucketFailure(
-        "\(address): give s3://BUCKET/FOLDER of letters, digits, '-', '.' and '_'")
+        "\(address): expected s3://BUCKET/FOLDER with only letters, digits, '-', '.' and '_'")
     }
     return (bucket, parts.dropFirst().joined(separator: "/"))
   }

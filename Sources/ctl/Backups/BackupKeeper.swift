@@ -74,7 +74,7 @@ struct BackupKeeper {
     let round = NodeRound(client)
     try round.requireAnswer()
     guard let exchange = round.statuses.compactMap({ $0["exchangeId"]?.text }).first else {
-      throw CtlFailure("the nodes belong to no exchange yet", passes: true)
+      throw CtlFailure("the nodes have not formed a cluster yet", passes: true)
     }
     if archive?.exchange != exchange { archive = LogArchive(place: place, exchange: exchange) }
     let previous = newest

@@ -58,7 +58,7 @@ extension BackupPlace {
   func read(_ name: String, bytesMax: Int = 64 << 20) throws(CtlFailure) -> [UInt8]? {
     let bytes = try read(name, at: 0, count: bytesMax + 1)
     guard (bytes?.count ?? 0) <= bytesMax else {
-      throw CtlFailure("\(address): \(name) has more than \(bytesMax) bytes")
+      throw CtlFailure("\(address): \(name) is larger than \(bytesMax) bytes")
     }
     return bytes
   }
@@ -69,7 +69,10 @@ func openPlace(_ address: String) throws(CtlFailure) -> any BackupPlace {
   if address.lowercased().hasPrefix("s3://") { return try BucketPlace(address: address) }
   if let scheme = address.firstRange(of: "://") {
     throw CtlFailure(
-      "\(address): \(address[..<scheme.lowerBound]) is no place for backups; give a folder or s3://BUCKET/FOLDER"
+      """
+      \(address): \(address[..<scheme.lowerBound]) is not supported for backups; use a \
+      folder or s3://BUCKET/FOLDER
+      """
     )
   }
   return TarPlace.isMeant(by: address) ? TarPlace(address: address) : FolderPlace(address: address)

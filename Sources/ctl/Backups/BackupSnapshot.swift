@@ -81,7 +81,7 @@ struct BackupSnapshot: Hashable {
   func manifest(in place: any BackupPlace) throws(CtlFailure) -> SnapshotManifest {
     let name = "\(folder)/\(Self.manifestName)"
     guard let bytes = try place.read(name, bytesMax: SnapshotManifest.bytesMax) else {
-      throw CtlFailure("\(place.address): there is no \(name)")
+      throw CtlFailure("\(place.address): \(name) is missing")
     }
     do throws(WireError) {
       return try SnapshotManifest(decoding: bytes)

@@ -29,7 +29,8 @@ struct FolderPlace: BackupPlace {
       nearest = DiskPath.parent(of: nearest) ?? "."
     }
     guard access(nearest + "/", W_OK | X_OK) == 0 else {
-      throw CtlFailure("\(folder): cannot write there: \(String(cString: strerror(errno)))")
+      throw CtlFailure(
+        "\(folder): cannot write to this folder: \(String(cString: strerror(errno)))")
     }
   }
 

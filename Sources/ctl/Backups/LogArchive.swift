@@ -94,7 +94,7 @@ struct LogArchive {
         continue
       }
       if bytes.isEmpty { break }
-      let page = try decode(bytes, "the answer of the node")
+      let page = try decode(bytes, "the node's response")
       let name = prefix + Self.digits(page.after.index.value + 1)
       let isNew = try place.write(name, Gzip.compress(page.encoded, effort: 6))
       let kept = isNew ? page : try read(name)
@@ -186,7 +186,7 @@ struct LogArchive {
 
   private func read(_ name: String) throws(CtlFailure) -> LogPage {
     guard let bytes = try place.read(name) else {
-      throw CtlFailure("\(place.address): \(name) is gone", passes: true)
+      throw CtlFailure("\(place.address): \(name) no longer exists", passes: true)
     }
     return try decode(file: bytes, name)
   }
@@ -230,7 +230,7 @@ struct LogArchive {
         // The file is not needed if the next one also reaches back far enough.
         if !error.passes, let other = rest.first, other.first <= last.index.value + 1 { continue }
         throw CtlFailure(
-          "\(error); index \(last.index) is the last one that can be reached (--to-index \(last.index))",
+          "\(error); the last restorable index is \(last.index) (--to-index \(last.index))",
           passes: error.passes)
       }
       guard let page else {
@@ -258,7 +258,7 @@ struct LogArchive {
       page.after.index == last.index
       ? page.after : page.entries.first { $0.index == last.index }?.id
     guard known ?? last == last else {
-      throw CtlFailure("\(place.address): \(file.name) does not follow what is before it")
+      throw CtlFailure("\(place.address): \(file.name) does not continue the preceding log")
     }
     return page
   }
@@ -281,7 +281,10 @@ struct LogArchive {
     let last = page.last.index.value
     guard low == files.count || files[low].first <= last + 1 else {
       throw CtlFailure(
-        "\(place.address): entries \(last + 1) to \(files[low].first - 1) are missing, and that time may be among them"
+        """
+        \(place.address): entries \(last + 1) to \(files[low].first - 1) are missing, and \
+        the requested time may fall in that gap
+        """
       )
     }
     return last

@@ -56,7 +56,7 @@ struct Replay: ~Copyable {
     var rows = RowBatch()
     machine.collectRows(into: &rows)
     if let fence = machine.fence {
-      throw CtlFailure("the log does not lead to the state that the exchange had: \(fence)")
+      throw CtlFailure("replaying the log does not reproduce the exchange's state: \(fence)")
     }
     var updates: [MarketUpdate] = []
     _ = model.fold(events, into: &rows, updates: &updates)

@@ -61,14 +61,17 @@ struct Restoration {
     let all = try BackupSnapshot.list(in: place)
     guard let newest = all.max(by: { $0.time < $1.time }) else {
       throw CtlFailure(
-        "\(place.address) holds no snapshot: give what 'exctl backup run' or 'snapshot save --to' wrote to"
+        """
+        \(place.address) holds no snapshot; specify the --to destination of 'exctl backup \
+        run' or 'exctl snapshot save'
+        """
       )
     }
     let old = PlainText.trimmed(wanted ?? newest.exchange).lowercased()
     let snapshots = all.filter { $0.exchange == old }
     guard let oldest = snapshots.map(\.index).min() else {
       let known = Set(all.map(\.exchange)).sorted().joined(separator: ", ")
-      throw CtlFailure("\(place.address) holds nothing of exchange \(old), only of \(known)")
+      throw CtlFailure("\(place.address) has no backup of exchange \(old), only of \(known)")
     }
     let archive = LogArchive(place: place, exchange: old)
     // An exchange that was idle since its snapshot has no archived log: the newest snapshot is all that there is.
@@ -80,14 +83,20 @@ struct Restoration {
       snapshots.contains(where: { $0.index > target && ($0.seconds + 1) * 1_000_000 <= toTime })
     {
       throw CtlFailure(
-        "\(place.address): the archived log ends at index \(target), before that time; give --to-index"
+        """
+        \(place.address): the archived log ends at index \(target), before the requested \
+        time; use --to-index
+        """
       )
     }
     guard
       let source = snapshots.filter({ $0.index <= target ?? .max }).max(by: { $0.index < $1.index })
     else {
       throw CtlFailure(
-        "\(place.address): the oldest snapshot is of index \(oldest), and nothing before it can be restored"
+        """
+        \(place.address): the oldest snapshot is at index \(oldest); earlier states cannot \
+        be restored
+        """
       )
     }
     try run(source, place, archive, target, notAfter: toTime)
@@ -126,8 +135,10 @@ struct Restoration {
     let (contents, time, later) = try Self.replay(path, archive, target, findErased: erased == nil)
     guard time <= toTime ?? .max else {
       throw CtlFailure(
-        "\(archive.place.address): what can be restored by time begins after that time, with the snapshot of "
-          + "\(CivilTime.text(time)) UTC; an older snapshot is restored by --to-index")
+        """
+        \(archive.place.address): the requested time is before the earliest restorable \
+        time, \(CivilTime.text(time)) UTC; use --to-index to restore an older snapshot
+        """)
     }
     stamp = time
     return try land(path, at: contents, erasing: erased ?? later)
@@ -151,8 +162,11 @@ struct Restoration {
       try archive.replay(after: replay.applied) { try replay.foresee($0, erased: &erased) }
     } catch {
       throw CtlFailure(
-        "who was erased after index \(contents.applied.index) cannot be told from the archive; say it with --erased, or"
-          + " give an empty file (\(error))")
+        """
+        cannot read from the archive which users were erased after index \
+        \(contents.applied.index); list them with --erased, or pass an empty file \
+        (\(error))
+        """)
     }
     return (contents, time, erased)
   }
@@ -179,7 +193,7 @@ struct Restoration {
       if let number = UInt64(text) { return persons.append(PersonID(number)) }
       guard let record = try? JSONValue.parse(line), let action = record["action"]?.text else {
         throw CtlFailure(
-          "\(file), line \(count): neither a record of the trail nor a person's number")
+          "\(file), line \(count): expected an audit record or a user number")
       }
       guard action == "person.erase", let person = record["about"]?.integer else { return }
       persons.append(PersonID(UInt64(person)))
@@ -209,22 +223,26 @@ struct Restoration {
     ]
     if let stamp { lines.append("As of \(CivilTime.text(stamp)) UTC") }
     if lacksLog {
-      lines.append("No log is archived: if anything happened after this snapshot, it is missing.")
+      lines.append("No log is archived, so any changes after this snapshot are missing.")
     }
     if !erasedAgain.isEmpty {
       let names = erasedAgain.map { "\($0.value)" }.joined(separator: ", ")
-      lines.append("Erased again: person \(names). What their accounts held then is still in them.")
+      lines.append("Erased again: person \(names). Their accounts keep the restored balances.")
     }
     if !isErasureKnown {
       lines.append(
-        "Whoever was erased since then is known again: name them with --erased, before the node is started."
+        """
+        Users erased after this snapshot are present again. To erase them, restore with \
+        --erased before starting the node.
+        """
       )
     }
     lines.append(
       """
-      This begins a new exchange (\(exchangeID)). Start it if the old one is gone for good: it serves nothing while a \
-      node of its --peers still belongs to that. To bring back a lost member of an exchange that runs, start an empty \
-      data directory under a new id instead, and use 'exctl member replace'.
+      This creates a new exchange (\(exchangeID)). Start it only if the old one is permanently \
+      lost. It serves no requests while a node in its --peers still belongs to the old \
+      exchange. To replace a lost member of a running cluster, start a node with an empty data \
+      directory and a new id instead, and run 'exctl member replace'.
       """)
     return lines.joined(separator: "\n")
   }

@@ -49,7 +49,7 @@ struct SnapshotSaving {
     let made = try? JSONValue.parse(answer.body)
     guard let number = made?["snapshot"]?.integer, let node = made?["node"]?.integer else {
       throw CtlFailure(
-        "\(url): this node is of an older release, and keeps its snapshots to itself")
+        "\(url): this node's version does not support snapshot downloads; upgrade it")
     }
     var one = AdminClient(
       urls: [url], token: client.token, seconds: min(client.seconds, Self.pieceSeconds),
@@ -102,7 +102,7 @@ struct SnapshotSaving {
     do throws(CtlFailure) {
       _ = try client.answer(.post("snapshots/\(number)/copied") { _ in })
     } catch {
-      complain("exctl: the snapshot is saved, and its node does not know it: \(error)\n")
+      complain("exctl: the snapshot was saved, but the node could not be notified: \(error)\n")
     }
     return Saved(snapshot: snapshot, bytes: manifest.bytes)
   }
@@ -121,7 +121,7 @@ struct SnapshotSaving {
       }
       let piece = try ask("files/\(index)?from=\(offset)")
       guard !piece.isEmpty, piece.count <= file.bytes - offset else {
-        throw CtlFailure("\(client.urls[0]): \(file.name) has another size than its manifest says")
+        throw CtlFailure("\(client.urls[0]): the size of \(file.name) does not match the manifest")
       }
       checksum.mix(piece)
       offset += piece.count
@@ -138,7 +138,7 @@ struct SnapshotSaving {
   }
 
   private func taken(_ name: String) -> CtlFailure {
-    CtlFailure("\(place.address): there is a file \(name) already", passes: true)
+    CtlFailure("\(place.address): \(name) already exists", passes: true)
   }
 
   private func ask(_ what: String) throws(CtlFailure) -> [UInt8] {

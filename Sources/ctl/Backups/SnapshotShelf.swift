@@ -46,8 +46,10 @@ struct SnapshotShelf {
     items.sort { $0.manifest.contents.applied.index > $1.manifest.contents.applied.index }
     guard !items.isEmpty || !ignored.isEmpty else {
       throw CtlFailure(
-        "\(address) holds no snapshot: give a node's data directory, a copy of one snapshot, or what 'exctl snapshot"
-          + " save --to' wrote to")
+        """
+        \(address) holds no snapshot; specify a node's data directory, a snapshot \
+        directory or a backup destination
+        """)
     }
   }
 

@@ -52,7 +52,7 @@ extension SnapshotShelf.Item {
   }
 
   func text(_ finding: Finding) -> String {
-    let head = "\(name)  \(finding.damages.isEmpty ? "whole" : "damaged")"
+    let head = "\(name)  \(finding.damages.isEmpty ? "intact" : "damaged")"
     guard !finding.totals.isEmpty else { return head }
     var table = Table("ASSET", "AVAILABLE", "HELD", "OWED")
     for total in finding.totals {

@@ -40,7 +40,7 @@ final class TarPlace: BackupPlace {
 
   func requireWritable() throws(CtlFailure) {
     let isThere = try storage { () throws(StorageError) in try disk.exists(address) }
-    guard !isThere else { throw CtlFailure("\(address) exists already: give a new name") }
+    guard !isThere else { throw CtlFailure("\(address) already exists; choose another name") }
     try FolderPlace.requireWritable(DiskPath.parent(of: address) ?? ".")
   }
 
@@ -72,7 +72,7 @@ final class TarPlace: BackupPlace {
         guard let size = Self.number(header[124..<136]),
           Self.number(header[148..<156]) == Self.sum(header)
         else {
-          throw StorageError(address, "is no archive of a snapshot, or damaged at byte \(offset)")
+          throw StorageError(address, "is not a snapshot archive, or is damaged at byte \(offset)")
         }
         let folder = Self.text(header[345..<500])
         let name = (folder.isEmpty ? "" : folder + "/") + Self.text(header[0..<100])
@@ -119,7 +119,8 @@ final class TarPlace: BackupPlace {
       end += piece.count
     }
     guard let header = Self.header(name, bytes: end - start) else {
-      throw CtlFailure("\(address): \(name) does not fit into an archive")
+      throw CtlFailure(
+        "\(address): \(name) exceeds the size or name limit of a tar archive; save to a folder")
     }
     try storage { () throws(StorageError) in try file.write(header, at: start - Self.block) }
     begun?.bytes = start + Self.padded(end - start)
@@ -131,7 +132,7 @@ final class TarPlace: BackupPlace {
     if let begun { return begun.file }
     return try storage { () throws(StorageError) in
       guard try !disk.exists(address) else {
-        throw StorageError(address, "exists already: give a new name")
+        throw StorageError(address, "already exists; choose another name")
       }
       let path = "\(address).\(Hex.encode(Random.u64())).part"
       let file = try disk.create(path)
@@ -147,7 +148,7 @@ final class TarPlace: BackupPlace {
       try begun.file.write([UInt8](repeating: 0, count: 2 * Self.block), at: begun.bytes)
       try begun.file.sync()
       guard try disk.name(begun.path, address) else {
-        throw StorageError(address, "exists already: give a new name")
+        throw StorageError(address, "already exists; choose another name")
       }
       try disk.syncDirectory(DiskPath.parent(of: address) ?? ".")
     }

@@ -19,21 +19,24 @@ enum Permission: String, ExpressibleByArgument, CaseIterable {
 
 struct AccountCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "account", abstract: "Create, list, show, limit and switch accounts.",
+    commandName: "account", abstract: "Create, inspect and configure accounts.",
     subcommands: [
       Create.self, List.self, Show.self, Limits.self, Discount.self, Group.self, Movements.self,
     ])
 
   struct Create: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Create an account and print its first key. The secret is shown this once.")
-    @Argument(help: "1 to 64 of A-Z, a-z, 0-9, '.', '_', '-'; not digits only.") var name: String
-    @Option(help: "trade, withdraw, transfer; repeatable. Default: trade.")
+      abstract: "Create an account and print its first API key. The secret is shown only once.")
+    @Argument(
+      help: "The account name: 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-', and not only digits.")
+    var name: String
+    @Option(help: "A permission to grant. Can be repeated. Default: trade.")
     var permission: [Permission] = []
-    @Option(help: "Name or id of the account that it stands under.") var parent: String?
-    @Option(name: .customLong("per-10-seconds"), help: "Orders per 10 seconds. Default: 100.")
+    @Option(help: "Create a sub-account of this account (name or id).") var parent: String?
+    @Option(
+      name: .customLong("per-10-seconds"), help: "The maximum orders per 10 seconds. Default: 100.")
     var per10Seconds: UInt32?
-    @Option(help: "Orders per day. Default: 200000.") var perDay: UInt32?
+    @Option(help: "The maximum orders per day. Default: 200000.") var perDay: UInt32?
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -81,8 +84,8 @@ struct AccountCommand: ParsableCommand {
 
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show balances and keys of an account.")
-    @Argument(help: "Name or id.") var account: String
+      abstract: "Show an account's balances and API keys.")
+    @Argument(help: "The account name or id.") var account: String
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -112,8 +115,8 @@ struct AccountCommand: ParsableCommand {
 extension AccountCommand {
   struct Movements: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List an account's newest deposits (+) and withdrawals (-).")
-    @Argument(help: "Name or id.") var account: String
+      abstract: "List an account's latest deposits (+) and withdrawals (-).")
+    @Argument(help: "The account name or id.") var account: String
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -136,7 +139,8 @@ func pathPart(_ text: String) throws -> String {
       || byte == UInt8(ascii: ".") || byte == UInt8(ascii: "_") || byte == UInt8(ascii: "-")
   }
   guard plain, (1...64).contains(text.utf8.count) else {
-    throw ValidationError("'\(text)' is no name: 1 to 64 of A-Z, a-z, 0-9, '.', '_', '-'")
+    throw ValidationError(
+      "'\(text)' is not a valid name; use 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-'")
   }
   return text
 }

@@ -6,12 +6,12 @@ import Gateway
 extension AccountCommand {
   struct Limits: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Set how many orders an account may place; without a number, show it.",
-      discussion: "What is not given stays.")
-    @Argument(help: "Name or id.") var account: String
-    @Option(name: .customLong("per-10-seconds"), help: "Orders per 10 seconds.")
+      abstract: "Show or set an account's order rate limits.",
+      discussion: "Omitted limits are unchanged.")
+    @Argument(help: "The account name or id.") var account: String
+    @Option(name: .customLong("per-10-seconds"), help: "The maximum orders per 10 seconds.")
     var per10Seconds: UInt32?
-    @Option(help: "Orders per day.") var perDay: UInt32?
+    @Option(help: "The maximum orders per day.") var perDay: UInt32?
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -29,10 +29,11 @@ extension AccountCommand {
   struct Discount: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract:
-        "Let an account pay commission in the discount asset, or no more; without on or off, show it."
+        "Show or set whether an account pays commission in the discount asset.",
+      discussion: "Customers can change the same setting with POST /sapi/v1/bnbBurn."
     )
-    @Argument(help: "Name or id.") var account: String
-    @Argument(help: "on or off.") var used: Switch?
+    @Argument(help: "The account name or id.") var account: String
+    @Argument(help: "The new setting. Omit it to show the current one.") var used: Switch?
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -49,14 +50,16 @@ extension AccountCommand {
   struct Group: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract:
-        "Put an account into a trade group, for self-trade prevention; without one, show it.")
-    @Argument(help: "Name or id.") var account: String
-    @Argument(help: "A number above 0.") var group: Int64?
-    @Flag(help: "Take the account out of its group.") var none = false
+        "Show or set an account's trade group.",
+      discussion: "Self-trade prevention treats the accounts in a trade group as one account.")
+    @Argument(help: "The account name or id.") var account: String
+    @Argument(help: "The group number, above 0. Omit it to show the current group.") var group:
+      Int64?
+    @Flag(help: "Remove the account from its group.") var none = false
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-      if none, group != nil { throw ValidationError("--none goes with no group") }
+      if none, group != nil { throw ValidationError("--none cannot be combined with a group") }
     }
 
     func run() throws {

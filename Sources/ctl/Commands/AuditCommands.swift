@@ -9,13 +9,13 @@ import Glibc
 
 struct AuditCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "audit", abstract: "Read, export and check the trail of who did what.",
+    commandName: "audit", abstract: "Read, export and verify the audit log.",
     subcommands: [Tail.self, Export.self, Verify.self])
 
   struct Tail: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Show the newest records.")
-    @Option(help: "How many.") var count = 20
-    @Flag(help: "Go on with what happens next, until interrupted.") var follow = false
+    static let configuration = CommandConfiguration(abstract: "Show the latest audit records.")
+    @Option(help: "The number of records to show.") var count = 20
+    @Flag(help: "Keep printing new records until interrupted.") var follow = false
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -52,8 +52,8 @@ struct AuditCommand: ParsableCommand {
 
   struct Export: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print the records as lines of JSON: exctl audit export > trail.jsonl")
-    @Option(help: "The number of the first one.") var from: Int64 = 1
+      abstract: "Print the audit log as JSON Lines.")
+    @Option(help: "The number of the first record.") var from: Int64 = 1
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -71,19 +71,21 @@ struct AuditCommand: ParsableCommand {
 
   struct Verify: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Check an exported trail; it needs no node.",
+      abstract: "Verify an exported audit log offline.",
       discussion: """
-        Each record's hash covers the one before it, so a line that was changed, added or taken out is found. Lines \
-        that miss at the end are found by --head: 'exctl status' tells the hash of the newest record.
+        Each record's hash covers the previous record, so changed, inserted and removed lines \
+        are detected. To detect missing lines at the end, pass --head with the latest hash \
+        from 'exctl status'.
         """)
-    @Argument(help: "What 'exctl audit export' has printed.") var file: String
-    @Option(help: "A hash that has to be in the file.") var head: String?
+    @Argument(help: "A file with the output of 'exctl audit export'.") var file: String
+    @Option(help: "A record hash that the file must contain (at least 16 digits).") var head:
+      String?
     @OptionGroup var printing: OutputOptions
 
     func run() throws {
       let wanted = head.map { $0.lowercased().filter { !$0.isWhitespace } }
       guard (wanted ?? "0123456789abcdef").count >= 16 else {
-        throw ValidationError("--head takes 16 digits of the hash or more")
+        throw ValidationError("--head requires at least 16 digits of the hash")
       }
       var (check, isFound) = (AuditCheck(), wanted == nil)
       do {
@@ -105,7 +107,10 @@ struct AuditCommand: ParsableCommand {
         .init("hash", .string(last.hash)),
       ])
       printing.show(answer) {
-        "\(check.count) records are whole, up to record \(last.number) with the hash \(last.hash)"
+        """
+        \(check.count) records are intact, up to record \(last.number) with the hash \
+        \(last.hash)
+        """
       }
     }
   }

@@ -9,21 +9,22 @@ import Wire
 
 struct BackupCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "backup", abstract: "Keep snapshots and the log in another place, by schedule.",
+    commandName: "backup", abstract: "Back up snapshots and the log on a schedule.",
     subcommands: [Run.self, Once.self])
 
   private static let discussion = """
-    It may run on the machines of all nodes: for one place, one of them saves, and another one if that fails. A node \
-    that does not lead is asked first. Snapshots older than --keep are removed with the log before them, the newest \
-    never.
+    You can run this on every node's machine with the same destination: one process saves each \
+    snapshot, and another takes over if it fails. Snapshots are taken from a follower if \
+    possible. Snapshots older than --keep are removed with the log that precedes them. The \
+    newest snapshot is always kept.
 
-    For s3://, the standard AWS settings apply: AWS_REGION, AWS_ENDPOINT_URL, access keys, a profile or a role. \
-    Progress and warnings go to standard error.
+    For s3://, the standard AWS settings apply: AWS_REGION, AWS_ENDPOINT_URL, access keys, a \
+    profile or a role. Progress and warnings go to standard error.
     """
 
   struct Run: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Save snapshots and the log until interrupted.", discussion: discussion)
+      abstract: "Save snapshots and archive the log until interrupted.", discussion: discussion)
     @OptionGroup var plan: BackupPlan
     @OptionGroup var cluster: ClusterOptions
 
@@ -39,7 +40,7 @@ struct BackupCommand: ParsableCommand {
         } catch {
           // What is wrong from the beginning does not pass by itself.
           guard hasWorked || error.passes else { throw error }
-          if error.description != told { complain("exctl: going on after a failure: \(error)\n") }
+          if error.description != told { complain("exctl: retrying after a failure: \(error)\n") }
           told = error.description
           usleep(10_000_000)
         }
@@ -50,12 +51,12 @@ struct BackupCommand: ParsableCommand {
 
   struct Once: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Save a snapshot and the log now, for a timer such as cron.",
+      abstract: "Archive the log, save a snapshot if one is due, and exit. For use with cron.",
       discussion: discussion + """
 
 
-        It may run more often than --every, which archives the log more often. A snapshot follows when the last one is \
-        nearly that old, so that a timer that is a little early skips no day.
+        Run it more often than --every to archive the log more often. A snapshot is due after \
+        90% of --every, so a timer that fires slightly early does not skip one.
         """)
     @OptionGroup var plan: BackupPlan
     @OptionGroup var cluster: ClusterOptions
@@ -70,11 +71,11 @@ struct BackupCommand: ParsableCommand {
 
 /// What is kept where, and for how long.
 struct BackupPlan: ParsableArguments {
-  @Option(help: ArgumentHelp("A folder, or s3://BUCKET/FOLDER.", valueName: "place"))
+  @Option(help: ArgumentHelp("A folder or s3://BUCKET/FOLDER.", valueName: "destination"))
   var to: String
-  @Option(help: "Time between two snapshots, such as 24h, 90m or 1d.")
+  @Option(help: "The interval between snapshots, such as 90m, 24h or 1d.")
   var every = Period(seconds: 24 * 3600)
-  @Option(help: "How long snapshots and log stay.")
+  @Option(help: "The retention period of snapshots and the log. At least twice --every.")
   var keep = Period(seconds: 30 * 86_400)
   @OptionGroup var pace: PaceOptions
 
@@ -82,15 +83,17 @@ struct BackupPlan: ParsableArguments {
     // The oldest snapshot that is left may be as young as the difference.
     guard keep.seconds >= 2 * every.seconds else {
       throw ValidationError(
-        "--keep \(keep) is too short for --every \(every): give at least twice as much, as a restore reaches back by "
-          + "the difference")
+        """
+        --keep \(keep) is too short for --every \(every); use at least twice the interval, \
+        because the guaranteed restore window is their difference
+        """)
     }
   }
 
   func keeper(_ cluster: ClusterOptions, every: Int) throws -> BackupKeeper {
     let place = try openPlace(to)
     guard !(place is TarPlace) else {
-      throw CtlFailure("\(to) is one file: give a folder or s3://BUCKET/FOLDER")
+      throw CtlFailure("\(to) is a single file; use a folder or s3://BUCKET/FOLDER")
     }
     return BackupKeeper(
       client: try cluster.client(), patientClient: try cluster.client(patience: 3600),

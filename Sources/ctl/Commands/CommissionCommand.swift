@@ -6,25 +6,30 @@ import Gateway
 extension SymbolCommand {
   struct Commission: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Set what accounts pay on a pair, or show it; orders that rest keep their terms.",
+      abstract: "Show or set the commission rates of a symbol.",
       discussion: """
-        Each layer as MAKER:TAKER or MAKER:TAKER:BUYER:SELLER, in fractions such as 0.001 or per cent such as 0.1%. A \
-        layer that is not given stays. Without any, the terms in force are shown.
+        Write rates as MAKER:TAKER or MAKER:TAKER:BUYER:SELLER, each a fraction (0.001) or a \
+        percentage (0.1%). Omitted rates are unchanged, and resting orders keep their rates. \
+        Without any rates, shows the current ones. A rate above 1% requires confirmation.
         """)
-    @Argument(help: "For example BTCUSDT.") var name: String
-    @Option(help: "Of this account only. Default: of all that have no terms of their own.")
+    @Argument(help: "The symbol, for example BTCUSDT.") var name: String
+    @Option(help: "Apply to this account only. Default: all accounts without their own rates.")
     var account: String?
-    @Option(help: "The standard layer.") var standard: String?
-    @Option(help: "The tax layer.") var tax: String?
-    @Option(help: "The special layer.") var special: String?
-    @Flag(help: "End these terms: an account pays what all pay, and all pay the pair's own fees.")
+    @Option(help: "The standard commission rates.") var standard: String?
+    @Option(help: "The tax commission rates.") var tax: String?
+    @Option(help: "The special commission rates.") var special: String?
+    @Flag(
+      help: """
+        Remove the override. An account reverts to the rates for all accounts, and those \
+        revert to the symbol's maker and taker fees.
+        """)
     var none = false
-    @Flag(help: "A commission above 1 % is meant.") var yes = false
+    @Flag(help: "Confirm a rate above 1% without a prompt.") var yes = false
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
       if none, [standard, tax, special].contains(where: { $0 != nil }) {
-        throw ValidationError("--none goes with no layer")
+        throw ValidationError("--none cannot be combined with rates")
       }
     }
 
@@ -66,7 +71,9 @@ extension SymbolCommand {
       let symbol = try cluster.client().send(.get(path))
       guard let special = symbol["commissions"]?.elements, let maker = symbol["makerFee"],
         let taker = symbol["takerFee"]
-      else { throw CtlFailure("the node does not tell the commissions, so nothing was changed") }
+      else {
+        throw CtlFailure("the node did not report the commission rates, so nothing was changed")
+      }
       let terms =
         special.first { holder != nil && $0["account"] == holder }
         ?? special.first { $0["account"] == .null }

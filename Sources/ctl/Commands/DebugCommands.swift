@@ -11,18 +11,18 @@ import Wire
 
 struct DebugCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "debug", abstract: "Collect what helps to find out what is wrong.",
+    commandName: "debug", abstract: "Collect diagnostic information.",
     subcommands: [Bundle.self])
 
   struct Bundle: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Put status, metrics, settings and newest log lines of all nodes into one archive.",
+      abstract:
+        "Save the status, metrics, settings and recent log lines of all nodes in one archive.",
       discussion: """
-        It holds no secrets, no keys and no orders; addresses of machines and names of files are in it. Nodes that do \
-        not answer are named.
+        The archive contains host addresses and file names, but no secrets, keys or orders. It \
+        also lists the nodes that did not respond.
         """)
-    @Option(help: "The archive (tar). Default: castle-debug-TIME.tar in this folder.") var to:
-      String?
+    @Option(help: "The tar file to create. Default: castle-debug-TIME.tar.") var to: String?
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {

@@ -8,15 +8,19 @@ import Glibc
 struct DemoCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "demo",
-    abstract: "Start a whole exchange on this machine: three nodes, a market maker, logins.",
+    abstract: "Run a demo exchange on this machine, with three nodes, a market maker and logins.",
     discussion: """
-      Everything is kept in data/demo below the present folder, or in $CASTLE_DEMO_DIR; the next start finds it again. \
-      Ctrl-C stops it. Ports: $CASTLE_SHARED_PORT (8080), and from $CASTLE_CLIENT_PORT (8081), $CASTLE_PEER_PORT \
-      (9081) and $CASTLE_ADMIN_PORT (7081) on three each, all on 127.0.0.1.
+      Data is stored in ./data/demo or $CASTLE_DEMO_DIR, and is reused at the next start. \
+      Press Ctrl-C to stop. All ports are on 127.0.0.1. The nodes share $CASTLE_SHARED_PORT \
+      (8080), and use consecutive ports from $CASTLE_CLIENT_PORT (8081), $CASTLE_PEER_PORT \
+      (9081) and $CASTLE_ADMIN_PORT (7081).
       """)
   @Argument(
     help: ArgumentHelp(
-      "Nothing: start. code ada, code ann: their second factor's code of now.", valueName: "words"))
+      """
+      Omit to start the demo. 'code ada' or 'code ann' prints that demo user's current \
+      authenticator code.
+      """, valueName: "words"))
   var words: [String] = []
 
   func run() throws {
@@ -29,14 +33,14 @@ struct DemoCommand: ParsableCommand {
   /// Where `make install` and the packages put it: ../lib/castle from the folder of this program.
   private static func script() throws(CtlFailure) -> String {
     guard let program = realpath("/proc/self/exe", nil) else {
-      throw CtlFailure("the folder of exctl is not known: /proc is not there")
+      throw CtlFailure("cannot locate the exctl binary because /proc is not mounted")
     }
     defer { free(program) }
     let folder = String(cString: program).split(separator: "/").dropLast(2).joined(separator: "/")
     let script = "/\(folder)/lib/castle/demo.sh"
     guard access(script, X_OK) == 0 else {
       throw CtlFailure(
-        "there is no \(script): the demonstration comes with the package; in the sources it is 'make run'"
+        "\(script) is missing; install the package, or use 'make run' in a source checkout"
       )
     }
     return script

@@ -9,13 +9,13 @@ import Remote
 
 struct NodeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "node", abstract: "Take a node away from its customers, and bring it back.",
+    commandName: "node", abstract: "Take a node out of service, or return it to service.",
     subcommands: [NodeDrain.self, NodeUndrain.self])
 }
 
 /// Which node is meant.
 struct NodeOptions: ParsableArguments {
-  @Argument(help: "The node's id. Default: the node at the admin URL, where there is only one.")
+  @Argument(help: "The node id. Can be omitted if there is only one admin URL.")
   var id: UInt64?
 
   @OptionGroup var cluster: ClusterOptions
@@ -24,10 +24,10 @@ struct NodeOptions: ParsableArguments {
   func resolve(_ client: AdminClient) throws -> Int64 {
     if let id { return Int64(clamping: id) }
     guard client.urls.count == 1 else {
-      throw ValidationError("which node? give its id: exctl status shows them")
+      throw ValidationError("specify the node's id; 'exctl status' lists the ids")
     }
     guard let id = try client.send(.get("status"))["id"]?.integer else {
-      throw CtlFailure("the node does not tell its id")
+      throw CtlFailure("the node did not report its id")
     }
     return id
   }
@@ -35,11 +35,12 @@ struct NodeOptions: ParsableArguments {
 
 struct NodeDrain: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "drain", abstract: "Let balancers send a node no more customers.",
+    commandName: "drain", abstract: "Take a node out of service for an upgrade or maintenance.",
     discussion: """
-      /health/ready says 503, clients of WebSockets are told to look for another server, and another node leads. The \
-      node still answers who comes, and votes. It lasts until undrain or the node's next start. Draining the \
-      last ready node needs a confirmation.
+      The node returns 503 from /health/ready, asks WebSocket clients to reconnect elsewhere, \
+      and transfers leadership. It still votes and serves the requests that reach it. It stays \
+      drained until 'exctl node undrain' or its next start. Draining the last ready node \
+      requires confirmation.
       """)
   private static let handingOver = 5.0
   /// Members send a status report every second.
@@ -66,7 +67,7 @@ struct NodeDrain: ParsableCommand {
         .init("id", .number("\(id)")), .init("drained", .bool(true)), .init("leads", .bool(leads)),
       ])
     ) {
-      "node \(id) is drained" + (leads ? "; it still leads, as no other node can" : "")
+      "node \(id) is drained" + (leads ? "; it still leads because no other node took over" : "")
     }
   }
 
@@ -102,7 +103,7 @@ struct NodeDrain: ParsableCommand {
 
 struct NodeUndrain: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "undrain", abstract: "Give a drained node customers again.")
+    commandName: "undrain", abstract: "Return a drained node to service.")
   @OptionGroup var node: NodeOptions
 
   func run() throws {
@@ -111,6 +112,6 @@ struct NodeUndrain: ParsableCommand {
     _ = try client.send(.post("nodes/\(id)/undrain") { _ in })
     node.cluster.printing.show(
       .object([.init("id", .number("\(id)")), .init("drained", .bool(false))])
-    ) { "node \(id) takes part again" }
+    ) { "node \(id) is back in service" }
   }
 }

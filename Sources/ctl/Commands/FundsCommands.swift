@@ -6,10 +6,11 @@ import Wire
 
 /// What a deposit and a withdrawal say.
 struct FundsArguments: ParsableArguments {
-  @Argument(help: "Name or id of the account; the fee account is 2.") var account: String
-  @Argument(help: "For example USDT.") var asset: String
-  @Argument(help: "A decimal number above 0.") var amount: String
-  @Option(help: "Names the booking: it is made once, however often it is sent.") var id: String
+  @Argument(help: "The account name or id. The fee account has id 2.") var account: String
+  @Argument(help: "The asset, for example USDT.") var asset: String
+  @Argument(help: "The amount, a positive decimal number.") var amount: String
+  @Option(help: "An idempotency key. Repeating the command with the same id has no effect.") var id:
+    String
 
   func call(_ path: String) -> AdminClient.Call { .post(path) { write(to: &$0) } }
 
@@ -23,12 +24,12 @@ struct FundsArguments: ParsableArguments {
 
 struct DepositCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "deposit", abstract: "Credit an account, or see what chains bring.",
+    commandName: "deposit", abstract: "Credit an account manually, or list on-chain deposits.",
     subcommands: [Create.self, List.self], defaultSubcommand: Create.self)
 
   struct Create: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Credit an account, once per id. The word 'create' can be left out.")
+      abstract: "Credit an account manually. The word 'create' is optional.")
     @OptionGroup var funds: FundsArguments
     @OptionGroup var cluster: ClusterOptions
 
@@ -39,9 +40,13 @@ struct DepositCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List deposits that wait for confirmations, or all of an account.")
-    @Option(help: "Name or id of an account.") var account: String?
-    @Option(help: "pending; of an account also credited, gone (dropped by the chain) or small.")
+      abstract: "List pending deposits, or all deposits of an account.")
+    @Option(help: "Show only this account (name or id).") var account: String?
+    @Option(
+      help: """
+        Show only this state: pending or, with --account, also credited, gone (dropped from \
+        the chain) or small (below the minimum).
+        """)
     var state: String?
     @OptionGroup var cluster: ClusterOptions
 
@@ -66,10 +71,12 @@ struct DepositCommand: ParsableCommand {
 
 struct WithdrawalCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "withdrawal", abstract: "Withdrawals, in two phases or at once.",
+    commandName: "withdrawal", abstract: "Request, review and settle withdrawals.",
     discussion: """
-      requested, approved, sending (claimed by the wallets' connector), sent, confirmed; or rejected, cancelled before \
-      it is claimed, or failed after. Amount and fee are held from the request on, and posted or given back once.
+      A withdrawal passes through the states requested, approved, sending (claimed by a \
+      custody connector), sent and confirmed. It can be rejected or cancelled until it is \
+      claimed, and can fail afterwards. The amount and fee are held from the request until \
+      they are debited or released.
       """,
     subcommands: [
       Request.self, List.self, Approve.self, Reject.self, Sent.self, Confirm.self, Fail.self,
@@ -78,7 +85,7 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Create: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Debit an account at once, once per id.")
+      abstract: "Debit an account immediately, without the withdrawal workflow.")
     @OptionGroup var funds: FundsArguments
     @OptionGroup var cluster: ClusterOptions
 
@@ -89,11 +96,11 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct Request: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Ask for a withdrawal of an account: holds amount and fee, once per id.")
+      abstract: "Request a withdrawal for an account, and hold the amount and fee.")
     @OptionGroup var funds: FundsArguments
-    @Option(help: "Where it goes.") var address: String
-    @Option(help: "Kept by the venue when it is confirmed. Default: 0.") var fee: String?
-    @Option(help: "For example BTC.") var network: String?
+    @Option(help: "The destination address.") var address: String
+    @Option(help: "The fee, charged when the withdrawal is confirmed. Default: 0.") var fee: String?
+    @Option(help: "The network, for example BTC.") var network: String?
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -109,11 +116,14 @@ struct WithdrawalCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List withdrawals in two phases, by id.")
+      abstract: "List withdrawal requests, ordered by id.")
     @Option(
-      help: "requested, approved, sending, sent, confirmed, cancelled, rejected or failed.")
+      help: """
+        Show only this state: requested, approved, sending, sent, confirmed, cancelled, \
+        rejected or failed.
+        """)
     var state: String?
-    @Option(help: "Name or id of an account.") var account: String?
+    @Option(help: "Show only this account (name or id).") var account: String?
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -146,8 +156,9 @@ struct WithdrawalCommand: ParsableCommand {
 
   /// The arguments of every step.
   struct Step: ParsableArguments {
-    @Argument(help: "The id under which it was asked for.") var id: String
-    @Option(help: "The transaction's hash of one that was sent; else why. The trail keeps it.")
+    @Argument(help: "The withdrawal id.") var id: String
+    @Option(
+      help: "A note for the audit log: the transaction hash for 'sent', otherwise the reason.")
     var note: String?
     @OptionGroup var cluster: ClusterOptions
 
@@ -163,54 +174,63 @@ struct WithdrawalCommand: ParsableCommand {
       let state = answer.cell("state")
       guard state == "requested" else { return "\(answer.cell("id")) is \(state)" }
       return
-        "\(answer.cell("agreed")) of \(answer.cell("needed")) agreed: another person has to look"
+        """
+        \(answer.cell("agreed")) of \(answer.cell("needed")) approvals: another operator \
+        must approve
+        """
     }
   }
 
   struct Approve: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "A requested one may go out.")
+    static let configuration = CommandConfiguration(
+      abstract: "Approve a requested withdrawal.",
+      discussion: "It stays in the state requested until it has all required approvals.")
     @OptionGroup var step: Step
     func run() throws { try step.send("approve") }
   }
 
   struct Reject: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Reject a withdrawal that no connector has claimed, and release its funds.")
+      abstract: "Reject a withdrawal that no connector has claimed, and release its funds.",
+      discussion: "Rejecting an approved withdrawal requires behaviour version 7.")
     @OptionGroup var step: Step
     func run() throws { try step.send("reject") }
   }
 
   struct Sent: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "An approved one is on its way.")
+    static let configuration = CommandConfiguration(
+      abstract: "Mark an approved withdrawal as sent.",
+      discussion: "The customer sees --note as the txId once the withdrawal is confirmed.")
     @OptionGroup var step: Step
     func run() throws { try step.send("sent") }
   }
 
   struct Confirm: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "One that was sent arrived: it is posted.")
+      abstract: "Mark a sent withdrawal as confirmed, and debit the held funds.")
     @OptionGroup var step: Step
     func run() throws { try step.send("confirm") }
   }
 
   struct Fail: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "An approved or sent one did not arrive; what it held is free again.")
+      abstract: "Mark an approved or sent withdrawal as failed, and release its funds.")
     @OptionGroup var step: Step
     func run() throws { try step.send("fail") }
   }
 
   struct Release: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "A claimed one may be claimed by another connector.",
-      discussion: "Only after a look at the chain: if it was sent, it would be paid twice.")
+      abstract: "Release a connector's claim so that another connector can send the withdrawal.",
+      discussion:
+        "Check the chain first. If the withdrawal was already sent, it would be paid twice.")
     @OptionGroup var step: Step
     func run() throws { try step.send("release") }
   }
 
   struct Cancel: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "One that nobody has claimed ends for its owner; what it held is free again.")
+      abstract: "Cancel an unclaimed withdrawal and release its funds.")
     @OptionGroup var step: Step
     func run() throws { try step.send("cancel") }
   }
@@ -218,12 +238,13 @@ struct WithdrawalCommand: ParsableCommand {
 
 struct TransferCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "transfer", abstract: "Move free money between two accounts, once per id.")
-  @Argument(help: "Name or id of who pays.") var from: String
-  @Argument(help: "Name or id of who receives.") var to: String
-  @Argument(help: "For example USDT.") var asset: String
-  @Argument(help: "A decimal number above 0.") var amount: String
-  @Option(help: "Names the booking: it is made once, however often it is sent.") var id: String
+    commandName: "transfer", abstract: "Transfer available funds between any two accounts.")
+  @Argument(help: "The source account (name or id).") var from: String
+  @Argument(help: "The destination account (name or id).") var to: String
+  @Argument(help: "The asset, for example USDT.") var asset: String
+  @Argument(help: "The amount, a positive decimal number.") var amount: String
+  @Option(help: "An idempotency key. Repeating the command with the same id has no effect.") var id:
+    String
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {

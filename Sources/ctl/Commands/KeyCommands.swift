@@ -7,36 +7,43 @@ import Remote
 
 struct KeyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "key", abstract: "Create and revoke API keys, and change what seals them.",
+    commandName: "key", abstract: "Create, revoke and re-encrypt API keys.",
     subcommands: [Create.self, Revoke.self, Reseal.self])
 
   struct Create: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add a key to an account. The secret is shown this once.",
+      abstract: "Create an API key for an account. The secret is shown only once.",
       discussion: """
-        With --public-key its holder signs with a private key that never leaves them: 'openssl genpkey -algorithm \
-        ed25519 -out key.pem' makes one, and 'openssl pkey -in key.pem -pubout' prints the public key.
+        With --public-key, the client signs with a private key that the exchange never sees. \
+        Generate one with 'openssl genpkey -algorithm ed25519 -out key.pem', and print its \
+        public key with 'openssl pkey -in key.pem -pubout'.
+
+        The label, addresses and expiry cannot be changed later; create a new key instead.
         """)
-    @Argument(help: "Name or id of the account.") var account: String
-    @Option(help: "trade, withdraw, transfer; repeatable. Default: the account's own.")
+    @Argument(help: "The account name or id.") var account: String
+    @Option(help: "A permission to grant. Can be repeated. Default: the account's permissions.")
     var permission: [Permission] = []
-    @Flag(help: "A key that can only read.") var readOnly = false
-    @Option(help: "File with an Ed25519 or RSA public key (PEM). Default: HMAC, with a secret.")
+    @Flag(help: "Create a read-only key.") var readOnly = false
+    @Option(help: "A PEM file with an Ed25519 or RSA public key. Default: generate an HMAC secret.")
     var publicKey: String?
-    @Option(help: "What people call the key.") var label: String?
-    @Option(help: "Where it may be used from, such as 10.0.0.0/8; repeatable. Default: anywhere.")
+    @Option(help: "A descriptive name for the key.") var label: String?
+    @Option(
+      help: """
+        An IP address or range that may use the key, such as 10.0.0.0/8. Can be repeated. \
+        Default: any.
+        """)
     var address: [String] = []
-    @Option(help: "Days until it ends.") var days: Int64?
-    @Option(help: "Its last day, such as 2030-12-31, or when it ends: 2030-12-31T18:00 (UTC).")
+    @Option(help: "The number of days until the key expires.") var days: Int64?
+    @Option(help: "The last valid day (2030-12-31) or the expiry time (2030-12-31T18:00), in UTC.")
     var until: String?
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
       if readOnly, !permission.isEmpty {
-        throw ValidationError("--read-only and --permission exclude each other")
+        throw ValidationError("--read-only cannot be combined with --permission")
       }
       if days != nil, until != nil {
-        throw ValidationError("--days and --until exclude each other")
+        throw ValidationError("--days cannot be combined with --until")
       }
     }
 
@@ -70,7 +77,7 @@ struct KeyCommand: ParsableCommand {
   }
 
   struct Revoke: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "End a key for ever.")
+    static let configuration = CommandConfiguration(abstract: "Revoke an API key permanently.")
     @Argument(help: "The API key.") var apiKey: String
     @OptionGroup var cluster: ClusterOptions
 
@@ -81,10 +88,11 @@ struct KeyCommand: ParsableCommand {
 
   struct Reseal: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Move all API keys and logins to another cluster secret.",
+      abstract: "Re-encrypt all API keys and logins with a new cluster secret.",
       discussion: """
-        First start each node with --next-secret-file. Afterwards that file takes the place of --cluster-secret-file, \
-        node by node. Clients notice nothing, and it can be done again at any time.
+        First start every node with --next-secret-file. Afterwards, make that file the \
+        --cluster-secret-file, one node at a time. Clients are not affected, and the command \
+        is safe to repeat.
         """)
     @OptionGroup var cluster: ClusterOptions
 
@@ -131,13 +139,16 @@ struct KeyCommand: ParsableCommand {
       func list(_ name: String) -> String {
         (answer[name]?.elements ?? []).map(\.cell).joined(separator: ", ")
       }
-      var lines = ["\(answer.cell("moved")) values have moved to secret \(answer.cell("secret"))."]
-      lines.append("The old secret can go: nothing is left that needs it.")
+      var lines = [
+        "Re-encrypted \(answer.cell("moved")) values with secret \(answer.cell("secret"))."
+      ]
+      lines.append("The old secret is no longer needed.")
       if !list("lostKeys").isEmpty {
-        lines.append("No secret opens the API keys with the numbers \(list("lostKeys")).")
+        lines.append("Neither secret decrypts the API keys numbered \(list("lostKeys")).")
       }
       if !list("lostPersons").isEmpty {
-        lines.append("No secret opens the logins of the persons \(list("lostPersons")).")
+        lines.append(
+          "Neither secret decrypts the logins of the users numbered \(list("lostPersons")).")
       }
       return lines.joined(separator: "\n")
     }

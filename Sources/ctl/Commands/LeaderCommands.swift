@@ -8,7 +8,7 @@ import Wire
 
 struct LeaderCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "leader", abstract: "Show which node leads, or move leadership.",
+    commandName: "leader", abstract: "Show the leader, or transfer leadership.",
     subcommands: [LeaderShow.self, LeaderTransfer.self], defaultSubcommand: LeaderShow.self)
 }
 
@@ -34,14 +34,14 @@ extension NodeRound {
 
 struct LeaderShow: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "show", abstract: "Show which node leads.")
+    commandName: "show", abstract: "Show the current leader.")
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {
     let round = NodeRound(try cluster.client())
     try round.requireAnswer()
     guard let leader = round.leader else {
-      throw CtlFailure("none of the nodes that answer leads")
+      throw CtlFailure("none of the reachable nodes is the leader")
     }
     NodeRound.show(leader, cluster.printing)
   }
@@ -49,10 +49,12 @@ struct LeaderShow: ParsableCommand {
 
 struct LeaderTransfer: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "transfer", abstract: "Hand leadership to another voter.",
-    discussion: "Without --to it goes to the voter whose log is furthest. Waits until it is done.")
+    commandName: "transfer", abstract: "Transfer leadership to another voter.",
+    discussion: "Waits until the transfer is complete.")
 
-  @Option(help: ArgumentHelp("The id of the voter that is to lead.", valueName: "id"))
+  @Option(
+    help: ArgumentHelp(
+      "The id of the new leader. Default: the most up-to-date voter.", valueName: "id"))
   var to: UInt64?
 
   @OptionGroup var cluster: ClusterOptions
@@ -62,7 +64,9 @@ struct LeaderTransfer: ParsableCommand {
     let before = NodeRound(client)
     try before.requireAnswer()
     if let difference = before.difference { throw CtlFailure(difference) }
-    guard let old = before.leader else { throw CtlFailure("none of the nodes that answer leads") }
+    guard let old = before.leader else {
+      throw CtlFailure("none of the reachable nodes is the leader")
+    }
     let id = old.status["id"]?.integer
     let direct = AdminClient(
       urls: [old.url], token: client.token, seconds: client.seconds, issuers: client.issuers)
@@ -79,6 +83,6 @@ struct LeaderTransfer: ParsableCommand {
       }
       usleep(50_000)
     }
-    throw CtlFailure("node \(old.status.cell("id")) still leads")
+    throw CtlFailure("the transfer timed out; node \(old.status.cell("id")) still leads")
   }
 }

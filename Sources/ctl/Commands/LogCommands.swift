@@ -7,16 +7,19 @@ import Storage
 
 struct LogCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "log", abstract: "Examine the log of a stopped node.",
+    commandName: "log", abstract: "Inspect the Raft log of a stopped node.",
     subcommands: [Inspect.self, Verify.self])
 
   struct Inspect: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "List the entries of a node's log.",
-      discussion: "Shows index, term, kind and size of each, and what the log says about itself.")
+      discussion: """
+        Shows the index, term, kind and size of each entry, then the log's range, term, vote \
+        and commit index.
+        """)
     @Argument(help: "The node's data directory.") var directory: String
     @Option(help: "The first index to show.") var from: UInt64 = 1
-    @Option(help: "How many entries to show at most.") var count = 20
+    @Option(help: "The maximum number of entries to show.") var count = 20
     @OptionGroup var printing: OutputOptions
 
     func validate() throws {
@@ -27,7 +30,7 @@ struct LogCommand: ParsableCommand {
       do throws(StorageError) {
         let data = try DataDirectory.openExisting(path: directory)
         guard try LinuxDisk().exists(data.logPath) else {
-          throw StorageError(data.logPath, "there is no log here")
+          throw StorageError(data.logPath, "no log found")
         }
         let (store, log) = try LogStore.open(
           disk: LinuxDisk(), directory: data.logPath, identity: data.logIdentity)
@@ -97,7 +100,8 @@ struct LogCommand: ParsableCommand {
   struct Verify: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Check every block of a node's log.",
-      discussion: "Names file, offset and reason of each damage, and exits with 1 if there is one.")
+      discussion:
+        "Prints the file, offset and cause of each corruption. Exits with 1 if it finds any.")
     @Argument(help: "The node's data directory.") var directory: String
     @OptionGroup var printing: OutputOptions
 

@@ -10,8 +10,9 @@ struct LoginCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "login", abstract: "Log in as an operator.",
     discussion: """
-      Asks for name, password and code. The file of --admin-token-file then holds the login, and every other command \
-      uses it. It ends after 15 minutes without a command, and after 12 hours.
+      Prompts for your name, password and authenticator code. The session is saved in the \
+      --admin-token-file, where other commands find it. It expires after 15 idle minutes, or \
+      after 12 hours at most.
       """)
   @Argument(help: "Your login name.") var name: String?
   @OptionGroup var cluster: ClusterOptions
@@ -28,7 +29,9 @@ struct LoginCommand: ParsableCommand {
         w.field("password", password)
         w.field("code", code)
       })
-    guard let token = answer["token"]?.text else { throw CtlFailure("the answer has no login") }
+    guard let token = answer["token"]?.text else {
+      throw CtlFailure("the response has no session token")
+    }
     try file.write(token)
     let shown = answer.picking(["person": "person", "roles": "roles", "ends": "ends"])
     cluster.printing.show(shown) {
@@ -39,7 +42,7 @@ struct LoginCommand: ParsableCommand {
 
 struct LogoutCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "logout", abstract: "End your login.")
+    commandName: "logout", abstract: "End your session.")
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {
@@ -69,13 +72,14 @@ struct WhoamiCommand: ParsableCommand {
 
 struct AcceptCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "accept", abstract: "Accept an invitation, or a link for another password.",
+    commandName: "accept", abstract: "Accept an invitation or a password reset link.",
     discussion: """
-      Asks for a password of 15 characters or more, shows the second factor for your authenticator app, and asks for a \
-      code of that app. Without a terminal it ends after the second factor is shown: --setup and --code go on.
+      Prompts for a password of at least 15 characters, shows the secret for your \
+      authenticator app, and prompts for a code from the app. Without a terminal, it exits \
+      after showing the secret; run it again with --setup and --code to finish.
       """)
-  @Argument(help: "The link that you were given.") var link: String
-  @Option(help: "What the first step has shown as 'setup'.") var setup: String?
+  @Argument(help: "The invitation or password reset link.") var link: String
+  @Option(help: "The 'setup' value that the first run printed.") var setup: String?
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {
@@ -83,7 +87,7 @@ struct AcceptCommand: ParsableCommand {
     let password = try Terminal.ask("New password", isSecret: true)
     if Terminal.isThere {
       guard try Terminal.ask("The same again", isSecret: true) == password else {
-        throw CtlFailure("the two passwords differ")
+        throw CtlFailure("the passwords do not match")
       }
     }
     var answer = try send(client, password, setup: setup, code: cluster.code)
@@ -94,9 +98,11 @@ struct AcceptCommand: ParsableCommand {
     cluster.printing.show(answer) {
       let codes = answer["recoveryCodes"]?.texts ?? []
       let name = answer.cell("name")
-      guard !codes.isEmpty else { return "The new password of \(name) counts. Log in with it." }
+      guard !codes.isEmpty else {
+        return "The password of \(name) has been changed. Log in with the new password."
+      }
       return """
-        Write these down: each logs you in once if you lose your app. They are shown this once.
+        Save these recovery codes; they are shown only once. Each replaces one authenticator code.
           \(codes.joined(separator: "\n  "))
         Welcome, \(name). Log in with: exctl login \(name)
         """

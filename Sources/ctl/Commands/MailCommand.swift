@@ -5,12 +5,12 @@ import ArgumentParser
 
 struct MailCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "mail", abstract: "Look whether mails arrive.", subcommands: [Test.self])
+    commandName: "mail", abstract: "Test email delivery.", subcommands: [Test.self])
 
   struct Test: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Send a mail now, and say whether the mail server took it.")
-    @Argument(help: "An e-mail address.") var address: String
+      abstract: "Send a test email and report whether the mail server accepted it.")
+    @Argument(help: "The recipient's email address.") var address: String
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -19,7 +19,10 @@ struct MailCommand: ParsableCommand {
         table: { answer in
           let warning = answer["warning"]?.text.map { "\nWarning: \($0)." } ?? ""
           return
-            "The mail server has taken a mail to \(answer.cell("address")). Look there.\(warning)"
+            """
+            The mail server accepted a message to \(answer.cell("address")). Check that \
+            inbox.\(warning)
+            """
         })
     }
   }

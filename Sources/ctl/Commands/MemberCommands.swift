@@ -11,8 +11,8 @@ struct MemberCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "member", abstract: "List and change the members of the cluster.",
     discussion: """
-      A new node is started first, with an empty data directory, an id that was never used, and --peers \
-      that name itself and the present members. Then it is added, or takes the place of another.
+      First start the new node with an empty data directory, an id that has never been used, \
+      and --peers listing itself and the current members. Then run 'add' or 'replace'.
       """,
     subcommands: [
       MemberList.self, MemberAdd.self, MemberPromote.self, MemberRemove.self, MemberReplace.self,
@@ -59,7 +59,9 @@ struct MemberList: ParsableCommand {
 
 /// Ids, and how long to wait for the change.
 struct MemberOptions: ParsableArguments {
-  @Option(help: ArgumentHelp("Wait up to so many seconds until it is done.", valueName: "seconds"))
+  @Option(
+    help: ArgumentHelp("The maximum time to wait for the change, in seconds.", valueName: "seconds")
+  )
   var wait: Double = 60
 
   @OptionGroup var cluster: ClusterOptions
@@ -101,7 +103,10 @@ struct MemberOptions: ParsableArguments {
       usleep(100_000)
     }
     throw CtlFailure(
-      "taken, but not finished after \(wait) s; it goes on: see exctl member list")
+      """
+      the change was accepted but has not finished after \(wait) s; follow it with 'exctl \
+      member list'
+      """)
   }
 }
 
@@ -131,10 +136,11 @@ extension [JSONValue] {
 struct MemberAdd: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "add",
-    abstract: "Add a node: as a learner first, as a voter when it has caught up."
+    abstract: "Add a node as a learner, and promote it to voter once it has caught up."
   )
-  @Argument(help: "The id of the new node, which runs.") var id: UInt64
-  @Flag(help: "It stays a learner: gets everything, does not vote.") var learner = false
+  @Argument(help: "The id of the new node, which must be running.") var id: UInt64
+  @Flag(help: "Keep the node as a learner, which replicates the log but does not vote.")
+  var learner = false
   @OptionGroup var options: MemberOptions
 
   func run() throws {
@@ -150,7 +156,7 @@ struct MemberAdd: ParsableCommand {
 
 struct MemberPromote: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "promote", abstract: "Make a learner that has caught up a voter.")
+    commandName: "promote", abstract: "Promote a learner that has caught up to voter.")
   @Argument(help: "The id of the learner.") var id: UInt64
   @OptionGroup var options: MemberOptions
 
@@ -175,9 +181,10 @@ struct MemberRemove: ParsableCommand {
 struct MemberReplace: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "replace",
-    abstract: "Put a new node in the place of a voter, in one step, once it has caught up.")
-  @Argument(help: "The id of the voter that goes.") var id: UInt64
-  @Option(name: .customLong("with"), help: "The id of the new node, which runs.") var with: UInt64
+    abstract: "Replace a voter with a new node in one step, once the new node has caught up.")
+  @Argument(help: "The id of the voter to remove.") var id: UInt64
+  @Option(name: .customLong("with"), help: "The id of the new node, which must be running.")
+  var with: UInt64
   @OptionGroup var options: MemberOptions
 
   func run() throws {

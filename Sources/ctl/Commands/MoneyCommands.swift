@@ -8,21 +8,32 @@ import Glibc
 
 struct NetworkCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "network", abstract: "Say over which chains assets come in and go out.",
+    commandName: "network",
+    abstract: "Configure the blockchain networks for deposits and withdrawals.",
     subcommands: [Set.self, List.self])
 
   struct Set: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add a network of an asset, or change its terms; what is not named stays.",
+      abstract: "Add a network to an asset, or change its settings.",
       discussion: """
-        On or off: deposits withdrawals default needsTag. Amounts: fee min max step (of a withdrawal), depositMin, and \
-        aloneMax and oneMax: up to which sum within 24 hours nobody looks at withdrawals, and up to which one person \
-        does; above it two do. A count: confirmations (of a deposit). Texts: sharedAddress (one for all customers, \
-        told apart by tags), addressPattern, tagPattern (regular expressions). 0 switches max off.
+        Omitted settings are unchanged.
+
+          deposits, withdrawals  on or off
+          default                on: this is the asset's default network
+          needsTag               on: addresses require a tag (memo)
+          fee                    the withdrawal fee
+          min, max, step         withdrawal amount limits; max=0 means no maximum
+          depositMin             the minimum deposit
+          aloneMax               the 24-hour total that needs no approval
+          oneMax                 the 24-hour total for one approval; more needs two
+          confirmations          the confirmations required to credit a deposit
+          sharedAddress          one deposit address for all; tags identify customers
+          addressPattern         a regular expression for valid addresses
+          tagPattern             a regular expression for valid tags
         """)
-    @Argument(help: "For example BTC.") var asset: String
-    @Argument(help: "The chain, for example BTC.") var network: String
-    @Argument(help: "For example deposits=on withdrawals=on fee=0.0001 aloneMax=0.05 oneMax=1.")
+    @Argument(help: "The asset, for example BTC.") var asset: String
+    @Argument(help: "The network, for example BTC.") var network: String
+    @Argument(help: "KEY=VALUE settings, for example deposits=on withdrawals=on fee=0.0001.")
     var terms: [String] = []
     @OptionGroup var cluster: ClusterOptions
 
@@ -38,7 +49,7 @@ struct NetworkCommand: ParsableCommand {
   }
 
   struct List: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "List networks with their terms.")
+    static let configuration = CommandConfiguration(abstract: "List networks and their settings.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -89,19 +100,22 @@ private struct NetworkTerm {
         $0.lowercased() == key
       })
     else {
-      throw ValidationError("'\(text)' is no KEY=VALUE of a network: exctl network set --help")
+      throw ValidationError(
+        "'\(text)' is not a network setting (KEY=VALUE); see 'exctl network set --help'")
     }
     self.name = name
     let value = String(halves[1])
     if Self.texts.contains(name) {
       self.value = .text(value)
     } else if name == "confirmations" {
-      guard let count = UInt16(value) else { throw ValidationError("'\(text)' is no count") }
+      guard let count = UInt16(value) else {
+        throw ValidationError("'\(text)': expected an integer from 0 to 65535")
+      }
       self.value = .count(count)
     } else {
       let isOn = ["on": true, "yes": true, "true": true, "off": false, "no": false, "false": false]
       guard let flag = isOn[value.lowercased()] else {
-        throw ValidationError("'\(text)' is neither on nor off")
+        throw ValidationError("'\(text)': expected on or off")
       }
       self.value = .flag(flag)
     }
@@ -120,21 +134,25 @@ private struct NetworkTerm {
 struct AllowanceCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "allowance",
-    abstract: "Say how much of an asset may leave an account within 24 hours; alone, show it all.",
+    abstract: "Show or set the daily withdrawal limits.",
     discussion: """
-      Fees count, too. Levels are those of 'exctl person level'. What is not set is nothing: nobody withdraws.
+      A limit applies to one asset and verification level (see 'exctl person level'). It \
+      covers 24 hours and includes fees. Customers cannot withdraw until a limit is set. \
+      Without arguments, shows all limits.
       """)
-  @Argument(help: "For example BTC.") var asset: String?
+  @Argument(help: "The asset, for example BTC.") var asset: String?
   @Option(
     parsing: .upToNextOption,
     help: ArgumentHelp(
-      "A level and its amount, as in: --level 1 0.1 --level 2 2", valueName: "n amount"))
+      "A verification level and its limit, as in --level 1 0.1 --level 2 2.", valueName: "n amount")
+  )
   var level: [String] = []
   @OptionGroup var cluster: ClusterOptions
 
   func validate() throws {
     guard level.count.isMultiple(of: 2), (asset == nil) == level.isEmpty else {
-      throw ValidationError("name an asset, and each level with its amount: BTC --level 1 0.1")
+      throw ValidationError(
+        "specify an asset and an amount for each level, as in BTC --level 1 0.1")
     }
   }
 
@@ -150,7 +168,7 @@ struct AllowanceCommand: ParsableCommand {
     }
     let pairs = try stride(from: 0, to: level.count, by: 2).map { at in
       guard let number = UInt8(level[at]) else {
-        throw ValidationError("'\(level[at])' is no level: there are 0 to 3")
+        throw ValidationError("'\(level[at])' is not a verification level; expected 0 to 3")
       }
       return (number, level[at + 1])
     }
@@ -178,16 +196,16 @@ struct AllowanceCommand: ParsableCommand {
 
 struct AddressCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "address", abstract: "Keep addresses in stock that customers deposit to.",
-    discussion: "The wallets' connector adds them by itself, if it can make some.",
+    commandName: "address", abstract: "Manage the pool of unused deposit addresses.",
+    discussion: "A custody connector that can generate addresses refills the pool automatically.",
     subcommands: [Add.self, List.self])
 
   struct Add: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add unused addresses of the wallets. Known ones are left out.")
-    @Argument(help: "The chain, for example BTC.") var network: String
-    @Argument(help: "Up to 7 with a code, up to 1,000 with the admin token.") var addresses:
-      [String]
+      abstract: "Add unused wallet addresses to the pool. Known addresses are skipped.")
+    @Argument(help: "The network, for example BTC.") var network: String
+    @Argument(help: "The addresses: up to 7 with an operator login, or 1,000 with the admin token.")
+    var addresses: [String]
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -202,7 +220,7 @@ struct AddressCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show how many addresses each network has left.")
+      abstract: "Show the number of unused addresses on each network.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -219,13 +237,13 @@ struct AddressCommand: ParsableCommand {
 
 struct ReportCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "report", abstract: "Sums for book-keeping.",
+    commandName: "report", abstract: "Print accounting reports.",
     subcommands: [Totals.self, Fees.self, Statement.self])
 
   struct Fees: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show what came in by trades and withdrawals, by day (UTC) and asset.")
-    @Option(help: "How many days, with today.") var days = 31
+      abstract: "Show trading and withdrawal fee income by day (UTC) and asset.")
+    @Option(help: "The number of days, including today.") var days = 31
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -242,9 +260,9 @@ struct ReportCommand: ParsableCommand {
 
   struct Statement: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print each change of an account's balances as a table (CSV).")
-    @Argument(help: "Name or id of the account.") var account: String
-    @Option(help: "How many days, up to now.") var days = 31
+      abstract: "Print every balance change of an account as CSV.")
+    @Argument(help: "The account name or id.") var account: String
+    @Option(help: "The number of days to cover, ending now.") var days = 31
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {

@@ -144,7 +144,7 @@ struct NodeRound {
     guard
       let newest = heads.max(by: { ($0["number"]?.integer ?? 0) < ($1["number"]?.integer ?? 0) })
     else { return nil }
-    return "the trail ends with record \(newest.cell("number")), hash \(newest.cell("hash"))"
+    return "the audit log ends with record \(newest.cell("number")), hash \(newest.cell("hash"))"
   }
 
   /// Clients have to ask for the time then.
@@ -168,7 +168,8 @@ extension String {
 
 struct StatusCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "status", abstract: "Show role, term, log indexes and state hash of every node.")
+    commandName: "status",
+    abstract: "Show the role, term, log indexes and state hash of every node.")
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {
@@ -185,13 +186,15 @@ struct StatusCommand: ParsableCommand {
 
 struct HealthCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "health", abstract: "Succeed if the nodes are ready.",
-    discussion: "Exits with 0 if they are, with 1 if not, with 2 if none could be reached.")
+    commandName: "health", abstract: "Check whether the nodes are ready.",
+    discussion: "Exits with 0 if they are ready, 1 if they are not, and 2 if no node is reachable.")
 
-  @Option(help: ArgumentHelp("Wait up to so many seconds until they are.", valueName: "seconds"))
+  @Option(
+    help: ArgumentHelp("The maximum time to wait for readiness, in seconds.", valueName: "seconds"))
   var wait: Double = 0
 
-  @Option(help: ArgumentHelp("How many nodes must be ready. Default: all.", valueName: "count"))
+  @Option(
+    help: ArgumentHelp("The number of nodes that must be ready. Default: all.", valueName: "count"))
   var nodes: Int?
 
   @OptionGroup var cluster: ClusterOptions
@@ -238,11 +241,14 @@ struct VerifyCommand: ParsableCommand {
     commandName: "verify",
     abstract: "Compare the state of all members at one log index.",
     discussion: """
-      Asks the nodes at the admin URLs. Exits with 1 if a member differs, did not report, or is at none of them.
+      Queries the nodes at the admin URLs. Exits with 1 if a member's state differs, or if a \
+      member does not respond or has no admin URL in the list.
       """)
   @OptionGroup var cluster: ClusterOptions
 
-  @Option(help: ArgumentHelp("Wait up to so many seconds for every node.", valueName: "seconds"))
+  @Option(
+    help: ArgumentHelp(
+      "The maximum time to wait for all state hashes, in seconds.", valueName: "seconds"))
   var wait: Double = 30
 
   /// What is known of one node's state.
@@ -255,7 +261,9 @@ struct VerifyCommand: ParsableCommand {
   func run() throws {
     let client = try cluster.client()
     let answer = try client.send(.post("verify") { _ in })
-    guard let index = answer["index"]?.integer else { throw CtlFailure("the answer has no index") }
+    guard let index = answer["index"]?.integer else {
+      throw CtlFailure("the response has no log index")
+    }
     let end = HTTPExchange.now() + wait
     var round = NodeRound(client)
     var found = Self.findings(round, index)

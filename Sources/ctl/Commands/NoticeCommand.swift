@@ -6,23 +6,27 @@ import Gateway
 struct NoticeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "notice",
-    abstract: "Tell all customers something on the page, or show what they are told.",
+    abstract: "Show or set the notice that customers see in the web interface.",
     discussion: """
-      Times are UTC, such as 2030-12-31T18:00. The notice is shown from now on, whenever it begins. One replaces \
-      the other.
+      Times are in UTC, such as 2030-12-31T18:00. The notice appears immediately, even if \
+      --from is in the future, and replaces any previous notice.
       """)
-  @Argument(help: "One sentence or two.") var text: String?
-  @Option(help: "When it begins to hold. Default: now.") var from: String?
-  @Option(help: "When it ends.") var until: String?
-  @Flag(help: "The exchange stands still in that time: programs are told, too.") var stop = false
-  @Flag(help: "Tell nothing any more.") var none = false
+  @Argument(help: "The text of the notice. Omit it to show the current notice.") var text: String?
+  @Option(help: "The start of the announced period. Default: now.") var from: String?
+  @Option(help: "The end of the announced period, when the notice disappears.") var until: String?
+  @Flag(
+    help: """
+      Report maintenance in GET /sapi/v1/system/status during the period. This does not halt \
+      trading.
+      """) var stop = false
+  @Flag(help: "Remove the notice.") var none = false
   @OptionGroup var cluster: ClusterOptions
 
   func validate() throws {
-    if none, text != nil { throw ValidationError("--none goes with no text") }
-    if text != nil, until == nil { throw ValidationError("give --until, when the notice ends") }
+    if none, text != nil { throw ValidationError("--none cannot be combined with a text") }
+    if text != nil, until == nil { throw ValidationError("--until is required with a text") }
     if text == nil, from != nil || until != nil || stop {
-      throw ValidationError("give the text of the notice, too")
+      throw ValidationError("--from, --until and --stop require the text of the notice")
     }
   }
 
@@ -43,9 +47,9 @@ struct NoticeCommand: ParsableCommand {
 
   private static func line(_ answer: JSONValue) -> String {
     guard let notice = answer["notice"], notice != .null else {
-      return "Customers are told nothing."
+      return "No notice is set."
     }
-    let stop = notice.cell("stops") == "true" ? " (the exchange stands still)" : ""
+    let stop = notice.cell("stops") == "true" ? " (maintenance)" : ""
     return "\(notice.time("begins")) to \(notice.time("ends"))\(stop): \(notice.cell("text"))"
   }
 }

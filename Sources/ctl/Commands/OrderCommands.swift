@@ -7,18 +7,18 @@ import Gateway
 
 struct OrderCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "order", abstract: "List and cancel open orders of customers.",
+    commandName: "order", abstract: "List and cancel customers' open orders.",
     subcommands: [List.self, Cancel.self])
 
   /// Whose orders, or on what.
   struct Place: ParsableArguments {
-    @Option(help: "Name or id.") var account: String?
-    @Option(help: "For example BTCUSDT.") var symbol: String?
+    @Option(help: "The account name or id.") var account: String?
+    @Option(help: "The symbol, for example BTCUSDT.") var symbol: String?
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
       guard account != nil || symbol != nil else {
-        throw ValidationError("give --account, --symbol or both")
+        throw ValidationError("specify --account, --symbol or both")
       }
     }
 
@@ -40,7 +40,7 @@ struct OrderCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List open orders of an account, or on a symbol.")
+      abstract: "List the open orders of an account or a symbol.")
     @OptionGroup var place: Place
 
     func run() throws {
@@ -62,7 +62,7 @@ struct OrderCommand: ParsableCommand {
 
   struct Cancel: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Cancel all open orders of an account, or on a symbol.")
+      abstract: "Cancel all open orders of an account or a symbol.")
     @OptionGroup var place: Place
 
     func run() throws {
@@ -87,7 +87,7 @@ struct OrderCommand: ParsableCommand {
         count += answer["cancelled"]?.integer ?? 0
       }
       let answer = JSONValue.object([.init("cancelled", .number("\(count)"))])
-      place.cluster.printing.show(answer) { "\(count) orders are cancelled" }
+      place.cluster.printing.show(answer) { "\(count) orders cancelled" }
     }
   }
 }

@@ -31,8 +31,8 @@ struct OtherMember {
     for place in fields.indices where !isHeard && ["leader", "ready"].contains(fields[place].name) {
       fields[place].value = .bool(false)
     }
-    var text = "did not answer, or no admin URL leads there; the others "
-    text += silence.map { "heard of it \($0) s ago" } ?? "have not heard of it"
+    var text = "did not respond or is not among the admin URLs; its peers "
+    text += silence.map { "last heard from it \($0) s ago" } ?? "have not heard from it"
     if let reason = node["reason"]?.text, !reason.isEmpty { text += ": \(reason)" }
     json = .object([.init("url", .null)] + fields + [.init("error", .string(text))])
   }

@@ -7,18 +7,23 @@ import Gateway
 
 struct PeoplePolicyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "people", abstract: "Say what the exchange asks of people.",
+    commandName: "people", abstract: "Configure login, sign-up and retention policies.",
     subcommands: [Require.self, Policy.self])
 
   struct Require: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Say whether operators have to log in.",
+      abstract: "Set whether operators must log in.",
       discussion: """
-        From 'on' on the admin token still runs the machines and halts symbols; everything else takes a person with \
-        the right role. It needs an admin who has logged in.
+        When this is on, the admin token can still manage nodes and halt symbols. Everything \
+        else requires an operator with the right role. An admin must have logged in before you \
+        can turn it on.
         """)
-    @Argument var state: Switch
-    @Option(help: "How many more people agree to what moves money or rights, 0 to 2.")
+    @Argument(help: "Whether operator logins are required.") var state: Switch
+    @Option(
+      help: """
+        The number of additional operators, 0 to 2, who must approve changes to funds or \
+        permissions.
+        """)
     var others: Int?
     @OptionGroup var cluster: ClusterOptions
 
@@ -33,16 +38,20 @@ struct PeoplePolicyCommand: ParsableCommand {
 
   struct Policy: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show or change what is asked of customers.",
+      abstract: "Show or change the customer and retention policies.",
       discussion: """
-        signup=off|approval|open  factor=optional|required  newAddressHours=0..168
+        Omitted settings are unchanged.
 
-        keepDays=N keeps what is known about people for N days after they were closed, and erases it then; 0: until \
-        'exctl person erase'. auditDays=N keeps the trail for N days, 30 or more; 0: for ever.
-
-        movementsMax=N is how many deposits, withdrawals and transfers are booked in all; each takes memory for ever.
+          signup=off|approval|open  whether customers can sign up
+          factor=optional|required  whether customers need a second factor
+          newAddressHours=0..168    the delay before a new withdrawal address works
+          keepDays=N                erase personal data N days after closing a user;
+                                    0 keeps it until 'exctl person erase'
+          auditDays=N               audit log retention, at least 30; 0 is unlimited
+          movementsMax=N            the maximum total of deposits, withdrawals and
+                                    transfers; each uses memory permanently
         """)
-    @Argument(help: "For example signup=approval.") var settings: [String] = []
+    @Argument(help: "KEY=VALUE settings, for example signup=approval.") var settings: [String] = []
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -72,26 +81,36 @@ struct PeoplePolicyCommand: ParsableCommand {
       default: break
       }
       throw ValidationError(
-        "'\(text)' is none of signup=off|approval|open, factor=optional|required, newAddressHours=N, keepDays=N,"
-          + " auditDays=N, movementsMax=N")
+        """
+        '\(text)' is not a policy setting; expected signup=off|approval|open, \
+        factor=optional|required, newAddressHours=N, keepDays=N, auditDays=N or \
+        movementsMax=N
+        """)
     }
   }
 }
 
 struct ServiceCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "service", abstract: "Let programs in, each with one role.",
+    commandName: "service", abstract: "Manage service logins for external systems.",
     subcommands: [Create.self])
 
   struct Create: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add a service and print its token, this once.",
-      discussion: "'exctl person close NAME' ends it, 'exctl person list --operators' shows it.")
-    @Argument var name: String
-    @Option(help: "custody (the wallets' connector) or identity.") var role: String
+      abstract: "Create a service login and print its token. The token is shown only once.",
+      discussion: """
+        List services with 'exctl person list --operators', and revoke one with 'exctl \
+        person close NAME'.
+        """)
+    @Argument(help: "The name of the service.") var name: String
+    @Option(help: "The role: custody (a custody connector) or identity (identity verification).")
+    var role: String
     @Option(
       help:
-        "Where its token counts, such as 192.0.2.7 or 10.0.0.0/8; repeatable. Default: anywhere."
+        """
+        An IP address or range that may use the token, such as 10.0.0.0/8. Can be \
+        repeated. Default: any.
+        """
     )
     var address: [String] = []
     @OptionGroup var cluster: ClusterOptions

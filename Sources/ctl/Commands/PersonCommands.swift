@@ -7,7 +7,7 @@ import Gateway
 
 struct PersonCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "person", abstract: "Invite, list, show, lock, close and erase people.",
+    commandName: "person", abstract: "Manage users: customers and operators.",
     subcommands: [
       Invite.self, List.self, Show.self, Lock.self, Unlock.self, Close.self, PasswordLink.self,
       EndFactors.self, KeepFactors.self, EndSessions.self, LiftHold.self, SetRoles.self,
@@ -16,18 +16,22 @@ struct PersonCommand: ParsableCommand {
 
   struct Invite: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Invite an operator (--role) or a customer (--account), and print their link.")
-    @Argument(help: "A short name, or an e-mail address.") var name: String
-    @Option(help: "support, risk, treasury, admin, auditor; several with commas.")
+      abstract: "Invite an operator (--role) or a customer (--account), and print the link.")
+    @Argument(help: "The login name: a short name or an email address.") var name: String
+    @Option(help: "Comma-separated operator roles: support, risk, treasury, admin, auditor.")
     var role: [String] = []
-    @Option(help: "'new', or an account without an owner.") var account: String?
-    @Option(help: "How well you know the customer, 0 to 3.") var level: Int?
-    @Flag(help: "Mail the link to the customer, and print none.") var mail = false
+    @Option(
+      help: """
+        The customer's account: 'new', or an existing account without an owner (requires the \
+        admin role).
+        """) var account: String?
+    @Option(help: "The customer's verification level, 0 to 3.") var level: Int?
+    @Flag(help: "Email the link to the customer instead of printing it.") var mail = false
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
       guard role.isEmpty != (account == nil) else {
-        throw ValidationError("give --role for an operator, or --account for a customer")
+        throw ValidationError("specify either --role for an operator or --account for a customer")
       }
     }
 
@@ -46,12 +50,12 @@ struct PersonCommand: ParsableCommand {
   struct PasswordLink: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "password-link",
-      abstract: "Print a link by which somebody chooses another password, or a new invitation.",
+      abstract: "Print a password reset link, or renew a pending invitation.",
       discussion: """
-        Where a customer has no second factor, the link counts a day later, and the customer is told at once. Mailed, \
-        it counts at once.
+        For a customer without a second factor, a printed link becomes valid after one day, \
+        and the customer is notified immediately. An emailed link is valid immediately.
         """)
-    @Flag(help: "Mail the link to the customer, and print none.") var mail = false
+    @Flag(help: "Email the link to the customer instead of printing it.") var mail = false
     @OptionGroup var one: One
     func run() throws {
       try one.cluster.show(
@@ -64,7 +68,7 @@ struct PersonCommand: ParsableCommand {
   private static func link(_ answer: JSONValue) -> String {
     let (link, name) = (answer.cell("link"), answer.cell("name"))
     if answer["link"] == .null {
-      return "A link has gone to \(name). It counts until \(answer.time("ends"))."
+      return "A link was emailed to \(name). It is valid until \(answer.time("ends"))."
     }
     let use = link.contains("#") ? "opens this in a browser:\n  " : "runs this:\n  exctl accept "
     let span = "From \(answer.time("starts")) until \(answer.time("ends"))"
@@ -82,8 +86,8 @@ struct PersonCommand: ParsableCommand {
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "List people; customers' names are masked.")
-    @Flag(help: "Only operators and services.") var operators = false
+      abstract: "List users. Customers' names are masked.")
+    @Flag(help: "List only operators and services.") var operators = false
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -109,9 +113,9 @@ struct PersonCommand: ParsableCommand {
 
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show a person and their logins.",
-      discussion: "--profile shows the whole name and from where they log in, and leaves a record.")
-    @Flag(help: "Open the profile.") var profile = false
+      abstract: "Show a user and their sessions.",
+      discussion: "Viewing the profile is recorded in the audit log.")
+    @Flag(help: "Include the unmasked name and the login addresses.") var profile = false
     @OptionGroup var one: One
 
     func run() throws {
@@ -124,12 +128,12 @@ struct PersonCommand: ParsableCommand {
 
   /// The person of a verb.
   struct One: ParsableArguments {
-    @Argument(help: "Login name or number.") var person: String
+    @Argument(help: "The user's login name or number.") var person: String
     @OptionGroup var cluster: ClusterOptions
 
     func path(_ verb: String? = nil) throws -> String {
       guard !person.isEmpty, person != ".", person != ".." else {
-        throw ValidationError("'\(person)' is no name")
+        throw ValidationError("'\(person)' is not a valid login name")
       }
       return "people/\(escaped(person))" + (verb.map { "/" + $0 } ?? "")
     }
@@ -139,7 +143,7 @@ struct PersonCommand: ParsableCommand {
   /// The person of a verb that changes something, and why.
   struct Change: ParsableArguments {
     @OptionGroup var one: One
-    @Option(help: "Why; the trail keeps it.") var note: String?
+    @Option(help: "The reason, for the audit log.") var note: String?
 
     func send(_ verb: String, _ write: (inout JSONWriter) -> Void = { _ in }) throws {
       try one.cluster.show(
@@ -152,29 +156,31 @@ struct PersonCommand: ParsableCommand {
 
   struct Lock: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "End all logins and orders from now on; open orders stay: exctl order cancel.")
+      abstract: "Block a user's logins and new orders.",
+      discussion: "Open orders remain. Cancel them with 'exctl order cancel'.")
     @OptionGroup var change: Change
     func run() throws { try change.send("lock") }
   }
 
   struct Unlock: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Let somebody in who is locked, or waits for approval.")
+      abstract: "Unlock a user, or approve a sign-up.")
     @OptionGroup var change: Change
     func run() throws { try change.send("unlock") }
   }
 
   struct Close: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "End a person's access for good.")
+    static let configuration = CommandConfiguration(abstract: "End a user's access permanently.")
     @OptionGroup var change: Change
     func run() throws { try change.send("close") }
   }
 
   struct Erase: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Delete whatever tells who a closed person was; orders and money stay.",
+      abstract: "Erase a closed user's personal data. Orders and funds movements are kept.",
       discussion: """
-        The account has to be empty, and the time over for which data is kept: keepDays of 'exctl people policy'.
+        The account must be empty, and the retention period (keepDays in 'exctl people \
+        policy') must have passed.
         """)
     @OptionGroup var one: One
     func run() throws { try one.cluster.show(.post(try one.path("erase")) { _ in }) }
@@ -183,22 +189,25 @@ struct PersonCommand: ParsableCommand {
   struct EndFactors: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "end-factors",
-      abstract: "End the second factor of who has lost it, a day from now.",
-      discussion: "A login with it in the meantime keeps it, and so does keep-factors.")
+      abstract: "Schedule the removal of a lost second factor, one day from now.",
+      discussion: """
+        The removal is cancelled by a login with that factor, or by 'exctl person \
+        keep-factors'.
+        """)
     @OptionGroup var change: Change
     func run() throws { try change.send("end-factors") }
   }
 
   struct KeepFactors: ParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "keep-factors", abstract: "Take end-factors back.")
+      commandName: "keep-factors", abstract: "Cancel a pending removal of a second factor.")
     @OptionGroup var change: Change
     func run() throws { try change.send("keep-factors") }
   }
 
   struct EndSessions: ParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "end-sessions", abstract: "Log somebody out everywhere.")
+      commandName: "end-sessions", abstract: "End all sessions of a user.")
     @OptionGroup var one: One
     func run() throws { try one.cluster.show(.post(try one.path("end-sessions")) { _ in }) }
   }
@@ -206,25 +215,25 @@ struct PersonCommand: ParsableCommand {
   struct LiftHold: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "lift-hold",
-      abstract: "Let a customer withdraw again at once after login details changed.")
+      abstract: "Lift the withdrawal hold that follows a change of login details.")
     @OptionGroup var change: Change
     func run() throws { try change.send("lift-hold") }
   }
 
   struct SetRoles: ParsableCommand {
     static let configuration = CommandConfiguration(
-      commandName: "roles", abstract: "Say what an operator may do, in place of what it was.")
+      commandName: "roles", abstract: "Replace an operator's roles.")
     @OptionGroup var change: Change
-    @Argument(help: "support, risk, treasury, admin, auditor.") var roles: [String]
+    @Argument(help: "The new roles: support, risk, treasury, admin, auditor.") var roles: [String]
     func run() throws { try change.send("roles") { PersonCommand.write(roles, to: &$0) } }
   }
 
   struct Level: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Say how well you know a customer, 0 to 3.")
+      abstract: "Set a customer's verification level.")
     @OptionGroup var change: Change
-    @Argument var level: Int
-    @Option(help: "The last day on which it holds, such as 2030-12-31; then it is the one below.")
+    @Argument(help: "The verification level, 0 to 3.") var level: Int
+    @Option(help: "The last valid day, such as 2030-12-31. Afterwards the level drops by one.")
     var until: String?
 
     func run() throws {
@@ -237,9 +246,9 @@ struct PersonCommand: ParsableCommand {
 
   struct Watch: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Look at each withdrawal of a customer.")
+      abstract: "Require manual approval for every withdrawal of a customer.")
     @OptionGroup var change: Change
-    @Argument var state: Switch = .on
+    @Argument(help: "Whether the customer is watched.") var state: Switch = .on
     func run() throws { try change.send("watch") { $0.field("watched", state == .on) } }
   }
 }

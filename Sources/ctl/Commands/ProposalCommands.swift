@@ -5,7 +5,7 @@ import Gateway
 
 struct ProposalCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "proposal", abstract: "Agree to what other operators have proposed.",
+    commandName: "proposal", abstract: "Review changes that need two-person approval.",
     subcommands: [List.self, Approve.self, Refuse.self])
 
   struct List: ParsableCommand {
@@ -38,15 +38,15 @@ struct ProposalCommand: ParsableCommand {
 
   struct Approve: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Say yes: with the last one that it takes it is done.")
-    @Argument(help: "Its number.") var proposal: UInt64
+      abstract: "Approve a proposal. It runs once it has all required approvals.")
+    @Argument(help: "The proposal number.") var proposal: UInt64
     @OptionGroup var cluster: ClusterOptions
     func run() throws { try cluster.show(.post("proposals/\(proposal)/approve") { _ in }) }
   }
 
   struct Refuse: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Say no: it is gone.")
-    @Argument(help: "Its number.") var proposal: UInt64
+    static let configuration = CommandConfiguration(abstract: "Reject a proposal.")
+    @Argument(help: "The proposal number.") var proposal: UInt64
     @OptionGroup var cluster: ClusterOptions
     func run() throws { try cluster.show(.post("proposals/\(proposal)/refuse") { _ in }) }
   }

@@ -24,8 +24,8 @@ struct Rate {
     } catch {
       throw CtlFailure(
         error == .tooPrecise
-          ? "'\(text)' is finer than a commission can be, which is 0.000001%"
-          : "'\(text)' is no commission: write 0.001 or 0.1%")
+          ? "'\(text)' is too precise; the smallest commission step is 0.000001%"
+          : "'\(text)' is not a commission rate; write 0.001 or 0.1%")
     }
     self.text = text
   }

@@ -9,29 +9,30 @@ import Storage
 
 struct RecoverCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "recover", abstract: "Begin anew after the loss of a quorum.",
+    commandName: "recover", abstract: "Recover from the permanent loss of a quorum.",
     subcommands: [ForceNewCluster.self])
 
   struct ForceNewCluster: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "force-new-cluster",
-      abstract: "Make one stopped node a cluster of its own.",
+      abstract: "Turn a stopped node into a new single-node cluster.",
       discussion: """
-        Use it only if a majority of the nodes can never come back: what only they knew is lost. Give the data \
-        directories of all nodes that are left; the one that holds most is used, the others are only read. The \
-        members of the old cluster are refused from then on: give them empty data directories and new ids, and add \
-        them with 'exctl member add'.
+        Use this only if a majority of the nodes is permanently lost: entries that only they \
+        stored are lost too. Pass the data directories of all surviving nodes. The most \
+        up-to-date one becomes the new cluster, and the others are only read. The new cluster \
+        rejects the old members. To reuse them, give them empty data directories and new ids, \
+        and run 'exctl member add'.
         """)
     @Option(
-      name: .customLong("data-dir"), help: "The data directory of a stopped node; may be repeated.")
+      name: .customLong("data-dir"), help: "The data directory of a stopped node. Can be repeated.")
     var directories: [String]
-    @Option(help: "The words that confirm it, instead of typing them.") var confirm: String?
-    @Flag(help: "Go on although the directories hold a quorum, which could simply be started.")
+    @Option(help: "The confirmation phrase, to skip the prompt.") var confirm: String?
+    @Flag(help: "Continue even if the directories form a quorum that could be restarted.")
     var despiteQuorum = false
     @OptionGroup var printing: OutputOptions
 
     func validate() throws {
-      guard !directories.isEmpty else { throw ValidationError("give at least one --data-dir") }
+      guard !directories.isEmpty else { throw ValidationError("specify at least one --data-dir") }
     }
 
     func run() throws {
@@ -42,8 +43,10 @@ struct RecoverCommand: ParsableCommand {
         guard despiteQuorum || !recovery.isQuorum else {
           throw StorageError(
             recovery.source.directory.path,
-            "and the others given hold a quorum of the cluster, which goes on without loss: start these nodes instead "
-              + "(or give --despite-quorum)")
+            """
+            this directory and the others hold a quorum, so the cluster can continue \
+            without loss; start these nodes instead, or pass --despite-quorum
+            """)
         }
         let words = "lose everything after \(recovery.keptUpTo.index)"
         guard confirmed(words) else {
@@ -57,9 +60,12 @@ struct RecoverCommand: ParsableCommand {
           .init("term", .number("\(recovery.newTerm)")),
         ])
         printing.show(answer) {
-          "Node \(node) is a cluster of its own now. Start it, then add members with "
-            + "'exctl member add'. It serves nothing while others of the old cluster run that its --peers name. Its old"
-            + " log is kept in \(recovery.source.directory.logPath)."
+          """
+          Node \(node) is now a single-node cluster. Start it, then add members with \
+          'exctl member add'. It serves no requests while nodes of the old cluster in its \
+          --peers are running. Its old log is kept in \
+          \(recovery.source.directory.logPath).
+          """
         }
       } catch {
         throw CtlFailure(error.description)
@@ -73,15 +79,18 @@ struct RecoverCommand: ParsableCommand {
         let log = candidate.log
         table.add(
           "\(candidate.directory.node)", candidate.directory.path, "\(candidate.last.term)",
-          "\(candidate.last.index)", log.suspect == nil ? "whole" : "damaged",
-          "\(candidate.applied.index)", candidate.stateDamage == nil ? "whole" : "damaged")
+          "\(candidate.last.index)", log.suspect == nil ? "intact" : "damaged",
+          "\(candidate.applied.index)", candidate.stateDamage == nil ? "intact" : "damaged")
       }
       var lines = [table.text, ""]
       let outdated = recovery.outdated.map { "\($0)" }
       if !outdated.isEmpty {
         lines.append(
-          "Put back to an older copy: node \(outdated.joined(separator: ", node ")). Started again it stays outside, for"
-            + " it has forgotten what it acknowledged\(recovery.isQuorum ? "" : ": what is left is no quorum")."
+          """
+          Rolled back: node \(outdated.joined(separator: ", node ")). A rolled-back node \
+          may have lost acknowledged entries, so it cannot \
+          rejoin\(recovery.isQuorum ? "" : ", which leaves no quorum").
+          """
         )
       }
       let kept = recovery.keptUpTo.index
@@ -90,12 +99,17 @@ struct RecoverCommand: ParsableCommand {
           + "new term is \(recovery.newTerm).")
       if recovery.knownUpTo > kept {
         lines.append(
-          "Lost: index \(kept.next) to \(recovery.knownUpTo) at least, which were committed or held."
+          """
+          Lost: index \(kept.next) to \(recovery.knownUpTo) at least, which were committed \
+          or stored.
+          """
         )
       }
       lines.append(
-        "May be lost: acknowledged orders after index \(kept) that only missing nodes hold. Entries "
-          + "up to it that were never acknowledged take effect.")
+        """
+        May be lost: acknowledged orders after index \(kept) that only the missing nodes \
+        stored. Unacknowledged entries up to that index take effect.
+        """)
       return lines.joined(separator: "\n")
     }
 
@@ -108,7 +122,7 @@ struct RecoverCommand: ParsableCommand {
 
     private func confirmed(_ words: String) -> Bool {
       if let confirm { return confirm == words }
-      say("Type '\(words)' to go on: ")
+      say("Type '\(words)' to continue: ")
       return readLine() == words
     }
   }

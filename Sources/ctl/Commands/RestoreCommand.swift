@@ -11,37 +11,44 @@ import Wire
 extension SnapshotCommand {
   struct Restore: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Begin a new exchange of one node from a backup, when all nodes are gone.",
+      abstract: "Restore a backup as a new single-node exchange, after the loss of all nodes.",
       discussion: """
-        Not for a lost member of an exchange that runs: that comes back with an empty data directory, a new id and \
-        'exctl member replace'. From a place for backups it takes the newest snapshot before the point that you name, \
-        and applies the archived log up to there; without a point, to its end. Every file is checked, and the state \
-        hash is counted anew from the rows. The node is the only member; more are added with 'exctl member add'. It \
-        serves nothing while a node of its --peers still belongs to the old exchange.
+        Restores the newest snapshot before the requested index or time, and replays the \
+        archived log up to that point, or to its end by default. Every file is checked, and \
+        the state hash is recomputed.
+
+        Add more nodes with 'exctl member add'. The restored node serves no requests while a \
+        node in its --peers still belongs to the old exchange.
+
+        To replace a lost member of a running cluster, use 'exctl member replace' instead.
         """)
     @Argument(
       help:
-        "The place that 'exctl backup run' writes to (a folder or s3://), or one snapshot's directory."
+        "A backup destination (a folder or s3://BUCKET/FOLDER), or a snapshot directory."
     )
     var backup: String
-    @Option(help: "The new data directory; it must not exist or be empty.") var dataDir: String
+    @Option(help: "The new data directory. It must be empty or not exist yet.") var dataDir: String
     @Option(help: "The id of the new node.") var id: UInt64
-    @Option(help: "Go up to this index of the log, and not beyond it.") var toIndex: UInt64?
+    @Option(help: "Restore up to and including this log index.") var toIndex: UInt64?
     @Option(
       help: """
-        Go up to this moment: 2030-12-31T18:00, in UTC, or with its zone (2030-12-31T19:00+01:00).
+        Restore up to this time, in UTC (2030-12-31T18:00) or with an offset \
+        (2030-12-31T19:00+01:00).
         """)
     var toTime: String?
     @Option(
       help: ArgumentHelp(
-        "Whose backup, if the place holds several: the number that 'exctl status' showed. Default: the newest.",
+        """
+        The exchange id from 'exctl status', if the destination holds several exchanges. \
+        Default: the most recently saved.
+        """,
         valueName: "number"))
     var exchange: String?
     @Option(
       help: ArgumentHelp(
         """
-        Erase these persons again: what 'exctl audit export' printed, or their numbers, one a line. Default: those \
-        whom the rest of the archived log erases.
+        A file of users to erase again: the output of 'exctl audit export', or one user number \
+        per line. Default: the users erased in the rest of the archived log.
         """, valueName: "file"))
     var erased: String?
     @OptionGroup var printing: OutputOptions
@@ -49,7 +56,7 @@ extension SnapshotCommand {
     func validate() throws {
       guard id > 0 else { throw ValidationError("--id must be above 0") }
       guard toIndex == nil || toTime == nil else {
-        throw ValidationError("give --to-index or --to-time, not both")
+        throw ValidationError("--to-index cannot be combined with --to-time")
       }
       _ = try moment()
     }
@@ -58,7 +65,10 @@ extension SnapshotCommand {
       guard let toTime else { return nil }
       guard let time = CivilTime.moment(PlainText.trimmed(toTime)) else {
         throw ValidationError(
-          "--to-time takes a time such as 2030-12-31T18:00 (UTC) or 2030-12-31T19:00+01:00, not '\(toTime)'"
+          """
+          --to-time expects a time such as 2030-12-31T18:00 (UTC) or \
+          2030-12-31T19:00+01:00, not '\(toTime)'
+          """
         )
       }
       return time
@@ -76,7 +86,10 @@ extension SnapshotCommand {
       if hasManifest {
         guard toIndex == nil, toTime == nil else {
           throw CtlFailure(
-            "\(backup) is one snapshot, without a log: give the place that it is in, with --to-index or --to-time"
+            """
+            \(backup) is a single snapshot without a log; to use --to-index or --to-time, \
+            specify the backup destination that contains it
+            """
           )
         }
         try restoration.run(snapshot: backup)

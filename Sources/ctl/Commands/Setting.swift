@@ -13,7 +13,7 @@ extension ClusterOptions {
   /// - Throws: if it is not there, because a change that is built on nothing would erase what there is.
   func read(_ member: String, of path: String) throws -> JSONValue {
     guard let value = try client().send(.get(path))[member] else {
-      throw CtlFailure("the node does not tell \(member), so nothing was changed")
+      throw CtlFailure("the node did not report \(member), so nothing was changed")
     }
     return value
   }

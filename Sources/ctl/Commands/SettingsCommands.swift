@@ -5,8 +5,11 @@ import Gateway
 
 struct SettingsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "settings", abstract: "Show and change what holds for the whole exchange.",
-    discussion: "Without a value each verb shows what is in force; what is not named stays.",
+    commandName: "settings", abstract: "Show and change exchange-wide settings.",
+    discussion: """
+      Without a value, each subcommand shows the current setting. Omitted settings are \
+      unchanged.
+      """,
     subcommands: [
       Show.self, Refuse.self, Serve.self, Limits.self, Discount.self, RaiseBehaviour.self,
     ],
@@ -14,7 +17,7 @@ struct SettingsCommand: ParsableCommand {
 
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show behaviour version, refused features, limits and discount.")
+      abstract: "Show the behaviour version, disabled features, limits and discount.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -24,18 +27,21 @@ struct SettingsCommand: ParsableCommand {
 
   struct Refuse: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Refuse these features from now on; without a name, show what is refused.",
+      abstract: "Disable features, or list the disabled ones.",
       discussion: """
-        limitOrders, marketOrders, stopOrders, trailingStops, icebergs, peggedOrders, orderLists, cancelReplace, \
-        amendments, deposits, withdrawals, transfers. What is refused already stays so, until 'settings serve' names \
-        it or --none serves everything. What rests stays, and can always be cancelled.
+        The features are limitOrders, marketOrders, stopOrders, trailingStops, icebergs, \
+        peggedOrders, orderLists, cancelReplace, amendments, deposits, withdrawals and \
+        transfers. A feature stays disabled until 'exctl settings serve' or --none enables it. \
+        Resting orders remain and can always be cancelled.
         """)
-    @Argument(help: "Names of features.") var features: [String] = []
-    @Flag(help: "Refuse nothing any more.") var none = false
+    @Argument(help: "The feature names.") var features: [String] = []
+    @Flag(help: "Enable all features.") var none = false
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-      if none, !features.isEmpty { throw ValidationError("--none goes with no names") }
+      if none, !features.isEmpty {
+        throw ValidationError("--none cannot be combined with feature names")
+      }
     }
 
     func run() throws {
@@ -47,9 +53,9 @@ struct SettingsCommand: ParsableCommand {
 
   struct Serve: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Serve these features again; without a name, show what is served.",
-      discussion: "The names are those of 'settings refuse'.")
-    @Argument(help: "Names of features.") var features: [String] = []
+      abstract: "Enable features again, or list the enabled ones.",
+      discussion: "See 'exctl settings refuse' for the feature names.")
+    @Argument(help: "The feature names.") var features: [String] = []
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -57,7 +63,8 @@ struct SettingsCommand: ParsableCommand {
       let refused = try cluster.read("refused", of: "settings").texts
       let known = try cluster.read("served", of: "settings").texts + refused
       if let unknown = features.first(where: { !known.contains($0) }) {
-        throw CtlFailure("'\(unknown)' is no feature: there are \(known.joined(separator: ", "))")
+        throw CtlFailure(
+          "unknown feature '\(unknown)'; expected one of \(known.joined(separator: ", "))")
       }
       try cluster.refuse(refused.filter { !features.contains($0) })
     }
@@ -65,13 +72,13 @@ struct SettingsCommand: ParsableCommand {
 
   struct Limits: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Limit what one account may have open on all symbols; without a limit, show them.",
-      discussion: "What is not given stays. 0: no limit.")
-    @Option(help: "Open orders.") var maxOrders: UInt32?
-    @Option(help: "Stop and take-profit orders.") var maxAlgoOrders: UInt32?
-    @Option(help: "Iceberg orders.") var maxIcebergOrders: UInt32?
-    @Option(help: "Order lists.") var maxOrderLists: UInt32?
-    @Flag(help: "No limits any more, but those that are given.") var none = false
+      abstract: "Show or set the open order limits per account, across all symbols.",
+      discussion: "Omitted limits are unchanged. 0 means no limit.")
+    @Option(help: "The maximum open orders.") var maxOrders: UInt32?
+    @Option(help: "The maximum open stop and take-profit orders.") var maxAlgoOrders: UInt32?
+    @Option(help: "The maximum open iceberg orders.") var maxIcebergOrders: UInt32?
+    @Option(help: "The maximum open order lists.") var maxOrderLists: UInt32?
+    @Flag(help: "Remove all limits except those set in this command.") var none = false
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -90,20 +97,20 @@ struct SettingsCommand: ParsableCommand {
   struct Discount: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract:
-        "Name the asset that commission may be paid in at a lower rate; without one, show it.",
+        "Show or set the asset in which commission can be paid at a discount.",
       discussion:
-        "Symbols and accounts are switched on by 'symbol discount' and 'account discount'.")
-    @Argument(help: "For example BNB.") var asset: String?
-    @Option(help: "What the standard commission is multiplied by, for example 0.75.")
+        "Enable the discount with 'exctl symbol discount' and 'exctl account discount'.")
+    @Argument(help: "The discount asset, for example BNB.") var asset: String?
+    @Option(help: "The multiplier for the standard commission, for example 0.75.")
     var factor: String?
-    @Flag(help: "No discount any more.") var none = false
+    @Flag(help: "Remove the discount.") var none = false
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
       guard (asset == nil) == (factor == nil) else {
-        throw ValidationError("an asset and --factor belong together")
+        throw ValidationError("specify both an asset and --factor")
       }
-      if none, asset != nil { throw ValidationError("--none goes with no asset") }
+      if none, asset != nil { throw ValidationError("--none cannot be combined with an asset") }
     }
 
     func run() throws {
@@ -123,13 +130,14 @@ struct SettingsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "behaviour",
       abstract:
-        "Raise the behaviour version, on every replica at one log index. It never goes back.",
+        "Show or raise the behaviour version. It cannot be lowered.",
       discussion: """
-        First asks every node of --admin-urls whether its program knows the version. Without one, shows the one in \
-        force.
+        First checks that every node in --admin-urls supports the version. The leader also \
+        rejects the change if a member has not reported support for it. The new version takes \
+        effect on all replicas at the same log index.
         """, aliases: ["level"])
-    @Argument(help: "The new version.") var version: UInt32?
-    @Flag(help: "Do not ask the nodes first.") var force = false
+    @Argument(help: "The new version. Omit it to show the current one.") var version: UInt32?
+    @Flag(help: "Skip the check of the nodes in --admin-urls.") var force = false
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -149,7 +157,10 @@ struct SettingsCommand: ParsableCommand {
         guard let newest = status["newestLevel"]?.integer, newest >= Int64(version) else {
           let id = status["id"]?.integer.map { "node \($0)" } ?? "this node"
           throw CtlFailure(
-            "\(url): the program of \(id) does not know behaviour version \(version), so nothing was changed"
+            """
+            \(url): \(id) does not support behaviour version \(version), so nothing was \
+            changed; upgrade it first
+            """
           )
         }
       }

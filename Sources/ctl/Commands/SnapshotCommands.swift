@@ -10,21 +10,24 @@ import Storage
 
 struct SnapshotCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "snapshot", abstract: "Make, examine and restore snapshots.",
+    commandName: "snapshot", abstract: "Save, inspect, verify and restore snapshots.",
     subcommands: [Save.self, Status.self, Verify.self, Restore.self])
 
   struct Save: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Make a snapshot on a running node, and carry it to another place.",
+      abstract:
+        "Take a snapshot on a running node, and optionally copy it to a backup destination.",
       discussion: """
-        The first node of the admin URLs that answers makes it. Without --to it stays in that node's data directory.
+        The first node in --admin-urls that responds takes the snapshot. Without --to, it \
+        stays in that node's data directory.
 
-        A folder and an object store can hold many, of several exchanges. For s3://, the standard AWS settings \
-        apply: AWS_REGION, AWS_ENDPOINT_URL, access keys, a profile or a role.
+        A folder or bucket can hold many snapshots of several exchanges. For s3://, the \
+        standard AWS settings apply: AWS_REGION, AWS_ENDPOINT_URL, access keys, a profile or a \
+        role.
         """)
     @Option(
       help: ArgumentHelp(
-        "A folder, s3://BUCKET/FOLDER, or a new file that ends in .tar.", valueName: "place"))
+        "A folder, s3://BUCKET/FOLDER, or a new .tar file.", valueName: "destination"))
     var to: String?
     @OptionGroup var pace: PaceOptions
     @OptionGroup var cluster: ClusterOptions
@@ -43,8 +46,9 @@ struct SnapshotCommand: ParsableCommand {
 
   struct Status: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show the snapshots at a place.",
-      discussion: "Reads only the manifests; a node whose data directory it is may run.")
+      abstract: "List the snapshots in a data directory or backup destination.",
+      discussion:
+        "Reads only the manifests, so it is safe to use on a running node's data directory.")
     @Argument(help: ArgumentHelp(SnapshotCommand.placeHelp)) var place: String
     @OptionGroup var printing: OutputOptions
 
@@ -94,20 +98,23 @@ struct SnapshotCommand: ParsableCommand {
       }
       guard damages.isEmpty else {
         throw CtlFailure(
-          "\(place): \(damages.count == 1 ? "1 damage was" : "\(damages.count) damages were") found"
+          """
+          \(place): \
+          \(damages.count == 1 ? "1 problem was" : "\(damages.count) problems were") found
+          """
         )
       }
     }
   }
 
   private static let placeHelp = """
-    A node's data directory, a copy of one snapshot, or what 'snapshot save --to' wrote to.
+    A node's data directory, a snapshot directory or a backup destination.
     """
 }
 
 /// How fast a snapshot is fetched.
 struct PaceOptions: ParsableArguments {
-  @Option(help: "The most that is fetched in a second. The node's customers go first.")
+  @Option(help: "The maximum download rate in MiB per second, to limit the load on the node.")
   var mibPerSecond = 64
 
   func validate() throws {

@@ -10,8 +10,8 @@ struct AssetCommand: ParsableCommand {
 
   struct Add: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Add an asset.")
-    @Argument(help: "1 to 20 of A-Z and 0-9.") var name: String
-    @Option(help: "Decimals, 0 to 8.") var scale: UInt8 = 8
+    @Argument(help: "The asset name: 1 to 20 of A-Z and 0-9.") var name: String
+    @Option(help: "The number of decimal places, 0 to 8.") var scale: UInt8 = 8
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -42,14 +42,15 @@ struct AssetCommand: ParsableCommand {
 extension AssetCommand {
   struct Limit: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Set the most of an asset in one order; without a number, show it.")
-    @Argument(help: "For example BTC.") var name: String
-    @Argument(help: "A decimal number; 0: no bound.") var orderMax: String?
-    @Flag(help: "No bound any more.") var none = false
+      abstract: "Show or set the maximum amount of an asset in one order (the MAX_ASSET filter).")
+    @Argument(help: "The asset, for example BTC.") var name: String
+    @Argument(help: "The maximum amount, or 0 for no limit. Omit it to show the current limit.")
+    var orderMax: String?
+    @Flag(help: "Remove the limit.") var none = false
     @OptionGroup var cluster: ClusterOptions
 
     func validate() throws {
-      if none, orderMax != nil { throw ValidationError("--none goes with no number") }
+      if none, orderMax != nil { throw ValidationError("--none cannot be combined with an amount") }
     }
 
     func run() throws {
@@ -68,7 +69,7 @@ extension AssetCommand {
 
 struct SymbolCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "symbol", abstract: "Add, list, show, change, halt and resume trading pairs.",
+    commandName: "symbol", abstract: "Add, configure, halt and resume symbols (trading pairs).",
     subcommands: [
       Add.self, List.self, Show.self, Halt.self, Resume.self, CancelOnly.self, Status.self,
       Filters.self, SelfTrade.self, Commission.self, Discount.self,
@@ -76,26 +77,31 @@ struct SymbolCommand: ParsableCommand {
 
   struct Add: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Add a trading pair of two assets. It trades at once, unless --halted is given.",
+      abstract: "Add a symbol. Trading starts immediately unless you pass --halted.",
       discussion: """
-        Amounts are decimal numbers; 0 switches a bound off. 'exctl symbol filters' can correct the tick and step \
-        size until the pair's first order.
+        Amounts are decimal numbers, and 0 disables a limit. 'exctl symbol filters' can \
+        correct the tick size and step size until the symbol's first order.
         """)
-    @Argument(help: "Usually base and quote joined, for example BTCUSDT.") var name: String
-    @Option var base: String
-    @Option var quote: String
-    @Option(help: "Smallest price step.") var tickSize: String
-    @Option(help: "Smallest quantity step.") var stepSize: String
-    @Option(help: "Default: one tick.") var minPrice: String?
-    @Option(help: "Default: 1000000, or 10^8 ticks.") var maxPrice: String?
-    @Option(help: "Default: one step.") var minQuantity: String?
-    @Option(help: "Default: 9000, or 10^9 steps.") var maxQuantity: String?
-    @Option(help: "Smallest price times quantity. Default: 0.") var minNotional: String?
-    @Option(help: "Open orders of one account. Default: 200.") var maxOpenOrders: UInt32?
-    @Option(help: "Commission, as 0.001 or 0.1%. Default: 0.001.") var makerFee: String?
-    @Option(help: "Commission, as 0.001 or 0.1%. Default: 0.001.") var takerFee: String?
-    @Flag(help: "Accept no orders until 'exctl symbol resume'.") var halted = false
-    @Flag(help: "A commission above 1 % is meant.") var yes = false
+    @Argument(help: "The symbol name, usually base plus quote, for example BTCUSDT.") var name:
+      String
+    @Option(help: "The base asset, for example BTC.") var base: String
+    @Option(help: "The quote asset, for example USDT.") var quote: String
+    @Option(help: "The price increment.") var tickSize: String
+    @Option(help: "The quantity increment.") var stepSize: String
+    @Option(help: "The minimum price. Default: one tick.") var minPrice: String?
+    @Option(help: "The maximum price. Default: 1000000, or 10^8 ticks.") var maxPrice: String?
+    @Option(help: "The minimum quantity. Default: one step.") var minQuantity: String?
+    @Option(help: "The maximum quantity. Default: 9000, or 10^9 steps.") var maxQuantity: String?
+    @Option(help: "The minimum order value (price times quantity). Default: 0.") var minNotional:
+      String?
+    @Option(help: "The maximum open orders per account. Default: 200.") var maxOpenOrders: UInt32?
+    @Option(help: "The commission rate, written as 0.001 or 0.1%. Default: 0.001.") var makerFee:
+      String?
+    @Option(help: "The commission rate, written as 0.001 or 0.1%. Default: 0.001.") var takerFee:
+      String?
+    @Flag(help: "Accept no orders until 'exctl symbol resume'. Requires behaviour version 7.")
+    var halted = false
+    @Flag(help: "Confirm a rate above 1% without a prompt.") var yes = false
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -125,7 +131,7 @@ struct SymbolCommand: ParsableCommand {
   }
 
   struct List: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "List trading pairs.")
+    static let configuration = CommandConfiguration(abstract: "List symbols.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -145,7 +151,7 @@ struct SymbolCommand: ParsableCommand {
 
   /// The argument and the call that the three changes of state share.
   struct Change: ParsableArguments {
-    @Argument(help: "For example BTCUSDT.") var name: String
+    @Argument(help: "The symbol, for example BTCUSDT.") var name: String
     @OptionGroup var cluster: ClusterOptions
 
     func send(_ status: String) throws {
@@ -155,19 +161,20 @@ struct SymbolCommand: ParsableCommand {
   }
 
   struct Halt: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Stop all trading of a pair.")
+    static let configuration = CommandConfiguration(abstract: "Halt trading on a symbol.")
     @OptionGroup var change: Change
     func run() throws { try change.send("HALT") }
   }
 
   struct Resume: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Let a pair trade again.")
+    static let configuration = CommandConfiguration(abstract: "Resume trading on a symbol.")
     @OptionGroup var change: Change
     func run() throws { try change.send("TRADING") }
   }
 
   struct CancelOnly: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Take cancels only.")
+    static let configuration = CommandConfiguration(
+      abstract: "Accept only cancellations on a symbol.")
     @OptionGroup var change: Change
     func run() throws { try change.send("CANCEL_ONLY") }
   }

@@ -6,8 +6,8 @@ import Gateway
 extension SymbolCommand {
   struct Show: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Show filters, rules, self-trade prevention and commissions of a pair.")
-    @Argument(help: "For example BTCUSDT.") var name: String
+      abstract: "Show a symbol's filters, rules, self-trade prevention and commission rates.")
+    @Argument(help: "The symbol, for example BTCUSDT.") var name: String
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -18,10 +18,12 @@ extension SymbolCommand {
   struct Status: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract:
-        "Move a pair to TRADING, HALT, BREAK, CANCEL_ONLY or END_OF_DAY; without one, show the state."
+        "Show or set a symbol's trading status."
     )
     @OptionGroup var change: Change
-    @Argument(help: "The market state.") var status: String?
+    @Argument(
+      help: "TRADING, HALT, BREAK, CANCEL_ONLY or END_OF_DAY. Omit it to show the current status.")
+    var status: String?
 
     func run() throws {
       if let status { return try change.send(status) }
@@ -34,17 +36,28 @@ extension SymbolCommand {
   struct Filters: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract:
-        "Change filters of a pair, or show them; what is not named stays, and so does what rests.",
+        "Show or change a symbol's filters.",
       discussion: """
-        Amounts: minPrice maxPrice minQuantity maxQuantity marketMinQuantity marketMaxQuantity marketStepSize \
-        minNotional maxNotional maxPosition. Yes or no: applyMinToMarket applyMaxToMarket. Counts: \
-        maxOpenOrders icebergParts maxAlgoOrders maxIcebergOrders maxOrderLists maxOrderAmends. Bands as \
-        UP:DOWN, multipliers of the reference price: percentPrice percentPriceBid percentPriceAsk \
-        executionBid executionAsk. trailingDelta as MINABOVE:MAXABOVE:MINBELOW:MAXBELOW. 0 switches a bound \
-        off. tickSize and stepSize can change until the pair's first order.
+        Omitted filters are unchanged, and resting orders remain. 0 disables a limit.
+
+        Amounts: minPrice, maxPrice, minQuantity, maxQuantity, marketMinQuantity, \
+        marketMaxQuantity, marketStepSize, minNotional, maxNotional, maxPosition.
+
+        Switches (true or false): applyMinToMarket, applyMaxToMarket.
+
+        Counts: maxOpenOrders, icebergParts, maxAlgoOrders, maxIcebergOrders, maxOrderLists, \
+        maxOrderAmends.
+
+        Price bands (UP:DOWN, as multipliers of the reference price): percentPrice, \
+        percentPriceBid, percentPriceAsk, executionBid, executionAsk.
+
+        trailingDelta has the form MINABOVE:MAXABOVE:MINBELOW:MAXBELOW.
+
+        From behaviour version 7, tickSize and stepSize can change until the symbol's first \
+        order. averagePriceMinutes cannot change.
         """)
-    @Argument(help: "For example BTCUSDT.") var name: String
-    @Argument(help: "For example minNotional=5 percentPriceBid=1.2:0.8")
+    @Argument(help: "The symbol, for example BTCUSDT.") var name: String
+    @Argument(help: "NAME=VALUE filters, for example minNotional=5 percentPriceBid=1.2:0.8.")
     var filters: [String] = []
     @OptionGroup var cluster: ClusterOptions
 
@@ -71,11 +84,11 @@ extension SymbolCommand {
       guard parts.count == 2 else { throw ValidationError("'\(text)' is not NAME=VALUE") }
       let value = parts[1].split(separator: ":", omittingEmptySubsequences: false).map(String.init)
       guard parts[0] != "trailingDelta" || value.count == 4 else {
-        throw ValidationError("trailingDelta takes four numbers, as 10:2000:10:2000")
+        throw ValidationError("trailingDelta requires four numbers, such as 10:2000:10:2000")
       }
       let areCounts = counts.contains(parts[0]) || parts[0] == "trailingDelta"
       guard !areCounts || value.allSatisfy({ UInt32($0) != nil }) else {
-        throw ValidationError("'\(text)' is no count")
+        throw ValidationError("'\(text)': expected a non-negative integer")
       }
       return (parts[0], value)
     }
@@ -110,13 +123,14 @@ extension SymbolCommand {
   struct SelfTrade: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "self-trade",
-      abstract: "Set which modes of self-trade prevention orders may ask for, or show them.",
+      abstract: "Show or set a symbol's self-trade prevention modes.",
       discussion: """
-        NONE, EXPIRE_TAKER, EXPIRE_MAKER, EXPIRE_BOTH, DECREMENT, TRANSFER. What is not given stays.
+        The modes are NONE, EXPIRE_TAKER, EXPIRE_MAKER, EXPIRE_BOTH, DECREMENT and TRANSFER. \
+        Omitted settings are unchanged.
         """)
-    @Argument(help: "For example BTCUSDT.") var name: String
-    @Argument(help: "The modes that are allowed from now on.") var allowed: [String] = []
-    @Option(help: "The mode of orders that ask for none.") var standard: String?
+    @Argument(help: "The symbol, for example BTCUSDT.") var name: String
+    @Argument(help: "The modes that orders may use.") var allowed: [String] = []
+    @Option(help: "The default mode for orders that specify none.") var standard: String?
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -140,9 +154,9 @@ extension SymbolCommand {
   struct Discount: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract:
-        "Offer commission in the discount asset on a pair, or no more; without on or off, show it.")
-    @Argument(help: "For example BTCUSDT.") var name: String
-    @Argument(help: "on or off.") var offered: Switch?
+        "Show or set whether commission on a symbol can be paid in the discount asset.")
+    @Argument(help: "The symbol, for example BTCUSDT.") var name: String
+    @Argument(help: "The new setting. Omit it to show the current one.") var offered: Switch?
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {

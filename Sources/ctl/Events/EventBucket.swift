@@ -17,7 +17,7 @@ final class EventBucket: EventSink {
   init(address: String) throws(CtlFailure) {
     let (name, folder) = try reporting(S3Bucket.parts(of: address))
     guard !folder.isEmpty else {
-      throw CtlFailure("\(address): give s3://BUCKET/FOLDER")
+      throw CtlFailure("\(address): expected s3://BUCKET/FOLDER")
     }
     bucket = try reporting(S3Bucket(name: name))
     self.folder = folder
@@ -33,7 +33,7 @@ final class EventBucket: EventSink {
     }
     guard let newest = eventNumber(stored),
       let line = stored.split(separator: UInt8(ascii: "\n")).last
-    else { throw CtlFailure("\(name) holds no events; give another folder") }
+    else { throw CtlFailure("\(name) holds no events; use another folder") }
     _ = try reporting(bucket.put("\(folder)/last", Array(line)))
     last = newest
   }

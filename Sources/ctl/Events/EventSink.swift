@@ -44,7 +44,9 @@ final class EventFile: EventSink {
     let mark = Array("{\"sequence\":".utf8)
     guard last != nil || whole == 0 && start == 0,
       zip(tail[whole...], mark).allSatisfy({ $0 == $1 })
-    else { throw CtlFailure("\(path): this is no file of events; give one, or a new name") }
+    else {
+      throw CtlFailure("\(path) is not an event export; specify an existing export or a new file")
+    }
     guard ftruncate(descriptor, start + off_t(whole)) == 0,
       lseek(descriptor, 0, SEEK_END) >= 0
     else { throw failure(path) }

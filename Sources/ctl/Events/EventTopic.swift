@@ -28,7 +28,10 @@ final class EventTopic: EventSink {
     }
     guard parts.count == 2, !parts[0].isEmpty, !parts[1].isEmpty, isPlain == true else {
       throw CtlFailure(
-        "\(address): give kafka://HOST:PORT/TOPIC; what else the brokers want stands in --kafka-properties"
+        """
+        \(address): expected kafka://HOST:PORT/TOPIC; pass other broker settings with \
+        --kafka-properties
+        """
       )
     }
     name = String(parts[1])
@@ -53,7 +56,7 @@ final class EventTopic: EventSink {
     end = try partition.end()
     guard let end else { return }
     guard let number = eventNumber(try partition.newest(before: end)) else {
-      throw CtlFailure("topic \(name) has other messages than events; give it one of its own")
+      throw CtlFailure("topic \(name) contains messages that are not events; use a dedicated topic")
     }
     last = number
   }

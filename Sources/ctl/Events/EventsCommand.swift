@@ -11,15 +11,15 @@ import Glibc
 struct EventsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "events",
-    abstract: "Every trade, order, movement, balance and setting that changed, as lines of JSON.",
+    abstract: "Stream or export trades, orders, funds movements and other changes as JSON Lines.",
     subcommands: [Tail.self, Export.self])
 
   struct Tail: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Print events as they come, until interrupted.")
-    @Option(help: "The number to begin with, or oldest (default: what happens from now on).")
+      abstract: "Print events as they occur, until interrupted.")
+    @Option(help: "The first sequence number, or 'oldest'. Default: new events only.")
     var from: String?
-    @Flag(help: "End at the newest event.") var once = false
+    @Flag(help: "Exit after the latest event.") var once = false
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -48,25 +48,31 @@ struct EventsCommand: ParsableCommand {
 
   struct Export: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Carry events to another system, going on where the last run ended.",
+      abstract: "Export events to a file, S3 or Kafka, resuming after the last exported event.",
       discussion: """
-        Each page is stored before the next one is asked for. The first run begins with the oldest events that are \
-        kept. With --follow, nodes, stores and brokers that are down are waited for.
+        The first run starts at the oldest retained event. Each page is stored before the next \
+        is requested. With --follow, the export retries while nodes, object stores or brokers \
+        are down.
 
-        A bucket (s3://BUCKET/FOLDER) gets an object a page, named by the number after which it begins. The \
-        standard AWS settings apply: AWS_REGION, AWS_ENDPOINT_URL, access keys, a profile or a role.
+        A bucket (s3://BUCKET/FOLDER) receives one object per page, named after the preceding \
+        sequence number. The standard AWS settings apply: AWS_REGION, AWS_ENDPOINT_URL, access \
+        keys, a profile or a role.
 
-        A topic (kafka://HOST:PORT,HOST:PORT/TOPIC) gets a message an event, all in partition 0 and in their order, \
-        with the symbol or the account as key. It needs librdkafka 1.0 or later.
+        A topic (kafka://HOST:PORT,HOST:PORT/TOPIC) receives one message per event, in order, \
+        in partition 0. The key is the symbol or the account. Kafka requires librdkafka 1.0 or \
+        later.
 
-        Several exports into one folder or topic help each other.
+        For redundancy, several exports can write to the same bucket folder or topic.
         """)
     @Option(help: "A file, s3://BUCKET/FOLDER, or kafka://HOST:PORT/TOPIC.")
     var to: String
-    @Flag(help: "Go on with what happens next, until interrupted.") var follow = false
+    @Flag(help: "Keep exporting new events until interrupted.") var follow = false
     @Option(
       help: ArgumentHelp(
-        "Properties of librdkafka, as lines of NAME=VALUE: TLS, SASL and their secrets.",
+        """
+        A file of librdkafka properties, such as TLS and SASL settings, one NAME=VALUE per \
+        line.
+        """,
         valueName: "file"))
     var kafkaProperties: String?
     @OptionGroup var cluster: ClusterOptions

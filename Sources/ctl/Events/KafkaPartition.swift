@@ -105,7 +105,7 @@ final class KafkaPartition {
       guard Self.unknown.contains(error) else { throw failure(error) }
       // Brokers that make topics when they are asked for take a moment.
       guard HTTPExchange.now() < start + Self.patience / 2 else {
-        throw CtlFailure("there is no topic \(name): create it, with one partition")
+        throw CtlFailure("topic \(name) does not exist; create it with one partition")
       }
       _ = library.flush(client, 0)
       usleep(100_000)

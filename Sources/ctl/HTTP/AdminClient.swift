@@ -51,7 +51,7 @@ struct AdminClient {
     guard urls.count > 1 else { return urls }
     let round = NodeRound(self, connecting: Self.lookSeconds)
     if let difference = round.difference {
-      throw CtlFailure("\(difference): nothing was sent; give the URLs of one exchange")
+      throw CtlFailure("\(difference), so nothing was sent; use the URLs of one exchange")
     }
     return round.reached.isEmpty ? urls : round.reached
   }
@@ -95,7 +95,7 @@ struct AdminClient {
         refused = refusal
       case .failure(let trouble):
         guard !trouble.wasSent || call.isIdempotent else {
-          throw CtlFailure("\(trouble): the outcome is unknown; look before you try again")
+          throw CtlFailure("\(trouble): the outcome is unknown; check the result before retrying")
         }
         unreachable.append(trouble.description)
       }
@@ -162,7 +162,7 @@ struct AdminClient {
     do throws(JSONValue.Failure) {
       return try JSONValue.parse(answer.body, bytesMax: answer.body.count)
     } catch {
-      throw CtlFailure("\(url): the answer is no JSON: \(error.reason)")
+      throw CtlFailure("\(url): the response is not JSON: \(error.reason)")
     }
   }
 
