@@ -1,26 +1,26 @@
-// ClusterOptions: the options that every command takes, and the client they make.
+// ClusterOptions: the options that subcommands share, and the admin client that they configure.
 
 import ArgumentParser
 import Gateway
 import Glibc
 import Wire
 
-/// How results are printed.
+/// The output format.
 enum OutputFormat: String, ExpressibleByArgument, CaseIterable {
   case table
   case json
 }
 
-/// How results are printed.
+/// The `--output` option and the functions that print results.
 struct OutputOptions: ParsableArguments {
   @Option(name: .shortAndLong, help: "The output format.")
   var output: OutputFormat = .table
 
-  /// Something was printed already.
-  nonisolated(unsafe) private static var hasShown = false  // the program has one thread
+  /// Whether a result has been printed.
+  nonisolated(unsafe) private static var hasShown = false  // exctl is single-threaded here
 
-  /// With `-o json` standard output is always one value: where nothing was printed, `{"error": ..., "code": ...}`, as
-  /// the admin port has it.
+  /// With `-o json`, prints `{"error": ..., "code": ...}` as the admin API does, unless a result
+  /// was already printed. Standard output therefore always holds one JSON value.
   static func showFailure(_ arguments: [String], _ reason: String, refusal: String?) {
     let wantsJSON = arguments.indices.contains { i in
       ["-o=json", "-ojson", "--output=json"].contains(arguments[i])
@@ -31,13 +31,13 @@ struct OutputOptions: ParsableArguments {
     print(JSONValue.object([.init("error", .string(reason))] + code).indented())
   }
 
-  /// Prints `value` as JSON, or `table` for people.
+  /// Prints `value` as JSON or `table` as text, depending on the output format.
   func show(_ value: JSONValue, table: () -> String) {
     Self.hasShown = true
     print(output == .json ? value.indented() : table().printable)
   }
 
-  /// Prints an object, one member a line in the table form.
+  /// Prints an object. The table format has one field per line.
   func show(_ value: JSONValue) {
     show(value) {
       guard case .object(let fields) = value else { return value.cell }
@@ -49,7 +49,7 @@ struct OutputOptions: ParsableArguments {
   }
 }
 
-/// Where the cluster is, and how results are printed.
+/// The options that locate the cluster, authenticate to it and select the output format.
 struct ClusterOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp(
@@ -98,9 +98,9 @@ struct ClusterOptions: ParsableArguments {
     }
   }
 
-  /// The client for the given or default addresses, which waits for `patience` seconds unless told otherwise.
+  /// Returns a client for the configured URLs. `--timeout` overrides `defaultTimeout`.
   ///
-  /// - Parameter token: in place of the one in the file; empty: nobody is logged in yet.
+  /// - Parameter token: replaces the token in the file. Pass an empty token before login.
   func client(patience: Double = 15, token: String? = nil) throws -> AdminClient {
     guard let text = adminUrls ?? Self.environment("CASTLE_ADMIN_URLS") else {
       throw ValidationError("no admin URLs; pass --admin-urls or set CASTLE_ADMIN_URLS")
@@ -122,8 +122,8 @@ struct ClusterOptions: ParsableArguments {
     return file
   }
 
-  /// Makes a call on whichever node answers, and shows the answer; `table`: what people see of it. The call is made
-  /// after the client: an address that is missing is told first.
+  /// Sends a call to the first available node and prints the response, formatted by `table` for
+  /// text output. The call is built after the client, so that missing URLs are reported first.
   func show(
     _ call: @autoclosure () throws -> AdminClient.Call, patience: Double = 15,
     table: ((JSONValue) -> String)? = nil
@@ -160,7 +160,7 @@ struct ClusterOptions: ParsableArguments {
   }
 }
 
-/// The bytes of a file that has at most `bytesMax`.
+/// Reads a file. Throws if it is larger than `bytesMax`.
 func smallFile(_ path: String, what: String, bytesMax: Int) throws(CtlFailure) -> [UInt8] {
   func failure() -> CtlFailure {
     CtlFailure("\(what) \(path): \(String(cString: strerror(errno)))")

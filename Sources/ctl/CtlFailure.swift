@@ -1,10 +1,11 @@
-// CtlFailure: how a command of exctl fails: one line, and an exit code that scripts can use.
+// CtlFailure: the error of a failed command, with a one-line message and an exit code.
 
 import Remote
 
-/// The exit codes. They are part of the interface: add, never renumber. Wrong usage is 64 (ArgumentParser's).
+/// The exit codes. Scripts depend on them, so never renumber them. ArgumentParser exits with 64 for
+/// invalid usage.
 enum ExitStatus {
-  /// The cluster refused, the check failed, or the outcome is unknown.
+  /// The cluster rejected the request, a check failed, or the outcome is unknown.
   static let failed: Int32 = 1
   /// No node could be reached.
   static let unreachable: Int32 = 2
@@ -22,9 +23,9 @@ enum ExitStatus {
 struct CtlFailure: Error, CustomStringConvertible {
   let description: String
   let code: Int32
-  /// The name that the node gave to the reason of its refusal. Nodes of release 0.1 give none.
+  /// The error code in the node's response. Nodes of release 0.1 send none.
   let refusal: String?
-  /// The same may succeed later, without anybody's doing.
+  /// Whether a retry may succeed without operator action.
   let passes: Bool
 
   init(
@@ -38,7 +39,7 @@ struct CtlFailure: Error, CustomStringConvertible {
   }
 }
 
-/// The result of a call to a bucket, or its failure as that of the command.
+/// Returns the result of a bucket call, and converts its error to a command failure.
 func reporting<Value>(_ call: @autoclosure () throws -> Value) throws(CtlFailure) -> Value {
   do { return try call() } catch {
     throw CtlFailure(error as? BucketFailure ?? BucketFailure("\(error)"))

@@ -1,4 +1,5 @@
-// ExctlMain: exctl, the operator's program. It talks to the admin ports, or reads a stopped node's files.
+// ExctlMain: the entry point of exctl, the operator CLI. It calls the admin API or reads a stopped
+// node's files.
 //
 // Not here: business rules (Engine, behind the admin API).
 
@@ -65,7 +66,8 @@ import Glibc
     Glibc.exit(code)
   }
 
-  /// Options that stand before the verb, as `exctl -o json status`, go after it, where the parser wants them.
+  /// Moves options that precede the subcommand, as in `exctl -o json status`, to the end, where the
+  /// parser expects them.
   static func reordered(_ arguments: [String]) -> [String] {
     let withValue: Set<String> = [
       "-o", "--output", "--admin-urls", "--admin-token-file", "--ca", "--timeout", "--code",

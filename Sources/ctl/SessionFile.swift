@@ -1,7 +1,8 @@
-// SessionFile: where a login is kept between two commands: the file that --admin-token-file names.
+// SessionFile: stores the login session between commands, in the file named by --admin-token-file.
 //
-// Invariants: only its owner can read it; what is no login, such as the nodes' own admin token, is never written over.
-// Not here: how the login comes about (LoginCommands).
+// Invariants: only its owner can read the file; a file that holds anything else, such as the admin
+// token, is never overwritten.
+// Not here: logging in (LoginCommands).
 
 import Gateway
 import Glibc
@@ -9,7 +10,7 @@ import Glibc
 struct SessionFile {
   let path: String
 
-  /// Refuses a file that holds something else than a login.
+  /// Throws if the file exists and holds anything other than a session token.
   init(_ path: String) throws(CtlFailure) {
     self.path = path
     guard access(path, F_OK) == 0 else { return }

@@ -1,12 +1,13 @@
-// Spelling: what is said to who typed a verb that there is not.
+// Spelling: suggests the closest match for a misspelled subcommand.
 //
-// Not here: options, whose closest name the parser tells.
+// Not here: misspelled options, which ArgumentParser handles.
 
 import ArgumentParser
 import Wire
 
 enum Spelling {
-  /// Why a command line cannot be meant, if a word of it is no verb: the closest one, or all that there are.
+  /// Returns an error message if an argument is an unknown subcommand. It names the closest match,
+  /// or lists all subcommands.
   static func objection(to arguments: [String]) -> String? {
     var command: any ParsableCommand.Type = Exctl.self
     var path = "exctl"
@@ -19,7 +20,7 @@ enum Spelling {
         continue
       }
       let known = below.compactMap { names(of: $0).first }
-      // Without a verb another one may be meant, which takes such words.
+      // Without a close match, the word may be an argument of the default subcommand.
       if let closest = Closest.to(word, among: known) {
         return "unknown command '\(path) \(word)'; did you mean '\(path) \(closest)'?"
       }

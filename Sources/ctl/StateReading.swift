@@ -1,6 +1,7 @@
-// StateReading: what the rows of a stopped node or of a snapshot say about themselves, the state hash counted anew.
+// StateReading: summarises the state of a stopped node or a snapshot, and recomputes its state
+// hash.
 //
-// Not here: manifests (Storage), what rows mean (Replica).
+// Not here: manifests (Storage), the meaning of rows (Replica).
 
 import Replica
 import Storage
@@ -9,12 +10,13 @@ import Wire
 enum StateReading {
   /// Reads all rows of the state in a directory.
   ///
-  /// - Throws: one clear line if they cannot be read or do not add up.
+  /// - Throws: a one-line error if the rows are unreadable or inconsistent.
   static func contents(_ path: String) throws -> SnapshotContents {
     try StateStore.withReadOnly(path: path) { try contents($0) }
   }
 
-  /// The same of files that are compared with their checksums, with the totals of all accounts and the state's time.
+  /// Like `contents`, but also returns the asset totals and the time of the state. The caller must
+  /// verify the files' checksums.
   static func totals(
     _ path: String
   ) throws -> (contents: SnapshotContents, totals: [AssetTotal], time: Int64) {

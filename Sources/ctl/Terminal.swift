@@ -1,17 +1,19 @@
-// Terminal: what exctl asks somebody who sits at a terminal; without one, the lines of standard input are the answers.
+// Terminal: prompts for input. Without a terminal, responses are read from standard input, one per
+// line.
 //
-// Invariant: a password is never shown, and the terminal shows what is typed again afterwards, also after Ctrl-C.
-// Not here: what is asked for (Commands).
+// Invariant: a password is never echoed, and echo is restored afterwards, even after Ctrl-C.
+// Not here: the prompts themselves (Commands).
 
 import Glibc
 
 enum Terminal {
   private static let lineMax = 1024
 
-  /// Whether somebody can answer.
+  /// Whether standard input is a terminal.
   static var isThere: Bool { isatty(STDIN_FILENO) == 1 }
 
-  /// One line, without blanks around it unless it is secret. What is asked goes to standard error.
+  /// Prompts on standard error and reads one line. Surrounding spaces are trimmed unless it is
+  /// secret.
   static func ask(_ question: String, isSecret: Bool = false) throws(CtlFailure) -> String {
     guard isThere else { return try line(question) }
     guard isSecret else {
@@ -22,12 +24,12 @@ enum Terminal {
     tcgetattr(STDIN_FILENO, &shown)
     var hidden = shown
     hidden.c_lflag &= ~tcflag_t(ECHO)
-    // A signal ends the read, and what it would have done comes after the terminal is as it was.
+    // Make SIGINT interrupt the read instead of killing the process, so that echo is restored.
     var (pause, before) = (sigaction(), sigaction())
     pause.__sigaction_handler.sa_handler = { _ in }
     sigaction(SIGINT, &pause, &before)
     tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden)
-    // Only now: what is typed at once is neither shown nor lost.
+    // Prompt only after echo is off, so that immediate input is neither shown nor discarded.
     write(question + ": ")
     defer {
       tcsetattr(STDIN_FILENO, TCSADRAIN, &shown)
@@ -43,7 +45,7 @@ enum Terminal {
     var bytes: [UInt8] = []
     while true {
       var byte: UInt8 = 0
-      // One at a time: what comes after the line belongs to the next question.
+      // Read single bytes, because input after this line belongs to the next prompt.
       let count = read(STDIN_FILENO, &byte, 1)
       if count < 0 { throw CtlFailure("interrupted") }
       if count == 0, bytes.isEmpty {
@@ -63,13 +65,14 @@ enum Terminal {
       ? text : String(text.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed())
   }
 
-  /// To standard error.
+  /// Writes to standard error.
   static func write(_ text: String) {
     let bytes = Array(text.utf8)
     _ = Glibc.write(STDERR_FILENO, bytes, bytes.count)
   }
 
-  /// A QR code in half blocks, light squares drawn, so that phones read it from dark and light terminals.
+  /// Renders a QR code with half blocks in fixed colours, so that it scans on both dark and light
+  /// terminals.
   static func picture(of rows: [String]) -> String {
     let border = 2
     let width = (rows.first?.count ?? 0) + 2 * border

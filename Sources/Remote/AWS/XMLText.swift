@@ -1,10 +1,10 @@
-// XMLText: what an object store says in its answers.
+// XMLText: extracts element text from the XML responses of an object store.
 //
-// Not here: attributes, and tags within tags of the same name.
+// Not here: attributes, and nested elements of the same name.
 
-/// What stands between the tags of an answer in XML. Enough for answers in which no tag of a name holds another one.
+/// A minimal XML reader for responses in which no element contains another of the same name.
 public enum XMLText {
-  /// The texts of all tags of that name, in their order.
+  /// Returns the text of every element named `tag`, in document order.
   public static func values(_ tag: String, in bytes: [UInt8]) -> [String] {
     var (values, rest) = ([String](), bytes[...])
     while let start = rest.firstRange(of: Array("<\(tag)>".utf8)) {

@@ -1,33 +1,35 @@
-// BackupKeeper: keeps an exchange's backups up to date: saves a snapshot when it is time, archives the log after it,
-// and removes what is too old.
+// BackupScheduler: saves snapshots when they are due, archives the log, and removes expired
+// backups.
 //
-// Invariants: of several runs for one place, one saves (BackupTurn); the newest whole snapshot always stays; snapshots
-// and archived log go together; other exchanges in the place are left alone; neither a failed snapshot nor a failed
-// cleanup stops log archiving.
-// Not here: one snapshot's way (SnapshotSaving), the log's (LogArchive), when to begin again (BackupCommand).
+// Invariants: among concurrent runs for one destination, only one saves a snapshot (BackupLease);
+// the newest complete snapshot is always kept; snapshots and their log expire together; backups of
+// other exchanges are not touched; neither a failed snapshot nor a failed cleanup stops log
+// archiving.
+// Not here: copying a snapshot (SnapshotDownload), archiving the log (LogArchive), the retry loop
+// (BackupCommand).
 
 import Gateway
 import Glibc
 import Wire
 
-/// What one run knows of the backups that it keeps.
+/// The state of one backup run.
 struct BackupKeeper {
-  /// Seconds between two looks at what others have done.
+  /// The bounds of the interval between scans of the destination, in seconds.
   private static let lookSecondsMin = 5
   private static let lookSecondsMax = 600
 
   let client: AdminClient
-  /// For a snapshot, which takes longer.
+  /// A client with a longer timeout, for taking snapshots.
   let patientClient: AdminClient
   let place: any BackupPlace
-  /// In seconds.
+  /// The interval between snapshots, in seconds.
   let every: Int
   let keep: Int
   let mibPerSecond: Int
 
   private var archive: LogArchive?
   private var newest: BackupSnapshot?
-  /// The indexes of the snapshots that the last look found.
+  /// The indexes of the snapshots found by the last scan.
   private var snapshotIndexes: [UInt64] = []
   private var nextLook = 0
   /// The last index that the backup is known to cover.
@@ -45,7 +47,7 @@ struct BackupKeeper {
     self.mibPerSecond = mibPerSecond
   }
 
-  /// Does what is due now; `nil`: no snapshot was.
+  /// Archives the log and saves a snapshot if one is due. Returns that snapshot, or `nil`.
   mutating func work() throws(CtlFailure) -> SnapshotSaving.Saved? {
     var saved: SnapshotSaving.Saved?
     do throws(CtlFailure) {
@@ -69,7 +71,7 @@ struct BackupKeeper {
     return followed
   }
 
-  /// Looks at the place, saves a snapshot if it is time or `isNeeded`, and removes what is too old.
+  /// Scans the destination, saves a snapshot if it is due or `isNeeded`, and removes expired ones.
   private mutating func look(isNeeded: Bool) throws(CtlFailure) -> SnapshotSaving.Saved? {
     let round = NodeRound(client)
     try round.requireAnswer()
@@ -86,7 +88,7 @@ struct BackupKeeper {
       let turn = BackupTurn(place: place, exchange: exchange, after: newest)
       if try turn.take() {
         defer { turn.end() }
-        // Whoever had the turn may have ended it since this one looked.
+        // The previous lease holder may have saved a snapshot since the scan above.
         let present = try snapshots(of: exchange).last
         if present == newest {
           let (asked, place, pace) = (patientClient.asking(round.byLoad), place, mibPerSecond)
@@ -102,10 +104,10 @@ struct BackupKeeper {
     return saved
   }
 
-  /// Goes on with the log while a snapshot is copied, which takes longer than nodes keep what they wrote meanwhile.
+  /// Archives the log during a snapshot copy, which can outlast the nodes' log retention.
   private mutating func follow(after snapshot: UInt64) {
     guard var archive else { return }
-    // What fails here is tried again, and told, after the snapshot.
+    // A failure here is retried, and reported, after the snapshot.
     let followed = try? archive.follow(client, snapshot: snapshot, others: snapshotIndexes)
     if followed != nil { self.archive = archive }
   }
@@ -118,14 +120,14 @@ struct BackupKeeper {
     snapshot.map { time(nil) - $0.seconds } ?? .max
   }
 
-  // MARK: Removing
+  // MARK: Retention
 
   private func expire(_ exchange: String) throws(CtlFailure) {
     let files = try place.list("\(exchange)/snapshot-")
     let whole = BackupSnapshot.whole(files).sorted { $0.time < $1.time }
     let old = whole.dropLast().filter { age($0) > keep }
     let removed = old.filter { remove($0, files) }
-    // What a run that was cut off has left. Nobody writes to it any more after a day.
+    // Remove the leftovers of interrupted runs. After a day, no run is still writing to them.
     let all = Set(
       files.compactMap { file in
         file.name.lastIndex(of: "/").flatMap { BackupSnapshot(folder: file.name[..<$0]) }
@@ -134,7 +136,7 @@ struct BackupKeeper {
     where age(begun) > 24 * 3600 {
       _ = remove(begun, files)
     }
-    // A node that lagged may have saved a lower index later.
+    // A lagging node may have saved a later snapshot with a lower index.
     guard !removed.isEmpty, let oldest = whole.filter({ !removed.contains($0) }).map(\.index).min()
     else { return }
     try archive?.forget(before: oldest)
@@ -153,14 +155,15 @@ struct BackupKeeper {
 }
 
 extension AdminClient {
-  /// The same at other addresses.
+  /// Returns a copy of this client that uses other URLs.
   func asking(_ urls: [NodeURL]) -> AdminClient {
     AdminClient(urls: urls, token: token, seconds: seconds, issuers: issuers, code: code)
   }
 }
 
 extension NodeRound {
-  /// Where a snapshot is asked for, the best first: the leader has the most to do, and who is not ready may lag.
+  /// The URLs in order of preference for a snapshot: ready followers, then the leader, which is
+  /// busiest, then nodes that are not ready and may lag.
   var byLoad: [NodeURL] {
     func rank(_ result: Result<JSONValue, CtlFailure>) -> Int {
       guard let status = try? result.get() else { return 3 }

@@ -1,51 +1,52 @@
-// BackupPlace: where backups are kept: a folder, a bucket of an object store, or one file.
+// BackupDestination: the storage for backups: a folder, an S3 bucket or a tar file.
 //
-//   PLACE/EXCHANGE/snapshot-INDEX-TIME-nNODE/   a snapshot's files, and `manifest`, which is written last
-//   PLACE/EXCHANGE/log-INDEX                    committed entries from that index on
+//   DESTINATION/EXCHANGE/snapshot-INDEX-TIME-nNODE/   snapshot files; `manifest` is written last
+//   DESTINATION/EXCHANGE/log-INDEX                    committed entries from that index on
 //
-// EXCHANGE is the number that `exctl status` shows: an exchange that was begun anew gives out indexes again.
+// EXCHANGE is the id that `exctl status` shows. A restored exchange reuses log indexes, so each
+// exchange has its own folder.
 //
-// Invariants: a file is there whole or not at all, and is never overwritten, whoever writes it.
-// Not here: what the files hold.
+// Invariants: a file is either complete or absent, and no writer ever overwrites it.
+// Not here: the contents of the files.
 
 import Wire
 
-/// A file in a place for backups.
+/// A file in a backup destination.
 struct PlaceFile: Hashable {
-  /// Below the place, with slashes: `3fa9…/snapshot-…/manifest`.
+  /// The path relative to the destination, such as `3fa9…/snapshot-…/manifest`.
   var name: String
   var bytes: Int
 }
 
-/// Keeps files for longer than a node's disk. Names are made of letters, digits, `-`, `.`, `_` and, between folders,
-/// `/`. Every call may be repeated.
+/// Durable storage outside a node's disk. File names consist of letters, digits, `-`, `.` and `_`,
+/// with `/` between folders. Every call is safe to retry.
 protocol BackupPlace {
-  /// As the user gave it.
+  /// The address as the user typed it.
   var address: String { get }
 
-  /// Throws if nothing new can be written here, as far as that shows without writing a file.
+  /// Throws if the destination is known not to be writable. Writes no file.
   func requireWritable() throws(CtlFailure)
 
-  /// The files whose names begin with `prefix`, sorted by name.
+  /// Returns the files whose names begin with `prefix`, sorted by name.
   func list(_ prefix: String) throws(CtlFailure) -> [PlaceFile]
 
-  /// Up to `count` bytes of a file, fewer only at its end; `nil`: there is no such file.
+  /// Returns up to `count` bytes of a file, fewer only at its end, or `nil` if it does not exist.
   func read(_ name: String, at offset: Int, count: Int) throws(CtlFailure) -> [UInt8]?
 
-  /// Writes a new file from the pieces that `next` gives, until it gives an empty one. Holds few of them at a time.
+  /// Streams a new file from the chunks that `next` returns, until it returns an empty chunk.
   ///
-  /// - Returns: `false` if there is a file of that name, which stays as it is.
-  /// - Throws: also what `next` throws; there is no such file then.
+  /// - Returns: `false` if the file already exists. It is left unchanged.
+  /// - Throws: also the errors of `next`, in which case no file is created.
   func write(
     _ name: String, _ next: () throws(CtlFailure) -> [UInt8]
   ) throws(CtlFailure) -> Bool
 
-  /// Removes a file. One that is not there is fine.
+  /// Removes a file, if it exists.
   func remove(_ name: String) throws(CtlFailure)
 }
 
 extension BackupPlace {
-  /// Writes a new file from memory; `false` if there is one of that name.
+  /// Writes a new file from memory. Returns `false` if it already exists.
   func write(_ name: String, _ bytes: [UInt8]) throws(CtlFailure) -> Bool {
     var rest = bytes
     return try write(name) { () throws(CtlFailure) in
@@ -54,7 +55,7 @@ extension BackupPlace {
     }
   }
 
-  /// A whole file of at most `bytesMax`; `nil`: there is none.
+  /// Returns a whole file, or `nil` if it does not exist. Throws if it exceeds `bytesMax`.
   func read(_ name: String, bytesMax: Int = 64 << 20) throws(CtlFailure) -> [UInt8]? {
     let bytes = try read(name, at: 0, count: bytesMax + 1)
     guard (bytes?.count ?? 0) <= bytesMax else {
@@ -64,7 +65,7 @@ extension BackupPlace {
   }
 }
 
-/// The place at an address: `s3://BUCKET/FOLDER`, a folder, or a file with one snapshot, which ends in `.tar`.
+/// Opens `s3://BUCKET/FOLDER`, a folder, or a `.tar` file that holds one snapshot.
 func openPlace(_ address: String) throws(CtlFailure) -> any BackupPlace {
   if address.lowercased().hasPrefix("s3://") { return try BucketPlace(address: address) }
   if let scheme = address.firstRange(of: "://") {

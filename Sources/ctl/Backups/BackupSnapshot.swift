@@ -1,27 +1,27 @@
-// BackupSnapshot: a snapshot in a place for backups: where its files are, and what its name says.
+// BackupSnapshot: the name and location of a snapshot in a backup destination.
 //
-// Invariant: without `manifest`, which is written last, a folder is no snapshot.
-// Not here: saving (SnapshotSaving), checking (SnapshotChecking).
+// Invariant: a folder counts as a snapshot only once it has a `manifest`, which is written last.
+// Not here: saving (SnapshotDownload), verification (BackupVerification).
 
 import Glibc
 import Raft
 import Storage
 import Wire
 
-/// A whole snapshot in a place.
+/// A snapshot in a backup destination.
 struct BackupSnapshot: Hashable {
-  /// As `exctl status` shows it.
+  /// The exchange id, as shown by `exctl status`.
   var exchange: String
-  /// The last log entry in it.
+  /// The index of the last log entry that the snapshot includes.
   var index: UInt64
-  /// When it was saved, as `20260131T235959Z`.
+  /// The time of saving, formatted as `20260131T235959Z`.
   var time: String
-  /// Whose state it is.
+  /// The node that took the snapshot.
   var node: UInt64
 
   static let manifestName = "manifest"
 
-  /// Its files' names begin with this and a slash.
+  /// The folder that holds the snapshot's files.
   var folder: String {
     let digits = String(index)
     let zeros = String(repeating: "0", count: max(0, 20 - digits.count))
@@ -37,7 +37,7 @@ struct BackupSnapshot: Hashable {
     self.node = node
   }
 
-  /// `nil` for other names than `folder` gives.
+  /// Parses a `folder` name. Returns `nil` for any other name.
   init?(folder name: some StringProtocol) {
     let name = String(name)
     let parts = name.split(separator: "/", omittingEmptySubsequences: false)
@@ -52,12 +52,12 @@ struct BackupSnapshot: Hashable {
     guard folder == name else { return nil }
   }
 
-  /// The whole ones in a place, by exchange, then the oldest first.
+  /// Returns the complete snapshots in a destination, sorted by exchange and index.
   static func list(in place: any BackupPlace) throws(CtlFailure) -> [BackupSnapshot] {
     whole(try place.list(""))
   }
 
-  /// Those whose manifest is among `files`.
+  /// Returns the snapshots whose manifest is among `files`.
   static func whole(_ files: [PlaceFile]) -> [BackupSnapshot] {
     files.compactMap { file in
       guard file.name.hasSuffix("/" + manifestName) else { return nil }
@@ -65,7 +65,7 @@ struct BackupSnapshot: Hashable {
     }
   }
 
-  /// `time` since 1970.
+  /// `time` in seconds since 1970.
   var seconds: Int {
     let digits = time.filter(\.isNumber)
     guard digits.count == 14, let day = Int32(digits.prefix(8)), let clock = Int32(digits.suffix(6))

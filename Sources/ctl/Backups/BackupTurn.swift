@@ -1,35 +1,36 @@
-// BackupTurn: which of several runs saves the next snapshot of an exchange.
+// BackupLease: decides which of several concurrent runs saves an exchange's next snapshot.
 //
-//   PLACE/EXCHANGE/turn-TIME-N   when the turn after the snapshot of that time was taken for the N-th time
+//   DESTINATION/EXCHANGE/turn-TIME-N   the start time of the Nth lease after the snapshot of TIME
 //
-// Invariant: a turn's file is written once, so one run has it; who dies with it is succeeded after an hour.
-// Not here: what is done in a turn (BackupKeeper).
+// Invariant: a lease file is written once, so only one run holds it. If that run dies, the lease
+// expires after an hour.
+// Not here: the work done under the lease (BackupScheduler).
 
 import Gateway
 import Glibc
 
-/// The turn to save what follows a snapshot.
+/// The exclusive right to save the next snapshot.
 final class BackupTurn {
-  /// After this nobody waits any more for whoever took it, in seconds.
+  /// The lifetime of a lease, in seconds.
   private static let secondsMax = 3600
 
   private let place: any BackupPlace
   private let prefix: String
   private var name: String?
 
-  /// - Parameter after: the newest snapshot; `nil`: there is none.
+  /// - Parameter after: the newest snapshot, or `nil` if there is none.
   init(place: any BackupPlace, exchange: String, after newest: BackupSnapshot?) {
     self.place = place
     prefix = "\(exchange)/turn-\(newest?.time ?? "0")-"
   }
 
-  /// Takes the turn; `false`: another run has it.
+  /// Acquires the lease. Returns `false` if another run holds it.
   func take() throws(CtlFailure) -> Bool {
     var count = 1
     for file in try place.list(prefix) {
       guard let number = Int(file.name.dropFirst(prefix.count)) else { continue }
       let text = String(decoding: try place.read(file.name) ?? [], as: UTF8.self)
-      // One whose time cannot be read has just been ended.
+      // A lease without a readable time has just been released.
       if let since = Int(text), time(nil) - since < Self.secondsMax { return false }
       count = max(count, number + 1)
     }
@@ -39,7 +40,7 @@ final class BackupTurn {
     return true
   }
 
-  /// Leaves it to others, also after a failure.
+  /// Releases the lease. Must also be called after a failure.
   func end() {
     if let name { cleanUp("remove \(name)") { try place.remove(name) } }
   }

@@ -1,13 +1,13 @@
-// BucketPlace: backups below a folder of a bucket, in S3 or any store that speaks like it.
+// BucketDestination: stores backups in a folder of an S3-compatible bucket.
 //
-// Not here: requests and signatures (S3Bucket, S3MultipartUpload), the names of files (BackupPlace).
+// Not here: requests and signatures (S3Bucket, S3MultipartUpload), file names (BackupDestination).
 
 import Glibc
 import Remote
 
 /// A folder of a bucket. Endpoint, region and credentials come from the standard AWS settings.
 struct BucketPlace: BackupPlace {
-  /// The most bytes that one request transfers.
+  /// The maximum size of one request's transfer.
   static let partBytes = 16 << 20
   /// Lets tests exercise multipart uploads with small files.
   private static let forcesMultipart = getenv("EXCTL_DRILL_MULTIPART") != nil
@@ -16,7 +16,7 @@ struct BucketPlace: BackupPlace {
   private let bucket: S3Bucket
   private let folder: String
 
-  /// Takes `s3://BUCKET/FOLDER`; without a folder, names begin at the bucket.
+  /// Parses `s3://BUCKET/FOLDER`. Without a folder, files are stored at the root of the bucket.
   init(address: String) throws(CtlFailure) {
     let (name, folder) = try reporting(S3Bucket.parts(of: address))
     self.address = address

@@ -1,18 +1,19 @@
-// FolderPlace: backups in a folder of this machine, or of a disk that is mounted here.
+// FolderDestination: stores backups in a folder on a local or mounted file system.
 //
-// Invariants: a file gets its name when its bytes are durable; only its owner reads it (mode 0600).
-// Not here: the names of files (BackupPlace).
+// Invariants: a file gets its final name only after its contents are durable; only its owner can
+// read it (mode 0600).
+// Not here: file names (BackupDestination).
 
 import Gateway
 import Glibc
 import Storage
 import Wire
 
-/// A folder. It is made when the first file is written.
+/// A backup folder. It is created when the first file is written.
 struct FolderPlace: BackupPlace {
-  /// At the end of a file's name while it is written.
+  /// The suffix of a file that is still being written.
   private static let unfinished = ".part"
-  /// A run that was cut off left what nobody has written to for so long, in seconds.
+  /// A partial file that is unmodified for this many seconds belongs to an interrupted run.
   private static let abandonedSeconds = 24 * 3600
 
   let address: String
@@ -24,7 +25,7 @@ struct FolderPlace: BackupPlace {
 
   static func requireWritable(_ folder: String) throws(CtlFailure) {
     var nearest = folder
-    // What is not there yet is made in the nearest folder that is.
+    // Missing folders will be created, so check the nearest existing ancestor.
     while access(nearest, F_OK) != 0, errno == ENOENT, nearest != "." {
       nearest = DiskPath.parent(of: nearest) ?? "."
     }
@@ -51,7 +52,7 @@ struct FolderPlace: BackupPlace {
       let name = folder.isEmpty ? entry : "\(folder)/\(entry)"
       guard name.hasPrefix(prefix) || prefix.hasPrefix(name + "/") else { continue }
       var status = stat()
-      // Another run may have removed it meanwhile.
+      // Another run may have removed the file since the listing.
       guard stat(path(name), &status) == 0 else { continue }
       if status.st_mode & S_IFMT == S_IFDIR {
         try collect(name, prefix, &found)
@@ -108,7 +109,7 @@ struct FolderPlace: BackupPlace {
     while let slash = folder.lastIndex(of: "/") {
       folder = String(folder[..<slash])
       removeAbandoned(folder)
-      // It stays while there is anything in it.
+      // `rmdir` fails if the folder is not empty.
       guard rmdir(path(folder)) == 0 else { return }
     }
   }
@@ -129,7 +130,7 @@ struct FolderPlace: BackupPlace {
 }
 
 extension BackupPlace {
-  /// What a disk refuses, as `exctl` says it.
+  /// Runs `body` and converts a storage error to a command failure.
   func storage<T>(_ body: () throws(StorageError) -> T) throws(CtlFailure) -> T {
     do throws(StorageError) {
       return try body()
@@ -140,7 +141,7 @@ extension BackupPlace {
 }
 
 extension LinuxDisk {
-  /// Gives a finished file its name; `false` if another one has it.
+  /// Gives a finished file its final name. Returns `false` if that name already exists.
   func name(_ part: String, _ target: String) throws(StorageError) -> Bool {
     if Glibc.link(part, target) == 0 {
       unlink(part)
@@ -148,7 +149,8 @@ extension LinuxDisk {
     }
     let code = errno
     if code == EEXIST { return false }
-    // Some disks know no second names (FAT, SMB). There, of two that write at once, the later one counts.
+    // Some file systems (FAT, SMB) have no hard links. On those, the later of two concurrent
+    // writers wins.
     guard [EPERM, ENOTSUP, ENOSYS, EMLINK].contains(code) else {
       throw StorageError(target, "cannot create", code: code)
     }

@@ -1,11 +1,12 @@
-// LogArchive: the committed log of an exchange, in a place for backups.
+// LogArchive: stores an exchange's committed log in a backup destination, and reads it back.
 //
-//   PLACE/EXCHANGE/log-FIRST         a page of entries that begins with that index (LogPage), as gzip
-//   PLACE/EXCHANGE/log-FIRST-LAST    many of them joined, which are removed then
+//   DESTINATION/EXCHANGE/log-FIRST        a gzipped LogPage that starts at index FIRST
+//   DESTINATION/EXCHANGE/log-FIRST-LAST   merged pages, which replace their single files
 //
-// Invariants: a file is written once, by whichever of several runs is first, and the others go on after it. Only
-// committed entries leave a node. What is read is checked, and follows what was read before.
-// Not here: snapshots (BackupSnapshot), what entries do (Replay).
+// Invariants: each file is written once, by the first of several concurrent runs, and the others
+// continue after it. Only committed entries leave a node. Every page that is read is validated and
+// must continue the previous one.
+// Not here: snapshots (BackupSnapshot), applying entries (Replay).
 
 import Gateway
 import Glibc
@@ -16,36 +17,37 @@ import Wire
 
 /// The archived log of one exchange.
 struct LogArchive {
-  /// What became of a look for new entries.
+  /// The result of archiving new entries.
   enum Followed: Equatable {
-    /// Everything up to this index is in the place.
+    /// The archive covers everything up to this index.
     case upTo(UInt64)
     /// Entries after the newest snapshot are neither archived nor available from a node. Only a new snapshot helps.
     case needsSnapshot
   }
 
-  /// A file, and what its name says.
+  /// A log file and the index range in its name.
   struct File {
     var name: String
     var first: UInt64
-    /// Of a joined one.
+    /// Set only for a merged file.
     var last: UInt64?
   }
 
-  /// Files that are joined once they are so many, or so large together.
+  /// Files are merged when they reach this count or this total size.
   private static let piecesMax = 256
   private static let joinedBytes = 4 << 20
-  /// After such a pause, in seconds, other runs may have joined what this one knows.
+  /// After this many idle seconds the archive is rescanned, because other runs may have merged its
+  /// files.
   private static let pause = 60
 
   let place: any BackupPlace
-  /// As `exctl status` shows it: 16 digits.
+  /// The 16-digit exchange id, as shown by `exctl status`.
   let exchange: String
   /// The next entry to archive, once it is known.
   private var next: UInt64?
   /// The first index after the last known gap, or the start of the archive.
   private var continuousFrom: UInt64 = 0
-  /// The files since the last joined one, and what they hold.
+  /// The files written since the last merge, and their combined entries.
   private var pieces: [String] = []
   private var begun: LogPage?
   private var begunBytes = 0
@@ -101,7 +103,7 @@ struct LogArchive {
       append(kept, name)
       from = kept.last.index.value + 1
       progress.update("archived the log up to index \(from - 1) of \(max(commitIndex, from - 1))")
-      // The other run is here, too, and goes on.
+      // Another run wrote this file first, so let it continue.
       if !isNew { break }
     }
     return continuousFrom > snapshot + 1 ? .needsSnapshot : .upTo(max(from - 1, snapshot))
@@ -125,7 +127,7 @@ struct LogArchive {
     return (client.asking([best.url] + client.urls.filter { $0 != best.url }), UInt64(best.index))
   }
 
-  /// Learns from the place how far it is.
+  /// Scans the destination to find where the archive ends.
   private mutating func look() throws(CtlFailure) {
     (pieces, begun, begunBytes) = ([], nil, 0)
     let files = try files()
@@ -137,8 +139,8 @@ struct LogArchive {
     }
   }
 
-  /// Takes a file that was written, and joins it with those before it when they are enough. All runs see the same
-  /// files, and join the same ones.
+  /// Records a written file, and merges the pending files when there are enough. All runs see the
+  /// same files, so they merge the same ones.
   private mutating func append(_ page: LogPage, _ name: String) {
     let first = page.after.index.value + 1
     if first > next ?? continuousFrom { continuousFrom = first }
@@ -162,8 +164,7 @@ struct LogArchive {
     }
   }
 
-  /// Removes files that nothing can be restored with: all of their entries are covered by the oldest snapshot, which
-  /// stands at `index`.
+  /// Removes the files whose entries are all covered by the oldest snapshot, which is at `index`.
   func forget(before index: UInt64) throws(CtlFailure) {
     for file in try files() where file.first <= index {
       var last = file.last
@@ -175,7 +176,7 @@ struct LogArchive {
 
   // MARK: Reading
 
-  /// All files, by their first entries.
+  /// Returns all log files, sorted by first index.
   private func files() throws(CtlFailure) -> [File] {
     try place.list(prefix).compactMap { file in
       let numbers = file.name.dropFirst(prefix.count).split(separator: "-").map { UInt64($0) }
@@ -212,10 +213,11 @@ struct LogArchive {
     return page
   }
 
-  /// Gives the entries after `start` to `take`, in order, up to an index or as far as there are any. What lies after
-  /// that is not looked at.
+  /// Passes the entries after `start` to `take` in order, up to `end` or the end of the archive.
+  /// Later files are not read.
   ///
-  /// - Throws: where one is damaged or missing, with the last index that can be reached; what `take` throws.
+  /// - Throws: if an entry is corrupt or missing, naming the last restorable index. Also rethrows
+  ///   the errors of `take`.
   func replay(
     after start: EntryID, upTo end: UInt64 = .max, _ take: (Entry) throws -> Void
   ) throws {
@@ -234,7 +236,7 @@ struct LogArchive {
           passes: error.passes)
       }
       guard let page else {
-        // Its entries stand in a joined file now.
+        // Another run has merged this file since the listing.
         rest = try files()[...]
         guard rest.contains(where: { $0.name == file.name }) else { continue }
         throw CtlFailure("\(place.address): \(file.name) cannot be read")
@@ -246,7 +248,7 @@ struct LogArchive {
     }
   }
 
-  /// The page with which the log goes on after `last`; `nil` if its file is gone.
+  /// Returns the page that continues the log after `last`, or `nil` if its file no longer exists.
   private func page(of file: File, after last: EntryID) throws(CtlFailure) -> LogPage? {
     guard file.first <= last.index.value + 1 else {
       throw CtlFailure(
@@ -263,8 +265,11 @@ struct LogArchive {
     return page
   }
 
-  /// The last index whose entry is not after a time, in microseconds since 1970. Before the first entry it is that of
-  /// the snapshot after which the archive begins, whose time only its state tells. `nil`: no entry is archived.
+  /// Returns the last index at or before `time` (microseconds since 1970), or `nil` if the archive
+  /// is empty.
+  ///
+  /// For a time before the first entry, returns the index of the snapshot that precedes the
+  /// archive. The caller must check that snapshot's time, which only its state records.
   func index(at time: Int64) throws(CtlFailure) -> UInt64? {
     let files = try files()
     guard !files.isEmpty else { return nil }
@@ -290,7 +295,7 @@ struct LogArchive {
     return last
   }
 
-  /// The first stamp from the first of these files on.
+  /// Returns the first entry timestamp in these files.
   private func begin(of files: ArraySlice<File>) throws(CtlFailure) -> Int64 {
     for file in files {
       let page = try read(file.name)

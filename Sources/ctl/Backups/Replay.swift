@@ -1,8 +1,9 @@
-// Replay: takes the stored state of a directory further, entry by entry, as a node does.
+// Replay: applies log entries to a stored state, as a node would.
 //
-// Invariants: the same state machine and the same folds as a node's (Node/Threads/PublisherThread), so rows and state
-// hash are those that the exchange had. Where its voters said their hashes in the log, they are compared.
-// Not here: where the entries come from (LogArchive).
+// Invariants: it uses the same state machine and market data folds as a node
+// (Node/Threads/PublisherThread), so it reproduces the exchange's rows and state hash. State hashes
+// that voters recorded in the log are checked.
+// Not here: reading the entries (LogArchive).
 
 import Market
 import Raft
@@ -11,9 +12,9 @@ import Schema
 import Storage
 import Wire
 
-/// A state on its way.
+/// A state store to which entries are being applied.
 struct Replay: ~Copyable {
-  /// Commands between two collections of changed rows.
+  /// The number of commands after which changed rows are stored.
   private static let commandsPerRun: UInt64 = 4096
 
   private let state: StateStore
@@ -24,7 +25,7 @@ struct Replay: ~Copyable {
   private var outcomes = AppliedOutcomes()
   private var commandsStored: UInt64 = 0
 
-  /// Opens the state in a directory, which nothing else uses.
+  /// Opens the state in a directory. No other process may be using it.
   init(path: String) throws {
     let state = try StateStore.open(path: path)
     let machine = try StateMachine(loading: state)
@@ -48,7 +49,7 @@ struct Replay: ~Copyable {
     if machine.endsBatch || isLong { try store() }
   }
 
-  /// Collects what has changed, folds the market data, and stores both.
+  /// Stores the changed rows and the market data derived from the events.
   private mutating func store() throws {
     commandsStored = machine.commandsApplied
     outcomes = AppliedOutcomes()
@@ -65,9 +66,9 @@ struct Replay: ~Copyable {
     for range in model.takeExpiredRows() { try buffer.remove(from: range.from, upTo: range.upTo) }
   }
 
-  /// Erases persons again who were erased later.
+  /// Erases users who were erased after the restore point.
   ///
-  /// - Returns: who was still known.
+  /// - Returns: the users whose data was still present.
   mutating func erase(again persons: [PersonID]) throws -> [PersonID] {
     try store()
     let erased = machine.erase(again: persons, &events)
@@ -75,7 +76,7 @@ struct Replay: ~Copyable {
     return erased
   }
 
-  /// Makes all of it durable, and says where the state stands.
+  /// Flushes the state to disk and returns its summary.
   mutating func finish() throws -> SnapshotContents {
     try store()
     try buffer.writeOut()
@@ -83,7 +84,7 @@ struct Replay: ~Copyable {
     return SnapshotContents(try StateSummary(of: state))
   }
 
-  /// Goes on without storing anything, after `finish`: only to learn whom the log erases.
+  /// Applies an entry in memory only, to find the users that it erases. Call it after `finish`.
   mutating func foresee(_ entry: Entry, erased: inout [PersonID]) throws {
     try machine.apply(entry, &events, &outcomes)
     for case .people(.personChanged(let person)) in events.events where person.state == .erased {

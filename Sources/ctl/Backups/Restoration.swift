@@ -1,8 +1,8 @@
-// Restoration: a new exchange of one node out of a snapshot and the archived log after it.
+// Restoration: creates a new single-node exchange from a snapshot and the archived log after it.
 //
-// Invariants: the state stands exactly where it was asked for, or nothing is begun; whom the old exchange erased after
-// that is erased here before the node can start.
-// Not here: files of the new directory (Storage's SnapshotRestore), applying entries (Replay).
+// Invariants: the state is restored to exactly the requested point, or no exchange is created;
+// users whom the old exchange erased after that point are erased again before the node can start.
+// Not here: the files of the new directory (Storage's SnapshotRestore), applying entries (Replay).
 
 import Gateway
 import Raft
@@ -10,22 +10,22 @@ import Schema
 import Storage
 import Wire
 
-/// What is restored, and what came of it.
+/// The parameters and the result of a restore.
 struct Restoration {
   let path: String
   let node: NodeID
-  /// Whom to erase again; `nil`: the archive tells.
+  /// The users to erase again, or `nil` to find them in the archive.
   let erased: [PersonID]?
 
   private var exchange: UInt64 = 0
-  /// As the old exchange had it, before anybody was erased again.
+  /// The restored state as the old exchange had it, before any user was erased again.
   private var landed: SnapshotContents?
-  /// The state's time, in microseconds since 1970; `nil`: nobody looked.
+  /// The time of the state in microseconds since 1970, or `nil` if it was not read.
   private(set) var stamp: Int64?
   private var erasedAgain: [PersonID] = []
-  /// Whether it is known who was erased later.
+  /// Whether the users erased after the restore point are known.
   private var isErasureKnown = true
-  /// A time was asked for, and the place has no log that could tell what happened up to it.
+  /// A time was requested, but the destination has no archived log.
   private var lacksLog = false
 
   init(path: String, node: NodeID, erased: [PersonID]?) {
@@ -50,10 +50,10 @@ struct Restoration {
     }
   }
 
-  // MARK: From a place
+  // MARK: From a backup destination
 
   /// - Parameters:
-  ///   - wanted: the exchange whose backup it is; `nil`: the one that was saved last.
+  ///   - wanted: the exchange to restore, or `nil` for the most recently saved one.
   ///   - toTime: microseconds since 1970.
   mutating func run(
     _ place: any BackupPlace, exchange wanted: String?, toIndex: UInt64?, toTime: Int64?
@@ -74,11 +74,12 @@ struct Restoration {
       throw CtlFailure("\(place.address) has no backup of exchange \(old), only of \(known)")
     }
     let archive = LogArchive(place: place, exchange: old)
-    // An exchange that was idle since its snapshot has no archived log: the newest snapshot is all that there is.
+    // An exchange that was idle since its snapshot has no archived log, so the newest snapshot is
+    // the latest state.
     let target =
       try toIndex ?? toTime.flatMap { time throws(CtlFailure) in try archive.index(at: time) }
     lacksLog = toTime != nil && target == nil
-    // A snapshot that was saved before that time shows that the log went on.
+    // A later snapshot saved before the requested time proves that the archive is incomplete.
     if let toTime, let target,
       snapshots.contains(where: { $0.index > target && ($0.seconds + 1) * 1_000_000 <= toTime })
     {
@@ -128,7 +129,7 @@ struct Restoration {
     }
   }
 
-  /// Applies the log up to the point, and erases whom the rest of it erases.
+  /// Applies the log up to `target`, then erases the users that the rest of the log erases.
   private mutating func advance(
     _ path: String, _ archive: LogArchive, _ target: UInt64?, notAfter toTime: Int64?
   ) throws -> SnapshotContents {
@@ -144,7 +145,7 @@ struct Restoration {
     return try land(path, at: contents, erasing: erased ?? later)
   }
 
-  /// - Returns: where the state stands, its time, and who was erased after that.
+  /// - Returns: the summary of the state, its time, and the users erased after it.
   private static func replay(
     _ path: String, _ archive: LogArchive, _ target: UInt64?, findErased: Bool
   ) throws -> (SnapshotContents, Int64, [PersonID]) {
@@ -171,7 +172,7 @@ struct Restoration {
     return (contents, time, erased)
   }
 
-  // MARK: There
+  // MARK: Erasure
 
   private mutating func land(
     _ path: String, at contents: SnapshotContents, erasing persons: [PersonID]
@@ -183,7 +184,7 @@ struct Restoration {
     return erasedAgain.isEmpty ? contents : try replay.finish()
   }
 
-  /// The persons whom a file names: lines of the trail, or numbers.
+  /// Reads the users to erase from a file of audit records or user numbers.
   static func persons(_ file: String) throws -> [PersonID] {
     var (persons, count) = ([PersonID](), 0)
     try Lines.each(of: file) { line in
@@ -201,7 +202,7 @@ struct Restoration {
     return persons
   }
 
-  // MARK: What is told
+  // MARK: Output
 
   private var exchangeID: String { Hex.encode(exchange) }
   private var index: UInt64 { landed?.applied.index.value ?? 0 }

@@ -1,8 +1,9 @@
-// SnapshotSaving: a snapshot of a running node, carried over its admin port into a place for backups.
+// SnapshotDownload: copies a running node's snapshot from its admin port to a backup destination.
 //
-// Invariants: one MiB is asked for at a time, and no more of them a second than a node's customers may notice; each
-// file is compared with its checksum on the way; the manifest is written last; what was begun and failed is removed.
-// Not here: making it (Node), the names (BackupSnapshot).
+// Invariants: data is requested one MiB at a time and rate-limited to protect client traffic; each
+// file's checksum is verified during the copy; the manifest is written last; a failed copy is
+// removed.
+// Not here: taking the snapshot (Node), file names (BackupSnapshot).
 
 import Gateway
 import Glibc
@@ -10,9 +11,9 @@ import Remote
 import Storage
 import Wire
 
-/// Saves what one node has.
+/// The download of one snapshot from one node.
 struct SnapshotSaving {
-  /// How often a piece is asked for that did not come, and how long it is waited for in between, in microseconds.
+  /// The number of attempts per chunk, and the pause between them in microseconds.
   private static let tries = 5
   private static let pause: useconds_t = 2_000_000
   private static let pieceSeconds = 60.0
@@ -28,18 +29,18 @@ struct SnapshotSaving {
   private var bytes = 0
   private var totalBytes = 0
   private var progress = ProgressPrinter()
-  /// When `meanwhile` was called last.
+  /// The time of the last call of `meanwhile`.
   private var pausedAt = 0.0
 
-  /// What was saved, and where.
+  /// A saved snapshot and its size.
   struct Saved {
     var snapshot: BackupSnapshot
     var bytes: Int
   }
 
-  /// Has the first node that answers make a snapshot, and carries it to `place`.
+  /// Takes a snapshot on the first node that responds, and copies it to `place`.
   ///
-  /// - Parameter meanwhile: called every few seconds on the way, with the snapshot's index.
+  /// - Parameter meanwhile: called with the snapshot's index every few seconds during the copy.
   static func save(
     _ client: AdminClient, to place: any BackupPlace, mibPerSecond: Int,
     meanwhile: (UInt64) -> Void = { _ in }

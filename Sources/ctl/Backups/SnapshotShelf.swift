@@ -1,7 +1,8 @@
-// SnapshotShelf: the snapshots at an address: a node's data directory, one snapshot, or a place for backups.
+// SnapshotCatalog: finds and checks the snapshots in a data directory, a snapshot directory or a
+// backup destination.
 //
-// Invariant: nothing at the address is changed.
-// Not here: restoring (RestoreCommand), how files are compared (Storage).
+// Invariant: nothing at the address is modified.
+// Not here: restoring (RestoreCommand), file checksums (Storage).
 
 import Dispatch
 import Gateway
@@ -11,17 +12,17 @@ import Storage
 import Synchronization
 import Wire
 
-/// What there is, the newest first, and what cannot be read.
+/// The snapshots at an address, newest first, and the errors of those that cannot be read.
 struct SnapshotShelf {
   struct Item {
-    /// The directory, or where it is in an object store or an archive file.
+    /// The snapshot's directory, or its path in a bucket or tar file.
     var name: String
     var manifest: SnapshotManifest
     fileprivate var source: Source
   }
 
   fileprivate enum Source {
-    /// Files of this machine are read where they are.
+    /// Local files, which are read in place.
     case files(SnapshotStore, Snapshot)
     case place(any BackupPlace, folder: String)
   }
@@ -53,7 +54,8 @@ struct SnapshotShelf {
     }
   }
 
-  /// A node's data directory, or one snapshot; `false`: it is something else.
+  /// Adds the snapshots of a data directory or a snapshot directory. Returns `false` if it is
+  /// neither.
   private mutating func add(directory: String) throws(StorageError) -> Bool {
     let disk = LinuxDisk()
     let isNode = try disk.exists(DiskPath.join(directory, "identity"))
@@ -105,17 +107,17 @@ struct SnapshotShelf {
 // MARK: Checking
 
 extension SnapshotShelf.Item {
-  /// What was found in a snapshot.
+  /// The result of checking a snapshot.
   struct Finding {
     var damages: [String]
-    /// What all accounts have together; empty where something is damaged.
+    /// The sum of all balances per asset. Empty if the snapshot is corrupt.
     var totals: [AssetTotal]
     /// The time of the state, in microseconds since 1970.
     var time: Int64 = 0
   }
 
-  /// Compares all files with the manifest, and counts the state anew. What is not on this machine's disk is copied into
-  /// a folder below `scratch` for that, and removed afterwards.
+  /// Checks every file against the manifest and recomputes the state hash. A snapshot in a bucket
+  /// or tar file is first copied to a temporary folder under `scratch`.
   func check(scratch: String) throws(CtlFailure) -> Finding {
     switch source {
     case .files(let store, let snapshot): return Self.check(store, snapshot)
@@ -139,7 +141,7 @@ extension SnapshotShelf.Item {
     }
   }
 
-  /// Uses all processors: the state is counted while the files are compared.
+  /// Recomputes the state hash and checks the files in parallel.
   private static func check(_ store: SnapshotStore, _ snapshot: Snapshot) -> Finding {
     let damages = Mutex<[Int: StorageError]>([:])
     let state = Mutex<(objection: StorageError?, totals: [AssetTotal], time: Int64)>((nil, [], 0))
@@ -157,7 +159,7 @@ extension SnapshotShelf.Item {
         damages.withLock { $0[turn - 1] = damage }
       }
     }
-    // What a damaged file does to the state says nothing more.
+    // A corrupt file also breaks the state, so report the state only if all files are intact.
     var found = damages.withLock { found in (0..<files).compactMap { found[$0] } }
     let (objection, totals, time) = state.withLock { $0 }
     if found.isEmpty, let objection { found = [objection] }
@@ -165,7 +167,7 @@ extension SnapshotShelf.Item {
       damages: found.map(\.description), totals: found.isEmpty ? totals : [], time: time)
   }
 
-  /// What is missing of a file is found by comparing it.
+  /// Copies a file. A short copy is not an error here, because the later check detects it.
   private func fetch(
     _ file: SnapshotManifest.File, _ place: any BackupPlace, _ folder: String, to copy: String
   ) throws(StorageError) {

@@ -1,6 +1,6 @@
-// SnapshotText: what exctl says of snapshots, as JSON and for people.
+// SnapshotText: formats snapshots and verification results as JSON and as text.
 //
-// Not here: finding and checking them (SnapshotShelf).
+// Not here: finding and checking snapshots (SnapshotCatalog).
 
 import Gateway
 import Replica
@@ -9,7 +9,7 @@ import Storage
 private func number(_ value: some BinaryInteger) -> JSONValue { .number(String(value)) }
 
 extension SnapshotSaving.Saved {
-  /// - Parameter address: of the place.
+  /// - Parameter address: the backup destination.
   func fields(at address: String) -> [JSONValue.Field] {
     [
       .init("directory", .string(DiskPath.join(address, snapshot.folder))),

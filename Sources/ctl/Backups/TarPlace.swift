@@ -1,18 +1,19 @@
-// TarPlace: one snapshot in one file, which `tar` can take apart (ustar).
+// TarDestination: stores one snapshot in a tar file (ustar format).
 //
-// Invariants: the file gets its name when the snapshot's manifest is in it, and is never changed afterwards.
-// Not here: several snapshots, which are a folder's (FolderPlace).
+// Invariants: the file gets its final name once it contains the manifest, and is never modified
+// afterwards.
+// Not here: storing several snapshots (FolderDestination).
 
 import Gateway
 import Glibc
 import Storage
 import Wire
 
-/// A file such as `venue.tar`.
+/// A tar file, such as `venue.tar`.
 final class TarPlace: BackupPlace {
-  /// Headers and files begin at multiples of this.
+  /// The alignment of headers and file contents.
   private static let block = 512
-  /// What 11 octal digits can say.
+  /// The limit of the 11-digit octal size field.
   private static let fileBytesMax = 1 << 33
 
   private struct Member {
@@ -24,14 +25,14 @@ final class TarPlace: BackupPlace {
   let address: String
   private let disk = LinuxDisk()
   private var members: [Member]?
-  /// The file that is being written, and its length.
+  /// The temporary file being written, and its length.
   private var begun: (file: any DiskFile, path: String, bytes: Int)?
 
   init(address: String) { self.address = address }
 
   deinit { if let begun { unlink(begun.path) } }
 
-  /// Whether an address means one file: there is one, or it ends as such files do.
+  /// Returns whether the address is an existing regular file, or a new name that ends in `.tar`.
   static func isMeant(by address: String) -> Bool {
     var status = stat()
     if stat(address, &status) == 0 { return status.st_mode & S_IFMT == S_IFREG }
@@ -99,7 +100,7 @@ final class TarPlace: BackupPlace {
 
   private static func padded(_ bytes: Int) -> Int { (bytes + block - 1) / block * block }
 
-  /// Over all bytes, those of the sum itself taken for spaces.
+  /// Returns the header checksum, for which the checksum field itself counts as spaces.
   private static func sum(_ header: [UInt8]) -> Int {
     header.enumerated().reduce(0) { $0 + ((148..<156).contains($1.offset) ? 32 : Int($1.element)) }
   }
@@ -156,7 +157,7 @@ final class TarPlace: BackupPlace {
 
   func remove(_ name: String) throws(CtlFailure) {}
 
-  /// An archive of small files, which are made by this program.
+  /// Builds an archive of small files in memory.
   static func archive(_ files: [(name: String, contents: [UInt8])]) -> [UInt8] {
     files.reduce(into: []) { archive, file in
       guard let header = header(file.name, bytes: file.contents.count) else { return }
@@ -165,7 +166,7 @@ final class TarPlace: BackupPlace {
     } + [UInt8](repeating: 0, count: 2 * block)
   }
 
-  /// `nil` for what the format cannot say.
+  /// Returns `nil` if the name or size exceeds the limits of the format.
   private static func header(_ name: String, bytes: Int) -> [UInt8]? {
     let slash = name.lastIndex(of: "/")
     let folder = slash.map { Array(name[..<$0].utf8) } ?? []

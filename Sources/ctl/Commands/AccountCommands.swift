@@ -1,16 +1,16 @@
-// AccountCommands: accounts.
-// Not here: their API keys (KeyCommands).
+// AccountCommands: creates, lists and shows accounts.
+// Not here: API keys (KeyCommands).
 
 import ArgumentParser
 import Gateway
 
-/// What a key or an account may do.
+/// A permission of an account or an API key.
 enum Permission: String, ExpressibleByArgument, CaseIterable {
   case trade
   case withdraw
   case transfer
 
-  /// Writes them as the member `permissions`.
+  /// Writes the list as the `permissions` field.
   static func write(_ list: [Permission], to writer: inout JSONWriter) {
     writer.key("permissions")
     writer.array { w in for permission in list { w.string(permission.rawValue) } }
@@ -132,7 +132,7 @@ extension AccountCommand {
   }
 }
 
-/// `text` as one part of a path; names need no escapes, so anything that would is refused.
+/// Validates `text` as a URL path segment. Valid names need no escaping, so others are rejected.
 func pathPart(_ text: String) throws -> String {
   let plain = text.utf8.allSatisfy { byte in
     (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)

@@ -1,4 +1,4 @@
-// AccountSettingsCommands: what is set for one account that is there.
+// AccountSettingsCommands: shows and changes the settings of an existing account.
 
 import ArgumentParser
 import Gateway

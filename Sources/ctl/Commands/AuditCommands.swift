@@ -1,6 +1,6 @@
-// AuditCommands: the trail: who did what to whom, to be read, kept and checked.
+// AuditCommands: reads, exports and verifies the audit log.
 //
-// Not here: what a line says and how it is checked (Admin's AuditLine).
+// Not here: the record format and the hash chain (Admin's AuditLine).
 
 import Admin
 import ArgumentParser
@@ -121,7 +121,7 @@ struct AuditCommand: ParsableCommand {
   }
 }
 
-/// The lines of a file of any size.
+/// Reads a file of any size line by line.
 enum Lines {
   private static let lineMax = 1 << 20
 

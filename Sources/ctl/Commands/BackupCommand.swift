@@ -1,6 +1,6 @@
-// BackupCommand: backups by schedule, by a process that stays or by somebody else's timer.
+// BackupCommand: runs scheduled backups, as a long-running process or from an external timer.
 //
-// Not here: what is done (BackupKeeper).
+// Not here: the backup logic (BackupScheduler).
 
 import ArgumentParser
 import Gateway
@@ -38,7 +38,7 @@ struct BackupCommand: ParsableCommand {
           }
           (told, hasWorked) = ("", true)
         } catch {
-          // What is wrong from the beginning does not pass by itself.
+          // A permanent error before the first success is a misconfiguration, so exit.
           guard hasWorked || error.passes else { throw error }
           if error.description != told { complain("exctl: retrying after a failure: \(error)\n") }
           told = error.description
@@ -69,7 +69,7 @@ struct BackupCommand: ParsableCommand {
   }
 }
 
-/// What is kept where, and for how long.
+/// The destination, schedule and retention of backups.
 struct BackupPlan: ParsableArguments {
   @Option(help: ArgumentHelp("A folder or s3://BUCKET/FOLDER.", valueName: "destination"))
   var to: String
@@ -80,7 +80,7 @@ struct BackupPlan: ParsableArguments {
   @OptionGroup var pace: PaceOptions
 
   func validate() throws {
-    // The oldest snapshot that is left may be as young as the difference.
+    // The oldest remaining snapshot may be only `keep - every` old.
     guard keep.seconds >= 2 * every.seconds else {
       throw ValidationError(
         """
@@ -115,7 +115,7 @@ struct BackupPlan: ParsableArguments {
   }
 }
 
-/// A time span, as `24h`.
+/// A duration such as `24h`.
 struct Period: ExpressibleByArgument, CustomStringConvertible {
   private static let units = [("s", 1), ("m", 60), ("h", 3600), ("d", 86_400)]
 

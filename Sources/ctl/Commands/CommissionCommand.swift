@@ -1,4 +1,4 @@
-// CommissionCommand: what accounts pay on a trading pair, in three layers.
+// CommissionCommand: shows and sets a symbol's standard, tax and special commission rates.
 
 import ArgumentParser
 import Gateway
@@ -55,7 +55,7 @@ extension SymbolCommand {
         })
     }
 
-    /// Takes the terms away, and shows those that are in force then.
+    /// Removes the override and shows the rates that then apply.
     private func end(_ path: String) throws {
       _ = try cluster.client().send(
         .post("\(path)/commission") { w in
@@ -65,7 +65,8 @@ extension SymbolCommand {
       cluster.printing.show(try inForce(path))
     }
 
-    /// What the node tells of the account's terms, or else of those of all, or else of the pair's own fees.
+    /// Returns the effective rates: the account's own, else those for all accounts, else the
+    /// symbol's fees.
     private func inForce(_ path: String) throws -> JSONValue {
       let holder = try account.map { try cluster.read("name", of: "accounts/\(try pathPart($0))") }
       let symbol = try cluster.client().send(.get(path))
@@ -88,7 +89,7 @@ extension SymbolCommand {
         ] + layers)
     }
 
-    /// A layer as the admin API has it; a role without a rate pays nothing.
+    /// Returns one set of rates in the admin API's format. Missing rates are zero.
     private static func layer(_ rates: [JSONValue]) -> JSONValue {
       let roles = ["maker", "taker", "buyer", "seller"]
       return .object(

@@ -1,7 +1,8 @@
-// DebugCommands: everything that somebody needs who is to find out what is wrong, in one archive.
+// DebugCommands: collects diagnostics from all nodes in one archive.
 //
-// Invariant: no secret is in it: nodes tell the names of files with secrets, not what stands in them.
-// Not here: what a node tells of itself (Admin).
+// Invariant: the archive has no secrets. Nodes report the paths of secret files, never their
+// contents.
+// Not here: the diagnostic endpoints (Admin).
 
 import ArgumentParser
 import Gateway
@@ -60,7 +61,7 @@ struct DebugCommand: ParsableCommand {
       ("metrics.txt", "/metrics"),
     ]
 
-    /// What a node answered, or why it did not.
+    /// Returns a node's response, or the text of the error.
     private static func paper(_ client: AdminClient, _ path: String, at url: NodeURL) -> [UInt8] {
       switch client.text(AdminClient.Call(method: "GET", path: path), at: url) {
       case .success(let bytes): bytes

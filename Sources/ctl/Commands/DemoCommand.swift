@@ -1,6 +1,6 @@
-// DemoCommand: an exchange to try on this machine, without a compiler and without the sources.
+// DemoCommand: starts the demo from an installed package, without a compiler or the sources.
 //
-// Not here: what the demonstration does (scripts/demo.sh, which `make run` starts, too).
+// Not here: the demo itself (scripts/demo.sh, which `make run` also starts).
 
 import ArgumentParser
 import Glibc
@@ -30,7 +30,7 @@ struct DemoCommand: ParsableCommand {
     throw CtlFailure("\(script): \(String(cString: strerror(errno)))")
   }
 
-  /// Where `make install` and the packages put it: ../lib/castle from the folder of this program.
+  /// Returns the path of the installed script, which is in ../lib/castle relative to exctl.
   private static func script() throws(CtlFailure) -> String {
     guard let program = realpath("/proc/self/exe", nil) else {
       throw CtlFailure("cannot locate the exctl binary because /proc is not mounted")

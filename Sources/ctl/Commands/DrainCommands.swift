@@ -1,6 +1,6 @@
-// DrainCommands: taking a node away from its customers, as before an upgrade, and bringing it back.
+// DrainCommands: takes a node out of service, for example for an upgrade, and returns it.
 //
-// Not here: what a drained node still does (Node, Replica).
+// Not here: the behaviour of a drained node (Node, Replica).
 
 import ArgumentParser
 import Gateway
@@ -13,7 +13,7 @@ struct NodeCommand: ParsableCommand {
     subcommands: [NodeDrain.self, NodeUndrain.self])
 }
 
-/// Which node is meant.
+/// The arguments that select a node.
 struct NodeOptions: ParsableArguments {
   @Argument(help: "The node id. Can be omitted if there is only one admin URL.")
   var id: UInt64?

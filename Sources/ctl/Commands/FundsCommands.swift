@@ -1,10 +1,10 @@
-// FundsCommands: deposits, transfers, and withdrawals, booked at once or in two phases.
+// FundsCommands: deposits, transfers, and immediate or two-phase withdrawals.
 
 import ArgumentParser
 import Gateway
 import Wire
 
-/// What a deposit and a withdrawal say.
+/// The arguments that deposits and withdrawals share.
 struct FundsArguments: ParsableArguments {
   @Argument(help: "The account name or id. The fee account has id 2.") var account: String
   @Argument(help: "The asset, for example USDT.") var asset: String
@@ -154,7 +154,7 @@ struct WithdrawalCommand: ParsableCommand {
     }
   }
 
-  /// The arguments of every step.
+  /// The arguments that all withdrawal state changes share.
   struct Step: ParsableArguments {
     @Argument(help: "The withdrawal id.") var id: String
     @Option(
@@ -259,7 +259,7 @@ struct TransferCommand: ParsableCommand {
   }
 }
 
-/// `text` as the value of a query.
+/// Percent-encodes `text` for use in a URL.
 func escaped(_ text: String) -> String {
   var out = ""
   for byte in text.utf8 {

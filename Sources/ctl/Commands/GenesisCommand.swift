@@ -1,4 +1,4 @@
-// GenesisCommand: prints the standard genesis, to start a file of one's own from, and checks such a file.
+// GenesisCommand: prints the standard genesis as a template, or validates a genesis file.
 
 import Admin
 import ArgumentParser
@@ -23,7 +23,7 @@ struct GenesisCommand: ParsableCommand {
         .object([
           .init("clusterId", .string(genesis.clusterID)),
           .init("genesisHash", .string(Genesis.digits(genesis.hash))),
-          // What the programs before this one name the cluster.
+          // Earlier versions identify the cluster by this hash.
           .init("fileHash", .string(Genesis.digits(SHA256.of(bytes)))),
           .init("commands", .number(String(genesis.commands.count))),
         ]))

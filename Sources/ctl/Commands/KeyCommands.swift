@@ -1,4 +1,4 @@
-// KeyCommands: API keys, and the secret of the cluster under which they are sealed.
+// KeyCommands: creates and revokes API keys, and re-encrypts them with a new cluster secret.
 
 import ArgumentParser
 import Gateway
@@ -48,7 +48,7 @@ struct KeyCommand: ParsableCommand {
     }
 
     func run() throws {
-      // Read here: should the file hold a private key, it goes nowhere.
+      // Parse the file locally, so that a private key passed by mistake is never sent.
       let key = try publicKey.map { try Self.read($0) }
       let ranges = address.flatMap { $0.split(separator: ",") }
       try cluster.show(

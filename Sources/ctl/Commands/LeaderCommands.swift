@@ -1,4 +1,4 @@
-// LeaderCommands: which node leads, and moving leadership.
+// LeaderCommands: shows the leader and transfers leadership.
 
 import ArgumentParser
 import Gateway
@@ -13,7 +13,7 @@ struct LeaderCommand: ParsableCommand {
 }
 
 extension NodeRound {
-  /// The node that says that it leads, in the newest term.
+  /// The node that reports being leader in the highest term.
   var leader: (url: NodeURL, status: JSONValue)? {
     let leaders = answers.compactMap { answer -> (url: NodeURL, status: JSONValue)? in
       guard case .success(let status) = answer.result, status["role"]?.text == "leader" else {

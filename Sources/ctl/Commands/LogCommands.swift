@@ -1,4 +1,4 @@
-// LogCommands: reads the log of a stopped node. Nothing in the directory is changed.
+// LogCommands: inspects and verifies the log of a stopped node, without modifying it.
 
 import ArgumentParser
 import Gateway

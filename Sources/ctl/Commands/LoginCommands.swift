@@ -1,6 +1,6 @@
-// LoginCommands: who is at the keyboard: login, logout, whoami, and accepting a link.
+// LoginCommands: the login, logout, whoami and accept subcommands.
 //
-// Not here: other people (PersonCommands), where the login is kept (SessionFile).
+// Not here: managing other users (PersonCommands), storing the session (SessionFile).
 
 import ArgumentParser
 import Gateway
@@ -50,7 +50,7 @@ struct LogoutCommand: ParsableCommand {
     do {
       _ = try cluster.client().send(.post("logout") { _ in })
     } catch let failure as CtlFailure where failure.refusal == "login" {
-      // It had ended by itself.
+      // The session had already expired.
     }
     try file.clear()
     cluster.printing.show(.object([])) { "Logged out." }
@@ -109,7 +109,7 @@ struct AcceptCommand: ParsableCommand {
     }
   }
 
-  /// Shows the second factor, and asks until a code of it comes.
+  /// Shows the authenticator secret, and prompts until the user enters a valid code.
   private func confirm(
     _ shown: JSONValue, _ client: AdminClient, _ password: String
   ) throws -> JSONValue {
@@ -132,7 +132,7 @@ struct AcceptCommand: ParsableCommand {
   private func send(
     _ client: AdminClient, _ password: String, setup: String?, code: String?
   ) throws -> JSONValue {
-    // What stands before the token is an address.
+    // The token is the last part of the link.
     let token = link.split { $0 == "#" || $0 == "=" }.last.map(String.init) ?? ""
     return try client.send(
       .post("accept", isIdempotent: false) { w in
@@ -145,7 +145,7 @@ struct AcceptCommand: ParsableCommand {
 }
 
 extension JSONValue {
-  /// A member in microseconds as people read it.
+  /// Formats a field that holds microseconds since 1970 as a UTC time.
   func time(_ name: String) -> String {
     self[name]?.integer.map { $0 == 0 ? "-" : CivilTime.text($0) + " UTC" } ?? "-"
   }

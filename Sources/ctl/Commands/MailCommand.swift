@@ -1,5 +1,5 @@
-// MailCommand: whether mails arrive.
-// Not here: which mails there are (Gateway's Letters).
+// MailCommand: sends a test email.
+// Not here: the email templates (Gateway).
 
 import ArgumentParser
 

@@ -1,6 +1,6 @@
-// MemberCommands: who belongs to the cluster, and changing it.
+// MemberCommands: lists and changes the members of the cluster.
 //
-// Not here: the rules of changes (Raft, behind the admin API).
+// Not here: the rules for membership changes (Raft, behind the admin API).
 
 import ArgumentParser
 import Gateway
@@ -37,7 +37,7 @@ struct MemberList: ParsableCommand {
     }
   }
 
-  /// The leader's list, or any node's if none leads.
+  /// Returns the leader's member list, or another node's if there is no leader.
   static func members(_ client: AdminClient) throws -> JSONValue {
     let round = NodeRound(client)
     try round.requireAnswer()
@@ -57,7 +57,7 @@ struct MemberList: ParsableCommand {
   }
 }
 
-/// Ids, and how long to wait for the change.
+/// The options that all membership changes share.
 struct MemberOptions: ParsableArguments {
   @Option(
     help: ArgumentHelp("The maximum time to wait for the change, in seconds.", valueName: "seconds")
@@ -68,9 +68,8 @@ struct MemberOptions: ParsableArguments {
 
   /// Sends the change to the leader, and waits until `done` holds for the leader's members.
   ///
-  /// Where the leader was just lost, the next one is waited for. A node that was just started may not have been heard
-  /// from yet, or lag behind, and the change before this one shows among the members before it is committed: such
-  /// refusals are waited out, too.
+  /// Transient rejections are retried: there may be no leader yet, a newly started node may be
+  /// silent or lagging, and the previous change appears in the member list before it is committed.
   func change(
     _ verb: String, body: @escaping (inout JSONWriter) -> Void,
     until done: @escaping ([JSONValue]) -> Bool
@@ -111,14 +110,14 @@ struct MemberOptions: ParsableArguments {
 }
 
 extension MemberOptions {
-  /// A refusal that time may heal.
+  /// Returns whether the rejection is transient.
   private static func passes(_ refusal: CtlFailure) -> Bool {
     if let code = refusal.refusal {
       return [
         "notLeader", "handingOver", "notCommittedYet", "changeInFlight", "notHeardFrom", "lagging",
       ].contains(code)
     }
-    // Nodes of release 0.1 say it in words only.
+    // Nodes of release 0.1 send no error code, so match their messages.
     return [
       "does not lead", "has no leader", "about to hand over", "has not committed in its term yet",
       "has not been heard from", "wait until it has caught up",

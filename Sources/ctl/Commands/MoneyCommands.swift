@@ -1,6 +1,7 @@
-// MoneyCommands: over which chains money comes and goes, how much of it may, and what the wallets hold.
+// MoneyCommands: networks, withdrawal limits, deposit addresses and accounting reports.
 //
-// Not here: single movements (FundsCommands), the wallets' connector, which speaks to the admin port by itself.
+// Not here: individual funds movements (FundsCommands), the custody connector, which calls the
+// admin API directly.
 
 import ArgumentParser
 import Gateway
@@ -67,14 +68,14 @@ struct NetworkCommand: ParsableCommand {
       }
     }
 
-    /// 0: there is none.
+    /// Formats a limit, showing 0 (no limit) as a dash.
     private static func bound(_ value: JSONValue?) -> String {
       value?.text?.contains { ("1"..."9").contains($0) } == true ? value?.cell ?? "-" : "-"
     }
   }
 }
 
-/// One KEY=VALUE of a network.
+/// One KEY=VALUE setting of a network.
 private struct NetworkTerm {
   private enum Value {
     case flag(Bool)
@@ -91,7 +92,7 @@ private struct NetworkTerm {
   private let name: String
   private let value: Value
 
-  /// Keys are taken in any case.
+  /// Parses a setting. Keys are case-insensitive.
   init(_ text: String) throws {
     let halves = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
     let key = halves[0].lowercased()
@@ -270,7 +271,7 @@ struct ReportCommand: ParsableCommand {
       var (table, next) = ([UInt8](), String?("days=\(days)"))
       while let query = next {
         let (page, _) = try client.answer(.get("accounts/\(escaped(account))/statement?\(query)"))
-        // The first line names the columns, once.
+        // Keep the header row of the first page only.
         let head = page.body.firstIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? 0
         table += table.isEmpty ? page.body[...] : page.body[head...]
         next = page.headers["x-castle-next"]

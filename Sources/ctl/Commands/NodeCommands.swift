@@ -1,4 +1,4 @@
-// NodeCommands: status, health and verify: what the nodes say of themselves.
+// NodeCommands: the status, health and verify subcommands, which query every node.
 
 import ArgumentParser
 import Gateway
@@ -7,10 +7,10 @@ import Raft
 import Remote
 import Wire
 
-/// What each node answered to one round of questions.
+/// The result of querying the status of every admin URL once.
 struct NodeRound {
   let answers: [(url: NodeURL, result: Result<JSONValue, CtlFailure>)]
-  /// Members that no answer came from, once somebody was asked for them.
+  /// The members that did not respond. The caller fills this in with `OtherMember.find`.
   var others: [OtherMember] = []
 
   init(_ client: AdminClient, connecting: Double = HTTPExchange.connectSecondsMax) {
@@ -19,7 +19,7 @@ struct NodeRound {
 
   var statuses: [JSONValue] { answers.compactMap { try? $0.result.get() } }
 
-  /// The URLs at which somebody answered, if only with a refusal.
+  /// The URLs that responded, even if with an error.
   var reached: [NodeURL] {
     answers.filter { answer in
       if case .failure(let failure) = answer.result {
@@ -30,7 +30,7 @@ struct NodeRound {
     }.map(\.url)
   }
 
-  /// Which URL leads to which exchange, if they are several.
+  /// An error message if the URLs belong to different exchanges.
   var difference: String? {
     OneExchange.difference(
       answers.compactMap { answer in (try? answer.result.get()).map { (answer.url, $0) } })
@@ -38,7 +38,7 @@ struct NodeRound {
 
   var readyCount: Int { statuses.count { $0["ready"] == .bool(true) } }
 
-  /// Two nodes that differ in their state hash at one log index, as a sentence.
+  /// An error message if two nodes have different state hashes at the same log index.
   var divergence: String? {
     guard difference == nil else { return nil }
     for (i, a) in statuses.enumerated() {
@@ -53,7 +53,8 @@ struct NodeRound {
     return nil
   }
 
-  /// The ids of members that none of the answers came from. Readers come and go, and no URL leads to them.
+  /// The ids of the members that did not respond. Read replicas are excluded, because they are
+  /// transient and have no admin URL in the list.
   var unseenMembers: [Int64] {
     let members = (leader?.status ?? statuses.first)?["members"]?.elements ?? []
     let seen = statuses.map { $0["id"]?.integer }
@@ -61,7 +62,7 @@ struct NodeRound {
       .filter { !seen.contains($0) && !NodeID(UInt64($0)).isReader }
   }
 
-  /// Throws what kept every node from answering.
+  /// Throws if no node returned its status.
   func requireAnswer() throws(CtlFailure) {
     guard statuses.isEmpty else { return }
     let failures = answers.compactMap { answer -> CtlFailure? in
@@ -72,7 +73,7 @@ struct NodeRound {
     throw CtlFailure("no node could be reached (\(reasons))", code: ExitStatus.unreachable)
   }
 
-  /// A JSON array: each node's own words with its URL, or the error; then the other members.
+  /// A JSON array of each URL's status or error, followed by the members that did not respond.
   var json: JSONValue {
     .array(
       answers.map { answer -> JSONValue in
@@ -86,7 +87,8 @@ struct NodeRound {
       } + others.map(\.json))
   }
 
-  /// The log index at which a majority last agreed on the state, and what this node has to do with it.
+  /// Formats the last index at which a majority agreed on the state, and whether this node differs
+  /// or is fenced.
   private static func agreement(_ status: JSONValue) -> String {
     if status["fenced"] == .bool(true) { return "fenced" }
     guard let agreed = status["agreement"], let index = agreed["index"]?.integer else { return "-" }
@@ -95,12 +97,12 @@ struct NodeRound {
     return differs ? "\(index) differs" : "\(index)"
   }
 
-  /// The behaviour version in force, and the newest that the program knows, if that is another.
+  /// Formats the active behaviour version, followed by the newest supported one if it differs.
   static func behaviour(_ level: String, _ newest: String) -> String {
     level == newest ? level : "\(level)/\(newest)"
   }
 
-  /// One line a node.
+  /// A table with one row per node.
   var table: String {
     var table = Table(
       "URL", "ID", "ROLE", "TERM", "LEADER", "COMMIT", "APPLIED", "STORED", "READY", "AGREED",
@@ -126,7 +128,7 @@ struct NodeRound {
     return ([table.text] + notes).joined(separator: "\n")
   }
 
-  /// What is wrong with nodes, and whether they belong together: below the table.
+  /// The lines below the table, which describe problems of nodes and of the cluster.
   private var notes: [String] {
     let reasons = answers.compactMap { answer -> String? in
       guard let status = try? answer.result.get(), let reason = status["reason"]?.text,
@@ -138,7 +140,7 @@ struct NodeRound {
     return reasons + others.map(\.note) + [difference, clockNote, trailNote].compactMap { $0 }
   }
 
-  /// The end of the trail, to check an exported one against.
+  /// The head of the audit log, for verifying an export.
   private var trailNote: String? {
     let heads = statuses.compactMap { $0["trail"] }.filter { $0["number"]?.integer != nil }
     guard
@@ -147,7 +149,7 @@ struct NodeRound {
     return "the audit log ends with record \(newest.cell("number")), hash \(newest.cell("hash"))"
   }
 
-  /// Clients have to ask for the time then.
+  /// A warning if cluster time is ahead of the clocks. Clients must then query the server time.
   private var clockNote: String? {
     let ahead = statuses.compactMap { $0["timeAhead"]?.integer }.max() ?? 0
     return ahead == 0
@@ -156,7 +158,6 @@ struct NodeRound {
 }
 
 extension JSONValue.Field {
-  /// A member.
   init(_ name: String, _ value: JSONValue) { self.init(name: name, value: value) }
 }
 
@@ -222,7 +223,7 @@ struct HealthCommand: ParsableCommand {
     if round.readyCount < wanted { throw CtlFailure(Self.reasons(round)) }
   }
 
-  /// Why which nodes are not ready.
+  /// Describes why each unready node is not ready.
   private static func reasons(_ round: NodeRound) -> String {
     let reasons = round.answers.compactMap { answer -> String? in
       switch answer.result {
@@ -251,7 +252,7 @@ struct VerifyCommand: ParsableCommand {
       "The maximum time to wait for all state hashes, in seconds.", valueName: "seconds"))
   var wait: Double = 30
 
-  /// What is known of one node's state.
+  /// The state hash that one node reported, if any.
   private struct Finding {
     var node: String
     var hash: String?
@@ -273,7 +274,7 @@ struct VerifyCommand: ParsableCommand {
       found = Self.findings(round, index)
     }
     let unseen = round.unseenMembers.map { "node \($0)" }
-    // Whom a URL without an answer leads to is not known: it is one of these.
+    // A URL that did not respond belongs to one of the unseen members, so avoid listing it twice.
     if !unseen.isEmpty { found.removeAll { !$0.hasAnswered } }
     show(found + unseen.map { Finding(node: $0) }, index)
     guard Set(found.compactMap(\.hash)).count <= 1 else {
@@ -311,7 +312,7 @@ struct VerifyCommand: ParsableCommand {
     }
   }
 
-  /// The hash at the index of each node that was asked, where it has one.
+  /// Returns each queried node's state hash at `index`, if it has one.
   private static func findings(_ round: NodeRound, _ index: Int64) -> [Finding] {
     round.answers.map { url, result in
       guard case .success(let status) = result else {

@@ -1,4 +1,4 @@
-// NoticeCommand: what all customers are told: a planned stop, or a market that closes.
+// NoticeCommand: shows and sets the notice to all customers, such as planned maintenance.
 
 import ArgumentParser
 import Gateway

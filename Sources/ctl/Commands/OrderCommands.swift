@@ -1,6 +1,6 @@
-// OrderCommands: customers' open orders, for operators.
+// OrderCommands: lists and cancels customers' open orders.
 //
-// Not here: placing orders, which operators cannot.
+// Not here: placing orders, which operators cannot do.
 
 import ArgumentParser
 import Gateway
@@ -10,7 +10,7 @@ struct OrderCommand: ParsableCommand {
     commandName: "order", abstract: "List and cancel customers' open orders.",
     subcommands: [List.self, Cancel.self])
 
-  /// Whose orders, or on what.
+  /// Selects orders by account, symbol or both.
   struct Place: ParsableArguments {
     @Option(help: "The account name or id.") var account: String?
     @Option(help: "The symbol, for example BTCUSDT.") var symbol: String?

@@ -1,19 +1,19 @@
-// OtherMember: a member that no answer came from, because it is down or at none of the admin URLs, as the others heard
-// of it last.
+// OtherMember: the last status that peers have of a member that is down or not among the admin
+// URLs.
 //
-// Not here: what nodes say of themselves (NodeRound).
+// Not here: the status that nodes report directly (NodeRound).
 
 import Gateway
 
-/// What is known of a silent member.
+/// A member that did not respond to exctl.
 struct OtherMember {
-  /// As `GET nodes` tells it, with what keeps it from telling it itself.
+  /// The member's entry from `GET nodes`, with an added `error` field.
   let json: JSONValue
 
-  /// Members tell each other every second how they are.
+  /// Members send each other a status report every second.
   private static let silentSecondsMax: Int64 = 5
 
-  /// Asks a node that answered for all members that did not.
+  /// Queries a reachable node about the members that did not respond.
   static func find(_ round: NodeRound, _ client: AdminClient) -> [OtherMember] {
     let unseen = round.unseenMembers
     guard !unseen.isEmpty, let url = round.leader?.url ?? round.reached.first,
@@ -27,7 +27,7 @@ struct OtherMember {
     guard case .object(var fields) = node else { return nil }
     let silence = node["lastSeen"]?.integer.map { max(0, now - $0) / 1_000_000 }
     let isHeard = (silence ?? .max) <= Self.silentSecondsMax
-    // What a silent one said last is no news.
+    // A silent member's last report is stale, so do not show it as leader or ready.
     for place in fields.indices where !isHeard && ["leader", "ready"].contains(fields[place].name) {
       fields[place].value = .bool(false)
     }
@@ -37,7 +37,7 @@ struct OtherMember {
     json = .object([.init("url", .null)] + fields + [.init("error", .string(text))])
   }
 
-  /// - Parameter level: the behaviour version in force.
+  /// - Parameter level: the active behaviour version.
   func add(to table: inout Table, level: String) {
     let newest = json["newestLevel"]?.integer ?? 0
     table.add(
@@ -46,6 +46,6 @@ struct OtherMember {
       json.cell("version"), newest == 0 ? "-" : NodeRound.behaviour(level, "\(newest)"), "-")
   }
 
-  /// One line below the table.
+  /// The line about this member below the table.
   var note: String { "node \(json.cell("id")) \(json.cell("error"))" }
 }

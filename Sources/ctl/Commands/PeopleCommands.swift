@@ -1,6 +1,6 @@
-// PeopleCommands: what holds for all people, and services, which log in without one.
+// PeopleCommands: the policies for all users, and service logins.
 //
-// Not here: single persons (PersonCommands).
+// Not here: individual users (PersonCommands).
 
 import ArgumentParser
 import Gateway

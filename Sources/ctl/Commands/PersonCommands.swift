@@ -1,6 +1,6 @@
-// PersonCommands: customers and operators as people: invite, look, lock, let in again.
+// PersonCommands: invites, inspects and manages customers and operators.
 //
-// Not here: logging in oneself (LoginCommands), what holds for all people (PeopleCommands).
+// Not here: logging in (LoginCommands), the policies for all users (PeopleCommands).
 
 import ArgumentParser
 import Gateway
@@ -64,7 +64,7 @@ struct PersonCommand: ParsableCommand {
     }
   }
 
-  /// A link with what its reader does with it.
+  /// Formats a link with instructions for its recipient.
   private static func link(_ answer: JSONValue) -> String {
     let (link, name) = (answer.cell("link"), answer.cell("name"))
     if answer["link"] == .null {
@@ -82,7 +82,7 @@ struct PersonCommand: ParsableCommand {
     }
   }
 
-  // MARK: Looking
+  // MARK: Queries
 
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -124,9 +124,9 @@ struct PersonCommand: ParsableCommand {
     }
   }
 
-  // MARK: Changing
+  // MARK: Changes
 
-  /// The person of a verb.
+  /// The argument that selects a user.
   struct One: ParsableArguments {
     @Argument(help: "The user's login name or number.") var person: String
     @OptionGroup var cluster: ClusterOptions
@@ -140,7 +140,7 @@ struct PersonCommand: ParsableCommand {
 
   }
 
-  /// The person of a verb that changes something, and why.
+  /// The user to change, and the reason for the audit log.
   struct Change: ParsableArguments {
     @OptionGroup var one: One
     @Option(help: "The reason, for the audit log.") var note: String?

@@ -1,4 +1,4 @@
-// ProposalCommands: what other operators have proposed, and takes one more person.
+// ProposalCommands: lists, approves and rejects changes that need two-person approval.
 
 import ArgumentParser
 import Gateway

@@ -1,21 +1,21 @@
-// Rate: a commission as an operator writes it: a fraction, or with a sign for per cent.
+// Rate: parses a commission rate, written as a fraction or a percentage.
 //
-// Not here: what an order may pay at most (Engine).
+// Not here: enforcing the maximum commission (Engine).
 
 import Admin
 import Gateway
 
 /// A commission rate.
 struct Rate {
-  /// In 10^-8 of what is received.
+  /// The fraction of the received amount, in units of 10^-8.
   let units: Int64
-  /// As it was written.
+  /// The rate as the operator typed it.
   let text: String
 
-  /// 10 %, above which a node refuses.
+  /// The highest rate that a node accepts, 10%.
   private static let most: Int64 = 10_000_000
 
-  /// Reads 0.001 and 0.1%, which are the same.
+  /// Parses a fraction such as `0.001` or a percentage such as `0.1%`.
   init(_ text: String) throws(CtlFailure) {
     let isPerCent = text.hasSuffix("%")
     do throws(Decimal.Failure) {
@@ -30,11 +30,11 @@ struct Rate {
     self.text = text
   }
 
-  /// As the admin API takes it.
+  /// The rate in the admin API's format.
   var fraction: String { Decimal.text(units, scale: 8) }
 
-  /// Makes sure that a rate above 1 % is meant: asks on a terminal, and wants `isMeant` elsewhere. What no node takes
-  /// is left to the node to refuse.
+  /// Prompts for confirmation of a rate above 1%, unless `isMeant` is set. A rate above the maximum
+  /// is left for the node to reject.
   static func confirm(_ rates: [Rate], isMeant: Bool) throws(CtlFailure) {
     guard !isMeant, let highest = rates.max(by: { $0.units < $1.units }),
       highest.units > Genesis.usualFeeMax, highest.units <= most

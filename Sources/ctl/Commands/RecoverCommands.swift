@@ -1,6 +1,7 @@
-// RecoverCommands: the last resort, when a quorum of the nodes is lost for good. Works on stopped data directories.
+// RecoverCommands: recovers from the permanent loss of a quorum, using the data directories of
+// stopped nodes.
 //
-// Not here: what is written (Storage/ClusterRecovery).
+// Not here: rewriting the data directory (Storage/ClusterRecovery).
 
 import ArgumentParser
 import Gateway
@@ -113,7 +114,8 @@ struct RecoverCommand: ParsableCommand {
       return lines.joined(separator: "\n")
     }
 
-    /// What is to be read before the answer. With `-o json` standard output is for that alone.
+    /// Prints text that precedes the result. With `-o json` it goes to standard error, so that
+    /// standard output holds only the result.
     private func say(_ text: String) {
       if printing.output == .json { return complain(text) }
       print(text.printable, terminator: "")

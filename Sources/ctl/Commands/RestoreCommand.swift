@@ -1,6 +1,7 @@
-// RestoreCommand: begins a new exchange of one node from a snapshot, or from a place for backups at any point in time.
+// RestoreCommand: creates a new single-node exchange from a snapshot, or from a backup at any point
+// in time.
 //
-// Not here: the way there (Restoration), the new data directory (Storage's SnapshotRestore).
+// Not here: the restore logic (Restoration), the new data directory (Storage's SnapshotRestore).
 
 import ArgumentParser
 import Gateway

@@ -1,16 +1,17 @@
-// Setting: what the verbs share that show a setting when nothing is named, and change only what is named.
+// Setting: helpers for subcommands that show a setting or change a part of it.
 //
-// The admin API replaces the whole of what a path stands for. A verb that changes a part of it reads the whole first
-// and sends the rest along; of two operators who do so at the same moment the later one wins.
-// Not here: the verbs.
+// The admin API replaces a setting as a whole. A subcommand therefore reads the current value and
+// sends it back with the changes. If two operators do so concurrently, the later write wins.
+// Not here: the subcommands.
 
 import ArgumentParser
 import Gateway
 
 extension ClusterOptions {
-  /// A member of what the GET of `path` answers.
+  /// Returns one field of the response to `GET path`.
   ///
-  /// - Throws: if it is not there, because a change that is built on nothing would erase what there is.
+  /// - Throws: if the field is missing, because an update based on it would erase the current
+  ///   value.
   func read(_ member: String, of path: String) throws -> JSONValue {
     guard let value = try client().send(.get(path))[member] else {
       throw CtlFailure("the node did not report \(member), so nothing was changed")
@@ -18,19 +19,19 @@ extension ClusterOptions {
     return value
   }
 
-  /// Shows what the GET of `path` answers, in the form that `shape` gives it.
+  /// Prints the response to `GET path`, transformed by `shape`.
   func show(now path: String, as shape: (JSONValue) -> JSONValue) throws {
     printing.show(shape(try client().send(.get(path))))
   }
 }
 
 extension JSONValue {
-  /// An object with some members of this one, each under a new name; null where there is none.
+  /// Returns an object with the selected fields under new names. Missing fields are null.
   func picking(_ names: KeyValuePairs<String, String>) -> JSONValue {
     .object(names.map { Field($0.key, self[$0.value] ?? .null) })
   }
 
-  /// Writes counts as members: those that are given, and what this object says of the others.
+  /// Writes each count as a field, using this object's value for a count that is `nil`.
   func write(with counts: [(name: String, count: UInt32?)], to w: inout JSONWriter) {
     for (name, count) in counts {
       guard let count = count.map(Int64.init) ?? self[name]?.integer else { continue }
@@ -39,11 +40,11 @@ extension JSONValue {
     }
   }
 
-  /// The texts of an array.
+  /// The strings in an array.
   var texts: [String] { elements?.compactMap(\.text) ?? [] }
 }
 
-/// On or off.
+/// An `on` or `off` argument.
 enum Switch: String, ExpressibleByArgument, CaseIterable {
   case on
   case off

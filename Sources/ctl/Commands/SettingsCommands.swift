@@ -1,4 +1,5 @@
-// SettingsCommands: what is set for the whole exchange: behaviour version, features, limits, the discount asset.
+// SettingsCommands: the exchange-wide settings: behaviour version, features, limits and the
+// discount asset.
 
 import ArgumentParser
 import Gateway
@@ -173,7 +174,7 @@ extension ClusterOptions {
     try show(now: "settings") { $0.picking(["refused": "refused", "served": "served"]) }
   }
 
-  /// These features are refused from now on, and no others.
+  /// Replaces the list of disabled features.
   fileprivate func refuse(_ features: [String]) throws {
     try show(
       .post("features") { w in

@@ -1,6 +1,6 @@
-// SnapshotCommands: looks at the snapshots of a node, checks them, and begins a cluster from one.
+// SnapshotCommands: saves, lists and verifies snapshots.
 //
-// Not here: how a running node makes one (Node), the format (Storage).
+// Not here: taking a snapshot (Node), the format (Storage), restoring (RestoreCommand).
 
 import ArgumentParser
 import Gateway
@@ -112,7 +112,7 @@ struct SnapshotCommand: ParsableCommand {
     """
 }
 
-/// How fast a snapshot is fetched.
+/// The rate limit of a snapshot download.
 struct PaceOptions: ParsableArguments {
   @Option(help: "The maximum download rate in MiB per second, to limit the load on the node.")
   var mibPerSecond = 64

@@ -1,4 +1,4 @@
-// SymbolCommands: assets and trading pairs.
+// SymbolCommands: adds and lists assets and symbols, and halts and resumes trading.
 
 import ArgumentParser
 import Gateway
@@ -149,7 +149,7 @@ struct SymbolCommand: ParsableCommand {
     }
   }
 
-  /// The argument and the call that the three changes of state share.
+  /// The argument and request that all changes of trading status share.
   struct Change: ParsableArguments {
     @Argument(help: "The symbol, for example BTCUSDT.") var name: String
     @OptionGroup var cluster: ClusterOptions

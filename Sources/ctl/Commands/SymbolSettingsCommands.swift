@@ -1,4 +1,4 @@
-// SymbolSettingsCommands: what is set for one trading pair that is there.
+// SymbolSettingsCommands: shows and changes the settings of an existing symbol.
 
 import ArgumentParser
 import Gateway

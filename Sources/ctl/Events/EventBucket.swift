@@ -1,19 +1,20 @@
-// EventBucket: events as objects of a bucket, one a page.
+// EventBucket: exports events to a bucket, one object per page.
 //
-// Invariants: an object is named by the number after which it begins, and is written once, whoever writes it; `last` is
-// written after it. So a run that was cut off, or ran beside another one, leaves neither gap nor repetition.
-// Not here: requests to the store (S3Bucket).
+// Invariants: an object is named after the sequence number that precedes it, and is written only
+// once by any writer; `last` is updated afterwards. Interrupted or concurrent runs therefore leave
+// no gaps or duplicates.
+// Not here: S3 requests (S3Bucket).
 
 import Gateway
 import Remote
 
-/// A folder of a bucket.
+/// An event export in a folder of a bucket.
 final class EventBucket: EventSink {
   private let bucket: S3Bucket
   private let folder: String
   private(set) var last: String?
 
-  /// Takes `s3://BUCKET/FOLDER`, and reads how far it is.
+  /// Opens `s3://BUCKET/FOLDER` and reads the last exported sequence number.
   init(address: String) throws(CtlFailure) {
     let (name, folder) = try reporting(S3Bucket.parts(of: address))
     guard !folder.isEmpty else {
@@ -28,7 +29,7 @@ final class EventBucket: EventSink {
     let name = "\(folder)/after-\(Self.sortable(last ?? "0-0")).ndjson"
     var stored = lines
     if try !reporting(bucket.put(name, lines, isNew: true)) {
-      // Another run, or this one before it was cut off, has been here: its page counts.
+      // A concurrent or interrupted run already wrote this page. Continue after its version.
       stored = try reporting(bucket.get(name)) ?? []
     }
     guard let newest = eventNumber(stored),
@@ -38,7 +39,7 @@ final class EventBucket: EventSink {
     last = newest
   }
 
-  /// With leading zeros, so that names sort as numbers do; without the time.
+  /// Pads a sequence number with zeros so that names sort numerically, and drops its time part.
   private static func sortable(_ number: String) -> String {
     let parts = number.split(separator: "-")
     return zip(parts, [20, 10]).map { part, width in

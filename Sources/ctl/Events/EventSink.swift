@@ -1,34 +1,34 @@
-// EventSink: where events are carried to, and the simplest of them, a file.
+// EventSink: the interface of event export destinations, and its implementation for files.
 //
-// Invariant: a store knows from what it holds how far it is, so no run needs to remember anything.
-// Not here: buckets (EventBucket), topics (EventTopic), where events come from (EventsCommand).
+// Invariant: a sink derives its position from its contents, so an export needs no other state.
+// Not here: buckets (EventBucket), topics (EventTopic), fetching events (EventsCommand).
 
 import Gateway
 import Glibc
 
-/// Holds events in their order.
+/// A destination that stores events in order.
 protocol EventSink: AnyObject {
-  /// The number of the last event that it has; `nil`: none.
+  /// The sequence number of the last stored event, or `nil` if there is none.
   var last: String? { get }
-  /// Adds lines, of which the first follows `last`, and returns when they are safe. Where another run was faster, what
-  /// that one wrote counts.
+  /// Appends the lines that follow `last`, and returns once they are durable. If another run wrote
+  /// first, its data is kept instead.
   func append(_ lines: [UInt8]) throws(CtlFailure)
 }
 
-/// The number of the last of some event lines; `nil` if there is none.
+/// Returns the sequence number of the last event in `lines`, or `nil` if there is none.
 func eventNumber(_ lines: some BidirectionalCollection<UInt8>) -> String? {
   guard let line = lines.split(separator: UInt8(ascii: "\n")).last else { return nil }
   return (try? JSONValue.parse(Array(line)))?["sequence"]?.text
 }
 
-/// A file of event lines that grows at its end.
+/// An append-only file of events, one per line.
 final class EventFile: EventSink {
   private static let lineBytesMax: off_t = 1 << 20
   private let descriptor: Int32
   private let path: String
   private(set) var last: String?
 
-  /// Opens or makes the file, and takes off what was written of an unfinished line.
+  /// Opens or creates the file, and truncates an incomplete last line.
   init(path: String) throws(CtlFailure) {
     self.path = path
     descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)

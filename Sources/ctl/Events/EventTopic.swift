@@ -1,24 +1,25 @@
-// EventTopic: events as messages of a Kafka topic, one each, in partition 0, so that they keep their order.
+// EventTopic: exports events to a Kafka topic, one message each. Only partition 0 is used, to
+// preserve their order.
 //
-// The newest message says how far the topic is. Where several runs write, each begins after an event that is there and
-// leaves none out: whoever passes over numbers that are not greater than the greatest that it has read, reads every
-// event once. One of them writes; the others look on, and take its place when it stops.
-// Not here: brokers (KafkaPartition).
+// The newest message is the export's position. Concurrent runs each resume after a stored event and
+// skip none, so a consumer that drops sequence numbers it has already passed sees every event
+// exactly once. One run writes, and the others stand by to take over.
+// Not here: communication with brokers (KafkaPartition).
 
 import Glibc
 import Wire
 
-/// A topic that has events only.
+/// A topic that contains only events.
 final class EventTopic: EventSink {
   private let partition: KafkaPartition
   private let name: String
   private(set) var last: String?
-  /// The offset after the newest message that is known; `nil`: the topic is empty.
+  /// The offset after the newest known message, or `nil` if the topic is empty.
   private var end: Int64?
-  /// Another run writes.
+  /// Whether another run is writing.
   private var looksOn = false
 
-  /// Takes `kafka://HOST:PORT,HOST:PORT/TOPIC` and a file of properties, and reads how far the topic is.
+  /// Opens `kafka://HOST:PORT,HOST:PORT/TOPIC` and reads the last exported sequence number.
   init(address: String, properties file: String?) throws(CtlFailure) {
     let parts = address.dropFirst("kafka://".count).split(
       separator: "/", omittingEmptySubsequences: false)
@@ -51,7 +52,7 @@ final class EventTopic: EventSink {
     }
   }
 
-  /// Reads how far the topic is.
+  /// Reads the end offset and the last sequence number of the topic.
   private func look() throws(CtlFailure) {
     end = try partition.end()
     guard let end else { return }
@@ -62,7 +63,7 @@ final class EventTopic: EventSink {
   }
 
   func append(_ lines: [UInt8]) throws(CtlFailure) {
-    // Of those that look on, one is the first to find that nobody writes any more.
+    // A random delay makes it likely that only one standby takes over.
     if looksOn { usleep(.random(in: 1_000_000...3_000_000)) }
     if try partition.end() != end {
       looksOn = true
@@ -74,12 +75,13 @@ final class EventTopic: EventSink {
     last = eventNumber(lines)
   }
 
-  /// The symbol that an event is about, or else the account; empty: neither.
+  /// Returns the message key: the event's symbol, else its account, else nothing.
   private static func key(of line: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     value(of: "\"symbol\":\"", in: line) ?? value(of: "\"accountId\":", in: line) ?? []
   }
 
-  /// What follows the first `name`. A quotation mark inside of a text is escaped, so no text looks like a name.
+  /// Returns the value after the first `name`. Quotes inside strings are escaped, so a string value
+  /// cannot match.
   private static func value(
     of name: String, in line: ArraySlice<UInt8>
   ) -> ArraySlice<UInt8>? {

@@ -1,8 +1,9 @@
-// EventsCommand: the stored events of the exchange, printed as they come, or carried to another system.
+// EventsCommand: prints the exchange's stored events, or exports them to another system.
 //
-// Invariants: whoever goes on after the last event that it has gets each one once, from whichever node answers; where
-// the exchange was put back to an older state and gives numbers out again, the node refuses to go on.
-// Not here: what the lines say (AdminEvents), where they are carried to (EventSink).
+// Invariants: a reader that resumes after its last event receives each event once, from any node.
+// If the exchange was restored to an older state and reuses sequence numbers, the node rejects the
+// request.
+// Not here: the event format (AdminEvents), export destinations (EventSink).
 
 import ArgumentParser
 import Gateway
@@ -85,7 +86,7 @@ struct EventsCommand: ParsableCommand {
           return try carry(client)
         } catch {
           guard follow, error.passes else { throw error }
-          // Once for each trouble: it may last for hours.
+          // Report each distinct error once, because an outage may last for hours.
           if error.description != told { complain("exctl: waiting: \(error)\n") }
           told = error.description
           usleep(4 * EventPages.pause)
@@ -117,18 +118,18 @@ struct EventsCommand: ParsableCommand {
   }
 }
 
-/// Asks for one page after the other, each after the last event that is there already.
+/// Fetches consecutive pages of events.
 struct EventPages {
-  /// Between two questions at the end of the events, in microseconds.
+  /// The polling interval when there are no new events, in microseconds.
   static let pause: useconds_t = 250_000
 
   let client: AdminClient
-  /// Where the first page begins, as a part of the query; empty: at the oldest event.
+  /// The query parameter that selects the first page. Empty to start at the oldest event.
   let place: String
-  /// The number of the last event that was read; `nil`: none yet.
+  /// The sequence number of the last event read, or `nil` before the first.
   var last: String?
 
-  /// The next lines; empty if nothing more has happened.
+  /// Returns the next page, which is empty if there are no new events.
   mutating func next() throws(CtlFailure) -> [UInt8] {
     let place = last.map { "&after=\(escaped($0))" } ?? place
     let lines = try client.answer(.get("events?limit=1000\(place)")).0.body

@@ -1,8 +1,8 @@
-// KafkaLibrary: the functions of librdkafka that are used here.
+// KafkaLibrary: bindings for the librdkafka functions that exctl uses.
 //
-// They are looked up when the first one is needed, so that nobody else has to install the library, for the build
-// neither. Names, types and numbers are those of its header, rdkafka.h, and part of its stable interface.
-// Not here: what is done with them (KafkaPartition).
+// The library is loaded on first use, so only Kafka exports require it, and the build does not.
+// Names, types and constants follow the stable interface in rdkafka.h.
+// Not here: using the functions (KafkaPartition).
 
 import Glibc
 
@@ -32,7 +32,7 @@ struct KafkaLibrary {
 
   static let producer: Int32 = 0
   static let consumer: Int32 = 1
-  /// The library copies a message before it returns.
+  /// `RD_KAFKA_MSG_F_COPY`: the library copies the message before it returns.
   static let copies: Int32 = 2
 
   let makeSettings: @convention(c) () -> OpaquePointer?

@@ -1,27 +1,28 @@
-// KafkaPartition: one partition of a topic: its end, its newest message, and more messages after it.
+// KafkaPartition: reads the end of one Kafka partition and appends messages to it.
 //
-// Invariant: messages arrive in their order and without a gap: where one cannot be delivered, none after it is.
-// Not here: what the messages say, and who else writes (EventTopic).
+// Invariant: messages arrive in order and without gaps. If one cannot be delivered, no later one
+// is.
+// Not here: message contents and concurrent writers (EventTopic).
 
 import Glibc
 import Remote
 
 /// Partition 0 of a topic.
 final class KafkaPartition {
-  /// What the library reports while it is asked to do something; it calls back on the thread that asks.
+  /// The results of librdkafka's callbacks, which run on the calling thread.
   private final class Reports {
     var delivered = 0
     /// The offset of the newest message that a broker acknowledged.
     var offset: Int64 = -1
     var error: Int32 = 0
-    /// Why brokers cannot be reached, or refuse.
+    /// The latest connection or broker error.
     var complaint = ""
   }
 
-  /// Seconds without progress after which brokers count as down.
+  /// Brokers are considered down after this many seconds without progress.
   private static let patience = 20.0
   private static let partition: Int32 = 0
-  /// Codes of the library: errors that no repetition mends, and what it says of a topic that it does not know (yet).
+  /// librdkafka's codes for permanent errors, and for a topic that is not known yet.
   private static let lasting: Set<Int32> = [10, 17, 29, 30, 31, 58]
   private static let unknown: Set<Int32> = [3, -188, -190]
 
@@ -50,7 +51,7 @@ final class KafkaPartition {
   private func open(_ kind: Int32) throws(CtlFailure) -> OpaquePointer {
     let settings = library.makeSettings()
     var reason = [CChar](repeating: 0, count: 512)
-    // Without a gap comes last: nothing in a file may take it away.
+    // The delivery guarantees come last, so that the properties file cannot override them.
     let all =
       [("log_level", "0")] + properties + [
         ("bootstrap.servers", brokers), ("enable.idempotence", "true"),
@@ -89,11 +90,12 @@ final class KafkaPartition {
 
   // MARK: Reading
 
-  /// The offset after the newest message; `nil`: there is none.
+  /// Returns the offset after the newest message, or `nil` if the partition is empty.
   func end() throws(CtlFailure) -> Int64? {
     let start = HTTPExchange.now()
     while true {
-      // To ask for offsets has no end while no broker answers; this has.
+      // An offset query blocks indefinitely while no broker responds, but a metadata query times
+      // out.
       var found: OpaquePointer?
       let trouble = library.describe(client, 0, topic, &found, Int32(Self.patience * 1000))
       guard trouble == 0 else { throw failure(trouble) }
@@ -103,7 +105,7 @@ final class KafkaPartition {
         client, name, Self.partition, &low, &high, Int32(Self.patience * 1000))
       if error == 0 { return high > low ? high : nil }
       guard Self.unknown.contains(error) else { throw failure(error) }
-      // Brokers that make topics when they are asked for take a moment.
+      // A broker that creates topics automatically needs a moment to do so.
       guard HTTPExchange.now() < start + Self.patience / 2 else {
         throw CtlFailure("topic \(name) does not exist; create it with one partition")
       }
@@ -112,7 +114,7 @@ final class KafkaPartition {
     }
   }
 
-  /// The newest message, which stands before `end`.
+  /// Returns the message just before the offset `end`.
   func newest(before end: Int64) throws(CtlFailure) -> [UInt8] {
     let reader = try open(KafkaLibrary.consumer)
     let topic = library.openTopic(reader, name, nil)
@@ -137,7 +139,7 @@ final class KafkaPartition {
 
   // MARK: Writing
 
-  /// Writes messages, and answers the offset after the last one when all are acknowledged.
+  /// Writes messages, waits until all are acknowledged, and returns the offset after the last one.
   func write(_ messages: [(key: ArraySlice<UInt8>, value: ArraySlice<UInt8>)]) throws(CtlFailure)
     -> Int64
   {

@@ -1,33 +1,33 @@
-// AdminClient: calls of the admin API on whichever node answers.
+// AdminClient: calls the admin API, failing over between nodes.
 //
 // Invariants:
-//   * a call that may have been executed is only sent again if executing it twice is harmless
-//   * nothing is changed where the URLs lead to different exchanges
-//   * admin traffic never uses a proxy, whatever the environment says
-// Not here: sockets (HTTPExchange), what an answer means (Commands).
+//   * a call that may have been executed is retried only if it is idempotent
+//   * no change is sent if the URLs belong to different exchanges
+//   * admin traffic never uses a proxy, regardless of the environment
+// Not here: the transport (HTTPExchange), interpreting responses (Commands).
 
 import Gateway
 import Glibc
 import Remote
 import Wire
 
-/// A cluster's admin ports and the token for them.
+/// A client for a cluster's admin ports.
 struct AdminClient {
   let urls: [NodeURL]
   let token: String
-  /// For each attempt.
+  /// The timeout of each attempt.
   let seconds: Double
-  /// A PEM file of those who may issue the nodes' certificates; `nil`: whom the system trusts.
+  /// A PEM file of trusted certificate authorities, or `nil` for the system's.
   let issuers: String?
-  /// Of an authenticator app, for what takes one.
+  /// The authenticator code, for calls that require one.
   var code: String?
 
-  /// A call of the API.
+  /// A request to the admin API.
   struct Call {
     var method: String
     var path: String
     var body: [UInt8] = []
-    /// May be sent to a second node after an outcome that is unknown.
+    /// Whether the call may be retried on another node after an unknown outcome.
     var isIdempotent = true
 
     static func get(_ path: String) -> Call { Call(method: "GET", path: "/admin/v1/" + path) }
@@ -42,11 +42,11 @@ struct AdminClient {
     }
   }
 
-  /// How long a node may take to be reached that is asked only what it belongs to.
+  /// The connect timeout for checking which exchange a node belongs to.
   private static let lookSeconds = 1.0
 
-  /// Where a change may go: the nodes that can be reached, if they belong to one exchange. Who is down cannot take it,
-  /// so it costs a question to each node, and a second for each that does not even refuse.
+  /// Returns the reachable URLs, or throws if they belong to different exchanges. This costs one
+  /// status request per node, plus the connect timeout for each node that drops packets.
   private func urlsForChange() throws(CtlFailure) -> [NodeURL] {
     guard urls.count > 1 else { return urls }
     let round = NodeRound(self, connecting: Self.lookSeconds)
@@ -56,13 +56,14 @@ struct AdminClient {
     return round.reached.isEmpty ? urls : round.reached
   }
 
-  /// The answer of the first node that can give one.
+  /// Returns the JSON response of the first node that can serve the call.
   func send(_ call: Call) throws(CtlFailure) -> JSONValue {
     let (answer, url) = try answer(call)
     return try json(answer, url)
   }
 
-  /// The same as it was sent, and who sent it. Asks for a code where the call takes one.
+  /// Returns the raw response and the node that sent it. Prompts for an authenticator code if one
+  /// is required.
   func answer(_ call: Call) throws(CtlFailure) -> (HTTPAnswer, NodeURL) {
     var client = self
     while true {
@@ -89,7 +90,7 @@ struct AdminClient {
         return (answer, url)
       case .success(let answer):
         let refusal = failure(answer, url)
-        // What one node has cut from its log, another one may still have.
+        // Another node may still have the entries that this one has compacted away.
         let isElsewhere = answer.status == 503 || refusal.refusal == "cut"
         guard isElsewhere || (answer.status == 504 && call.isIdempotent) else { throw refusal }
         refused = refusal
@@ -106,7 +107,7 @@ struct AdminClient {
       code: ExitStatus.unreachable)
   }
 
-  /// The answer of one node, or why there is none.
+  /// Returns the JSON response of one node, or the error.
   func ask(
     _ call: Call, at url: NodeURL, connecting: Double = HTTPExchange.connectSecondsMax
   ) -> Result<JSONValue, CtlFailure> {
@@ -125,7 +126,7 @@ struct AdminClient {
     }
   }
 
-  /// What one node answers, as it came, or why there is nothing.
+  /// Returns the raw response body of one node, or the error.
   func text(_ call: Call, at url: NodeURL) -> Result<[UInt8], CtlFailure> {
     switch attempt(call, at: url) {
     case .failure(let trouble):
@@ -153,7 +154,7 @@ struct AdminClient {
     return request.run()
   }
 
-  /// Nothing that could end the line of a header.
+  /// Removes control characters, which could end a header line.
   private static func plain(_ text: String) -> String {
     String(text.unicodeScalars.filter { $0.value >= 0x20 && $0.value != 0x7F }.map(Character.init))
   }

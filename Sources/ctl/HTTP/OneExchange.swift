@@ -1,15 +1,15 @@
-// OneExchange: whether the nodes at several admin URLs belong to one exchange.
+// OneExchange: checks that the nodes at several admin URLs belong to the same exchange.
 //
-// Two nodes do if a member is known to both: whoever lags behind is still a member where it lags. That tells an
-// exchange that was begun anew from the one that it was begun from, and also two that were founded from one genesis. A
-// node that is in no configuration, its own included, belongs to none yet.
+// Two nodes do if their member lists overlap, which also holds for a lagging node. This
+// distinguishes a restored exchange from its origin, and two exchanges bootstrapped from the same
+// genesis. A node that is not in its own member list belongs to no exchange yet.
 //
-// Not here: asking the nodes (AdminClient), what else they say (NodeRound).
+// Not here: querying the nodes (AdminClient), the rest of their status (NodeRound).
 
 import Gateway
 import Wire
 
-/// What the nodes at the admin URLs belong to.
+/// Groups nodes by exchange.
 enum OneExchange {
   /// Nodes of one exchange.
   private struct Group {
@@ -18,7 +18,8 @@ enum OneExchange {
     var urls: [String]
   }
 
-  /// Which URL leads to which exchange, if they are several; `nil` if all lead to one, or to none.
+  /// Returns a message that lists the URLs of each exchange, or `nil` if there is at most one
+  /// exchange.
   static func difference(_ nodes: [(url: NodeURL, status: JSONValue)]) -> String? {
     var groups: [Group] = []
     for (url, status) in nodes {
@@ -42,7 +43,8 @@ enum OneExchange {
     return "the admin URLs lead to different exchanges: " + places.joined(separator: "; ")
   }
 
-  /// The members that a node knows, by the numbers of their data directories, if it is one of them.
+  /// Returns the incarnations of the members that a node knows, or none if it is not a member
+  /// itself.
   private static func members(_ status: JSONValue) -> Set<String> {
     let all = status["members"]?.elements ?? []
     guard let own = status["id"]?.integer, all.contains(where: { $0["id"]?.integer == own }) else {

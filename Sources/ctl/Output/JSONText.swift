@@ -1,9 +1,9 @@
-// JSONText: JSON values for people: indented text, and the short form of one value for a table cell.
+// JSONText: formats JSON values as indented text or as table cells.
 
 import Gateway
 
 extension JSONValue {
-  /// Indented JSON, numbers as they were written.
+  /// Returns indented JSON. Numbers keep their original text.
   func indented(_ depth: Int = 0) -> String {
     let inner = String(repeating: "  ", count: depth + 1)
     let outer = String(repeating: "  ", count: depth)
@@ -25,7 +25,7 @@ extension JSONValue {
     }
   }
 
-  /// The value as a table shows it.
+  /// The value formatted for a table cell.
   var cell: String {
     switch self {
     case .null: "-"
@@ -37,7 +37,7 @@ extension JSONValue {
     }
   }
 
-  /// The cell of the member called `name`, `-` if there is none.
+  /// Returns the field `name` formatted for a table cell, or `-` if it is missing.
   func cell(_ name: String) -> String { self[name]?.cell ?? "-" }
 
   private static func quoted(_ text: String) -> String {

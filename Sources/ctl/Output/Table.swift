@@ -1,4 +1,4 @@
-// Table: columns of text, as wide as their widest cell.
+// Table: aligns text in columns.
 
 /// A table for a terminal.
 struct Table {
@@ -8,7 +8,7 @@ struct Table {
 
   mutating func add(_ cells: String...) { rows.append(cells) }
 
-  /// The lines: columns two spaces apart, nothing after the last.
+  /// The rows, with two spaces between columns and no padding after the last.
   var text: String {
     let columns = rows.map(\.count).max() ?? 0
     let widths = (0..<columns).map { column in
