@@ -101,7 +101,7 @@ struct ClusterOptions: ParsableArguments {
   /// Returns a client for the configured URLs. `--timeout` overrides `defaultTimeout`.
   ///
   /// - Parameter token: replaces the token in the file. Pass an empty token before login.
-  func client(patience: Double = 15, token: String? = nil) throws -> AdminClient {
+  func client(defaultTimeout: Double = 15, token: String? = nil) throws -> AdminClient {
     guard let text = adminUrls ?? Self.environment("CASTLE_ADMIN_URLS") else {
       throw ValidationError("no admin URLs; pass --admin-urls or set CASTLE_ADMIN_URLS")
     }
@@ -110,8 +110,9 @@ struct ClusterOptions: ParsableArguments {
         "'\(text)' is not a list of URLs such as http://127.0.0.1:7081,http://127.0.0.1:7082")
     }
     return AdminClient(
-      urls: urls, token: try token ?? Self.token(try tokenFile()), seconds: timeout ?? patience,
-      issuers: ca ?? Self.environment("CASTLE_CA"), code: code)
+      urls: urls, token: try token ?? Self.token(try tokenFile()),
+      seconds: timeout ?? defaultTimeout,
+      caFile: ca ?? Self.environment("CASTLE_CA"), code: code)
   }
 
   func tokenFile() throws -> String {
@@ -125,10 +126,10 @@ struct ClusterOptions: ParsableArguments {
   /// Sends a call to the first available node and prints the response, formatted by `table` for
   /// text output. The call is built after the client, so that missing URLs are reported first.
   func show(
-    _ call: @autoclosure () throws -> AdminClient.Call, patience: Double = 15,
+    _ call: @autoclosure () throws -> AdminClient.Call, defaultTimeout: Double = 15,
     table: ((JSONValue) -> String)? = nil
   ) throws {
-    let answer = try client(patience: patience).send(try call())
+    let answer = try client(defaultTimeout: defaultTimeout).send(try call())
     if let number = answer["proposal"]?.integer {
       let waiting =
         "Approval required: created proposal \(number) (exctl proposal approve \(number))"

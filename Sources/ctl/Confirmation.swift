@@ -4,7 +4,7 @@ import Glibc
 
 /// Shows `warning` and waits for "yes" on a terminal. Without a terminal it fails, and the caller needs `--yes`.
 func confirmOrFail(_ warning: String) throws(CtlFailure) {
-  guard Terminal.isThere else {
+  guard Terminal.isInteractive else {
     throw CtlFailure("\(warning), so nothing was changed; pass --yes to confirm")
   }
   print("\(warning). Type 'yes' to continue: ", terminator: "")

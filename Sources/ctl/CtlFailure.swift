@@ -26,13 +26,13 @@ struct CtlFailure: Error, CustomStringConvertible {
   /// The error code in the node's response. Nodes of release 0.1 send none.
   let refusal: String?
   /// Whether a retry may succeed without operator action.
-  let passes: Bool
+  let isTransient: Bool
 
   init(
     _ description: String, code: Int32 = ExitStatus.failed, refusal: String? = nil,
-    passes: Bool = false
+    isTransient: Bool = false
   ) {
-    self.passes = passes || code == ExitStatus.unreachable
+    self.isTransient = isTransient || code == ExitStatus.unreachable
     self.description = description
     self.code = code
     self.refusal = refusal
@@ -50,6 +50,6 @@ extension CtlFailure {
   init(_ failure: BucketFailure) {
     self.init(
       failure.description, code: failure.isUnreachable ? ExitStatus.unreachable : ExitStatus.failed,
-      passes: failure.passes)
+      isTransient: failure.isTransient)
   }
 }

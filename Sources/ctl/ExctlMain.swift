@@ -62,7 +62,7 @@ import Glibc
     _ arguments: [String], _ reason: String, refusal: String?, _ code: Int32
   ) -> Never {
     OutputOptions.showFailure(arguments, reason, refusal: refusal)
-    complain("exctl: \(reason)\n")
+    printError("exctl: \(reason)\n")
     Glibc.exit(code)
   }
 
@@ -84,7 +84,7 @@ import Glibc
 }
 
 /// Writes a line to standard error.
-func complain(_ line: String) {
+func printError(_ line: String) {
   let bytes = Array(line.printable.utf8)
   _ = write(STDERR_FILENO, bytes, bytes.count)
 }

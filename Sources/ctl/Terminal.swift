@@ -10,12 +10,12 @@ enum Terminal {
   private static let lineMax = 1024
 
   /// Whether standard input is a terminal.
-  static var isThere: Bool { isatty(STDIN_FILENO) == 1 }
+  static var isInteractive: Bool { isatty(STDIN_FILENO) == 1 }
 
   /// Prompts on standard error and reads one line. Surrounding spaces are trimmed unless it is
   /// secret.
   static func ask(_ question: String, isSecret: Bool = false) throws(CtlFailure) -> String {
-    guard isThere else { return try line(question) }
+    guard isInteractive else { return try line(question) }
     guard isSecret else {
       write(question + ": ")
       return try line(question)

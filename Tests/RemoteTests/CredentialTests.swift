@@ -94,7 +94,7 @@ import Testing
       #expect(host.requests.count == requests)
     }
     host.state.withLock { $0.time = start + 7200 }
-    #expect(failure { try provider.current() }?.passes == true)
+    #expect(failure { try provider.current() }?.isTransient == true)
   }
 
   @Test func `instance metadata is read with a session token and without a proxy`() throws {

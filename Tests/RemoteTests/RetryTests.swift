@@ -23,7 +23,7 @@ import Testing
   @Test func `a permanent error is not retried`() throws {
     let untrusted = HTTPTrouble(description: "certificate", wasSent: false, isTransient: false)
     let (bucket, host) = try makeBucket(.error(403, "AccessDenied"), .failure(untrusted))
-    #expect(failure { try bucket.get("key") }?.passes == false)
+    #expect(failure { try bucket.get("key") }?.isTransient == false)
     #expect(failure { try bucket.get("key") }?.description == "certificate")
     #expect(host.requests.count == 2 && host.delays.isEmpty)
   }
@@ -32,7 +32,7 @@ import Testing
     let conflict = Outcome.error(409, "ConditionalRequestConflict")
     let (bucket, host) = try makeBucket(
       conflict, conflict, conflict, conflict, conflict, .status(200))
-    #expect(failure { try bucket.put("key", [1], isNew: true) }?.passes == true)
+    #expect(failure { try bucket.put("key", [1], isNew: true) }?.isTransient == true)
     #expect(host.requests.count == 5)
     #expect(Set(host.delays).count == 4)
   }
@@ -75,7 +75,7 @@ import Testing
       .status(200, "<UploadId>u</UploadId>"), .error(409, "ConditionalRequestConflict"),
       .error(404, "NoSuchUpload"))
     let upload = try S3MultipartUpload("key", in: bucket)
-    #expect(failure { try upload.complete() }?.passes == true)
+    #expect(failure { try upload.complete() }?.isTransient == true)
   }
 
   @Test func `a listing follows continuation tokens`() throws {

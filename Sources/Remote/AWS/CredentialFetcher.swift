@@ -103,7 +103,7 @@ struct CredentialFetcher: Sendable {
       failure = BucketFailure("cannot \(purpose): \(request.url): \(response.errorText)")
     case .failure(let trouble): failure = BucketFailure("cannot \(purpose): \(trouble)")
     }
-    failure.passes = RetryPolicy.cause(result) != nil
+    failure.isTransient = RetryPolicy.cause(result) != nil
     throw failure
   }
 

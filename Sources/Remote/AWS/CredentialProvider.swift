@@ -57,7 +57,7 @@ final class CredentialProvider: Sendable {
       let expiry = previous.expiry ?? .max
       guard host.now() < expiry else {
         var failure = error
-        failure.passes = true
+        failure.isTransient = true
         throw failure
       }
       cached?.refreshTime = min(host.now() + Self.failedRefreshPauseSeconds, expiry)

@@ -11,7 +11,7 @@ public struct BucketFailure: Error, CustomStringConvertible {
   /// No response arrived.
   public var isUnreachable = false
   /// The same call may succeed later without any change.
-  public var passes = false
+  public var isTransient = false
 
   public init(_ description: String) { self.description = description }
 }
@@ -97,7 +97,7 @@ public struct S3Bucket: Sendable {
   /// Returns the error for an unexpected response.
   func failure(_ response: HTTPAnswer, _ key: String) -> BucketFailure {
     var failure = BucketFailure("\(location.url)\(location.path)/\(key): \(response.errorText)")
-    failure.passes = response.status >= 500 || RetryPolicy.cause(.success(response)) != nil
+    failure.isTransient = response.status >= 500 || RetryPolicy.cause(.success(response)) != nil
     return failure
   }
 
@@ -125,7 +125,7 @@ public struct S3Bucket: Sendable {
     case .success(let response): return Response(http: response, mayBeRepeat: mayBeRepeat)
     case .failure(let trouble):
       var failure = BucketFailure(trouble.description)
-      (failure.isUnreachable, failure.passes) = (true, true)
+      (failure.isUnreachable, failure.isTransient) = (true, true)
       throw failure
     }
   }

@@ -65,7 +65,7 @@ public struct S3MultipartUpload {
     if status == 412 { return false }
     var failure = bucket.failure(response.http, key)
     // S3 discards an upload after a conflict. A new upload can succeed.
-    if response.http.errorCode == "NoSuchUpload" { failure.passes = true }
+    if response.http.errorCode == "NoSuchUpload" { failure.isTransient = true }
     throw failure
   }
 

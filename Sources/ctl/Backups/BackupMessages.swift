@@ -10,7 +10,7 @@ struct ProgressPrinter {
 
   mutating func update(_ text: @autoclosure () -> String) {
     guard HTTPExchange.now() - printedAt >= Self.intervalSeconds else { return }
-    complain("exctl: \(text())\n")
+    printError("exctl: \(text())\n")
     printedAt = HTTPExchange.now()
   }
 }
@@ -23,7 +23,7 @@ func cleanUp(_ purpose: String, _ step: () throws -> Void) -> Bool {
     try step()
     return true
   } catch {
-    complain("exctl: warning: cannot \(purpose): \(error)\n")
+    printError("exctl: warning: cannot \(purpose): \(error)\n")
     return false
   }
 }

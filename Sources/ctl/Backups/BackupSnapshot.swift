@@ -53,12 +53,12 @@ struct BackupSnapshot: Hashable {
   }
 
   /// Returns the complete snapshots in a destination, sorted by exchange and index.
-  static func list(in place: any BackupPlace) throws(CtlFailure) -> [BackupSnapshot] {
+  static func list(in place: any BackupDestination) throws(CtlFailure) -> [BackupSnapshot] {
     whole(try place.list(""))
   }
 
   /// Returns the snapshots whose manifest is among `files`.
-  static func whole(_ files: [PlaceFile]) -> [BackupSnapshot] {
+  static func whole(_ files: [BackupFile]) -> [BackupSnapshot] {
     files.compactMap { file in
       guard file.name.hasSuffix("/" + manifestName) else { return nil }
       return BackupSnapshot(folder: file.name.dropLast(manifestName.count + 1))
@@ -78,7 +78,7 @@ struct BackupSnapshot: Hashable {
     return timegm(&parts)
   }
 
-  func manifest(in place: any BackupPlace) throws(CtlFailure) -> SnapshotManifest {
+  func manifest(in place: any BackupDestination) throws(CtlFailure) -> SnapshotManifest {
     let name = "\(folder)/\(Self.manifestName)"
     guard let bytes = try place.read(name, bytesMax: SnapshotManifest.bytesMax) else {
       throw CtlFailure("\(place.address): \(name) is missing")

@@ -1,7 +1,7 @@
 // BackupVerification: checks everything that a restore reads, and finds the last point that can be restored.
 //
 // Invariants: the backup is not changed; the log is read and replayed by the same code as in a restore.
-// Not here: checking one snapshot (SnapshotShelf), the output (SnapshotText).
+// Not here: checking one snapshot (SnapshotCatalog), the output (SnapshotText).
 
 import Gateway
 import Raft
@@ -10,7 +10,7 @@ import Wire
 
 /// The result of verifying the snapshots and the archived log at an address.
 struct BackupVerification {
-  typealias Checked = (item: SnapshotShelf.Item, finding: SnapshotShelf.Item.Finding)
+  typealias Checked = (item: SnapshotCatalog.Item, finding: SnapshotCatalog.Item.Finding)
 
   /// The latest state of one exchange that can be restored.
   struct RestorePoint {
@@ -41,10 +41,10 @@ struct BackupVerification {
     while address.hasSuffix("/"), address.count > 1, !address.hasSuffix("://") {
       address.removeLast()
     }
-    let shelf = try SnapshotShelf(address)
-    problems = shelf.ignored
+    let catalog = try SnapshotCatalog(address)
+    problems = catalog.ignored
     var groups: [(series: Series, members: [Checked])] = []
-    for item in shelf.items {
+    for item in catalog.items {
       let checked = (item: item, finding: try item.check(scratch: scratch))
       snapshots.append(checked)
       problems += checked.finding.damages
@@ -68,7 +68,7 @@ struct BackupVerification {
   }
 
   /// Splits a snapshot's path into `DESTINATION` and `EXCHANGE/snapshot-…`.
-  private static func locate(_ item: SnapshotShelf.Item) -> (String, BackupSnapshot)? {
+  private static func locate(_ item: SnapshotCatalog.Item) -> (String, BackupSnapshot)? {
     let folder = item.name.split(separator: "/").suffix(2).joined(separator: "/")
     guard let snapshot = BackupSnapshot(folder: folder), item.name.hasSuffix(folder) else {
       return nil
@@ -83,7 +83,7 @@ struct BackupVerification {
     var archive: LogArchive?
     var ends: [EntryID: UInt64] = [:]
     if let destination = series.destination {
-      let log = LogArchive(place: try openPlace(destination), exchange: series.exchange)
+      let log = LogArchive(place: try openDestination(destination), exchange: series.exchange)
       ends = try checkLog(log, after: members.map(\.item.applied))
       archive = log
     }
@@ -123,7 +123,7 @@ struct BackupVerification {
           last = entry.index
           progress.update("checked the log up to index \(last)")
         }
-      } catch let failure as CtlFailure where !failure.passes {
+      } catch let failure as CtlFailure where !failure.isTransient {
         problems.append(failure.description)
       }
       for snapshot in remaining where snapshot.index <= last { ends[snapshot] = last.value }
@@ -134,7 +134,7 @@ struct BackupVerification {
 
   /// Restores into a temporary directory. Returns the time of the resulting state, or `nil` after recording a problem.
   private mutating func replay(
-    _ archive: LogArchive, on base: SnapshotShelf.Item, upTo end: UInt64
+    _ archive: LogArchive, on base: SnapshotCatalog.Item, upTo end: UInt64
   ) -> Int64? {
     guard let (_, snapshot) = Self.locate(base) else { return nil }
     let path = DiskPath.join(scratch, "castle-\(Hex.encode(Random.u64()))")
@@ -150,6 +150,6 @@ struct BackupVerification {
   }
 }
 
-extension SnapshotShelf.Item {
+extension SnapshotCatalog.Item {
   fileprivate var applied: EntryID { manifest.contents.applied }
 }

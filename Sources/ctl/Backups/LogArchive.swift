@@ -34,13 +34,13 @@ struct LogArchive {
   }
 
   /// Files are merged when they reach this count or this total size.
-  private static let piecesMax = 256
+  private static let pendingFilesMax = 256
   private static let joinedBytes = 4 << 20
   /// After this many idle seconds the archive is rescanned, because other runs may have merged its
   /// files.
   private static let pause = 60
 
-  let place: any BackupPlace
+  let place: any BackupDestination
   /// The 16-digit exchange id, as shown by `exctl status`.
   let exchange: String
   /// The next entry to archive, once it is known.
@@ -48,12 +48,12 @@ struct LogArchive {
   /// The first index after the last known gap, or the start of the archive.
   private var continuousFrom: UInt64 = 0
   /// The files written since the last merge, and their combined entries.
-  private var pieces: [String] = []
-  private var begun: LogPage?
-  private var begunBytes = 0
-  private var lookedAt = 0
+  private var pendingFiles: [String] = []
+  private var pending: LogPage?
+  private var pendingBytes = 0
+  private var lastUsedAt = 0
 
-  init(place: any BackupPlace, exchange: String) {
+  init(place: any BackupDestination, exchange: String) {
     self.place = place
     self.exchange = exchange
   }
@@ -78,8 +78,8 @@ struct LogArchive {
     _ client: AdminClient, snapshot: UInt64, others: [UInt64]
   ) throws(CtlFailure) -> Followed {
     let now = time(nil)
-    if next == nil || now - lookedAt > Self.pause { try look() }
-    lookedAt = now
+    if next == nil || now - lastUsedAt > Self.pause { try scan() }
+    lastUsedAt = now
     let (client, commitIndex) = try Self.source(client)
     let starts = others.filter { $0 < snapshot }.sorted() + [snapshot]
     var from = next ?? starts[0] + 1
@@ -122,14 +122,14 @@ struct LogArchive {
     }
     guard let best else {
       try NodeRound(client).requireAnswer()
-      throw CtlFailure("no node reported its commit index", passes: true)
+      throw CtlFailure("no node reported its commit index", isTransient: true)
     }
     return (client.asking([best.url] + client.urls.filter { $0 != best.url }), UInt64(best.index))
   }
 
   /// Scans the destination to find where the archive ends.
-  private mutating func look() throws(CtlFailure) {
-    (pieces, begun, begunBytes) = ([], nil, 0)
+  private mutating func scan() throws(CtlFailure) {
+    (pendingFiles, pending, pendingBytes) = ([], nil, 0)
     let files = try files()
     continuousFrom = files.first?.first ?? 0
     let joined = files.compactMap(\.last).max() ?? 0
@@ -145,22 +145,22 @@ struct LogArchive {
     let first = page.after.index.value + 1
     if first > next ?? continuousFrom { continuousFrom = first }
     next = max(next ?? 0, page.last.index.value + 1)
-    if let begun, begun.last != page.after { join() }
-    begun?.entries += page.entries
-    begun = begun ?? page
-    pieces.append(name)
-    begunBytes += page.entries.reduce(0) { $0 + $1.payload.count + 32 }
-    if pieces.count >= Self.piecesMax || begunBytes >= Self.joinedBytes { join() }
+    if let pending, pending.last != page.after { join() }
+    pending?.entries += page.entries
+    pending = pending ?? page
+    pendingFiles.append(name)
+    pendingBytes += page.entries.reduce(0) { $0 + $1.payload.count + 32 }
+    if pendingFiles.count >= Self.pendingFilesMax || pendingBytes >= Self.joinedBytes { join() }
   }
 
   private mutating func join() {
-    defer { (pieces, begun, begunBytes) = ([], nil, 0) }
-    guard let begun, pieces.count > 1 else { return }
-    let first = begun.after.index.value + 1
-    let name = "\(prefix)\(Self.digits(first))-\(Self.digits(begun.last.index.value))"
-    cleanUp("merge log files into \(name)") { [place, pieces] in
-      _ = try place.write(name, Gzip.compress(begun.encoded, effort: 6))
-      for piece in pieces { try place.remove(piece) }
+    defer { (pendingFiles, pending, pendingBytes) = ([], nil, 0) }
+    guard let pending, pendingFiles.count > 1 else { return }
+    let first = pending.after.index.value + 1
+    let name = "\(prefix)\(Self.digits(first))-\(Self.digits(pending.last.index.value))"
+    cleanUp("merge log files into \(name)") { [place, pendingFiles] in
+      _ = try place.write(name, Gzip.compress(pending.encoded, effort: 6))
+      for piece in pendingFiles { try place.remove(piece) }
     }
   }
 
@@ -187,7 +187,7 @@ struct LogArchive {
 
   private func read(_ name: String) throws(CtlFailure) -> LogPage {
     guard let bytes = try place.read(name) else {
-      throw CtlFailure("\(place.address): \(name) no longer exists", passes: true)
+      throw CtlFailure("\(place.address): \(name) no longer exists", isTransient: true)
     }
     return try decode(file: bytes, name)
   }
@@ -230,10 +230,12 @@ struct LogArchive {
         page = try self.page(of: file, after: last)
       } catch {
         // The file is not needed if the next one also reaches back far enough.
-        if !error.passes, let other = rest.first, other.first <= last.index.value + 1 { continue }
+        if !error.isTransient, let other = rest.first, other.first <= last.index.value + 1 {
+          continue
+        }
         throw CtlFailure(
           "\(error); the last restorable index is \(last.index) (--to-index \(last.index))",
-          passes: error.passes)
+          isTransient: error.isTransient)
       }
       guard let page else {
         // Another run has merged this file since the listing.

@@ -85,7 +85,7 @@ struct Replay: ~Copyable {
   }
 
   /// Applies an entry in memory only, to find the users that it erases. Call it after `finish`.
-  mutating func foresee(_ entry: Entry, erased: inout [PersonID]) throws {
+  mutating func findErasures(_ entry: Entry, erased: inout [PersonID]) throws {
     try machine.apply(entry, &events, &outcomes)
     for case .people(.personChanged(let person)) in events.events where person.state == .erased {
       erased.append(person.id)

@@ -56,7 +56,7 @@ struct Restoration {
   ///   - wanted: the exchange to restore, or `nil` for the most recently saved one.
   ///   - toTime: microseconds since 1970.
   mutating func run(
-    _ place: any BackupPlace, exchange wanted: String?, toIndex: UInt64?, toTime: Int64?
+    _ place: any BackupDestination, exchange wanted: String?, toIndex: UInt64?, toTime: Int64?
   ) throws {
     let all = try BackupSnapshot.list(in: place)
     guard let newest = all.max(by: { $0.time < $1.time }) else {
@@ -105,7 +105,8 @@ struct Restoration {
 
   /// Restores `source` and applies the archived log up to `target`, or to its end.
   mutating func run(
-    _ source: BackupSnapshot, _ place: any BackupPlace, _ archive: LogArchive, _ target: UInt64?,
+    _ source: BackupSnapshot, _ place: any BackupDestination, _ archive: LogArchive,
+    _ target: UInt64?,
     notAfter toTime: Int64?
   ) throws {
     let manifest = try source.manifest(in: place)
@@ -160,7 +161,7 @@ struct Restoration {
     var erased: [PersonID] = []
     guard findErased, target != nil else { return (contents, time, erased) }
     do {
-      try archive.replay(after: replay.applied) { try replay.foresee($0, erased: &erased) }
+      try archive.replay(after: replay.applied) { try replay.findErasures($0, erased: &erased) }
     } catch {
       throw CtlFailure(
         """

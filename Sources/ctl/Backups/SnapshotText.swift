@@ -8,7 +8,7 @@ import Storage
 
 private func number(_ value: some BinaryInteger) -> JSONValue { .number(String(value)) }
 
-extension SnapshotSaving.Saved {
+extension SnapshotDownload.Saved {
   /// - Parameter address: the backup destination.
   func fields(at address: String) -> [JSONValue.Field] {
     [
@@ -19,7 +19,7 @@ extension SnapshotSaving.Saved {
   }
 }
 
-extension SnapshotShelf.Item {
+extension SnapshotCatalog.Item {
   var json: JSONValue { .object(fields) }
 
   private var fields: [JSONValue.Field] {

@@ -39,8 +39,8 @@ struct BackupCommand: ParsableCommand {
           (told, hasWorked) = ("", true)
         } catch {
           // A permanent error before the first success is a misconfiguration, so exit.
-          guard hasWorked || error.passes else { throw error }
-          if error.description != told { complain("exctl: retrying after a failure: \(error)\n") }
+          guard hasWorked || error.isTransient else { throw error }
+          if error.description != told { printError("exctl: retrying after a failure: \(error)\n") }
           told = error.description
           usleep(10_000_000)
         }
@@ -77,7 +77,7 @@ struct BackupPlan: ParsableArguments {
   var every = Period(seconds: 24 * 3600)
   @Option(help: "The retention period of snapshots and the log. At least twice --every.")
   var keep = Period(seconds: 30 * 86_400)
-  @OptionGroup var pace: PaceOptions
+  @OptionGroup var pace: RateLimitOptions
 
   func validate() throws {
     // The oldest remaining snapshot may be only `keep - every` old.
@@ -90,18 +90,18 @@ struct BackupPlan: ParsableArguments {
     }
   }
 
-  func keeper(_ cluster: ClusterOptions, every: Int) throws -> BackupKeeper {
-    let place = try openPlace(to)
-    guard !(place is TarPlace) else {
+  func keeper(_ cluster: ClusterOptions, every: Int) throws -> BackupScheduler {
+    let place = try openDestination(to)
+    guard !(place is TarDestination) else {
       throw CtlFailure("\(to) is a single file; use a folder or s3://BUCKET/FOLDER")
     }
-    return BackupKeeper(
-      client: try cluster.client(), patientClient: try cluster.client(patience: 3600),
+    return BackupScheduler(
+      client: try cluster.client(), snapshotClient: try cluster.client(defaultTimeout: 3600),
       place: place, every: every, keep: keep.seconds, mibPerSecond: pace.mibPerSecond)
   }
 
   /// Prints the new snapshot, if there is one, and the last index that the backup covers.
-  func report(_ saved: SnapshotSaving.Saved?, archivedIndex: UInt64?, _ printing: OutputOptions) {
+  func report(_ saved: SnapshotDownload.Saved?, archivedIndex: UInt64?, _ printing: OutputOptions) {
     let index = JSONValue.Field("archivedIndex", archivedIndex.map { .number("\($0)") } ?? .null)
     let json = JSONValue.object((saved?.fields(at: to) ?? [.init("directory", .null)]) + [index])
     printing.show(json) {

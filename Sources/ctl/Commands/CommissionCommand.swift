@@ -43,7 +43,7 @@ extension SymbolCommand {
       let now = try inForce(path)
       let rates = Array(given.compactMap(\.1).joined())
       guard !rates.isEmpty else { return cluster.printing.show(now) }
-      try Rate.confirm(rates, isMeant: yes)
+      try Rate.confirm(rates, isConfirmed: yes)
       try cluster.show(
         .post("\(path)/commission") { w in
           if let account { w.field("account", account) }

@@ -38,12 +38,12 @@ struct DebugCommand: ParsableCommand {
       for (number, answer) in round.answers.enumerated() {
         let id = (try? answer.result.get())?["id"]?.integer
         let folder = "castle-debug/" + (id.map { "node\($0)" } ?? "url\(number + 1)")
-        for (name, path) in Self.papers {
-          let paper = Self.paper(client, path, at: answer.url)
-          files.append(("\(folder)/\(name)", paper))
+        for (name, path) in Self.endpoints {
+          let contents = Self.fetch(client, path, at: answer.url)
+          files.append(("\(folder)/\(name)", contents))
         }
       }
-      let archive = TarPlace.archive(files)
+      let archive = TarDestination.archive(files)
       try Self.write(archive, to: path)
       let answer = JSONValue.object([
         .init("file", .string(path)), .init("bytes", .number("\(archive.count)")),
@@ -54,7 +54,7 @@ struct DebugCommand: ParsableCommand {
       }
     }
 
-    private static let papers = [
+    private static let endpoints = [
       ("status.json", "/admin/v1/status"), ("nodes.json", "/admin/v1/nodes"),
       ("figures.json", "/admin/v1/figures"), ("settings.json", "/admin/v1/node/settings"),
       ("log.txt", "/admin/v1/node/log"), ("exchange.json", "/admin/v1/settings"),
@@ -62,7 +62,7 @@ struct DebugCommand: ParsableCommand {
     ]
 
     /// Returns a node's response, or the text of the error.
-    private static func paper(_ client: AdminClient, _ path: String, at url: NodeURL) -> [UInt8] {
+    private static func fetch(_ client: AdminClient, _ path: String, at url: NodeURL) -> [UInt8] {
       switch client.text(AdminClient.Call(method: "GET", path: path), at: url) {
       case .success(let bytes): bytes
       case .failure(let failure): Array("\(failure)\n".utf8)

@@ -42,7 +42,7 @@ struct NodeDrain: ParsableCommand {
       drained until 'exctl node undrain' or its next start. Draining the last ready node \
       requires confirmation.
       """)
-  private static let handingOver = 5.0
+  private static let transferTimeout = 5.0
   /// Members send a status report every second.
   private static let reportTimeout = 3.0
   @Flag(help: "Drain the node even if no other node is ready.") var yes = false
@@ -56,7 +56,7 @@ struct NodeDrain: ParsableCommand {
         "node \(id) is the last ready node, and load balancers would have no node for customers")
     }
     _ = try client.send(.post("nodes/\(id)/drain") { _ in })
-    let end = HTTPExchange.now() + Self.handingOver
+    let end = HTTPExchange.now() + Self.transferTimeout
     var leads = true
     while leads, HTTPExchange.now() < end {
       leads = NodeRound(client).leader?.status["id"]?.integer == id

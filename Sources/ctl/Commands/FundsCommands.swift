@@ -73,7 +73,7 @@ struct WithdrawalCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "withdrawal", abstract: "Request, review and settle withdrawals.",
     discussion: """
-      A withdrawal passes through the states requested, approved, sending (claimed by a \
+      A withdrawal isTransient through the states requested, approved, sending (claimed by a \
       custody connector), sent and confirmed. It can be rejected or cancelled until it is \
       claimed, and can fail afterwards. The amount and fee are held from the request until \
       they are debited or released.

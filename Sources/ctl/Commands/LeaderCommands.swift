@@ -69,7 +69,7 @@ struct LeaderTransfer: ParsableCommand {
     }
     let id = old.status["id"]?.integer
     let direct = AdminClient(
-      urls: [old.url], token: client.token, seconds: client.seconds, issuers: client.issuers)
+      urls: [old.url], token: client.token, seconds: client.seconds, caFile: client.caFile)
     _ = try direct.send(
       .post("leader/transfer") { w in
         if let to { w.field("to", to) }

@@ -85,14 +85,14 @@ struct AcceptCommand: ParsableCommand {
   func run() throws {
     let client = try cluster.client(token: "")
     let password = try Terminal.ask("New password", isSecret: true)
-    if Terminal.isThere {
+    if Terminal.isInteractive {
       guard try Terminal.ask("The same again", isSecret: true) == password else {
         throw CtlFailure("the passwords do not match")
       }
     }
     var answer = try send(client, password, setup: setup, code: cluster.code)
     if answer["setup"] != nil {
-      guard Terminal.isThere else { return cluster.printing.show(answer) }
+      guard Terminal.isInteractive else { return cluster.printing.show(answer) }
       answer = try confirm(answer, client, password)
     }
     cluster.printing.show(answer) {
@@ -124,7 +124,7 @@ struct AcceptCommand: ParsableCommand {
       do {
         return try send(client, password, setup: shown["setup"]?.text, code: code)
       } catch let failure as CtlFailure where failure.refusal == "input" {
-        complain("\(failure)\n")
+        printError("\(failure)\n")
       }
     }
   }

@@ -85,12 +85,12 @@ struct MemberOptions: ParsableArguments {
         answer = try client.send(.post("members/" + verb, isIdempotent: false, body))
         break
       } catch {
-        guard Self.passes(error), HTTPExchange.now() < end else { throw error }
+        guard Self.isRetryable(error), HTTPExchange.now() < end else { throw error }
         let reason = error.refusal ?? error.description
         if HTTPExchange.now() > quietUntil, reason != reported {
           reported = reason
           let left = (end - HTTPExchange.now()).rounded(.up)
-          complain("exctl: \(error) (retrying for up to \(Int(min(left, 1e9))) s; see --wait)\n")
+          printError("exctl: \(error) (retrying for up to \(Int(min(left, 1e9))) s; see --wait)\n")
         }
         usleep(100_000)
       }
@@ -111,7 +111,7 @@ struct MemberOptions: ParsableArguments {
 
 extension MemberOptions {
   /// Returns whether the rejection is transient.
-  private static func passes(_ refusal: CtlFailure) -> Bool {
+  private static func isRetryable(_ refusal: CtlFailure) -> Bool {
     if let code = refusal.refusal {
       return [
         "notLeader", "handingOver", "notCommittedYet", "changeInFlight", "notHeardFrom", "lagging",

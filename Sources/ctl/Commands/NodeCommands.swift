@@ -137,11 +137,11 @@ struct NodeRound {
       let state = status["ready"] == .bool(true) ? "is ready, but" : "is not ready"
       return "node \(status.cell("id")) \(state): \(reason)"
     }
-    return reasons + others.map(\.note) + [difference, clockNote, trailNote].compactMap { $0 }
+    return reasons + others.map(\.note) + [difference, clockNote, auditNote].compactMap { $0 }
   }
 
   /// The head of the audit log, for verifying an export.
-  private var trailNote: String? {
+  private var auditNote: String? {
     let heads = statuses.compactMap { $0["trail"] }.filter { $0["number"]?.integer != nil }
     guard
       let newest = heads.max(by: { ($0["number"]?.integer ?? 0) < ($1["number"]?.integer ?? 0) })
@@ -201,22 +201,23 @@ struct HealthCommand: ParsableCommand {
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {
-    let patient = try cluster.client()
-    let wanted = nodes ?? patient.urls.count
-    guard (1...patient.urls.count).contains(wanted) else {
-      throw ValidationError("--nodes must be from 1 to \(patient.urls.count)")
+    let configured = try cluster.client()
+    let wanted = nodes ?? configured.urls.count
+    guard (1...configured.urls.count).contains(wanted) else {
+      throw ValidationError("--nodes must be from 1 to \(configured.urls.count)")
     }
     let end = HTTPExchange.now() + wait
     let client = AdminClient(
-      urls: patient.urls, token: patient.token,
-      seconds: wait > 0 ? min(patient.seconds, 2) : patient.seconds, issuers: patient.issuers)
+      urls: configured.urls, token: configured.token,
+      seconds: wait > 0 ? min(configured.seconds, 2) : configured.seconds, caFile: configured.caFile
+    )
     var round = NodeRound(client)
     while round.readyCount < wanted, HTTPExchange.now() < end {
       usleep(100_000)
       round = NodeRound(client)
     }
     cluster.printing.show(round.json) {
-      "\(round.readyCount) of \(patient.urls.count) nodes are ready"
+      "\(round.readyCount) of \(configured.urls.count) nodes are ready"
     }
     try round.requireAnswer()
     if let divergence = round.divergence { throw CtlFailure(divergence) }

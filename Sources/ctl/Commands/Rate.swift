@@ -33,10 +33,10 @@ struct Rate {
   /// The rate in the admin API's format.
   var fraction: String { Decimal.text(units, scale: 8) }
 
-  /// Prompts for confirmation of a rate above 1%, unless `isMeant` is set. A rate above the maximum
+  /// Prompts for confirmation of a rate above 1%, unless `isConfirmed` is set. A rate above the maximum
   /// is left for the node to reject.
-  static func confirm(_ rates: [Rate], isMeant: Bool) throws(CtlFailure) {
-    guard !isMeant, let highest = rates.max(by: { $0.units < $1.units }),
+  static func confirm(_ rates: [Rate], isConfirmed: Bool) throws(CtlFailure) {
+    guard !isConfirmed, let highest = rates.max(by: { $0.units < $1.units }),
       highest.units > Genesis.usualFeeMax, highest.units <= most
     else { return }
     try confirmOrFail(

@@ -117,7 +117,7 @@ struct RecoverCommand: ParsableCommand {
     /// Prints text that precedes the result. With `-o json` it goes to standard error, so that
     /// standard output holds only the result.
     private func say(_ text: String) {
-      if printing.output == .json { return complain(text) }
+      if printing.output == .json { return printError(text) }
       print(text.printable, terminator: "")
       fflush(nil)
     }

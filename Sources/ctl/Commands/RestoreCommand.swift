@@ -95,7 +95,7 @@ extension SnapshotCommand {
         }
         try restoration.run(snapshot: backup)
       } else {
-        let place = try openPlace(backup)
+        let place = try openDestination(backup)
         try restoration.run(place, exchange: exchange, toIndex: toIndex, toTime: try moment())
       }
       printing.show(restoration.json) { restoration.text }

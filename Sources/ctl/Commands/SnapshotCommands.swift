@@ -29,17 +29,18 @@ struct SnapshotCommand: ParsableCommand {
       help: ArgumentHelp(
         "A folder, s3://BUCKET/FOLDER, or a new .tar file.", valueName: "destination"))
     var to: String?
-    @OptionGroup var pace: PaceOptions
+    @OptionGroup var pace: RateLimitOptions
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
       guard let to else {
-        return try cluster.show(.post("snapshots", isIdempotent: false) { _ in }, patience: 3600)
+        return try cluster.show(
+          .post("snapshots", isIdempotent: false) { _ in }, defaultTimeout: 3600)
       }
-      let place = try openPlace(to)
+      let place = try openDestination(to)
       try place.requireWritable()
-      let saved = try SnapshotSaving.save(
-        cluster.client(patience: 3600), to: place, mibPerSecond: pace.mibPerSecond)
+      let saved = try SnapshotDownload.save(
+        cluster.client(defaultTimeout: 3600), to: place, mibPerSecond: pace.mibPerSecond)
       cluster.printing.show(.object(saved.fields(at: to)))
     }
   }
@@ -53,15 +54,15 @@ struct SnapshotCommand: ParsableCommand {
     @OptionGroup var printing: OutputOptions
 
     func run() throws {
-      let shelf = try SnapshotShelf(place)
-      printing.show(.array(shelf.items.map(\.json))) {
+      let catalog = try SnapshotCatalog(place)
+      printing.show(.array(catalog.items.map(\.json))) {
         var table = Table("DIRECTORY", "INDEX", "TERM", "FILES", "BYTES", "STATE HASH")
-        for json in shelf.items.map(\.json) {
+        for json in catalog.items.map(\.json) {
           table.add(
             json.cell("directory"), json.cell("index"), json.cell("term"), json.cell("files"),
             json.cell("bytes"), json.cell("stateHash"))
         }
-        return ([table.text] + shelf.ignored.map { "ignored  \($0)" }).joined(separator: "\n")
+        return ([table.text] + catalog.ignored.map { "ignored  \($0)" }).joined(separator: "\n")
       }
     }
   }
@@ -113,7 +114,7 @@ struct SnapshotCommand: ParsableCommand {
 }
 
 /// The rate limit of a snapshot download.
-struct PaceOptions: ParsableArguments {
+struct RateLimitOptions: ParsableArguments {
   @Option(help: "The maximum download rate in MiB per second, to limit the load on the node.")
   var mibPerSecond = 64
 

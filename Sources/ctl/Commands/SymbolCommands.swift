@@ -106,7 +106,7 @@ struct SymbolCommand: ParsableCommand {
 
     func run() throws {
       let (makerFee, takerFee) = (try makerFee.map(Rate.init), try takerFee.map(Rate.init))
-      try Rate.confirm([makerFee, takerFee].compactMap { $0 }, isMeant: yes)
+      try Rate.confirm([makerFee, takerFee].compactMap { $0 }, isConfirmed: yes)
       let optional = [
         ("minPrice", minPrice), ("maxPrice", maxPrice), ("minQuantity", minQuantity),
         ("maxQuantity", maxQuantity), ("minNotional", minNotional),

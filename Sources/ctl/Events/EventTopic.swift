@@ -17,7 +17,7 @@ final class EventTopic: EventSink {
   /// The offset after the newest known message, or `nil` if the topic is empty.
   private var end: Int64?
   /// Whether another run is writing.
-  private var looksOn = false
+  private var isStandby = false
 
   /// Opens `kafka://HOST:PORT,HOST:PORT/TOPIC` and reads the last exported sequence number.
   init(address: String, properties file: String?) throws(CtlFailure) {
@@ -64,12 +64,12 @@ final class EventTopic: EventSink {
 
   func append(_ lines: [UInt8]) throws(CtlFailure) {
     // A random delay makes it likely that only one standby takes over.
-    if looksOn { usleep(.random(in: 1_000_000...3_000_000)) }
+    if isStandby { usleep(.random(in: 1_000_000...3_000_000)) }
     if try partition.end() != end {
-      looksOn = true
+      isStandby = true
       return try look()
     }
-    looksOn = false
+    isStandby = false
     let events = lines.split(separator: UInt8(ascii: "\n"))
     end = try partition.write(events.map { (Self.key(of: $0), $0) })
     last = eventNumber(lines)

@@ -85,9 +85,9 @@ struct EventsCommand: ParsableCommand {
         do throws(CtlFailure) {
           return try carry(client)
         } catch {
-          guard follow, error.passes else { throw error }
+          guard follow, error.isTransient else { throw error }
           // Report each distinct error once, because an outage may last for hours.
-          if error.description != told { complain("exctl: waiting: \(error)\n") }
+          if error.description != told { printError("exctl: waiting: \(error)\n") }
           told = error.description
           usleep(4 * EventPages.pause)
         }

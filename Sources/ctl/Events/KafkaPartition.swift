@@ -20,10 +20,10 @@ final class KafkaPartition {
   }
 
   /// Brokers are considered down after this many seconds without progress.
-  private static let patience = 20.0
+  private static let timeoutSeconds = 20.0
   private static let partition: Int32 = 0
   /// librdkafka's codes for permanent errors, and for a topic that is not known yet.
-  private static let lasting: Set<Int32> = [10, 17, 29, 30, 31, 58]
+  private static let permanentErrors: Set<Int32> = [10, 17, 29, 30, 31, 58]
   private static let unknown: Set<Int32> = [3, -188, -190]
 
   private let library: KafkaLibrary
@@ -85,7 +85,8 @@ final class KafkaPartition {
   private func failure(_ error: Int32) -> CtlFailure {
     let reason = reports.complaint.isEmpty ? "" : " (\(reports.complaint))"
     return CtlFailure(
-      "topic \(name): \(library.words(error))\(reason)", passes: !Self.lasting.contains(error))
+      "topic \(name): \(library.words(error))\(reason)",
+      isTransient: !Self.permanentErrors.contains(error))
   }
 
   // MARK: Reading
@@ -97,16 +98,16 @@ final class KafkaPartition {
       // An offset query blocks indefinitely while no broker responds, but a metadata query times
       // out.
       var found: OpaquePointer?
-      let trouble = library.describe(client, 0, topic, &found, Int32(Self.patience * 1000))
+      let trouble = library.describe(client, 0, topic, &found, Int32(Self.timeoutSeconds * 1000))
       guard trouble == 0 else { throw failure(trouble) }
       library.freeDescription(found)
       var (low, high): (Int64, Int64) = (0, 0)
       let error = library.ends(
-        client, name, Self.partition, &low, &high, Int32(Self.patience * 1000))
+        client, name, Self.partition, &low, &high, Int32(Self.timeoutSeconds * 1000))
       if error == 0 { return high > low ? high : nil }
       guard Self.unknown.contains(error) else { throw failure(error) }
       // A broker that creates topics automatically needs a moment to do so.
-      guard HTTPExchange.now() < start + Self.patience / 2 else {
+      guard HTTPExchange.now() < start + Self.timeoutSeconds / 2 else {
         throw CtlFailure("topic \(name) does not exist; create it with one partition")
       }
       _ = library.flush(client, 0)
@@ -127,14 +128,14 @@ final class KafkaPartition {
     }
     defer { _ = library.stopReading(topic, Self.partition) }
     let start = HTTPExchange.now()
-    while HTTPExchange.now() < start + Self.patience {
+    while HTTPExchange.now() < start + Self.timeoutSeconds {
       guard let found = library.read(topic, Self.partition, 1000) else { continue }
       defer { library.free(found) }
       let message = found.load(as: KafkaMessage.self)
       guard message.error == 0 else { throw failure(message.error) }
       return Array(UnsafeRawBufferPointer(start: message.payload, count: message.length))
     }
-    throw CtlFailure("topic \(name): its newest message cannot be read", passes: true)
+    throw CtlFailure("topic \(name): its newest message cannot be read", isTransient: true)
   }
 
   // MARK: Writing
@@ -159,7 +160,7 @@ final class KafkaPartition {
       let error = library.flush(client, 500)
       if reports.delivered > seen { (seen, since) = (reports.delivered, HTTPExchange.now()) }
       guard reports.error == 0 else { throw failure(reports.error) }
-      guard HTTPExchange.now() < since + Self.patience else { throw failure(error) }
+      guard HTTPExchange.now() < since + Self.timeoutSeconds else { throw failure(error) }
     }
     guard reports.error == 0 else { throw failure(reports.error) }
     return reports.offset + 1

@@ -18,7 +18,7 @@ struct AdminClient {
   /// The timeout of each attempt.
   let seconds: Double
   /// A PEM file of trusted certificate authorities, or `nil` for the system's.
-  let issuers: String?
+  let caFile: String?
   /// The authenticator code, for calls that require one.
   var code: String?
 
@@ -72,10 +72,10 @@ struct AdminClient {
       } catch {
         let takesCode = error.refusal == "code" || error.refusal == "used"
         guard takesCode, !token.isEmpty else { throw error }
-        guard Terminal.isThere else {
+        guard Terminal.isInteractive else {
           throw CtlFailure("\(error) (--code)", refusal: error.refusal)
         }
-        if error.refusal == "used" { complain("\(error)\n") }
+        if error.refusal == "used" { printError("\(error)\n") }
         client.code = try Terminal.ask("Code")
       }
     }
@@ -141,7 +141,7 @@ struct AdminClient {
   ) -> Result<HTTPAnswer, HTTPTrouble> {
     var request = HTTPExchange(call.method, url, target: call.path, seconds: seconds)
     request.connectSeconds = connecting
-    request.caFile = issuers
+    request.caFile = caFile
     request.headers = [("User-Agent", "exctl")]
     if !token.isEmpty { request.headers.append(("Authorization", "Bearer \(token)")) }
     if call.method == "POST" {
@@ -177,6 +177,6 @@ struct AdminClient {
     }
     return CtlFailure(
       json?["error"]?.text ?? json?["msg"]?.text ?? "\(url): HTTP status \(answer.status)",
-      refusal: json?["code"]?.text, passes: answer.status >= 502)
+      refusal: json?["code"]?.text, isTransient: answer.status >= 502)
   }
 }

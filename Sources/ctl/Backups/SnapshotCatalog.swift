@@ -13,7 +13,7 @@ import Synchronization
 import Wire
 
 /// The snapshots at an address, newest first, and the errors of those that cannot be read.
-struct SnapshotShelf {
+struct SnapshotCatalog {
   struct Item {
     /// The snapshot's directory, or its path in a bucket or tar file.
     var name: String
@@ -24,16 +24,16 @@ struct SnapshotShelf {
   fileprivate enum Source {
     /// Local files, which are read in place.
     case files(SnapshotStore, Snapshot)
-    case place(any BackupPlace, folder: String)
+    case place(any BackupDestination, folder: String)
   }
 
   private(set) var items: [Item] = []
   private(set) var ignored: [String] = []
 
   init(_ address: String) throws(CtlFailure) {
-    let place = try openPlace(address)
+    let place = try openDestination(address)
     do throws(StorageError) {
-      if let folder = place as? FolderPlace {
+      if let folder = place as? FolderDestination {
         if try add(directory: folder.address) { return }
       }
     } catch {
@@ -72,10 +72,10 @@ struct SnapshotShelf {
     return true
   }
 
-  private mutating func add(_ place: any BackupPlace, folder: String) {
+  private mutating func add(_ place: any BackupDestination, folder: String) {
     let name = DiskPath.join(place.address, String(folder.dropLast(folder.isEmpty ? 0 : 1)))
     do throws(StorageError) {
-      if place is FolderPlace {
+      if place is FolderDestination {
         _ = try add(directory: name)
       } else {
         let manifest = try Self.manifest(place, folder, name)
@@ -87,7 +87,7 @@ struct SnapshotShelf {
   }
 
   private static func manifest(
-    _ place: any BackupPlace, _ folder: String, _ name: String
+    _ place: any BackupDestination, _ folder: String, _ name: String
   ) throws(StorageError) -> SnapshotManifest {
     var bytes: [UInt8]?
     do throws(CtlFailure) {
@@ -106,7 +106,7 @@ struct SnapshotShelf {
 
 // MARK: Checking
 
-extension SnapshotShelf.Item {
+extension SnapshotCatalog.Item {
   /// The result of checking a snapshot.
   struct Finding {
     var damages: [String]
@@ -169,14 +169,14 @@ extension SnapshotShelf.Item {
 
   /// Copies a file. A short copy is not an error here, because the later check detects it.
   private func fetch(
-    _ file: SnapshotManifest.File, _ place: any BackupPlace, _ folder: String, to copy: String
+    _ file: SnapshotManifest.File, _ place: any BackupDestination, _ folder: String, to copy: String
   ) throws(StorageError) {
     let target = try LinuxDisk().create(DiskPath.join(copy, file.name))
     var offset = 0
     while offset < file.bytes {
       let piece: [UInt8]?
       do throws(CtlFailure) {
-        let count = min(BucketPlace.partBytes, file.bytes - offset)
+        let count = min(BucketDestination.partBytes, file.bytes - offset)
         piece = try place.read(folder + file.name, at: offset, count: count)
       } catch {
         throw StorageError(DiskPath.join(name, file.name), error.description)

@@ -10,22 +10,22 @@ import Gateway
 import Glibc
 
 /// The exclusive right to save the next snapshot.
-final class BackupTurn {
+final class BackupLease {
   /// The lifetime of a lease, in seconds.
   private static let secondsMax = 3600
 
-  private let place: any BackupPlace
+  private let place: any BackupDestination
   private let prefix: String
   private var name: String?
 
   /// - Parameter after: the newest snapshot, or `nil` if there is none.
-  init(place: any BackupPlace, exchange: String, after newest: BackupSnapshot?) {
+  init(place: any BackupDestination, exchange: String, after newest: BackupSnapshot?) {
     self.place = place
     prefix = "\(exchange)/turn-\(newest?.time ?? "0")-"
   }
 
   /// Acquires the lease. Returns `false` if another run holds it.
-  func take() throws(CtlFailure) -> Bool {
+  func acquire() throws(CtlFailure) -> Bool {
     var count = 1
     for file in try place.list(prefix) {
       guard let number = Int(file.name.dropFirst(prefix.count)) else { continue }
@@ -41,7 +41,7 @@ final class BackupTurn {
   }
 
   /// Releases the lease. Must also be called after a failure.
-  func end() {
+  func release() {
     if let name { cleanUp("remove \(name)") { try place.remove(name) } }
   }
 }

@@ -6,7 +6,7 @@ import Glibc
 import Remote
 
 /// A folder of a bucket. Endpoint, region and credentials come from the standard AWS settings.
-struct BucketPlace: BackupPlace {
+struct BucketDestination: BackupDestination {
   /// The maximum size of one request's transfer.
   static let partBytes = 16 << 20
   /// Lets tests exercise multipart uploads with small files.
@@ -29,9 +29,9 @@ struct BucketPlace: BackupPlace {
     try reporting(S3MultipartUpload(folder + "snapshot", in: bucket)).abort()
   }
 
-  func list(_ prefix: String) throws(CtlFailure) -> [PlaceFile] {
+  func list(_ prefix: String) throws(CtlFailure) -> [BackupFile] {
     try reporting(bucket.list(prefix: folder + prefix))
-      .map { PlaceFile(name: String($0.key.dropFirst(folder.count)), bytes: $0.bytes) }
+      .map { BackupFile(name: String($0.key.dropFirst(folder.count)), bytes: $0.bytes) }
       .sorted { $0.name < $1.name }
   }
 

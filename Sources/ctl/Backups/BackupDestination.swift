@@ -12,7 +12,7 @@
 import Wire
 
 /// A file in a backup destination.
-struct PlaceFile: Hashable {
+struct BackupFile: Hashable {
   /// The path relative to the destination, such as `3fa9…/snapshot-…/manifest`.
   var name: String
   var bytes: Int
@@ -20,7 +20,7 @@ struct PlaceFile: Hashable {
 
 /// Durable storage outside a node's disk. File names consist of letters, digits, `-`, `.` and `_`,
 /// with `/` between folders. Every call is safe to retry.
-protocol BackupPlace {
+protocol BackupDestination {
   /// The address as the user typed it.
   var address: String { get }
 
@@ -28,7 +28,7 @@ protocol BackupPlace {
   func requireWritable() throws(CtlFailure)
 
   /// Returns the files whose names begin with `prefix`, sorted by name.
-  func list(_ prefix: String) throws(CtlFailure) -> [PlaceFile]
+  func list(_ prefix: String) throws(CtlFailure) -> [BackupFile]
 
   /// Returns up to `count` bytes of a file, fewer only at its end, or `nil` if it does not exist.
   func read(_ name: String, at offset: Int, count: Int) throws(CtlFailure) -> [UInt8]?
@@ -45,7 +45,7 @@ protocol BackupPlace {
   func remove(_ name: String) throws(CtlFailure)
 }
 
-extension BackupPlace {
+extension BackupDestination {
   /// Writes a new file from memory. Returns `false` if it already exists.
   func write(_ name: String, _ bytes: [UInt8]) throws(CtlFailure) -> Bool {
     var rest = bytes
@@ -66,8 +66,8 @@ extension BackupPlace {
 }
 
 /// Opens `s3://BUCKET/FOLDER`, a folder, or a `.tar` file that holds one snapshot.
-func openPlace(_ address: String) throws(CtlFailure) -> any BackupPlace {
-  if address.lowercased().hasPrefix("s3://") { return try BucketPlace(address: address) }
+func openDestination(_ address: String) throws(CtlFailure) -> any BackupDestination {
+  if address.lowercased().hasPrefix("s3://") { return try BucketDestination(address: address) }
   if let scheme = address.firstRange(of: "://") {
     throw CtlFailure(
       """
@@ -76,5 +76,6 @@ func openPlace(_ address: String) throws(CtlFailure) -> any BackupPlace {
       """
     )
   }
-  return TarPlace.isMeant(by: address) ? TarPlace(address: address) : FolderPlace(address: address)
+  return TarDestination.isMeant(by: address)
+    ? TarDestination(address: address) : FolderDestination(address: address)
 }

@@ -13,15 +13,15 @@ import Glibc
 import Wire
 
 /// The state of one backup run.
-struct BackupKeeper {
+struct BackupScheduler {
   /// The bounds of the interval between scans of the destination, in seconds.
-  private static let lookSecondsMin = 5
-  private static let lookSecondsMax = 600
+  private static let scanSecondsMin = 5
+  private static let scanSecondsMax = 600
 
   let client: AdminClient
   /// A client with a longer timeout, for taking snapshots.
-  let patientClient: AdminClient
-  let place: any BackupPlace
+  let snapshotClient: AdminClient
+  let place: any BackupDestination
   /// The interval between snapshots, in seconds.
   let every: Int
   let keep: Int
@@ -31,16 +31,17 @@ struct BackupKeeper {
   private var newest: BackupSnapshot?
   /// The indexes of the snapshots found by the last scan.
   private var snapshotIndexes: [UInt64] = []
-  private var nextLook = 0
+  private var nextScan = 0
   /// The last index that the backup is known to cover.
   private(set) var archivedIndex: UInt64?
 
   init(
-    client: AdminClient, patientClient: AdminClient, place: any BackupPlace, every: Int, keep: Int,
+    client: AdminClient, snapshotClient: AdminClient, place: any BackupDestination, every: Int,
+    keep: Int,
     mibPerSecond: Int
   ) {
     self.client = client
-    self.patientClient = patientClient
+    self.snapshotClient = snapshotClient
     self.place = place
     self.every = every
     self.keep = keep
@@ -48,17 +49,17 @@ struct BackupKeeper {
   }
 
   /// Archives the log and saves a snapshot if one is due. Returns that snapshot, or `nil`.
-  mutating func work() throws(CtlFailure) -> SnapshotSaving.Saved? {
-    var saved: SnapshotSaving.Saved?
+  mutating func work() throws(CtlFailure) -> SnapshotDownload.Saved? {
+    var saved: SnapshotDownload.Saved?
     do throws(CtlFailure) {
-      if time(nil) >= nextLook { saved = try look(isNeeded: false) }
+      if time(nil) >= nextScan { saved = try scan(isNeeded: false) }
     } catch {
       // The log still extends the previous snapshot. A failure here recurs, and is reported, in a later call.
       if newest != nil { _ = try? archiveLog() }
       throw error
     }
     guard try archiveLog() == .needsSnapshot else { return saved }
-    saved = try look(isNeeded: true) ?? saved
+    saved = try scan(isNeeded: true) ?? saved
     _ = try archiveLog()
     return saved
   }
@@ -72,27 +73,27 @@ struct BackupKeeper {
   }
 
   /// Scans the destination, saves a snapshot if it is due or `isNeeded`, and removes expired ones.
-  private mutating func look(isNeeded: Bool) throws(CtlFailure) -> SnapshotSaving.Saved? {
+  private mutating func scan(isNeeded: Bool) throws(CtlFailure) -> SnapshotDownload.Saved? {
     let round = NodeRound(client)
     try round.requireAnswer()
     guard let exchange = round.statuses.compactMap({ $0["exchangeId"]?.text }).first else {
-      throw CtlFailure("the nodes have not formed a cluster yet", passes: true)
+      throw CtlFailure("the nodes have not formed a cluster yet", isTransient: true)
     }
     if archive?.exchange != exchange { archive = LogArchive(place: place, exchange: exchange) }
     let previous = newest
     let found = try snapshots(of: exchange)
     (newest, snapshotIndexes) = (found.last, found.map(\.index))
-    var saved: SnapshotSaving.Saved?
+    var saved: SnapshotDownload.Saved?
     // Another run may already have saved the snapshot that was needed.
     if (isNeeded && newest == previous) || age(newest) >= every {
-      let turn = BackupTurn(place: place, exchange: exchange, after: newest)
-      if try turn.take() {
-        defer { turn.end() }
+      let lease = BackupLease(place: place, exchange: exchange, after: newest)
+      if try lease.acquire() {
+        defer { lease.release() }
         // The previous lease holder may have saved a snapshot since the scan above.
         let present = try snapshots(of: exchange).last
         if present == newest {
-          let (asked, place, pace) = (patientClient.asking(round.byLoad), place, mibPerSecond)
-          saved = try SnapshotSaving.save(asked, to: place, mibPerSecond: pace) {
+          let (asked, place, pace) = (snapshotClient.asking(round.byLoad), place, mibPerSecond)
+          saved = try SnapshotDownload.save(asked, to: place, mibPerSecond: pace) {
             follow(after: $0)
           }
         }
@@ -100,7 +101,7 @@ struct BackupKeeper {
       }
     }
     cleanUp("remove expired backups") { try expire(exchange) }
-    nextLook = time(nil) + min(max(every - age(newest), Self.lookSecondsMin), Self.lookSecondsMax)
+    nextScan = time(nil) + min(max(every - age(newest), Self.scanSecondsMin), Self.scanSecondsMax)
     return saved
   }
 
@@ -144,7 +145,7 @@ struct BackupKeeper {
 
   /// Removes a snapshot and returns whether that succeeded. The manifest goes first, so that the remaining files are
   /// never mistaken for a snapshot.
-  private func remove(_ snapshot: BackupSnapshot, _ files: [PlaceFile]) -> Bool {
+  private func remove(_ snapshot: BackupSnapshot, _ files: [BackupFile]) -> Bool {
     let manifest = "\(snapshot.folder)/\(BackupSnapshot.manifestName)"
     let names = files.map(\.name).filter { $0.hasPrefix(snapshot.folder + "/") }
     return cleanUp("remove \(snapshot.folder)") {
@@ -157,7 +158,7 @@ struct BackupKeeper {
 extension AdminClient {
   /// Returns a copy of this client that uses other URLs.
   func asking(_ urls: [NodeURL]) -> AdminClient {
-    AdminClient(urls: urls, token: token, seconds: seconds, issuers: issuers, code: code)
+    AdminClient(urls: urls, token: token, seconds: seconds, caFile: caFile, code: code)
   }
 }
 

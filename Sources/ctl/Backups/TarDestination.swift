@@ -10,7 +10,7 @@ import Storage
 import Wire
 
 /// A tar file, such as `venue.tar`.
-final class TarPlace: BackupPlace {
+final class TarDestination: BackupDestination {
   /// The alignment of headers and file contents.
   private static let block = 512
   /// The limit of the 11-digit octal size field.
@@ -42,14 +42,14 @@ final class TarPlace: BackupPlace {
   func requireWritable() throws(CtlFailure) {
     let isThere = try storage { () throws(StorageError) in try disk.exists(address) }
     guard !isThere else { throw CtlFailure("\(address) already exists; choose another name") }
-    try FolderPlace.requireWritable(DiskPath.parent(of: address) ?? ".")
+    try FolderDestination.requireWritable(DiskPath.parent(of: address) ?? ".")
   }
 
   // MARK: Reading
 
-  func list(_ prefix: String) throws(CtlFailure) -> [PlaceFile] {
+  func list(_ prefix: String) throws(CtlFailure) -> [BackupFile] {
     try read().filter { $0.name.hasPrefix(prefix) }.map {
-      PlaceFile(name: $0.name, bytes: $0.bytes)
+      BackupFile(name: $0.name, bytes: $0.bytes)
     }
     .sorted { $0.name < $1.name }
   }

@@ -12,7 +12,7 @@ import Storage
 import Wire
 
 /// The download of one snapshot from one node.
-struct SnapshotSaving {
+struct SnapshotDownload {
   /// The number of attempts per chunk, and the pause between them in microseconds.
   private static let tries = 5
   private static let pause: useconds_t = 2_000_000
@@ -20,7 +20,7 @@ struct SnapshotSaving {
   /// Seconds between two calls of `meanwhile`.
   private static let meanwhilePause = 2.0
 
-  private let place: any BackupPlace
+  private let place: any BackupDestination
   private let client: AdminClient
   private let number: UInt64
   private let node: UInt64
@@ -42,7 +42,7 @@ struct SnapshotSaving {
   ///
   /// - Parameter meanwhile: called with the snapshot's index every few seconds during the copy.
   static func save(
-    _ client: AdminClient, to place: any BackupPlace, mibPerSecond: Int,
+    _ client: AdminClient, to place: any BackupDestination, mibPerSecond: Int,
     meanwhile: (UInt64) -> Void = { _ in }
   ) throws(CtlFailure) -> Saved {
     let call = AdminClient.Call.post("snapshots", isIdempotent: false) { _ in }
@@ -54,16 +54,16 @@ struct SnapshotSaving {
     }
     var one = AdminClient(
       urls: [url], token: client.token, seconds: min(client.seconds, Self.pieceSeconds),
-      issuers: client.issuers)
+      caFile: client.caFile)
     one.code = client.code
-    var saving = SnapshotSaving(
+    var saving = SnapshotDownload(
       place: place, client: one, number: UInt64(number), node: UInt64(node),
       bytesPerSecond: Double(mibPerSecond << 20))
     return try saving.run(meanwhile)
   }
 
   private init(
-    place: any BackupPlace, client: AdminClient, number: UInt64, node: UInt64,
+    place: any BackupDestination, client: AdminClient, number: UInt64, node: UInt64,
     bytesPerSecond: Double
   ) {
     self.place = place
@@ -83,7 +83,7 @@ struct SnapshotSaving {
     }
     let snapshot = BackupSnapshot(of: manifest.contents, node: node, time: S3Bucket.now())
     totalBytes = manifest.bytes
-    complain("exctl: copying the snapshot at index \(snapshot.index) (\(totalBytes) bytes)\n")
+    printError("exctl: copying the snapshot at index \(snapshot.index) (\(totalBytes) bytes)\n")
     var written: [String] = []
     let place = place
     do throws(CtlFailure) {
@@ -103,7 +103,7 @@ struct SnapshotSaving {
     do throws(CtlFailure) {
       _ = try client.answer(.post("snapshots/\(number)/copied") { _ in })
     } catch {
-      complain("exctl: the snapshot was saved, but the node could not be notified: \(error)\n")
+      printError("exctl: the snapshot was saved, but the node could not be notified: \(error)\n")
     }
     return Saved(snapshot: snapshot, bytes: manifest.bytes)
   }
@@ -116,7 +116,7 @@ struct SnapshotSaving {
     let isNew = try place.write(name) { () throws(CtlFailure) in
       guard offset < file.bytes else {
         guard checksum.value == file.checksum else {
-          throw CtlFailure("\(client.urls[0]): \(file.name) arrived damaged", passes: true)
+          throw CtlFailure("\(client.urls[0]): \(file.name) arrived damaged", isTransient: true)
         }
         return []
       }
@@ -139,7 +139,7 @@ struct SnapshotSaving {
   }
 
   private func taken(_ name: String) -> CtlFailure {
-    CtlFailure("\(place.address): \(name) already exists", passes: true)
+    CtlFailure("\(place.address): \(name) already exists", isTransient: true)
   }
 
   private func ask(_ what: String) throws(CtlFailure) -> [UInt8] {
@@ -149,7 +149,7 @@ struct SnapshotSaving {
       do throws(CtlFailure) {
         return try client.answer(.get("snapshots/\(number)/\(what)")).0.body
       } catch {
-        guard error.passes, left > 0 else { throw error }
+        guard error.isTransient, left > 0 else { throw error }
         usleep(Self.pause)
       }
     }

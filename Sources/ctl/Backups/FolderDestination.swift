@@ -10,7 +10,7 @@ import Storage
 import Wire
 
 /// A backup folder. It is created when the first file is written.
-struct FolderPlace: BackupPlace {
+struct FolderDestination: BackupDestination {
   /// The suffix of a file that is still being written.
   private static let unfinished = ".part"
   /// A partial file that is unmodified for this many seconds belongs to an interrupted run.
@@ -35,9 +35,9 @@ struct FolderPlace: BackupPlace {
     }
   }
 
-  func list(_ prefix: String) throws(CtlFailure) -> [PlaceFile] {
+  func list(_ prefix: String) throws(CtlFailure) -> [BackupFile] {
     try storage { () throws(StorageError) in
-      var found: [PlaceFile] = []
+      var found: [BackupFile] = []
       let folder = prefix.split(separator: "/", omittingEmptySubsequences: false).dropLast()
       try collect(folder.joined(separator: "/"), prefix, &found)
       return found.sorted { $0.name < $1.name }
@@ -45,7 +45,7 @@ struct FolderPlace: BackupPlace {
   }
 
   private func collect(
-    _ folder: String, _ prefix: String, _ found: inout [PlaceFile]
+    _ folder: String, _ prefix: String, _ found: inout [BackupFile]
   ) throws(StorageError) {
     guard try disk.exists(path(folder)) else { return }
     for entry in try disk.list(path(folder)) {
@@ -57,7 +57,7 @@ struct FolderPlace: BackupPlace {
       if status.st_mode & S_IFMT == S_IFDIR {
         try collect(name, prefix, &found)
       } else if !entry.hasSuffix(Self.unfinished) {
-        found.append(PlaceFile(name: name, bytes: Int(status.st_size)))
+        found.append(BackupFile(name: name, bytes: Int(status.st_size)))
       }
     }
   }
@@ -129,13 +129,13 @@ struct FolderPlace: BackupPlace {
   }
 }
 
-extension BackupPlace {
+extension BackupDestination {
   /// Runs `body` and converts a storage error to a command failure.
   func storage<T>(_ body: () throws(StorageError) -> T) throws(CtlFailure) -> T {
     do throws(StorageError) {
       return try body()
     } catch {
-      throw CtlFailure(error.description, passes: error.isFull)
+      throw CtlFailure(error.description, isTransient: error.isFull)
     }
   }
 }
