@@ -1,6 +1,6 @@
 # The verbs of the house. Each is a script in scripts/, short enough to read.
 
-.PHONY: help run test test-web test-upgrade test-packages deploy-check drill check build install deb bench compat sim mutants rules fuzz clean
+.PHONY: help run test test-web test-upgrade test-packages deploy-check drill check build docs install deb bench compat sim mutants rules fuzz clean
 
 help:
 	@echo "make run      three nodes on this machine, two funded accounts, a market maker"
@@ -12,6 +12,7 @@ help:
 	@echo "make test-packages  package, archive, image and library in a new Debian, where nothing else is"
 	@echo "make check    formatting and house rules"
 	@echo "make build    exnode, exctl and exbench in release (.build/release)"
+	@echo "make docs     regenerates docs/reference from the help of the binaries"
 	@echo "make install  programs, manual pages and unit below PREFIX (/usr/local); DESTDIR goes in front"
 	@echo "make deb      a Debian package, an archive that needs no package, and checksums (dist)"
 	@echo "make bench    latency, failover, engine, memory: ten minutes; PARTS=\"load engine\" chooses"
@@ -49,6 +50,9 @@ check:
 
 build:
 	@bash -c '. scripts/common.sh && need_build_packages && build_products'
+
+docs: $(if $(CASTLE_BUILD),,build)
+	@exec python3 -B scripts/reference.py
 
 install:
 	@PREFIX="$(PREFIX)" DESTDIR="$(DESTDIR)" exec scripts/install.sh
