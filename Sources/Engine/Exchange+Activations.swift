@@ -1,10 +1,10 @@
 // Exchange+Activations: activates orders that enter the market after their own command: triggered
 // conditional orders and pending list legs.
 //
-// An activated order is validated like a new one, except for its ids and order counts. If it fails,
-// it expires with reason REJECTED. An engine fault also halts the symbol, so later activations wait
-// for the operator. Activations left over from one command run before the next order on the symbol,
-// after a cancel or amendment, or when trading resumes.
+// An activated order is validated like a new one, but without the duplicate id and order count
+// checks. If it fails, it expires with reason REJECTED. An engine fault also halts the symbol, so
+// later activations wait for the operator. Activations left over from one command run before the
+// next order on the symbol, after a cancel or amendment, or when trading resumes.
 // Invariant: an order keeps its id, its slot and its position among the account's open orders.
 // Not here: trigger conditions (SymbolTriggers).
 
@@ -144,7 +144,7 @@ extension Exchange {
     return view
   }
 
-  /// Locks a conditional order's funds and parks it until it triggers.
+  /// Locks a conditional order's funds and parks it outside the book until it triggers.
   mutating func wait(_ slot: Int32, _ admission: OrderAdmission) {
     withConditional(slot) {
       $0.phase = admission.phase

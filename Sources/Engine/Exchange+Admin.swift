@@ -1,5 +1,6 @@
-// Exchange+Admin: commands for accounts, keys, assets, symbols and genesis. Most require the
-// operator's key; customers can invalidate their own listen keys.
+// Exchange+Admin: commands for accounts, keys, assets, symbols and genesis. These are operator
+// commands, except that customers can invalidate their own listen keys and manage their own API
+// keys (Exchange+OwnKeys).
 //
 // Invariants: names and API keys are unique. A key's permissions never exceed its account's.
 // Definitions are fully validated before anything is added. An unchanged definition writes no row.

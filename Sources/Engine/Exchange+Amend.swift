@@ -1,7 +1,7 @@
 // Exchange+Amend: reduces an open order's quantity without losing its queue priority.
 //
-// Both legs of an intact OCO pair are reduced together, whether placed or still pending. An iceberg
-// loses hidden quantity first.
+// The two legs of an OCO pair are reduced together until one of them trades or triggers, even while
+// they are still pending. An iceberg loses hidden quantity first.
 // Invariants: the legs of a pair have equal quantities. Quantities never grow. Queue position,
 // order id and commission rates are unchanged. Excess funds are unlocked immediately.
 // Not here: increasing a quantity, which needs a cancel-replace.

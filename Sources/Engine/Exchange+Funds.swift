@@ -79,8 +79,8 @@ extension Exchange {
     return .funds(free: ledger.free(from, transfer.asset), repeated: false)
   }
 
-  // An operator may make any transfer. A key may transfer among its account and that account's
-  // sub-accounts, or from its account to the parent.
+  // An operator may make any transfer. A key with the `transfer` permission may move funds among
+  // its account and that account's sub-accounts, or from its account to the parent.
   private func authorize(
     _ key: KeyID, _ transfer: InternalTransfer, _ stamp: Int64
   ) throws(Rejection) {

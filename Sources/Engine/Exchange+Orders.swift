@@ -22,8 +22,8 @@ struct OrderAdmission {
   var range = PriceRange.open
   /// Whether the remainder rests in the book after matching.
   var rests: Bool
-  /// The hold for the entire order (or the cost of a MARKET BUY by quantity), and the order's price
-  /// level. Each is -1 if unknown.
+  /// Cached results of validation, each -1 if not computed: the hold for the entire order (or the
+  /// cost of a MARKET BUY by quantity), and the slot of the order's price level.
   var needed: Int64 = -1
   var level: Int32 = -1
   /// The self-trade prevention mode.
@@ -54,7 +54,7 @@ extension Exchange {
     return placed
   }
 
-  /// Runs every check on a new order without changing state. `fingerprint` is that of its client
+  /// Runs every check on a new order without changing state. `fingerprint` identifies its client
   /// order id.
   func admit(
     _ order: PlaceOrder, _ fingerprint: UInt64, _ account: Int32, _ stamp: Int64
@@ -218,7 +218,7 @@ extension Exchange {
   }
 
   /// Executes an admitted order and writes the result to `view`, which is passed `inout` to avoid
-  /// copies. `isPlain` is true if the order has no rare fields.
+  /// copies. `isPlain` is true if the order uses none of the `RareOrderFields`.
   mutating func execute(
     _ order: PlaceOrder, _ admission: OrderAdmission, _ stamp: Int64, _ events: inout EventBatch,
     into view: inout OrderView

@@ -3,7 +3,8 @@
 //
 // Invariants: `apply` returns a reply for every decodable command and never traps. Its result
 // depends only on the state, the command and the timestamp. It validates a command fully before
-// changing anything, so a rejection leaves the state unchanged. All state can be rebuilt from rows.
+// changing anything, so a rejection leaves the state unchanged, except that an engine fault halts
+// the symbol (Exchange+Quarantine). All state can be rebuilt from rows.
 // Not here: duplicate detection, deadlines and log encoding (Replica), names and JSON (Gateway).
 
 import Schema

@@ -2,7 +2,7 @@
 //
 // The table is derived from the settings and symbols, so it has no rows. While the discount is off,
 // the order path checks only one flag.
-// Invariants: while the discount is on, `markets` has an entry for every asset, and each asset's
+// Invariants: while the discount is on, `markets` covers every asset of a symbol, and each asset's
 // bridges are contiguous and in symbol order.
 // Not here: charging (TradeFees), the settings row (Exchange+Settings).
 
@@ -15,10 +15,11 @@ struct DiscountTable {
   private(set) var factor: Int64 = 0
   /// The number of units in one whole discount asset.
   private(set) var unit: Int64 = 1
-  // For each asset, the first symbol that quotes the discount asset in it, or -1.
+  // Indexed by quote asset: the first symbol whose base is the discount asset, or -1.
   private var markets: [Int32] = []
-  // A bridge is a symbol quoted in the discount asset or in an asset that has an entry in
-  // `markets`. Bridges are grouped by base asset, and `starts` holds each group's offset.
+  // A bridge converts its base asset to the discount asset. It is a symbol quoted in the discount
+  // asset, or in an asset that has a symbol in `markets`. Bridges are grouped by base asset, and
+  // `starts` holds each group's offset.
   private var bridges: [Int32] = []
   private var starts: [Int32] = []
   /// The most that the current taker may pay in the discount asset; see `Exchange.openBudget`.
@@ -62,7 +63,7 @@ struct DiscountTable {
     return bridges[Int(starts[Int(asset.value)])..<Int(starts[Int(asset.value) + 1])]
   }
 
-  /// Returns the symbol that quotes the discount asset in `asset`, or -1.
+  /// Returns the symbol with the discount asset as base and `asset` as quote, or -1.
   func market(for asset: AssetID) -> Int32 {
     Int(asset.value) < markets.count ? markets[Int(asset.value)] : -1
   }

@@ -1,4 +1,5 @@
-// Ledger: the free and locked balances of all accounts. They change only through balanced postings.
+// Ledger: the free and locked balances of all accounts. They change only through double-entry
+// postings. A hold is the amount locked for an open order or withdrawal.
 //
 // Invariants: an asset's balances sum to zero over all accounts, including custody and fees. Only
 // custody's free balance can be negative. An asset's supply never exceeds `Amounts.amountMax`, so

@@ -1,7 +1,8 @@
 // Book: adds orders to price level queues and removes them.
 //
 // Invariants: a level's quantity and count are the totals of its queue. An empty level is removed
-// immediately. Each level that a command changes is recorded once, with its final quantity.
+// immediately. Each level that a command changes is recorded once, with its final quantity. A level
+// that is removed and created again counts as two levels.
 // Not here: matching (Exchange+Matching), the trie (Levels).
 
 import Schema

@@ -14,7 +14,7 @@ struct BookWalk {
   fileprivate var activation = 0
 }
 
-/// The quantity that one order offers in a single trade.
+/// One step of a walk: the quantity that an order or iceberg slice offers in a single trade.
 struct BookVisit {
   var slot: Int32
   var quantity: Int64

@@ -76,7 +76,8 @@ extension Exchange {
     return left == 0
   }
 
-  // A prevented match would reduce or expire the taker, unless the mode expires only the maker.
+  // Returns whether a FOK order with self-trade prevention can fill completely. A prevented match
+  // would reduce or expire the taker, so it is acceptable only in mode EXPIRE_MAKER.
   private func isFillableByOthers(_ order: PlaceOrder, _ admission: OrderAdmission) -> Bool {
     var left = order.quantity
     var visits = self.walk(against: order.side, admission.symbol)

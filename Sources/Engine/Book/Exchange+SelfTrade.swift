@@ -1,8 +1,8 @@
 // Exchange+SelfTrade: self-trade prevention between orders of one account or trade group.
 //
 // The taker's mode applies.
-// Invariants: such orders trade only in mode NONE. Removed quantity counts as prevented, so ordered
-// = executed + prevented + remaining. Nothing here can fail.
+// Invariants: such orders trade only in mode NONE. An order's quantity is always the sum of its
+// executed, prevented and remaining quantities. Nothing here can fail.
 // Not here: the matching loop (Exchange+Matching).
 
 import Schema
@@ -40,7 +40,7 @@ extension Exchange {
     case .expireBoth: loss = (makerLeft, left)
     case .decrement, .transfer: loss = (overlap, overlap)
     }
-    // An unaffected leg must not expire its OCO partner.
+    // If the maker is an OCO leg, its partner expires only if the maker loses quantity.
     if loss.maker > 0 { touchLeg(maker, stamp, &events) }
     let id = PreventedMatchID(symbols.states[symbol].counters.nextPrevented)
     symbols.states[symbol].counters.nextPrevented += 1
@@ -87,8 +87,8 @@ extension Exchange {
     view.updatedAt = stamp
   }
 
-  // Releases the maker's hold for the prevented quantity. In TRANSFER mode, exchanges the funds
-  // between the two accounts without a fee instead.
+  // Releases the maker's hold for the prevented quantity. If both orders use TRANSFER and belong to
+  // different accounts, exchanges the funds without a fee instead.
   private mutating func unlock(
     _ maker: Int32, _ loss: Int64, _ makerLeft: Int64, _ price: Int64, _ admission: OrderAdmission,
     _ takerSide: Side

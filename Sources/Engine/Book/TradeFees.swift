@@ -85,8 +85,8 @@ extension Exchange {
     let makerView = book.orders[view: maker]
     let taking = side(of: taker, isMaker: false, admission.account, symbol, quantity, quote)
     let making = side(of: makerView, isMaker: true, resting, symbol, quantity, quote)
-    // Charge the buyer first: a list's proceeds must be locked before the seller, who may be the
-    // same account, pays.
+    // Charge the buyer first. The seller may be the same account, so an order list's proceeds must
+    // be locked before the seller pays.
     let buyer = charge(isBuyer ? taking : making, symbol, quantity, quote, stamp)
     let fee = buyer.asset == asset ? buyer.fee : 0
     let slot = isBuyer ? admission.slot : maker
@@ -178,7 +178,8 @@ extension Exchange {
     return nil
   }
 
-  /// Returns the reference price, or `nil` if it is missing or more than a day old.
+  /// Returns the reference price, or `nil` if there is none. From `Behaviour.bridgedDiscount` on,
+  /// also returns `nil` if the last trade is known to be more than a day old.
   private func freshPrice(_ market: Int32, _ stamp: Int64) -> Int64? {
     guard let price = symbols.referencePrice(market, at: stamp), price > 0 else { return nil }
     guard isAt(Behaviour.bridgedDiscount), !planted.has(.discountStale),

@@ -1,10 +1,11 @@
 // Exchange+ListLegs: interactions between the legs of an order list.
 //
-// When a leg of an intact OCO pair trades or triggers, the other expires (OCO_TRIGGER). When the
-// first leg fills, the pending legs are placed; if it closes unfilled, they expire
-// (OTO_PHASE_ONE_EXPIRED). Cancelling a leg cancels its list.
+// An OCO pair is intact until one leg trades or triggers, which expires the other (OCO_TRIGGER).
+// When the first leg fills, the pending legs are placed; if it closes without filling completely,
+// they expire (OTO_PHASE_ONE_EXPIRED). Cancelling a leg cancels its list.
 // Invariants: at most one leg of a pair trades. A pair locks the larger of its legs' holds.
-// Proceeds stay locked until the pending legs are placed.
+// Proceeds (the base that an OPO or OPOCO list has bought) stay locked until the pending legs are
+// placed.
 // Not here: placing lists (Exchange+Lists).
 
 import Schema
@@ -148,9 +149,9 @@ extension Exchange {
       accounts.id(list.account), symbols.states[list.symbol].id, list.text)
   }
 
-  /// Locks the base bought by a list's first leg if the pending legs will sell it. The fee is
-  /// deducted unless other free funds cover it. It is always deducted in a self-trade, where the
-  /// rest of the sale may need those free funds.
+  /// Locks the base bought by a list's first leg if the pending legs will sell it. The amount is
+  /// net of the fee unless, from `Behaviour.wholeProceeds` on, other free base covers the fee. In a
+  /// self-trade it is always net, because the sell order may need that free base.
   mutating func keepProceeds(_ slot: Int32, _ bought: Int64, fee: Int64, soldBy seller: Int32) {
     guard let conditional = conditional(slot), conditional.list >= 0, conditional.leg == 0,
       lists[conditional.list].phase == .first, lists[conditional.list].kind.passesProceeds

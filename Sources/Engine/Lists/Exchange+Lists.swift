@@ -70,7 +70,8 @@ extension Exchange {
     type == .stopLoss || type == .stopLossLimit
   }
 
-  // Checks that the above leg's price exceeds the below leg's, with the last price between them.
+  // Checks that an OCO pair's upper price exceeds its lower price. If the pair is placed now
+  // (`placing`), the last price must also lie between them.
   private func checkRelation(
     _ above: PlaceOrder, _ below: PlaceOrder, _ symbol: Int32, placing: Bool
   ) throws(Rejection) {

@@ -20,7 +20,8 @@ struct AddressTable: ~Copyable {
   /// Returns the next address to assign.
   func next(_ network: String) -> String? { stock[network]?.last }
 
-  /// Returns the owner of an address, or `nil` if the address is unknown.
+  /// Returns the owner of an address: `.operator` if it is unused, `.custody` if it is shared, or
+  /// `nil` if it is unknown.
   func owner(_ network: String, _ address: String) -> AccountID? {
     slot(network, address).map { entry($0).account }
   }

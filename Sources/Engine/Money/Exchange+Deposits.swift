@@ -1,7 +1,8 @@
 // Exchange+Deposits: assigns deposit addresses and processes the connector's deposit reports.
 //
-// Invariants: a deposit is credited once, however its transaction id is spelled, and only with
-// enough confirmations. A credit is never taken back. Repeating a report changes nothing.
+// Invariants: a deposit is credited once, and only with enough confirmations. From
+// `Behaviour.custodyChecks` on, this holds however its transaction id is spelled. A credit is never
+// taken back. Repeating a report changes nothing.
 // Not here: deposits booked manually (Exchange+Funds), reversals (Exchange+Reversals).
 
 import Schema

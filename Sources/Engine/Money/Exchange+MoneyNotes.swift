@@ -1,6 +1,7 @@
 // Exchange+MoneyNotes: builds the audit log text for deposits and withdrawals.
 //
-// Routine connector reports are not audited; only a deposit's final state is.
+// Routine connector reports are not audited; a deposit is audited when it is credited, dropped or
+// reversed.
 // Not here: other commands (Exchange+AuditNotes).
 
 import Schema
@@ -102,7 +103,7 @@ extension Exchange {
       guard case .withdrawal(let answer) = reply else {
         return ("withdrawal.\(move.state)", "id=\(move.id)" + Self.why(move.note))
       }
-      // The withdrawal needs further approvals.
+      // This reply means either a repeated command or an approval that is not yet the last.
       guard !answer.isRepeated else { return nil }
       return (
         "withdrawal.agree",

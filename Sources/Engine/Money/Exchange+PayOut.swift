@@ -141,7 +141,7 @@ extension Exchange {
     var withdrawal = withdrawals.all[index]
     if withdrawal.state == .approved { return answer(id, nil, isRepeated: true) }
     guard withdrawal.state == .sending else { throw .withdrawalStateRefused }
-    // Locking the account would have cancelled the withdrawal had it not been claimed.
+    // Locking an account cancels only unclaimed withdrawals, so cancel this one now.
     let isLocked = accounts.index(of: withdrawal.account).map { accounts.isLocked($0) } ?? false
     withdrawal.state = isLocked ? .cancelled : .approved
     withdrawal.connector = .nobody

@@ -64,8 +64,8 @@ extension Exchange {
       throw .invalidDefinition
     }
     guard let index = withdrawals.index(of: move.id) else {
-      // A closed withdrawal's owner is no longer in memory, so only an operator may repeat the
-      // final transition.
+      // A closed withdrawal's owner is no longer in memory and cannot be checked, so only an
+      // operator may repeat the final transition.
       guard key == .admin, funds.ending(move.id) == move.state else { throw .withdrawalUnknown }
       return isAt(Behaviour.people) ? answer(move.id, move.state, isRepeated: true) : .done
     }
@@ -216,7 +216,7 @@ extension Exchange {
       EngineRows.withdrawalKey(withdrawal.id), RowValues.withdrawal(withdrawal), replacing: old)
   }
 
-  /// The operator, or a key of this account that has the permission.
+  /// Checks that the sender is an operator, or a key of `account` that has `permission`.
   func authorize(
     _ key: KeyID, _ account: AccountID, _ permission: Permissions, _ stamp: Int64
   ) throws(Rejection) {

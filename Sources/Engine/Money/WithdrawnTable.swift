@@ -1,7 +1,7 @@
 // WithdrawnTable: customers' recent withdrawal totals.
 //
-// Invariant: each new withdrawal evicts some expired totals, in an order that can be rebuilt from
-// rows.
+// Invariant: each new withdrawal evicts some expired totals, in an order that is the same after the
+// state is reloaded from rows.
 // Not here: one account's hourly totals (Withdrawn), the limits (NetworkTable).
 
 import Schema

@@ -4,7 +4,7 @@
 // The order slab tracks the ids of open orders exactly. A closed id is kept as a 64-bit fingerprint
 // until it expires or the per-account or total limit evicts it.
 // Invariants: entries are evicted in log order. An expired entry counts as absent even while it is
-// stored. The table changes only when an order closes.
+// stored. The table changes only when an order closes or an amendment replaces its id.
 // Not here: rejecting duplicates (Exchange+Orders).
 
 import Schema

@@ -166,7 +166,8 @@ extension Exchange {
     }
   }
 
-  // Returns the price for a BUY's hold: its limit price, or else its trigger price.
+  // Returns the price for a BUY's hold: its limit price if it has one, otherwise `anchor` (the stop
+  // price or last price) raised by the trailing delta.
   private func holdPrice(_ order: PlaceOrder, _ anchor: Int64) throws(Rejection) -> Int64 {
     if order.type.working != .market, order.price > 0 { return order.price }
     let factor = 10_000 + Int64(order.conditional.trailingDelta)

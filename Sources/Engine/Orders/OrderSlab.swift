@@ -1,9 +1,9 @@
 // OrderSlab: all open orders. The fields that matching reads are in one record, and the rest are in
 // a parallel array with the same slot.
 //
-// Invariants: a `live` slot is in exactly one level queue, one account's order list and both id
-// maps. A freed slot keeps its dirty flag, so it appears once in the dirty list however often it is
-// reused.
+// Invariants: a `live` slot is in both id maps, in one account's open orders and in at most one
+// level queue. A freed slot keeps its dirty flag, so it appears once in the dirty list however
+// often it is reused.
 // Not here: matching (Exchange+Matching), row encoding (State).
 
 import Schema

@@ -1,14 +1,14 @@
 // AttemptTable: rate limits for password attempts, code attempts and emails.
 //
-// Invariants: an attempt is counted before its secret is verified, so extra nodes allow no extra
-// attempts. Each new attempt evicts at most two expired entries. When the table is full, the entry
-// closest to expiry is evicted.
+// Invariants: an attempt is counted before its secret is verified, so spreading attempts over
+// several nodes does not bypass the limit. Each new attempt evicts at most two expired entries.
+// When the table is full, the entry closest to expiry is evicted.
 // Not here: verifying secrets (Gateway), choosing the rate limit keys (the API layer).
 
 import Schema
 import Wire
 
-/// The attempts counted under one subject.
+/// The attempts counted under one subject (a rate limit key).
 struct Attempt: Equatable {
   var subject: ShortHash
   var count: UInt32 = 0

@@ -37,7 +37,7 @@ extension Exchange {
 
   private func subject(of command: PeopleCommand) -> PersonID {
     switch command {
-    // Only attempts under a login name identify a user; those under a known device do not.
+    // Attempts counted by login name identify a user; those counted by known device do not.
     case .bookAttempt(let book):
       (people.find(book.subject) ?? people.find(book.subject.ofOperator)).map { people[$0].id }
         ?? .nobody

@@ -132,7 +132,8 @@ extension Exchange {
     if case .password(let secrets) = new, person.hasFactor, !person.needsCode(at: stamp),
       !person.isOperator
     {
-      // A password change must not restore an expired lost factor. Operators supply a new one.
+      // The lost second factor has expired, and a password change must not bring it back. Operators
+      // are exempt because they enrol a new factor along with the password.
       new = .password(PersonSecrets(verifier: secrets.verifier, key: secrets.key))
     }
     switch new {
@@ -150,7 +151,7 @@ extension Exchange {
       if person.state == .invited {
         person.state = .active
       } else {
-        // A reset by link proves only access to the mailbox, so its hold is longer.
+        // A reset by link proves only access to the mailbox, so it blocks withdrawals for longer.
         hold(&person, for: actor.key == .edge ? 72 : 24, stamp)
       }
     case .factor(let secrets):

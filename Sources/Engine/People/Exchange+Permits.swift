@@ -1,5 +1,6 @@
-// Exchange+Permits: the entry point for all non-order commands. It identifies the sender, verifies
-// the proof, runs the command, consumes the proof and writes the audit record.
+// Exchange+Permits: the entry point for all commands except orders, countdowns and listen keys. It
+// identifies the sender, checks the proof of authentication (`Proof`), runs the command, consumes
+// the proof and writes the audit record.
 //
 // Invariants: a command is rejected before anything changes. Only an accepted command consumes a
 // code. None of these steps apply below `Behaviour.people`.
@@ -53,8 +54,8 @@ extension Exchange {
     if case .proposed(let number) = reply, isProposal {
       record(note(proposing: command, number, subject: subject, fields), actor, stamp, &events)
     } else if var note = note(of: command, reply, subject: subject, fields) {
-      // The device details are encrypted with the prover's key, so keep them only if the prover is
-      // the subject.
+      // Only the key of the user who gave the proof decrypts the device details, so keep them only
+      // if that user is the record's subject.
       if note.sealed.isEmpty, prover >= 0, people[prover].id == subject { note.sealed = device }
       record(note, actor, stamp, &events)
     } else {

@@ -3,7 +3,8 @@
 //
 // Invariants: the proposer cannot approve, and no operator approves twice. The command runs with
 // all its checks, as if the proposer had just sent it. If it is rejected, nothing changes and the
-// approval is not recorded. It never overwrites changes made since it was proposed.
+// approval is not recorded. A proposal that replaces a network or the policy, or that restores a
+// user's access, is rejected if that state has changed in the meantime.
 // Not here: which commands need approval (Schema's Privilege).
 
 import Schema

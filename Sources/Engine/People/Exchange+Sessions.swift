@@ -81,8 +81,8 @@ extension Exchange {
     return .key(session.id)
   }
 
-  /// Removes a bounded number of expired sessions, oldest first. No timed session lasts more than a
-  /// day.
+  /// Removes a bounded number of expired sessions, oldest first. Sessions that can expire do so
+  /// within a day, so the oldest cannot hold up removal for longer.
   private mutating func removeExpiredSessions(_ stamp: Int64, _ events: inout EventBatch) {
     for _ in 0..<PeopleTable.endedPerSession {
       guard isSessionExpired(people.oldest, stamp) else { return }

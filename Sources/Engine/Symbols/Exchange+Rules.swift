@@ -57,8 +57,8 @@ extension Exchange {
     let bound = symbols.states[symbol].filters.rules.maxPosition
     guard bound > 0, side == .buy else { return }
     let balance = ledger.balance(account, symbols.states[symbol].base)
-    // Both terms are at most `Amounts.amountMax`, and the loop stops once the sum exceeds the
-    // bound.
+    // This cannot overflow: both terms are at most `Amounts.amountMax`, and the loop stops before
+    // the sum exceeds the bound.
     var position = balance.free + balance.locked
     guard position <= bound, quantity <= bound - position else { throw .filterMaxPosition }
     position += quantity

@@ -178,7 +178,7 @@ extension SymbolTable {
     let width = states[index].filters.averagePriceMinutes
     guard width > 0 else { return }
     let minute = stamp / Self.minute
-    // Timestamps before 1970, which no real log has, share one bucket.
+    // Timestamps before 1970 share one bucket. They do not occur in practice.
     let bucket = states[index].buckets + Int32(max(0, minute) % Int64(width))
     let at = Int(bucket)
     if buckets[at].minute != minute {
