@@ -39,7 +39,7 @@ public struct Request: Hashable, Sendable {
 
 /// An operation on the replicated state.
 ///
-/// Large, rare cases are `indirect`, because every order is copied at the size of the largest case.
+/// Large, rare cases are `indirect` to keep the enum small, because it is copied for every order.
 public enum Command: Hashable, Sendable {
   case placeOrder(PlaceOrder)
   case cancelOrder(CancelOrder)
@@ -268,7 +268,8 @@ public struct Funds: Hashable, Sendable {
   public var asset: AssetID
   /// Must be positive.
   public var amount: Int64
-  /// An external reference, such as a transaction hash: 1 to 64 printable ASCII characters.
+  /// An external reference, such as a transaction hash: 1 to 64 printable ASCII characters without
+  /// spaces.
   public var id: String
 
   public init(account: AccountID, asset: AssetID, amount: Int64, id: String) {

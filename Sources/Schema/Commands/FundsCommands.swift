@@ -26,7 +26,8 @@ public struct InternalTransfer: Hashable, Sendable {
 
 /// Requests a withdrawal and locks its amount and fee. Idempotent by `id`.
 ///
-/// The sender must be an operator or a key of the account with the `withdraw` permission.
+/// The sender must be an operator or a key of the account with the `withdraw` permission. Once the
+/// account's owner has a login, its keys must use `MoneyCommand.withdraw` instead.
 public struct RequestWithdrawal: Hashable, Sendable {
   public var account: AccountID
   public var asset: AssetID
@@ -56,7 +57,8 @@ public struct RequestWithdrawal: Hashable, Sendable {
 
 /// Moves a withdrawal to another state. Repeating the current state succeeds.
 ///
-/// The owner may cancel a withdrawal; all other transitions require an operator.
+/// The owner may cancel a withdrawal; all other transitions require an operator or a wallet
+/// connector.
 public struct MoveWithdrawal: Hashable, Sendable {
   /// The owning account. An operator may pass `.operator` to match any account.
   public var account: AccountID

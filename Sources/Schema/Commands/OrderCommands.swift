@@ -73,9 +73,9 @@ public struct PlaceOrderList: Hashable, Sendable {
   public var kind: OrderListKind
   /// Never empty: the API layer generates an id if the client sends none.
   public var clientListID: ShortText
-  /// Exactly `kind.legCount` orders. An OCO lists the above leg, then the below leg. Other kinds
-  /// list the working leg first, then the pending legs in that order. Legs that sell the working
-  /// leg's proceeds have quantity 0.
+  /// Exactly `kind.legCount` orders. The working leg, if any, comes first. In an OCO pair, the
+  /// higher-priced ("above") leg precedes the lower-priced ("below") leg. Legs that sell the
+  /// working leg's proceeds have quantity 0.
   public var legs: [PlaceOrder]
 
   public init(

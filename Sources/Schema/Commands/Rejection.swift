@@ -1,4 +1,5 @@
-// Rejection: the reasons for which `apply` rejects a command. A rejected command changes nothing.
+// Rejection: the reasons for which `apply` rejects a command. A rejected command changes nothing,
+// except that `engineFault` halts the symbol.
 //
 // Raw values are stored in outcomes and replicated: add new ones, but never renumber.
 // Not here: Binance's error codes and messages (Gateway/Binance/Frame/ErrorCode).
@@ -106,7 +107,7 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case personStateRefused = 172
   /// The credentials changed after the proof was made.
   case proofOutdated = 173
-  /// The code was already used, or is older than the last accepted code.
+  /// The code was already used, is older than the last accepted code, or is too far in the future.
   case proofUsed = 174
   /// The command requires a fresh authenticator code.
   case proofMissing = 175

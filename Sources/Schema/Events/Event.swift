@@ -1,7 +1,8 @@
 // Event: the changes made by commands. Streams, history and market data are derived from them.
 //
 // Invariants: an event is identified by its log index and ordinal. An entry produces the same
-// events on every replica and on every replay. A rejected command produces none.
+// events on every replica and on every replay. A rejected command produces none of its own, unless
+// an engine fault halts its symbol.
 // Not here: batching (EventBatch), aggregation (Market), text formats (Gateway).
 
 /// A trade, with the state of both orders after it.
@@ -81,7 +82,7 @@ public struct BalanceChange: Hashable, Sendable {
   }
 }
 
-/// A deposit (positive amount) or a withdrawal (negative amount).
+/// A deposit, a withdrawal or one side of a transfer. A positive amount credits the account.
 public struct FundsMoved: Hashable, Sendable {
   public var account: AccountID
   public var asset: AssetID
@@ -99,25 +100,27 @@ public struct FundsMoved: Hashable, Sendable {
 
 /// A change to the replicated state.
 public enum Event: Hashable, Sendable {
-  /// An order was accepted. It has status NEW and has not traded yet.
+  /// An order was accepted. It has not traded yet, and its status is NEW, or PENDING_NEW for a
+  /// pending list leg.
   case orderAccepted(OrderView)
   case trade(Trade)
   /// An order was cancelled or expired. `cancelClientOrderID` is empty for an expiry.
   case orderClosed(OrderView, cancelClientOrderID: ShortText)
   /// Self-trade prevention blocked a match. The event follows the command's earlier trades.
   case matchPrevented(PreventedMatch)
-  /// A conditional order was triggered, or a trailing order started tracking the price.
+  /// A conditional order was triggered, a pending list leg was placed, or a trailing order started
+  /// tracking the price.
   case orderTriggered(OrderView)
   case orderAmended(Amendment)
   /// A cancel-replace cancelled its old order and rejected the new one, whose id is -1.
   case orderRejected(OrderView, reason: Rejection)
-  /// An order list was placed, updated or completed. The event precedes those of the affected
-  /// orders.
+  /// An order list was placed, updated or completed. On placement, the event precedes those of the
+  /// legs; otherwise it follows them.
   case listChanged(OrderListView)
   /// Emitted once per command for each changed price level, in update id order, after the order and
-  /// trade events.
+  /// trade events. A level that the command removes and creates again is reported twice.
   case levelChanged(LevelChange)
-  /// Emitted once per command for each changed balance, after the command's other events.
+  /// Emitted once per command for each changed balance, after the order, trade and level events.
   case balanceChanged(BalanceChange)
   case fundsMoved(FundsMoved)
   /// A two-phase withdrawal changed.

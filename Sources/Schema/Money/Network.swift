@@ -22,7 +22,9 @@ public struct Network: Hashable, Sendable {
   public var withdrawalMax: Int64 = Amounts.amountMax
   public var step: Int64 = 1
   /// Approval thresholds for the 24-hour withdrawal total. Up to `aloneMax`, approval is automatic.
-  /// Up to `oneMax`, one operator must approve. Above that, two must.
+  /// Up to `oneMax`, one operator must approve. Above that, two must. At least one must approve
+  /// until the customer has completed a withdrawal, and while they are watched or have an open
+  /// deposit reversal.
   public var aloneMax: Int64 = 0
   public var oneMax: Int64 = 0
   /// The confirmations required to credit a deposit, from 1 to 1,000.

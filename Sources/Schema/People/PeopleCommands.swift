@@ -265,7 +265,7 @@ public struct SetPerson: Hashable, Sendable {
     case roles(Roles)
     /// Sets the verification level. `ends` is `Person.levelEnds`.
     case level(UInt8, ends: UInt16 = 0)
-    /// Blocks withdrawals until this time. Shortening a hold requires the privilege to lift it.
+    /// Blocks withdrawals until this time, replacing any current hold, even a longer one.
     case heldUntil(Int64)
     case isWatched(Bool)
     /// `true` schedules a lost second factor for removal a day later; `false` cancels the removal.

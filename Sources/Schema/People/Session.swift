@@ -47,7 +47,8 @@ public struct Session: Hashable, Sendable {
   /// The hash of the session token.
   public var token: ShortHash
   public var openedAt: Int64
-  /// The last recorded use. `useSession` updates it at most once per tenth of the idle timeout.
+  /// The last recorded use. `useSession` updates it at most once per tenth of the idle timeout, so
+  /// it can lag by that much.
   public var usedAt: Int64
   public var scope: SessionScope
 

@@ -58,7 +58,7 @@ package enum RowKind {
 
 /// Builds row keys. Each key starts with the kind byte and the shard.
 package enum RowKeys {
-  /// The maximum key length, except for keys of funds movements.
+  /// The maximum key length, except for keys that contain a string.
   package static let bytesMax = 23
 
   package static func of(_ kind: UInt8) -> [UInt8] { Packer.bytes(3) { $0.key(kind) } }

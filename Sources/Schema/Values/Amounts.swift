@@ -31,8 +31,8 @@ public enum Amounts {
 
   /// Returns `a * b / divisor`, rounded down, or rounded up if `up` is true.
   ///
-  /// Returns `nil` if the result exceeds `Int64.max`, `a` or `b` is negative, or `divisor` is not
-  /// positive.
+  /// Returns `nil` if the quotient is `Int64.max` or more, `a` or `b` is negative, or `divisor` is
+  /// not positive.
   @inlinable @inline(__always)
   public static func scaled(_ a: Int64, times b: Int64, over divisor: Int64, up: Bool = false)
     -> Int64?

@@ -150,7 +150,7 @@ public struct OrderLimits: Hashable, Sendable {
 /// An account.
 public struct AccountInfo: Hashable, Sendable {
   public var id: AccountID
-  /// A unique name chosen by the operator.
+  /// A unique name, chosen by the operator or generated for a new customer.
   public var name: String
   public var permissions: Permissions
   public var limits: OrderLimits

@@ -71,8 +71,8 @@ public struct SetSymbolDiscount: Hashable, Sendable {
   }
 }
 
-/// Enables or disables the discount for an account (Binance's `spotBNBBurn`). An operator or a key
-/// of the account may send it.
+/// Enables or disables the discount for an account (Binance's `spotBNBBurn`). An operator, or a key
+/// of the account with the `trade` permission, may send it.
 public struct SetAccountDiscount: Hashable, Sendable {
   public var account: AccountID
   /// Whether new orders of the account pay commission in the discount asset when possible.

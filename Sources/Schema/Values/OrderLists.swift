@@ -1,7 +1,7 @@
 // OrderLists: the public description of order lists, whose orders depend on each other.
 //
 // Raw values are stored and replicated: add new ones, but never renumber.
-// Not here: interactions between legs (Exchange+Lists).
+// Not here: interactions between legs (Exchange+ListLegs).
 
 /// How the legs of a list depend on each other.
 public enum OrderListKind: UInt8, Sendable, CaseIterable {
@@ -67,7 +67,8 @@ public struct OrderListView: Hashable, Sendable {
   /// The timestamps of the list's placement and last change.
   public var createdAt: Int64
   public var updatedAt: Int64
-  /// The legs in command order: the working leg first, and the above leg before the below leg.
+  /// The legs in command order: the working leg first, and an OCO pair's higher-priced leg before
+  /// its lower-priced leg.
   public var legs: [ListLeg]
 
   public init(

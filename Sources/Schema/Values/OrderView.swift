@@ -21,8 +21,8 @@ public struct OrderView: Hashable, Sendable {
   /// is the pegged price, or 0 until it is assigned.
   public var price: Int64
   /// The order quantity in base units. For an order by quote quantity, this is the base quantity
-  /// available in the book; before `Behaviour.plannedQuantity`, it starts at 0 and grows with each
-  /// fill.
+  /// that the quote quantity could trade against the book; before `Behaviour.plannedQuantity`, it
+  /// starts at 0 and grows with each fill.
   public var quantity: Int64
   /// Ordered quantity in quote units, or 0.
   public var quoteOrderQuantity: Int64

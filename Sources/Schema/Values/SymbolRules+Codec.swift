@@ -1,5 +1,5 @@
-// SymbolRules+Codec: encodes symbol rules, which symbol rows and commands include from version 2
-// on.
+// SymbolRules+Codec: encodes symbol rules, which symbol rows include from version 3 on and
+// `addSymbol` from version 2 on.
 
 import Wire
 
