@@ -1,29 +1,31 @@
-// AdminAPI: what the admin port understands: JSON in, JSON out, under `/admin/v1/`.
+// AdminAPI: the JSON API on the admin port, under `/admin/v1/`.
 //
-// Invariants: nothing is done or told without the admin token or an operator's session; every error is
-// `{"error": "one sentence"}`; a session counts only after a look at the state that is as new as the request.
-// Not here: the routes (AdminRoutes); the port itself, `/metrics` and `/health` (Node); what the commands do (Engine).
+// Invariants: every route except login requires the admin token or an operator session; errors have
+// the form `{"error": "one sentence"}`; sessions are checked against state at least as new as the
+// request.
+// Not here: the routes (AdminRoutes); the listener, `/metrics` and `/health` (Node); command
+// execution (Engine).
 
 import Gateway
 import Market
 import Schema
 import Wire
 
-/// The operator's interface of one node. Any node takes any request.
+/// A node's admin API. Every node accepts every request.
 public struct AdminAPI: Sendable {
   public static let prefix = "/admin/v1/"
-  /// The shortest token that is taken, in bytes.
+  /// The minimum token length, in bytes.
   public static let tokenBytesMin = 16
-  /// How long an administrative command may wait for its execution, microseconds.
+  /// The timeout of an admin command, in microseconds.
   public static let patience: Int64 = 10_000_000
 
   private let tokenHash: [UInt8]
-  /// The way in for operators; `nil` where nobody can log in.
+  /// Authenticates operators; `nil` if this node does not support logins.
   public var door: OperatorDoor?
   /// `nil` without a cluster secret.
   public var vault: Vault?
 
-  /// `nil` if the token, without surrounding white space, has fewer than 16 bytes or holds other than printable ASCII.
+  /// Returns `nil` if the trimmed token is shorter than 16 bytes or is not printable ASCII.
   public init?(token: [UInt8]) {
     let space: Set<UInt8> = [0x20, 0x09, 0x0A, 0x0D]
     let start = token.firstIndex { !space.contains($0) } ?? token.count
@@ -35,7 +37,8 @@ public struct AdminAPI: Sendable {
     tokenHash = SHA256.of(trimmed)
   }
 
-  /// True if the request carries the token, in whatever case `Bearer` is spelt. Compared in constant time.
+  /// Returns whether the request carries the admin token, comparing in constant time. The `Bearer`
+  /// scheme is case-insensitive.
   public func authorizes(_ request: HTTPRequest) -> Bool {
     guard let token = Self.bearer(request) else { return false }
     return ConstantTime.equal(SHA256.of(token.utf8), tokenHash)
@@ -46,8 +49,8 @@ public struct AdminAPI: Sendable {
     return parts.count == 2 && parts[0].lowercased() == "bearer" ? parts[1] : nil
   }
 
-  /// What to do with a request. `time` is cluster time in microseconds. `isRetry`: after a `.barrier`, so the catalog
-  /// is as new as the request.
+  /// Returns the action for a request. `time` is cluster time in microseconds. `isRetry` is true
+  /// after a `.barrier`, when the catalog is at least as new as the request.
   public func handle(
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, status: NodeStatus, time: Int64,
     isRetry: Bool = false
@@ -65,7 +68,7 @@ public struct AdminAPI: Sendable {
           .respond(Self.unauthorized("this token counts at other addresses only", code: "address")))
       }
       let login = door.login(token, catalog.directory, at: time)
-      // What a node says of itself is told without a majority, too.
+      // The status route must work without a quorum, so it skips the barrier.
       let isPlain = request.method == "GET" && request.path == Self.prefix + "status"
       if !isRetry, login == nil || !isPlain { return .exchange(door.refresh(login, at: time)) }
       guard let login else {
@@ -97,27 +100,27 @@ public struct AdminAPI: Sendable {
     return response
   }
 
-  /// What a control request is answered with.
+  /// Returns the HTTP response for the outcome of a control request.
   public static func response(_ outcome: ControlOutcome) -> Response { AdminAnswer.of(outcome) }
 }
 
-/// Why a request was not turned into an action.
+/// The reason why a request produced no action.
 enum AdminRefusal: Error {
   case failure(AdminFailure)
-  /// A name that this node does not know, though another node may have just added it.
+  /// The name is unknown here, but may have just been added through another node.
   case unknownName(AdminFailure)
-  /// The path takes these methods only.
+  /// The path does not support the request's method.
   case wrongMethod(allowed: String)
 }
 
-/// One request with everything that answering it needs.
+/// A request and the state needed to handle it.
 struct AdminContext {
   let request: HTTPRequest
   let catalog: Catalog
   let secrets: SecretBox
   let status: NodeStatus
   let time: Int64
-  /// The catalog is as new as the request.
+  /// Whether the catalog is at least as new as the request.
   let isFresh: Bool
   let caller: AdminCaller
   let door: OperatorDoor?
@@ -125,7 +128,7 @@ struct AdminContext {
 
   // MARK: Names
 
-  /// The account that a name, or an id in digits, stands for.
+  /// Returns the account with this name or numeric id.
   func account(_ text: String) throws(AdminRefusal) -> AccountInfo {
     let byID = text.allSatisfy(\.isNumber) ? UInt64(text).map { AccountID($0) } : nil
     if let account = byID.map({ catalog.directory.account($0) })
@@ -150,14 +153,14 @@ struct AdminContext {
     throw .unknownName(AdminFailure(404, "no such symbol: \(name.prefix(64))"))
   }
 
-  /// Ends the request, which is then handled once more, unless the catalog is as new as the request.
+  /// Throws if the catalog may be stale, so that the request is retried after a read barrier.
   func beFresh() throws(AdminRefusal) {
     guard isFresh else { throw .unknownName(AdminFailure(503, "not known yet")) }
   }
 
   // MARK: Bodies and commands
 
-  /// Reads the body with `body`, and refuses members that it did not take.
+  /// Parses the JSON body with `body`, and rejects any field that it did not read.
   func reading<T>(
     _ body: (inout AdminFields) throws(AdminFailure) -> T
   ) throws(AdminRefusal) -> T {

@@ -1,6 +1,6 @@
-// AdminAccounts: accounts and money of the admin port.
+// AdminAccounts: admin routes for accounts and their balances.
 //
-// Not here: API keys (AdminKeys), the rules of the ledger (Engine).
+// Not here: API keys (AdminKeys), ledger rules (Engine).
 
 import Gateway
 import Market
@@ -12,7 +12,8 @@ extension AdminContext {
 
   // MARK: Writes
 
-  /// `{name, permissions?, limits?, parent?}` -> `{accountId, name, apiKey, secretKey, permissions}`.
+  /// `{name, permissions?, limits?, parent?}` -> `{accountId, name, apiKey, secretKey,
+  /// permissions}`.
   func createAccount() throws(AdminRefusal) -> Action {
     let (name, permissions, limits, above) = try reading { fields throws(AdminFailure) in
       let name = try fields.text("name")
@@ -58,7 +59,7 @@ extension AdminContext {
       }, proposed: { _, w in members(&w) })
   }
 
-  /// `{per10Seconds, perDay}` -> the same with the account.
+  /// Sets the account's order rate limits from `{per10Seconds, perDay}`.
   func setLimits(_ name: String) throws(AdminRefusal) -> Action {
     let limits = try reading { fields throws(AdminFailure) in try Self.limits(&fields) }
     let account = try account(name)
@@ -69,7 +70,7 @@ extension AdminContext {
     }
   }
 
-  /// `{used}`: whether the account pays commission in the discount asset -> the same.
+  /// Sets from `{used}` whether the account pays commission in the discount asset.
   func setAccountDiscount(_ name: String) throws(AdminRefusal) -> Action {
     let isUsed = try reading { fields throws(AdminFailure) in try fields.flag("used") }
     let account = try account(name)
@@ -80,8 +81,8 @@ extension AdminContext {
     }
   }
 
-  /// `{group}`: a number above 0, or null for none. Accounts of one group do not trade with each other where
-  /// self-trade prevention says so -> the same.
+  /// Sets the trade group from `{group}`, a positive number or null. Self-trade prevention treats
+  /// the accounts of a group as one.
   func setTradeGroup(_ name: String) throws(AdminRefusal) -> Action {
     let group = try reading { fields throws(AdminFailure) in
       try fields.optionalInteger("group", in: 1...Int64.max)
@@ -96,7 +97,8 @@ extension AdminContext {
     }
   }
 
-  /// `{account, asset, amount, id}` -> the same with `free` afterwards, and `repeated` if the id was booked before.
+  /// Books a deposit or withdrawal from `{account, asset, amount, id}`. The response adds the new
+  /// `free` balance and `repeated`, which is true if the id was already booked.
   func moveFunds(deposit: Bool) throws(AdminRefusal) -> Action {
     let (name, assetName) = try fundsNames()
     let account = try fundsAccount(name)
@@ -118,7 +120,7 @@ extension AdminContext {
     }
   }
 
-  /// The names come first: the asset's scale decides how the amount is read.
+  /// Reads the names first, because parsing the amount requires the asset's scale.
   private func fundsNames() throws(AdminRefusal) -> (account: String, asset: String) {
     try reading { fields throws(AdminFailure) in
       let names = (try Self.accountName("account", &fields), try fields.text("asset"))
@@ -129,7 +131,7 @@ extension AdminContext {
 
   // MARK: Reads
 
-  /// `{"accounts": [...]}` in id order; `?after=ID&limit=N` pages through more than 10,000.
+  /// Lists accounts in id order, up to 10,000 per page. Page with `?after=ID&limit=N`.
   func listAccounts() throws(AdminRefusal) -> Action {
     let after = try number("after", in: 0...Int64.max) ?? -1
     let limit = try number("limit", in: 1...Self.accountsPerPageMax) ?? Self.accountsPerPageMax
@@ -140,7 +142,7 @@ extension AdminContext {
     }
   }
 
-  /// One account with balances and keys (without secrets).
+  /// Returns an account with its balances and API keys, without their secrets.
   func showAccount(_ name: String) throws(AdminRefusal) -> Action {
     let account = try fundsAccount(name)
     return .read(linearizable: true) { model in
@@ -163,7 +165,7 @@ extension AdminContext {
     }
   }
 
-  /// `{"transfers": [...]}`: the newest 1000 deposits (above 0) and withdrawals (below 0), ascending.
+  /// Lists the latest 1,000 deposits (positive) and withdrawals (negative), oldest first.
   func listTransfers(_ name: String) throws(AdminRefusal) -> Action {
     let account = try fundsAccount(name)
     return .read(linearizable: true) { model in
@@ -176,9 +178,9 @@ extension AdminContext {
     }
   }
 
-  // MARK: Parts
+  // MARK: Parsing
 
-  /// A name, or an id as a number or in digits.
+  /// Reads an account name, or an account id given as a number or a string.
   static func accountName(
     _ name: String, _ fields: inout AdminFields
   ) throws(AdminFailure) -> String {
@@ -220,7 +222,7 @@ extension AdminContext {
       perDay: UInt32(try fields.integer("perDay", in: range)))
   }
 
-  /// A number of the query, or `nil` if it is not there.
+  /// Returns an integer query parameter, or `nil` if it is absent.
   func number(_ name: String, in range: ClosedRange<Int64>) throws(AdminRefusal) -> Int64? {
     guard let text = text(name) else { return nil }
     guard let value = Int64(text), range.contains(value) else {
@@ -230,7 +232,7 @@ extension AdminContext {
     return value
   }
 
-  /// A text of the query, `%XX` decoded, or `nil` if it is not there.
+  /// Returns a percent-decoded query parameter, or `nil` if it is absent.
   func text(_ name: String) -> String? {
     let query = String(decoding: request.query, as: UTF8.self)
     for part in query.split(separator: "&") where part.hasPrefix(name + "=") {

@@ -1,15 +1,15 @@
-// AdminAnswer: outcomes and errors of the admin port as answers.
+// AdminAnswer: converts command outcomes and errors to admin API responses.
 //
-// Invariant: "not executed" is only said when the command can never take effect; otherwise the
-// outcome is unknown (504).
-// Not here: the fields of each answer (AdminAccounts, AdminMarkets).
+// Invariant: a response says "not executed" only if the command can never take effect; otherwise it
+// reports an unknown outcome (504).
+// Not here: each route's response fields (AdminAccounts, AdminMarkets).
 
 import Gateway
 import Schema
 
-/// Answers of the admin port.
+/// Builds admin API responses.
 enum AdminAnswer {
-  /// `{"error": message}` with the failure's status, and `code` where the failure has one.
+  /// Returns `{"error": message}` with the failure's HTTP status and its `code`, if any.
   static func error(_ failure: AdminFailure) -> Response {
     .json(status: failure.status) { w in
       w.object {
@@ -19,8 +19,8 @@ enum AdminAnswer {
     }
   }
 
-  /// What became of a command. `answer` writes the members of the object for a reply that is no refusal.
-  /// `proposed` writes additional members if the command waits for approval.
+  /// Returns the response for a command's outcome. `answer` writes the fields of a successful
+  /// response. `proposed` writes additional fields if the command awaits approval.
   static func of(
     _ outcome: WriteOutcome, _ answer: (Reply, inout JSONWriter) -> Void,
     proposed: (UInt64, inout JSONWriter) -> Void = { _, _ in }
@@ -51,7 +51,8 @@ enum AdminAnswer {
     }
   }
 
-  /// `{name: [...]}` as of the log index `index`. `write` writes the members of an element, `rest` what follows it.
+  /// Returns `{name: [...]}` as of log index `index`. `write` writes each element's fields, and
+  /// `rest` writes the fields after the array.
   static func list<Element>(
     _ name: StaticString, _ elements: [Element], at index: UInt64,
     rest: (inout JSONWriter) -> Void = { _ in }, _ write: (Element, inout JSONWriter) -> Void
@@ -66,14 +67,14 @@ enum AdminAnswer {
     return at(index, answer)
   }
 
-  /// `answer` with the log index that it reflects.
+  /// Tags a response with the log index that it reflects.
   static func at(_ index: UInt64, _ answer: Response) -> Response {
     var answer = answer
     answer.index = index
     return answer
   }
 
-  /// Status and sentence of a refusal.
+  /// Returns the HTTP status and message for an engine rejection.
   static func failure(of rejection: Rejection) -> AdminFailure {
     switch rejection {
     case .accountUnknown: AdminFailure(404, "no such account")

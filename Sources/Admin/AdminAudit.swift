@@ -1,6 +1,6 @@
-// AdminAudit: the trail on the admin port, a page at a time.
+// AdminAudit: serves the audit log in pages.
 //
-// Not here: its lines (AuditLine), what is recorded (Engine).
+// Not here: the line format (AuditLine), which actions are audited (Engine).
 
 import Gateway
 import Market
@@ -9,8 +9,8 @@ import Schema
 extension AdminContext {
   private static let recordsPerPageMax: Int64 = 5_000
 
-  /// `?after=NUMBER&limit=N`: lines of JSON, the oldest first. `X-Castle-Next` is the number of the last one; a page
-  /// without lines: nothing more has happened. With `last=N` the newest N.
+  /// Returns audit records as JSON lines, oldest first. Use `?after=NUMBER&limit=N`, or `last=N`
+  /// for the latest N. `X-Castle-Next` holds the last record's number. An empty page marks the end.
   func listRecords() throws(AdminRefusal) -> Action {
     let after = try number("after", in: 0...Int64.max).map { UInt64($0) }
     let last = try number("last", in: 1...Self.recordsPerPageMax).map { UInt64($0) }

@@ -1,6 +1,6 @@
-// AdminCluster: the admin port's requests about the cluster itself: leadership, members, snapshots, agreement.
+// AdminCluster: admin routes for leadership, membership, snapshots and state verification.
 //
-//   POST leader/transfer   {"to": 2}                          "to" may be absent
+//   POST leader/transfer   {"to": 2}             "to" is optional
 //   GET  members
 //   POST members/add       {"id": 4, "learner": false}
 //   POST members/promote   {"id": 4}
@@ -10,9 +10,9 @@
 //   POST nodes/ID/undrain  {}
 //   POST snapshots         {}
 //   POST verify            {}
-//   GET  log?from=INDEX    committed entries as the log has them (Storage's LogPage)
+//   GET  log?from=INDEX    raw committed entries (Storage's LogPage)
 //
-// Not here: what they do (Replica, Raft).
+// Not here: executing these requests (Replica, Raft).
 
 import Gateway
 import Raft
@@ -43,8 +43,8 @@ extension AdminContext {
     return .cluster(request)
   }
 
-  /// What this node's status knows to be committed and durable here stays so, and can be read from the files. Entries
-  /// of a lower index may still be others there until they are replaced.
+  /// Reads only entries that are both committed and durable on this node. Beyond that point, the
+  /// log files may still hold entries that are about to be overwritten.
   func readLog() throws(AdminRefusal) -> ControlRequest {
     guard let from = try number("from", in: Self.ids) else {
       throw .failure(AdminFailure(400, "from is missing: the index of the first entry"))

@@ -1,8 +1,8 @@
-// AdminCustody: what the wallets' connector reports and is told: payments to make, addresses, deposits, holdings.
+// AdminCustody: routes for the custody connector: payments, addresses, deposits and holdings.
 //
-// Invariants: each call may be repeated; a payment is told as it has to be signed, and only to the one connector that
-// has claimed it once somebody has.
-// Not here: reviews by people (AdminFunds), how a connector logs in (AdminPolicy).
+// Invariants: every call is safe to repeat; a payment is returned exactly as it must be signed and,
+// once claimed, only to the connector that claimed it.
+// Not here: operator review (AdminFunds), connector credentials (AdminPolicy).
 
 import Gateway
 import Market
@@ -10,13 +10,13 @@ import Schema
 import Wire
 
 extension AdminContext {
-  /// Addresses of one request.
+  /// The maximum number of addresses per request.
   private static let addressesMax = 1_000
 
   // MARK: Payments
 
-  /// `{"withdrawals": [{id, state, asset, network, address, tag, send, txId}]}`, the oldest first: those that may be
-  /// claimed (`approved`), and those that the caller has claimed, until they are confirmed (`sending`, `sent`).
+  /// Lists the withdrawals available to claim (`approved`), then the caller's unconfirmed claims
+  /// (`sending`, `sent`). Each state is listed oldest first.
   func listPayments() throws(AdminRefusal) -> Action {
     let connector = self.connector
     return .read(linearizable: true) { model in
@@ -32,7 +32,7 @@ extension AdminContext {
     }
   }
 
-  /// Who has claimed what this caller claims.
+  /// The identity under which this caller's claims are recorded.
   private var connector: PersonID {
     switch caller {
     case .token: .nobody
@@ -40,7 +40,7 @@ extension AdminContext {
     }
   }
 
-  /// `{id}` -> the payment as it stands in the list, and `repeated`.
+  /// Claims the withdrawal `{id}`. Returns the payment as `listPayments` does, plus `repeated`.
   func claim() throws(AdminRefusal) -> Action {
     let id = try reading { fields throws(AdminFailure) in try Self.evidence(&fields) }
     return submit(.money(.claim(id: id))) { reply, _ in
@@ -77,7 +77,7 @@ extension AdminContext {
 
   // MARK: Addresses
 
-  /// `{"stock": [{network, unused}]}`: addresses that no account has yet.
+  /// Returns the number of unassigned deposit addresses per network.
   func listStock() throws(AdminRefusal) -> Action {
     .read(linearizable: true) { model in
       guard let stock = try? model.stock() else { return Self.unreadable }
@@ -88,8 +88,9 @@ extension AdminContext {
     }
   }
 
-  /// `{network, addresses}`, up to 1,000 -> `{network, stock}`: how many are unused now. Known ones are left out. Of an
-  /// operator it takes so many as fit into a command, since each takes a code.
+  /// Adds up to 1,000 deposit addresses from `{network, addresses}`, skipping known ones, and
+  /// returns the unassigned count as `stock`. An operator may add only as many as fit in one
+  /// command, because each command consumes an authenticator code.
   func addAddresses() throws(AdminRefusal) -> Action {
     var most = Self.addressesMax
     if case .person(let login) = caller, login.session.scope == .operator {
@@ -116,7 +117,7 @@ extension AdminContext {
     return texts
   }
 
-  /// One command after another, each with as many as it takes.
+  /// Submits the addresses in batches, one command at a time.
   private func add(_ addresses: ArraySlice<String>, to network: String) -> Action {
     let count = AddAddresses.countMax
     let command = AddAddresses(network: network, addresses: Array(addresses.prefix(count)))
@@ -138,8 +139,9 @@ extension AdminContext {
 
   // MARK: Deposits
 
-  /// `{network, txId, output?, address, tag?, asset, amount, confirmations}`, or `gone: true` in place of the
-  /// confirmations where the chain has dropped it -> `{id, state, accountId, confirmations, needed}`.
+  /// Records a deposit from `{network, txId, output?, address, tag?, asset, amount,
+  /// confirmations}`. `gone: true` replaces `confirmations` if the chain dropped the transaction.
+  /// Returns `{id, state, accountId, confirmations, needed}`.
   func reportDeposit() throws(AdminRefusal) -> Action {
     try beFresh()
     let report = try reading { fields throws(AdminFailure) in
@@ -180,8 +182,8 @@ extension AdminContext {
       })
   }
 
-  /// Writes an audit record for a contradicted credit if the engine recorded no reversal, which happens below
-  /// `Behaviour.custodyChecks`.
+  /// Writes an audit record for a contradicted credit if the engine recorded no reversal, which
+  /// happens below `Behaviour.custodyChecks`.
   private func noteVanished(_ report: ReportDeposit, _ rejection: Rejection) -> Action? {
     guard rejection == .depositCredited else { return nil }
     let note = AuditNote(
@@ -192,7 +194,7 @@ extension AdminContext {
     }
   }
 
-  /// One word of printable ASCII; one that may be empty may be absent.
+  /// Reads a printable ASCII field without spaces. The field is optional if `count` includes 0.
   private static func word(
     _ name: String, _ fields: inout AdminFields, _ count: ClosedRange<Int>
   ) throws(AdminFailure) -> String {
@@ -209,8 +211,8 @@ extension AdminContext {
 
   // MARK: Holdings
 
-  /// `{"holdings": [{asset, held, owed, fees, inFlight, missing, short, reported, toldAt}]}`. Without a wallet report,
-  /// `held` and `toldAt` are 0.
+  /// `{"holdings": [{asset, held, owed, fees, inFlight, missing, short, reported, toldAt}]}`.
+  /// Without a wallet report, `held` and `toldAt` are 0.
   func listHoldings() throws(AdminRefusal) -> Action {
     .read(linearizable: true) { model in
       guard let reserves = try? model.reserves() else { return Self.unreadable }
@@ -230,7 +232,7 @@ extension AdminContext {
     }
   }
 
-  /// `{asset, amount}`: what the wallets hold now -> the same.
+  /// Records the wallets' current balance of an asset from `{asset, amount}`.
   func reportHolding() throws(AdminRefusal) -> Action {
     try beFresh()
     let (asset, amount) = try reading { fields throws(AdminFailure) in
@@ -247,6 +249,6 @@ extension AdminContext {
 }
 
 extension DepositState {
-  /// As operators read it.
+  /// The state's name in the admin API.
   var text: String { "\(self)" }
 }

@@ -1,12 +1,12 @@
-// AdminEntry: what the admin port answers to who is not logged in yet: a login, and a link that is accepted.
+// AdminEntry: the unauthenticated admin routes, for logging in and accepting a link.
 //
-// Not here: the steps of a login (Gateway's LoginFlow), links (AdminInvitations).
+// Not here: the login steps (Gateway's LoginFlow), issuing links (AdminPeopleVerbs).
 
 import Gateway
 import Schema
 
 enum AdminEntry {
-  /// `nil` for any other request.
+  /// Returns the action for an unauthenticated route, or `nil` for any other request.
   static func action(_ request: HTTPRequest, _ door: OperatorDoor, at time: Int64) -> Action? {
     guard request.path.hasPrefix(AdminAPI.prefix),
       case .found(let route, _) = AdminRoute.anonymous.match(
@@ -21,7 +21,8 @@ enum AdminEntry {
     }
   }
 
-  /// `{name, password, code}` -> `{token, ends, person, roles}`. The token takes the admin token's place.
+  /// `{name, password, code}` -> `{token, ends, person, roles}`. The client sends the session token
+  /// instead of the admin token.
   static func login(
     _ request: HTTPRequest, _ door: OperatorDoor, at time: Int64
   ) throws(AdminFailure) -> Action {
@@ -48,7 +49,8 @@ enum AdminEntry {
     }
   }
 
-  /// `{token, password}`, and then also `{setup, code}`: see `OperatorDoor.accept`.
+  /// Accepts a link with `{token, password}`. A second call adds `{setup, code}` to set up the
+  /// second factor.
   static func accept(
     _ request: HTTPRequest, _ door: OperatorDoor, at time: Int64
   ) throws(AdminFailure) -> Action {
@@ -60,7 +62,7 @@ enum AdminEntry {
     return door.accept(sent, at: time)
   }
 
-  /// A code of an app, or a recovery code; an empty one is none.
+  /// Reads an authenticator code or a recovery code. An empty string counts as absent.
   private static func code(_ fields: inout AdminFields) throws(AdminFailure) -> LoginCode? {
     guard let text = try fields.optionalText("code"), !text.isEmpty else { return nil }
     guard let code = LoginCode(text) else {

@@ -1,7 +1,8 @@
-// AdminEvents: the stored sequence of events on the admin port, a page at a time, as lines of JSON.
+// AdminEvents: serves the event log in pages of JSON lines.
 //
-// Every line has `sequence`, `time` (microseconds) and `type`; a line is the same on every node and at every reading.
-// Not here: how events are kept (Market), what customers are told of them (Gateway's UserData).
+// Every line has `sequence`, `time` (microseconds) and `type`, and is identical on every node and
+// on every read.
+// Not here: event storage (Market), customers' event streams (Gateway's UserData).
 
 import Gateway
 import Market
@@ -10,15 +11,15 @@ import Schema
 extension AdminContext {
   private static let eventsPerPageMax: Int64 = 5_000
 
-  /// `?from=INDEX-ORDINAL&limit=N`, or `after=` the number of the last line that one has: newline-delimited JSON,
-  /// beginning with the oldest that is kept. A page without lines: nothing more has happened. 410 for what is no longer
-  /// kept, 409 for what has not happened, or has happened otherwise before the exchange was put back.
+  /// Returns events from `?from=INDEX-ORDINAL`, after `?after=SEQUENCE`, or from the oldest
+  /// retained event, up to `limit`. An empty page marks the end. Responds with 410 for an expired
+  /// position, and with 409 for one that is in the future or was replaced by a restore.
   func listEvents() throws(AdminRefusal) -> Action {
     let from = try eventMark("from")
     let after = try eventMark("after")
     let (mark, place) = (from ?? after, from?.number ?? after?.number.next)
     let limit = try number("limit", in: 1...Self.eventsPerPageMax) ?? 1_000
-    // What this node does not know yet, another one may have told.
+    // The client may have received this position from a node that is further ahead.
     let known = status.replica.storedIndex + (mark?.time == nil ? 1 : 0)
     let isNewer = (place?.index ?? 0) > known
     return .read(linearizable: isNewer) { model in
@@ -70,7 +71,7 @@ extension AdminContext {
     var lines: [UInt8] = []
     var left = limit
     var index = start.index
-    // Of the first entry, the reader may have all: then the page begins with the one after it.
+    // The client may already have every event of the first entry, so keep reading.
     while left > 0, case let entries = try model.events(from: index, limit: left),
       let last = entries.last
     {
@@ -175,10 +176,11 @@ extension AdminContext {
       w.field("type", "keyChanged")
       w.field("accountId", key.account.value)
       w.key("key")
-      // Events are carried far, and whoever has a whole API key may ask for a listen key.
+      // Events are exported to other systems, and a full API key is enough to get a listen key.
       var shown = key
       shown.apiKey = String(key.apiKey.prefix(8)) + "..."
-      // Only erasure changes a key's terms, and past events must not reveal the erased label and addresses.
+      // Only erasure changes a key's terms, and past events must not reveal the erased label and
+      // addresses.
       shown.terms = catalog.directory.key(key.id)?.terms ?? key.terms
       write(shown, to: &w)
     default: return

@@ -6,8 +6,8 @@ import Market
 import Schema
 
 extension AdminContext {
-  /// Returns the account with this name or id, which may be the fee account: `2`, or `fees` unless another account has
-  /// that name.
+  /// Returns the account with this name or id, which may be the fee account: `2`, or `fees` unless
+  /// another account has that name.
   func fundsAccount(_ text: String) throws(AdminRefusal) -> AccountInfo {
     if UInt64(text) == AccountID.fees.value { return .fees }
     guard text == AccountInfo.fees.name, catalog.directory.account(named: text) == nil else {
@@ -18,8 +18,9 @@ extension AdminContext {
     return .fees
   }
 
-  /// Rejects the fee account's name for a new account while two-person approval is on. One admin can create an account
-  /// alone, and would then receive the transfers that colleagues address to `fees`.
+  /// Rejects the fee account's name for a new account while two-person approval is on. One admin
+  /// can create an account alone, and would then receive the transfers that colleagues address to
+  /// `fees`.
   func checkNotFeeAccount(_ name: String) throws(AdminRefusal) {
     guard name == AccountInfo.fees.name, catalog.directory.policy.others > 0 else { return }
     throw .failure(AdminFailure(409, "\(name) is the name of the fee account: choose another name"))

@@ -1,15 +1,15 @@
-// AdminFields: the members of one JSON object that an operator wrote, taken out one by one.
+// AdminFields: reads and validates the fields of a JSON object in an admin request.
 //
-// Invariant: a member that nobody took is an error, so a misspelt name never passes in silence.
-// Not here: which members a request has (AdminAPI), what they mean (Engine).
+// Invariant: an unread field is an error, so a misspelt name is never silently ignored.
+// Not here: each request's fields (the handlers), their meaning (Engine).
 
 import Gateway
 
-/// Why the admin port refuses a request: a status code and one clear sentence.
+/// An admin API error: an HTTP status and a one-sentence message.
 struct AdminFailure: Error, Equatable {
   let status: Int
   let message: String
-  /// Names the reason for programs, where it has a name.
+  /// A machine-readable error code, if there is one.
   let code: String?
 
   init(_ status: Int, _ message: String, code: String? = nil) {
@@ -19,12 +19,12 @@ struct AdminFailure: Error, Equatable {
   }
 }
 
-/// The members of one JSON object, with errors that name them.
+/// The unread fields of a JSON object. Errors name the offending field.
 struct AdminFields {
   private let place: String
   private var members: [JSONValue.Field]
 
-  /// `place` goes before the names in messages, for example `symbols[0].`; empty for the top level.
+  /// `place` prefixes field names in errors, as in `symbols[0].`. It is empty at the top level.
   init(_ value: JSONValue, place: String = "") throws(AdminFailure) {
     guard case .object(let members) = value else {
       let name = place.isEmpty ? "the body" : String(place.dropLast())
@@ -34,7 +34,7 @@ struct AdminFields {
     self.members = members
   }
 
-  /// The object that `bytes` hold.
+  /// Parses a JSON object.
   init(parsing bytes: [UInt8]) throws(AdminFailure) {
     let value: JSONValue
     do throws(JSONValue.Failure) {
@@ -45,15 +45,15 @@ struct AdminFields {
     try self.init(value)
   }
 
-  /// Refuses members that were not taken.
+  /// Throws if any field has not been read.
   func finish() throws(AdminFailure) {
     guard let unknown = members.first else { return }
     throw AdminFailure(400, "unknown field \(label(unknown.name))")
   }
 
-  // MARK: Members
+  // MARK: Fields
 
-  /// The member, or `nil` if it is absent or null.
+  /// Consumes a field. Returns `nil` if it is absent or null.
   mutating func value(_ name: String) -> JSONValue? {
     guard let at = members.firstIndex(where: { $0.name == name }) else { return nil }
     let value = members.remove(at: at).value
@@ -104,7 +104,7 @@ struct AdminFields {
     return elements
   }
 
-  /// An amount in units of 10^-scale, as people and programs write it, in a string or as a number.
+  /// Reads a decimal string or number as units of 10^-scale, accepting common number formats.
   mutating func optionalAmount(_ name: String, scale: Int) throws(AdminFailure) -> Int64? {
     let text: String
     switch value(name) {

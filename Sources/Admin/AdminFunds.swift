@@ -1,6 +1,6 @@
-// AdminFunds: transfers between accounts, and withdrawals in two phases, on the admin port.
+// AdminFunds: admin routes for transfers between accounts and for two-phase withdrawals.
 //
-// Not here: deposits, and withdrawals that are booked at once (AdminAccounts); the rules (Engine).
+// Not here: manually booked deposits and withdrawals (AdminAccounts), validation (Engine).
 
 import Gateway
 import Market
@@ -12,7 +12,8 @@ extension AdminContext {
 
   // MARK: Writes
 
-  /// `{from, to, asset, amount, id}` -> the same with `free` of the payer afterwards, and `repeated`.
+  /// Transfers funds from `{from, to, asset, amount, id}`. The response adds the payer's new `free`
+  /// balance and `repeated`.
   func transfer() throws(AdminRefusal) -> Action {
     let names = try reading { fields throws(AdminFailure) in
       let names = (
@@ -40,8 +41,8 @@ extension AdminContext {
     }
   }
 
-  /// `{account, asset, amount, fee?, network?, address, id}`: holds amount and fee -> the same with `free` afterwards,
-  /// and `repeated`.
+  /// Requests a withdrawal from `{account, asset, amount, fee?, network?, address, id}`, locking
+  /// the amount and fee. The response includes the new `free` balance and `repeated`.
   func requestWithdrawal() throws(AdminRefusal) -> Action {
     let names = try reading { fields throws(AdminFailure) in
       let names = (
@@ -75,8 +76,9 @@ extension AdminContext {
     }
   }
 
-  /// `{id, note?}`, where it was sent also `{id, txId}`: moves a withdrawal on -> `{id, state}`. Where another person
-  /// has to agree, `state` is still `requested`, with `agreed` and `needed`.
+  /// Moves the withdrawal `{id, note?}` to `state`; `sent` also accepts `txId`. If more approvals
+  /// are required, the response's `state` stays `requested`, and `agreed` and `needed` give the
+  /// counts.
   func moveWithdrawal(to state: WithdrawalState) throws(AdminRefusal) -> Action {
     let move = try reading { fields throws(AdminFailure) in
       let id = try Self.evidence(&fields)
@@ -96,7 +98,7 @@ extension AdminContext {
     }
   }
 
-  /// `{id, note?}`: gives a withdrawal that was claimed, and not sent, back to all connectors -> as the other steps.
+  /// Releases the claim on the unsent withdrawal `{id, note?}`, so that any connector can claim it.
   func release() throws(AdminRefusal) -> Action {
     let (id, note) = try reading { fields throws(AdminFailure) in
       (try Self.evidence(&fields), try Self.reason(&fields))
@@ -107,7 +109,7 @@ extension AdminContext {
     }
   }
 
-  /// What became of a withdrawal that was to go to `state`.
+  /// Writes the result of a request to move a withdrawal to `state`.
   private static func write(_ reply: Reply, _ state: WithdrawalState, to w: inout JSONWriter) {
     guard case .withdrawal(let answer) = reply else { return w.field("state", state.text) }
     w.field("state", answer.state.text)
@@ -118,8 +120,8 @@ extension AdminContext {
 
   // MARK: Reads
 
-  /// `{"withdrawals": [...], "next": id or null}` in the order of their ids;
-  /// `?state=requested&account=NAME&id=ID&after=ID&limit=N`. `next` continues where the page ended.
+  /// Lists withdrawals in id order: `?state=requested&account=NAME&id=ID&after=ID&limit=N`. `next`
+  /// is the `after` value for the next page, or null.
   func listWithdrawals() throws(AdminRefusal) -> Action {
     let name = text("account")
     let account = name == nil ? nil : try fundsAccount(name ?? "")
@@ -163,8 +165,8 @@ extension AdminContext {
     }
   }
 
-  /// `{"deposits": [...]}`, the newest first: those that wait for confirmations, or with `?account=NAME` all of an
-  /// account, `&state=credited&limit=N`.
+  /// Lists pending deposits, newest first. With `?account=NAME`, lists that account's deposits in
+  /// any state. Also accepts `state` and `limit`.
   func listDeposits() throws(AdminRefusal) -> Action {
     let name = text("account")
     let account = name == nil ? nil : try account(name ?? "")
@@ -194,7 +196,7 @@ extension AdminContext {
     }
   }
 
-  // MARK: Parts
+  // MARK: Parsing and rendering
 
   static func amount(
     _ asset: AssetInfo, _ fields: inout AdminFields
@@ -204,7 +206,8 @@ extension AdminContext {
     return amount
   }
 
-  /// Why somebody does something, in `note`. The words of a sentence are joined by `-`: the trail holds no blanks.
+  /// Reads the optional `note`. Joins its words with `-`, because audit values cannot contain
+  /// spaces.
   static func reason(_ fields: inout AdminFields) throws(AdminFailure) -> String {
     let note = (try fields.optionalText("note") ?? "").split(whereSeparator: \.isWhitespace)
       .joined(separator: "-")
@@ -214,7 +217,7 @@ extension AdminContext {
     return note
   }
 
-  /// The id of a movement.
+  /// Reads the `id` of a deposit, withdrawal or transfer.
   static func evidence(_ fields: inout AdminFields) throws(AdminFailure) -> String {
     let id = try fields.text("id")
     guard isPrintable(id, 1...CommandCodec.Limit.evidence) else {
@@ -286,7 +289,7 @@ extension AdminContext {
 }
 
 extension WithdrawalState {
-  /// As operators read it.
+  /// The state's name in the admin API.
   var text: String {
     switch self {
     case .requested: "requested"

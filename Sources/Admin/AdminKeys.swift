@@ -1,8 +1,8 @@
-// AdminKeys: API keys of the admin port.
+// AdminKeys: admin routes for API keys.
 //
-// Invariants: a secret is told once, in the answer that made it; afterwards only its sealed form exists. What may be a
-// private key is neither stored nor repeated.
-// Not here: accounts, whose first key is always a plain one (AdminAccounts), what keys may do (Engine).
+// Invariants: a secret is returned once, on creation, and is stored only in encrypted form. Input
+// that may be a private key is never stored or echoed.
+// Not here: accounts and their initial HMAC key (AdminAccounts), key permissions (Engine).
 
 import Gateway
 import Schema
@@ -11,11 +11,12 @@ import Wire
 extension AdminContext {
   private static let letters = 64
   private static let daysMax: Int64 = 36_500
-  /// Microseconds.
+  /// One day in microseconds.
   static let day: Int64 = 86_400_000_000
 
-  /// `{account, permissions?, publicKey?, label?, addresses?, days?, until?}` -> `{accountId, apiKey, secretKey,
-  /// permissions, kind, label, addresses, until}`, without a secret where the holder has it.
+  /// `{account, permissions?, publicKey?, label?, addresses?, days?, until?}` -> `{accountId,
+  /// apiKey, secretKey, permissions, kind, label, addresses, until}`. `secretKey` is omitted if the
+  /// caller supplied a public key.
   func createKey() throws(AdminRefusal) -> Action {
     let (name, asked, terms) = try reading { fields throws(AdminFailure) in
       (
@@ -97,14 +98,15 @@ extension AdminContext {
     return ranges
   }
 
-  /// `days` from now, or `until` a date; 0 without either.
+  /// Reads the expiry time from `days` (relative) or `until` (a date). Returns 0 if neither is
+  /// given.
   func end(_ fields: inout AdminFields) throws(AdminFailure) -> Int64 {
     let days = try fields.optionalInteger("days", in: 1...Self.daysMax)
     let until: Int64?
     switch fields.value("until") {
     case nil: return days.map { time + $0 * Self.day } ?? 0
     case .string(let text): until = CivilTime.end(PlainText.trimmed(text))
-    // As the lists have it.
+    // Microseconds, as in responses.
     case .number(let text): until = Int64(text)
     default: until = nil
     }
@@ -116,7 +118,7 @@ extension AdminContext {
     return end
   }
 
-  /// `kind`, `label`, `addresses`, and `until` in microseconds or null.
+  /// Writes `kind`, `label`, `addresses` and `until` (microseconds or null).
   static func write(_ terms: KeyTerms, to w: inout JSONWriter) {
     w.field("kind", terms.kind.name)
     w.field("label", terms.label)

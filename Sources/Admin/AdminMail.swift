@@ -1,12 +1,13 @@
-// AdminMail: whether mails arrive.
+// AdminMail: the admin route that tests email delivery.
 //
-// Not here: what mails say (Gateway's Letters), the mail server (Node).
+// Not here: email templates and the SMTP client (Gateway, Node).
 
 import Gateway
 import Schema
 
 extension AdminContext {
-  /// `{address}` -> `{address, warning?}` once the mail server has taken a test mail for it.
+  /// Sends a test email to `{address}`. Returns `{address, warning?}` once the mail server accepts
+  /// it.
   func testMail() throws(AdminRefusal) -> Action {
     let letters = try peopleDoor().letters
     let address = try reading { fields throws(AdminFailure) in try fields.text("address") }

@@ -1,5 +1,6 @@
-// AdminMarkets: assets and symbols of the admin port.
-// Not here: how definitions are read (SymbolDefinition), and exchangeInfo (REST).
+// AdminMarkets: admin routes for assets and symbols.
+//
+// Not here: parsing definitions (SymbolDefinition), exchangeInfo (REST).
 
 import Gateway
 import Market
@@ -8,7 +9,7 @@ import Schema
 extension AdminContext {
   // MARK: Writes
 
-  /// `{name, scale?}` -> the same. An asset that exists with the same scale is accepted.
+  /// Adds the asset `{name, scale?}`. Succeeds if it already exists with the same scale.
   func addAsset() throws(AdminRefusal) -> Action {
     let asset = try reading { fields throws(AdminFailure) in try SymbolDefinition.asset(&fields) }
     return write(.addAsset(asset)) { _, w in
@@ -17,7 +18,7 @@ extension AdminContext {
     }
   }
 
-  /// A symbol with filters, fees and `halted?` -> the definition as it was taken, defaults included.
+  /// Adds a symbol with filters, fees and `halted?`. Returns its definition, including defaults.
   func addSymbol() throws(AdminRefusal) -> Action {
     let (base, quote) = try symbolAssets()
     let assets = (try asset(base), try asset(quote))
@@ -56,7 +57,7 @@ extension AdminContext {
     }
   }
 
-  /// The two assets come first: their scales decide how the amounts are read.
+  /// Reads the asset names first, because parsing the amounts requires their scales.
   private func symbolAssets() throws(AdminRefusal) -> (base: String, quote: String) {
     do throws(AdminFailure) {
       var fields = try AdminFields(parsing: request.body)
@@ -95,7 +96,7 @@ extension AdminContext {
     }
   }
 
-  // MARK: Parts
+  // MARK: Rendering
 
   private static let settable: [SymbolStatus] = [
     .trading, .halt, .break, .cancelOnly, .endOfDay,

@@ -1,6 +1,6 @@
-// AdminNetworks: over which chains assets come in and go out, on what terms, and how much of them may go.
+// AdminNetworks: admin routes for deposit and withdrawal networks and daily withdrawal limits.
 //
-// Not here: what the terms do (Engine), the customers' view of them (Gateway), the wallets (AdminCustody).
+// Not here: enforcement (Engine), the customer API (Gateway), wallets (AdminCustody).
 
 import Gateway
 import Market
@@ -10,7 +10,7 @@ import Wire
 extension AdminContext {
   // MARK: Networks
 
-  /// `{"networks": [...]}`, in the order of assets.
+  /// Lists the networks, ordered by asset.
   func listNetworks() throws(AdminRefusal) -> Action {
     .read(linearizable: true) { model in
       AdminAnswer.list("networks", model.catalog.networks, at: model.appliedIndex) {
@@ -19,9 +19,9 @@ extension AdminContext {
     }
   }
 
-  /// `{asset, network, ...}` with any of the terms that the list shows; the others stay -> the whole.
+  /// Creates or updates `{asset, network, ...}` and returns it. Omitted fields keep their values.
   func setNetwork() throws(AdminRefusal) -> Action {
-    // What is not named is taken from the newest state, not from what this node happens to know.
+    // Omitted fields must come from current state, and this node may be behind.
     try beFresh()
     let network = try reading { fields throws(AdminFailure) in
       let asset = try tradedAsset(&fields)
@@ -66,10 +66,10 @@ extension AdminContext {
     try set("aloneMax", \.aloneMax)
     try set("oneMax", \.oneMax)
     try set("depositMin", \.depositMin)
-    // 0 says that there is no bound.
+    // 0 means no limit.
     network.step = max(1, network.step)
     if network.withdrawalMax == 0 { network.withdrawalMax = Amounts.amountMax }
-    // Something has to arrive.
+    // The amount must exceed the fee.
     network.withdrawalMin = max(network.withdrawalMin, network.fee + 1)
     guard network.withdrawalMin <= network.withdrawalMax else {
       throw fields.wrong("max", "must not be below min, nor below the fee")
@@ -125,9 +125,9 @@ extension AdminContext {
     w.field("needsTag", network.needsTag)
   }
 
-  // MARK: Allowances
+  // MARK: Daily withdrawal limits
 
-  /// `{"allowances": [{asset, level, amount}]}`: what may leave an account within 24 hours, where that is not nothing.
+  /// Lists the non-zero 24-hour withdrawal limits as `{"allowances": [{asset, level, amount}]}`.
   func listAllowances() throws(AdminRefusal) -> Action {
     .read(linearizable: true) { model in
       var found: [(AssetInfo, UInt8, Int64)] = []
@@ -147,7 +147,8 @@ extension AdminContext {
     }
   }
 
-  /// `{asset, levels: [{level, amount}]}`, or of one level `{asset, level, amount}` -> `{asset, levels}`.
+  /// Sets limits from `{asset, levels: [{level, amount}]}`, or `{asset, level, amount}` for a
+  /// single verification level. Returns `{asset, levels}`.
   func setAllowances() throws(AdminRefusal) -> Action {
     try beFresh()
     let (asset, allowances) = try reading { fields throws(AdminFailure) in
@@ -193,7 +194,7 @@ extension AdminContext {
 
   // MARK: Names
 
-  /// The asset that the member `asset` names, in whatever case. The catalog must be fresh.
+  /// Resolves the `asset` field, ignoring case. The catalog must be up to date.
   func tradedAsset(_ fields: inout AdminFields) throws(AdminFailure) -> AssetInfo {
     let name = PlainText.trimmed(try fields.text("asset"))
     guard let asset = catalog.asset(named: name) ?? catalog.asset(named: PastedText.name(name))
@@ -203,7 +204,7 @@ extension AdminContext {
     return asset
   }
 
-  /// The member `network`, in capital letters.
+  /// Reads the `network` field and converts it to upper case.
   static func networkName(_ fields: inout AdminFields) throws(AdminFailure) -> String {
     let name = PlainText.trimmed(try fields.text("network")).uppercased()
     let isPlain = name.utf8.allSatisfy {

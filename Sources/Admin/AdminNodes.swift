@@ -1,40 +1,42 @@
-// AdminNodes: how all members are, as they told each other, and five figures over the last 15 minutes.
+// AdminNodes: admin routes for member health and the last 15 minutes of key metrics.
 //
-//   GET  nodes        {"self", "time", "needed", "agreement", "nodes": [...], "demo"}
-//   GET  figures      {"figures": [{"time", "commands", "commitTime", "syncTime", "slowestLag", "connections"}]}
-//   GET  node/settings, node/log   what this node was told, and the newest lines of its log
-//   GET  demo         orders that a demo's witness placed and found again
-//   POST demo/kill    {"id": 2}
+//   GET  nodes          the latest status report of each member
+//   GET  figures        recent metrics
+//   GET  node/settings  this node's configuration
+//   GET  node/log       this node's latest log lines
+//   GET  demo           the counts of the demo's order verifier
+//   POST demo/kill      {"id": 2}
 //
-// Any node answers, also without a majority. Not here: who keeps what was said (Node's NodeWatch).
+// These routes work on any node, even without a quorum.
+// Not here: collecting the status reports (Node).
 
 import Gateway
 import Raft
 import Replica
 
-/// The whole exchange at one moment. Times are microseconds.
+/// A sample of cluster-wide metrics. Times are in microseconds.
 public struct Figures: Sendable {
-  /// Since 1970.
+  /// The sample time, since 1970.
   public var time: Int64 = 0
-  /// Commands that were applied, a second.
+  /// Commands applied per second.
   public var commands: UInt64 = 0
-  /// 99 of 100 commands were committed within it.
+  /// The p99 commit latency.
   public var commitTime: UInt64 = 0
-  /// 99 of 100 log groups were durable within it, at the slowest member.
+  /// The p99 log sync latency of the slowest member.
   public var syncTime: UInt64 = 0
-  /// Entries that the slowest member's log lacks.
+  /// The replication lag of the slowest member, in entries.
   public var slowestLag: UInt64 = 0
-  /// Of clients, to all members.
+  /// Client connections across all members.
   public var connections: UInt64 = 0
 
   public init() {}
 }
 
-/// What a demo lets its visitors do.
+/// The operations available only in demo mode.
 public struct Demo: Sendable {
-  /// JSON of whoever places orders and looks for them; empty if nobody does.
+  /// Returns the order verifier's counts as JSON, or no bytes if there is no verifier.
   let count: @Sendable () -> [UInt8]
-  /// Asks for the end of a node; whether the wish was noted.
+  /// Asks the demo to kill a node. Returns whether the request was recorded.
   let kill: @Sendable (UInt64) -> Bool
 
   public init(

@@ -1,6 +1,6 @@
-// AdminNotice: what operators tell all customers: a planned stop, or a market that closes.
+// AdminNotice: admin routes for the notice shown to all customers, such as planned maintenance.
 //
-// Not here: where it is shown (Gateway, the page).
+// Not here: displaying it (Gateway, the web site).
 
 import Gateway
 import Market
@@ -8,7 +8,7 @@ import Schema
 import Wire
 
 extension AdminContext {
-  /// `{notice}`: `{text, begins, ends, stops}`, or null.
+  /// Returns `{notice}`, which is `{text, begins, ends, stops}` or null.
   func showNotice() throws(AdminRefusal) -> Action {
     .read(linearizable: true) { model in
       let notice = model.catalog.directory.notice
@@ -17,8 +17,8 @@ extension AdminContext {
     }
   }
 
-  /// `{text, from?, until, stops?}`; without `from` it holds from now on, and with `text` null there is none any more
-  /// -> as `showNotice`.
+  /// Sets the notice from `{text, from?, until, stops?}`. `from` defaults to now, and a null `text`
+  /// removes the notice. Responds like `showNotice`.
   func setNotice() throws(AdminRefusal) -> Action {
     let notice = try reading { fields throws(AdminFailure) -> VenueNotice? in
       guard let text = try fields.optionalText("text").map({ PlainText.trimmed($0) }) else {
@@ -42,7 +42,7 @@ extension AdminContext {
     return write(.people(.setNotice(notice))) { _, w in Self.write(notice, to: &w) }
   }
 
-  /// A day alone means its beginning, or its end.
+  /// Reads a time. A bare date means the start of that day, or its end if `isEnd` is true.
   private static func moment(
     _ name: String, _ fields: inout AdminFields, isEnd: Bool
   ) throws(AdminFailure) -> Int64? {

@@ -1,7 +1,7 @@
-// AdminOrders: open orders of customers on the admin port, and cancels by operators.
+// AdminOrders: admin routes that list and cancel customers' open orders.
 //
-// The orders of a customer who was locked stay in the book until somebody cancels them.
-// Not here: who may cancel (Engine's Permits), orders as customers see them (Gateway).
+// Locking a customer leaves their orders in the book until they are cancelled.
+// Not here: permission to cancel (Engine), the customer API (Gateway).
 
 import Gateway
 import Market
@@ -10,8 +10,8 @@ import Schema
 extension AdminContext {
   private static let ordersPerPageMax: Int64 = 1_000
 
-  /// `?account=A&symbol=S&after=ID&limit=N`, at least one of the first two: `{"orders": [...], "next": ...}`, each as
-  /// `GET /api/v3/order` shows it, with its account. `next` goes on after the account where the page ended.
+  /// Lists open orders: `?account=A&symbol=S&after=ID&limit=N`. Each has its account and the format
+  /// of `GET /api/v3/order`. `next` is the account id to pass as `after` for the next page.
   func listOrders() throws(AdminRefusal) -> Action {
     let (accountName, symbolName) = (text("account"), text("symbol"))
     let account = accountName == nil ? nil : try account(accountName ?? "")
@@ -44,7 +44,8 @@ extension AdminContext {
     }
   }
 
-  /// `{account, symbol?}`: cancels all open orders of an account, on one symbol or on all -> `{account, cancelled}`.
+  /// `{account, symbol?}`: cancels all open orders of an account, on one symbol or on all ->
+  /// `{account, cancelled}`.
   func cancelOrders() throws(AdminRefusal) -> Action {
     let (accountName, symbolName) = try reading { fields throws(AdminFailure) in
       (try Self.accountName("account", &fields), try fields.optionalText("symbol"))
@@ -56,14 +57,14 @@ extension AdminContext {
         guard let orders = try? model.openOrders(account.id, nil, limit: Int.max) else {
           return .respond(Self.unreadable)
         }
-        // They come by symbol.
+        // The orders are sorted by symbol.
         var symbols: [SymbolID] = []
         for order in orders where symbols.last != order.symbol { symbols.append(order.symbol) }
         return cancel(account, symbols[...], count: 0)
       }, failure: AdminAnswer.error(AdminFailure(503, "not executed: the orders were not read")))
   }
 
-  /// Cancels on one symbol after the other.
+  /// Cancels the account's orders one symbol at a time.
   private func cancel(
     _ account: AccountInfo, _ symbols: ArraySlice<SymbolID>, count: Int
   ) -> Action {
@@ -83,9 +84,9 @@ extension AdminContext {
       .cancelAllOrders(cancel),
       refused: { rejection in
         switch rejection {
-        // They have traded, or were cancelled, in the meantime.
+        // The orders were filled or cancelled in the meantime.
         case .noOpenOrders: self.cancel(account, symbols.dropFirst(), count: count)
-        // Until then only keys cancel.
+        // Below `Behaviour.people`, only API keys can cancel orders.
         case .keyUnknown:
           .respond(
             AdminAnswer.error(

@@ -1,8 +1,8 @@
-// AdminPeople: persons on the admin port: the list, one of them, and what is sealed about them.
+// AdminPeople: admin routes that list users and show their encrypted profiles.
 //
-// Invariant: in lists the names of customers are masked; a whole profile is shown only after a record says who opened
-// it.
-// Not here: what changes persons (AdminPeopleVerbs), logins (AdminEntry).
+// Invariant: lists mask customers' names, and a full profile is returned only after the access has
+// been audited.
+// Not here: changing users (AdminPeopleVerbs), logins (AdminEntry).
 
 import Gateway
 import Market
@@ -10,7 +10,7 @@ import Schema
 
 extension AdminContext {
   private static let personsPerPageMax: Int64 = 1_000
-  /// How many profiles an operator opens a day.
+  /// The maximum number of profiles that an operator may open in 24 hours.
   static let profilesPerDay = 200
 
   func peopleDoor() throws(AdminRefusal) -> OperatorDoor {
@@ -22,7 +22,7 @@ extension AdminContext {
     return door
   }
 
-  /// The person whom a number or a login name stands for.
+  /// Returns the user with this id or login name.
   func person(_ text: String) throws(AdminRefusal) -> Person {
     let text = Self.unescaped(text[...])
     let byNumber = text.allSatisfy(\.isNumber) ? UInt64(text).map { PersonID($0) } : nil
@@ -37,7 +37,8 @@ extension AdminContext {
 
   // MARK: Reads
 
-  /// `{person, name, roles, ends}` of who is logged in; `{"person": null}` with the admin token.
+  /// Returns the caller as `{person, name, roles, ends}`, or `{"person": null}` for the admin
+  /// token.
   func showCaller() throws(AdminRefusal) -> Action {
     guard case .person(let login) = caller else {
       return .respond(
@@ -73,8 +74,7 @@ extension AdminContext {
     return write(.people(.endSessions(end))) { _, w in w.field("person", login.person.id.value) }
   }
 
-  /// `{"people": [...], "next": number or null}` in the order of their numbers; `?after=N&limit=N&roles=yes`: only
-  /// operators and services.
+  /// Lists users in id order: `?after=N&limit=N`. `roles=yes` selects operators and services.
   func listPeople() throws(AdminRefusal) -> Action {
     let after = try number("after", in: 0...Int64.max).map { PersonID(UInt64($0)) }
     let limit = Int(try number("limit", in: 1...Self.personsPerPageMax) ?? Self.personsPerPageMax)
@@ -83,7 +83,7 @@ extension AdminContext {
     return .read(linearizable: true) { model in
       var (found, next): ([(Person, String)], PersonID?) = ([], after)
       do {
-        // Those that are left out cost a look, too: a page ends after so many.
+        // Filtered-out users also cost time, so bound the scan for one page.
         for _ in 0..<100 {
           let wanted = limit - found.count
           let page = model.catalog.directory.persons(after: next, limit: wanted)
@@ -106,7 +106,7 @@ extension AdminContext {
     }
   }
 
-  /// As in the list, with the sessions.
+  /// Returns a user's list entry together with their sessions.
   func showPerson(_ name: String) throws(AdminRefusal) -> Action {
     let id = try person(name).id
     let door = try peopleDoor()
@@ -125,8 +125,8 @@ extension AdminContext {
     }
   }
 
-  /// What is sealed about a person, after a record was written of who opened it: `{person, name, calledName, sessions}`
-  /// with the addresses and programs of the sessions.
+  /// Writes an audit record, then returns the decrypted profile `{person, name, calledName,
+  /// sessions}`, including each session's IP address and user agent.
   func openProfile(_ person: Person) throws(AdminRefusal) -> Action {
     let door = try peopleDoor()
     let note = AuditNote(subject: person.id, action: "profile.open", details: "")
@@ -206,7 +206,7 @@ extension AdminContext {
     return seal.profile(sealed)
   }
 
-  /// Operators know each other; of customers only the beginning is shown, and where the mail goes.
+  /// Returns an operator's full login name, or a customer's first character and email domain.
   static func shownName(
     of person: Person, _ model: ReadModel, _ door: OperatorDoor
   ) throws -> String {
@@ -263,7 +263,7 @@ extension AdminContext {
 }
 
 extension PersonState {
-  /// As operators read it.
+  /// The state's name in the admin API.
   var text: String {
     switch self {
     case .invited: "invited"

@@ -1,7 +1,7 @@
-// AdminPeopleVerbs: what operators do about persons: invite, lock, let in again, send links; and the policy for all.
+// AdminPeopleVerbs: admin routes that invite, lock, unlock and change users and send them links.
 //
-// Operators never see or choose a password: they hand over links.
-// Not here: who may do what (Engine's Permits), how a link is accepted (Gateway).
+// Operators never see or choose another user's password; they issue a link instead.
+// Not here: permissions (Engine), accepting a link (Gateway).
 
 import Gateway
 import Market
@@ -11,8 +11,9 @@ import Wire
 extension AdminContext {
   // MARK: Invitations
 
-  /// `{name, roles}` for an operator, `{name, account, mail?}` for a customer: `account` is `"new"`, or the name of one
-  /// without an owner -> `{person, name, account, link, starts, ends}`; with `mail` it goes to the customer alone.
+  /// Invites an operator (`{name, roles}`) or a customer (`{name, account, mail?}`). `account` is
+  /// `"new"` or the name of an unowned account. Returns `{person, name, account, link, starts,
+  /// ends}`. With `mail`, the link is emailed to the customer and left out of the response.
   func invite() throws(AdminRefusal) -> Action {
     let door = try peopleDoor()
     let (typed, roles, accountName, level, byMail) = try reading { fields throws(AdminFailure) in
@@ -44,7 +45,8 @@ extension AdminContext {
     if (try? require(anyOf: [.viewCustomers])) != nil {
       try checkFree(name, door)
     } else if let holder = door.vault.person(named: name, in: catalog.directory) {
-      // The token must not learn who is a customer. The engine checks the permission before the name.
+      // The token must not learn who is a customer. The engine checks the permission before the
+      // name.
       add.name = holder.name
     }
     return submit(.people(.addPerson(add))) { reply, _ in
@@ -53,7 +55,8 @@ extension AdminContext {
     }
   }
 
-  /// While the cluster's secret changes, `apply` may know the name under the other one.
+  /// Rejects a name that is in use. The engine alone could miss it during secret rotation, when the
+  /// name may be hashed with the other secret.
   func checkFree(_ name: LoginName, _ door: OperatorDoor) throws(AdminRefusal) {
     guard door.vault.person(named: name, in: catalog.directory) == nil else {
       throw .failure(AdminAnswer.failure(of: .personExists))
@@ -72,7 +75,7 @@ extension AdminContext {
     }
   }
 
-  /// Answers a link for the person as they are now, or mails it.
+  /// Creates a link from the user's current state, and returns or emails it.
   private func link(
     _ purpose: Link.Purpose, for id: PersonID, _ door: OperatorDoor, byMail: Bool
   ) -> Action {
@@ -93,7 +96,7 @@ extension AdminContext {
               w.key("account")
               let account = model.catalog.directory.account(person.account)
               if let account, !person.isOperator { w.string(account.name) } else { w.null() }
-              // Operators accept theirs at an admin port, which whoever invites knows.
+              // Operators accept links on an admin port, so they get a bare token instead of a URL.
               w.key("link")
               let address = person.isOperator ? token : "\(door.site)/#\(purpose.word)=\(token)"
               if byMail { w.null() } else { w.string(address) }
@@ -170,7 +173,8 @@ extension AdminContext {
     return try person(name)
   }
 
-  /// Resolves the name after the body was validated, so that an invalid body cannot probe for names unaudited.
+  /// Resolves the name after the body was validated, so that an invalid body cannot probe for names
+  /// unaudited.
   private func set(
     _ name: String, _ change: SetPerson.Change, _ note: String
   ) throws(AdminRefusal) -> Action {
@@ -189,8 +193,9 @@ extension AdminContext {
     }
     let person = try person(name)
     let door = try peopleDoor()
-    // Whoever sends an operator's link could take the login over, were it not for the second factor; and whoever sends
-    // an invitation to an account that was there before, what is in it.
+    // These links need a stronger privilege. Only the second factor stops the sender of an
+    // operator's link from taking over the login, and an invitation to an existing account grants
+    // its funds.
     let account = catalog.directory.account(person.account)
     let hasPast =
       person.state == .invited && account.map { $0.createdAt < person.createdAt } ?? false
@@ -202,8 +207,8 @@ extension AdminContext {
       throw .failure(
         AdminFailure(409, "links are mailed to customers only, by a node with --mail-url"))
     }
-    // One operator alone must not get into an account that only a password guards.
-    // The second factor must not end while the link lasts.
+    // A single operator must not gain access to an account protected only by a password. The second
+    // factor counts only if it outlasts the link.
     let needsCode = person.needsCode(at: time + Link.Purpose.password.life)
     let isGuarded = byMail || person.isOperator || needsCode
     let purpose: Link.Purpose =
@@ -218,9 +223,9 @@ extension AdminContext {
     return restrictToRequester(issue, of: person)
   }
 
-  /// With two-person approval on, gives a link that opens a login by itself only to the operator who requested the
-  /// invitation or the removal of the second factor. Otherwise any admin could take over a colleague's pending
-  /// invitation and approve their own proposals.
+  /// With two-person approval on, gives a link that opens a login by itself only to the operator
+  /// who requested the invitation or the removal of the second factor. Otherwise any admin could
+  /// take over a colleague's pending invitation and approve their own proposals.
   private func restrictToRequester(_ issue: Action, of person: Person) -> Action {
     guard catalog.directory.policy.others > 0, case .person(let login) = caller else {
       return issue

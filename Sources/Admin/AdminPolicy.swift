@@ -1,6 +1,6 @@
-// AdminPolicy: what the venue asks of persons, and services, which log in without a person.
+// AdminPolicy: admin routes for the user policy and for service logins.
 //
-// Not here: what the settings do (Engine).
+// Not here: enforcing the policy (Engine).
 
 import Gateway
 import Market
@@ -13,7 +13,8 @@ extension AdminContext {
   /// A hundred years.
   private static let keepDaysMax: Int64 = 36_500
 
-  /// `{signUp, requiresFactor, requiresPeople, others, newAddressHours, keepDays, auditDays, movementsMax}`.
+  /// `{signUp, requiresFactor, requiresPeople, others, newAddressHours, keepDays, auditDays,
+  /// movementsMax}`.
   func showPolicy() throws(AdminRefusal) -> Action {
     .read(linearizable: true) { model in
       let policy = model.catalog.directory.policy
@@ -22,9 +23,9 @@ extension AdminContext {
     }
   }
 
-  /// Any of what `showPolicy` tells; the rest stays -> the whole.
+  /// Updates the given policy fields and returns the whole policy.
   func setPolicy() throws(AdminRefusal) -> Action {
-    // What is not named is taken from the newest state, not from what this node happens to know.
+    // Omitted fields must come from current state, and this node may be behind.
     try beFresh()
     var policy = catalog.directory.policy
     policy = try reading { fields throws(AdminFailure) in
@@ -73,8 +74,9 @@ extension AdminContext {
 
   // MARK: Services
 
-  /// `{name, role, addresses?}` -> `{person, name, token}`: the token takes the admin token's place in the service,
-  /// until its sessions are ended, at these addresses. It is shown this once, also in the 202 response of a proposal.
+  /// Creates a service from `{name, role, addresses?}` and returns `{person, name, token}`. The
+  /// service authenticates with the token, from those addresses, until its sessions are ended. The
+  /// token is shown only once: here, or in the 202 response if the command needs approval.
   func createService() throws(AdminRefusal) -> Action {
     let door = try peopleDoor()
     let (typed, role, addresses) = try reading { fields throws(AdminFailure) in

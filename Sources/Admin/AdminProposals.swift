@@ -1,6 +1,7 @@
 // AdminProposals: lists the commands that wait for approval, and approves or rejects them.
 //
-// Invariant: a proposal is rendered from its stored command, so the approver sees exactly what will run.
+// Invariant: a proposal is rendered from its stored command, so the approver sees exactly what will
+// run.
 // Not here: which commands need approval (Schema's Privilege), running them (Engine).
 
 import Gateway
@@ -8,8 +9,9 @@ import Market
 import Schema
 
 extension AdminContext {
-  /// `{"proposals": [{number, person, action, details, command, fields, agreed, ends}]}`, oldest first. `fields` holds
-  /// `{name, value}`, and `current` where the command replaces a different value. `details` is the same as one line.
+  /// `{"proposals": [{number, person, action, details, command, fields, agreed, ends}]}`, oldest
+  /// first. `fields` holds `{name, value}`, and `current` where the command replaces a different
+  /// value. `details` is the same as one line.
   func listProposals() throws(AdminRefusal) -> Action {
     .read(linearizable: true) { model in
       do {
@@ -64,14 +66,16 @@ extension AdminContext {
     return fields
   }
 
-  /// Returns the login name of a proposed user. A customer's is masked unless the caller can approve.
+  /// Returns the login name of a proposed user. A customer's is masked unless the caller can
+  /// approve.
   private func login(of add: AddPerson) -> String {
     let name = door.flatMap { PersonSeal(add.secrets, $0.vault) }?.profile(add.profile).login ?? ""
     guard add.roles.isEmpty, (try? require(anyOf: [.decide])) == nil else { return name }
     return Self.masked(name)
   }
 
-  /// Returns a command that would restore the values that `command` replaces, where these matter to an approver.
+  /// Returns a command that would restore the values that `command` replaces, where these matter to
+  /// an approver.
   private static func current(_ command: Command, _ catalog: Catalog) -> Command? {
     switch command {
     case .money(.setNetwork(var network)):

@@ -1,9 +1,9 @@
-// AdminReports: what book-keeping asks for: fees by day, and the statement of any account.
+// AdminReports: accounting reports: daily fees and account statements.
 //
-//   GET reports/fees?days=N                       {"fees": [{"day", "asset", "trades", "withdrawals"}]}
-//   GET accounts/A/statement?days=N, from=&to=    the table that customers get
+//   GET reports/fees?days=N                       fees per day and asset
+//   GET accounts/A/statement?days=N, from=&to=    the same statement that customers get
 //
-// Not here: what is owed beside what the wallets hold (AdminCustody), the sums (Market).
+// Not here: reserves (AdminCustody), computing the totals (Market).
 
 import Gateway
 import Market
@@ -12,7 +12,7 @@ import Schema
 extension AdminContext {
   private func days() throws(AdminRefusal) -> Int64 { try number("days", in: 1...36_500) ?? 31 }
 
-  /// Of the last `days`, with today.
+  /// Lists the fees of the last `days` days, including today.
   func listFees() throws(AdminRefusal) -> Action {
     let first = time / Self.day + 1 - (try days())
     return .read(linearizable: true) { model in
@@ -28,8 +28,8 @@ extension AdminContext {
     }
   }
 
-  /// `from` and `to` are in microseconds; without them it is of the last `days` up to now. After 5,000 lines
-  /// `X-Castle-Next` is the query that goes on.
+  /// Returns the statement between `from` and `to` (microseconds), or for the last `days` days.
+  /// Beyond 5,000 lines, `X-Castle-Next` holds the query for the next page.
   func showStatement(_ name: String) throws(AdminRefusal) -> Action {
     let account = try fundsAccount(name).id
     guard account != .fees else {

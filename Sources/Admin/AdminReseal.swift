@@ -1,10 +1,12 @@
-// AdminReseal: everything that is sealed moves to the secret that is to take the place of the first.
+// AdminReseal: re-encrypts all stored secrets with the next cluster secret.
 //
-//   POST keys/reseal  {"key", "person"} -> {"secret", "moved", "key", "person", "done", "lostKeys", "lostPersons"}
+//   POST keys/reseal  {"key", "person"}
+//     -> {"secret", "moved", "key", "person", "done", "lostKeys", "lostPersons"}
 //
-// Each request moves a part; the next one goes on after `key` and `person` of the answer. Done again it finds nothing.
-// Invariant: no value moves before all members know the new secret.
-// Not here: what is sealed (Gateway's ResealPass).
+// Each request handles one batch. Pass the response's `key` and `person` to continue. Repeating a
+// finished pass changes nothing.
+// Invariant: nothing is re-encrypted until every member has the new secret.
+// Not here: which values are encrypted (Gateway).
 
 import Gateway
 import Market
@@ -12,7 +14,7 @@ import Replica
 import Schema
 
 extension AdminContext {
-  /// What a member says of itself counts for so long, in microseconds.
+  /// The maximum age of a usable status report, in microseconds.
   private static let newsLife: Int64 = 15_000_000
 
   func reseal() throws(AdminRefusal) -> Action {

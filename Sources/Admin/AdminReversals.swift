@@ -7,8 +7,8 @@ import Market
 import Schema
 
 extension AdminContext {
-  /// `{"reversals": [{id, status, accountId, account, asset, amount, network, txId, output, reportedAt}]}`: the open
-  /// reversals, oldest first.
+  /// `{"reversals": [{id, status, accountId, account, asset, amount, network, txId, output,
+  /// reportedAt}]}`: the open reversals, oldest first.
   func listReversals() throws(AdminRefusal) -> Action {
     .read(linearizable: true) { model in
       guard let reversals = try? model.openReversals() else { return Self.unreadable }
@@ -35,7 +35,8 @@ extension AdminContext {
     }
     return .look(
       then: { model in
-        // No reversal exists below `Behaviour.custodyChecks`, so older nodes never receive the command.
+        // No reversal exists below `Behaviour.custodyChecks`, so older nodes never receive the
+        // command.
         do {
           guard try model.reversal(id) != nil else {
             return .respond(AdminAnswer.error(AdminAnswer.failure(of: .reversalUnknown)))
@@ -52,7 +53,8 @@ extension AdminContext {
 }
 
 extension Catalog {
-  /// Returns the account's parent, or the account itself if it has none. A reversal affects all accounts that share it.
+  /// Returns the account's parent, or the account itself if it has none. A reversal affects all
+  /// accounts that share it.
   func mainAccount(of account: AccountID) -> AccountID {
     let parent = directory.account(account)?.parent ?? .operator
     return parent == .operator ? account : parent

@@ -1,7 +1,8 @@
 // AdminRoutes: the table of the admin API: method, path, privileges and handler of every route.
 //
-// A caller needs one of a route's privileges. Where a route lists several, the engine or the handler decides from the
-// request which one applies. A path that is not listed here does not exist.
+// A caller needs one of a route's privileges. Where a route lists several, the engine or the
+// handler decides from the request which one applies. A path that is not listed here does not
+// exist.
 // Not here: matching and enforcement (AdminRouting), who holds a privilege (Schema's Privilege).
 
 import Gateway

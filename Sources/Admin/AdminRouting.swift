@@ -1,7 +1,8 @@
-// AdminRouting: dispatches an admin request through the route table and enforces the route's permission.
+// AdminRouting: dispatches an admin request through the route table and enforces the route's
+// permission.
 //
-// Invariant: the permission is checked before the handler runs, so a caller without it learns nothing about the names
-// in the request. The engine checks each command again on every replica.
+// Invariant: the permission is checked before the handler runs, so a caller without it learns
+// nothing about the names in the request. The engine checks each command again on every replica.
 // Not here: the table (AdminRoutes), who holds a privilege (Schema's Privilege).
 
 import Gateway

@@ -1,15 +1,15 @@
-// AdminSettings: what the operator sets for the whole exchange: behaviour version, switches of features,
-// limits over all symbols, the discount asset.
+// AdminSettings: admin routes for exchange-wide settings: the behaviour version, feature switches,
+// limits and the discount asset.
 //
-// Each POST of features and limits replaces all of them, so nothing depends on what was set before.
-// Not here: settings of one symbol (AdminSymbols), what they do (Engine).
+// A POST to `features` or `limits` replaces the whole set, regardless of its previous values.
+// Not here: per-symbol settings (AdminSymbols), enforcement (Engine).
 
 import Gateway
 import Market
 import Schema
 
 extension Features {
-  /// The names that operators use, in the order of the bits.
+  /// The features' names in the admin API, in bit order.
   static let named: [(name: String, feature: Features)] = [
     ("limitOrders", .limitOrders), ("marketOrders", .marketOrders), ("stopOrders", .stopOrders),
     ("trailingStops", .trailingStops), ("icebergs", .icebergs), ("peggedOrders", .peggedOrders),
@@ -42,7 +42,7 @@ extension AdminContext {
 
   // MARK: Writes
 
-  /// `{level}`: the behaviour version -> the same.
+  /// Raises the behaviour version to `{level}`.
   func raiseBehaviour() throws(AdminRefusal) -> Action {
     let level = try reading { fields throws(AdminFailure) in
       try fields.integer("level", in: 1...Int64(UInt32.max))
@@ -52,7 +52,8 @@ extension AdminContext {
     }
   }
 
-  /// `{refused: [names]}`: these from now on, and no others -> `{refused, served}`.
+  /// Disables the features in `{refused: [names]}` and enables all others. Returns `{refused,
+  /// served}`.
   func setFeatures() throws(AdminRefusal) -> Action {
     let refused = try reading { fields throws(AdminFailure) in
       guard let names = try fields.optionalElements("refused") else {
@@ -71,7 +72,8 @@ extension AdminContext {
     return write(.setFeatures(refused)) { _, w in Self.write(refused: refused, to: &w) }
   }
 
-  /// `{maxOrders?, maxAlgoOrders?, maxIcebergOrders?, maxOrderLists?}`; what is not given is switched off.
+  /// Sets `{maxOrders?, maxAlgoOrders?, maxIcebergOrders?, maxOrderLists?}`. Omitted limits are
+  /// disabled.
   func setExchangeLimits() throws(AdminRefusal) -> Action {
     let limits = try reading { fields throws(AdminFailure) in
       let range = 0...Int64(UInt32.max)
@@ -86,7 +88,7 @@ extension AdminContext {
     return write(.setExchangeLimits(limits)) { _, w in Self.write(limits, to: &w) }
   }
 
-  /// `{asset, factor}`, or `{asset: null}` for no discount any more.
+  /// Sets the commission discount from `{asset, factor}`. `{asset: null}` removes it.
   func setDiscount() throws(AdminRefusal) -> Action {
     let (name, factor) = try reading { fields throws(AdminFailure) in
       guard let name = try fields.optionalText("asset") else {
@@ -100,7 +102,7 @@ extension AdminContext {
     return write(.setDiscount(discount)) { _, w in Self.write(name, factor, to: &w) }
   }
 
-  /// `{orderMax}`: the most of the asset in one order; "0" for no bound -> `{name, orderMax}`.
+  /// Sets the maximum amount of the asset per order from `{orderMax}`. "0" means no limit.
   func setAssetLimit(_ name: String) throws(AdminRefusal) -> Action {
     let asset = try asset(name)
     let most = try reading { fields throws(AdminFailure) in
@@ -114,7 +116,7 @@ extension AdminContext {
 
   // MARK: Writing
 
-  /// All but the level.
+  /// Writes every setting except the behaviour version.
   static func write(_ settings: ExchangeSettings, _ catalog: Catalog, to w: inout JSONWriter) {
     write(refused: settings.refused, to: &w)
     w.key("limits")

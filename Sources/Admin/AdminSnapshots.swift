@@ -1,10 +1,10 @@
-// AdminSnapshots: the admin port's requests of who carries a snapshot of this node to another place.
+// AdminSnapshots: admin routes for copying one of this node's snapshots to a backup destination.
 //
-//   GET  snapshots/5/manifest           its manifest, in the format of Storage; the trail records who asked
-//   GET  snapshots/5/files/0?from=0     up to 1 MiB of the first file
-//   POST snapshots/5/copied             {}; all of it is in the other place
+//   GET  snapshots/5/manifest         the manifest, in Storage's format; the request is audited
+//   GET  snapshots/5/files/0?from=0   up to 1 MiB of the first file
+//   POST snapshots/5/copied           {}; reports that the copy is complete
 //
-// Not here: making one (AdminCluster), reading files (Node).
+// Not here: creating snapshots (AdminCluster), reading files (Node).
 
 import Gateway
 import Replica

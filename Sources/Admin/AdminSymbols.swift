@@ -1,8 +1,8 @@
-// AdminSymbols: what the operator sets for one symbol: filters, self-trade prevention, commissions, the
+// AdminSymbols: admin routes for a symbol's filters, self-trade prevention, commissions and
 // discount.
 //
-// Filters are changed one by one, so they are read from a catalog that is as new as the request.
-// Not here: adding symbols and their market states (AdminMarkets).
+// Filter updates are partial, so they require an up-to-date catalog.
+// Not here: adding symbols and setting their status (AdminMarkets).
 
 import Gateway
 import Market
@@ -11,7 +11,7 @@ import Schema
 extension AdminContext {
   // MARK: Reads
 
-  /// Everything about one symbol: filters, rules, self-trade prevention, commissions that differ.
+  /// Returns a symbol's filters, rules, self-trade prevention modes and commission overrides.
   func showSymbol(_ name: String) throws(AdminRefusal) -> Action {
     let id = try symbol(name).id
     return .read(linearizable: true) { model in
@@ -37,7 +37,7 @@ extension AdminContext {
 
   // MARK: Writes
 
-  /// The filters that change; all others stay -> the symbol.
+  /// Updates the given filters and returns the symbol.
   func setFilters(_ name: String) throws(AdminRefusal) -> Action {
     try beFresh()
     let old = try symbol(name)
@@ -68,7 +68,8 @@ extension AdminContext {
       then: { _, index in .respond(AdminAnswer.at(index, .json { w in w.object(answer) })) })
   }
 
-  /// Rejects the request before it reaches the log, where a node of an older version could not decode it.
+  /// Rejects the request before it reaches the log, where a node of an older version could not
+  /// decode it.
   func requireSymbolCorrections(_ problem: String) throws(AdminRefusal) {
     let needed = Behaviour.symbolCorrections
     guard status.replica.behaviour < needed else { return }
@@ -78,7 +79,7 @@ extension AdminContext {
         "\(problem) below behaviour version \(needed): run 'exctl settings behaviour \(needed)'"))
   }
 
-  /// `{allowed: [modes], standard}` -> the same with the name.
+  /// Sets the self-trade prevention modes from `{allowed: [modes], standard}`.
   func setSelfTrade(_ name: String) throws(AdminRefusal) -> Action {
     let rules = try reading { fields throws(AdminFailure) in
       func mode(_ text: String?, _ name: String) throws(AdminFailure) -> SelfTradePrevention {
@@ -107,8 +108,9 @@ extension AdminContext {
     }
   }
 
-  /// `{account?, standard, tax?, special?}`, each layer `{maker?, taker?, buyer?, seller?}` as fractions; without an
-  /// account: of all that have no terms of their own -> the same. `{account?, none: true}`: these terms end.
+  /// Sets commission rates from `{account?, standard, tax?, special?}`. Each layer is `{maker?,
+  /// taker?, buyer?, seller?}`, as fractions. Without `account`, the rates apply to every account
+  /// that has no override. `{account?, none: true}` removes the rates.
   func setCommission(_ name: String) throws(AdminRefusal) -> Action {
     let (accountName, commission) = try reading { fields throws(AdminFailure) in
       let account = try Self.optionalAccountName("account", &fields)
@@ -139,7 +141,7 @@ extension AdminContext {
     }
   }
 
-  /// Takes terms away -> `{symbol, account, none: true}`.
+  /// Removes a commission override and returns `{symbol, account, none: true}`.
   private func end(_ entry: AccountCommission, _ symbol: String, _ account: String?) -> Action {
     let action = write(.setCommission(entry)) { _, w in
       w.field("symbol", symbol)
@@ -160,7 +162,7 @@ extension AdminContext {
     }
   }
 
-  /// `{offered}` -> the same with the name.
+  /// Sets from `{offered}` whether the symbol offers the commission discount.
   func setSymbolDiscount(_ name: String) throws(AdminRefusal) -> Action {
     let isOffered = try reading { fields throws(AdminFailure) in try fields.flag("offered") }
     let symbol = try symbol(name)
@@ -171,7 +173,7 @@ extension AdminContext {
     }
   }
 
-  // MARK: Parts
+  // MARK: Parsing and rendering
 
   private static func layer(
     _ name: String, _ fields: inout AdminFields

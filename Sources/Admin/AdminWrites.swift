@@ -1,14 +1,15 @@
-// AdminWrites: commands of the admin port, under the name of whoever sends them.
+// AdminWrites: submits admin commands under the caller's identity.
 //
-// Invariant: a command that an operator sent a code with goes out with the proof, which `apply` uses up.
-// Not here: what the commands are (the handlers), who may send them (Engine's Permits).
+// Invariant: if the operator sent an authenticator code, the command carries its proof, which
+// `apply` consumes.
+// Not here: building commands (the handlers), authorising them (Engine).
 
 import Gateway
 import Schema
 
-/// Who sends a request to the admin port.
+/// The authenticated sender of an admin request.
 enum AdminCaller: Sendable {
-  /// Who has the admin token, so somebody without a name.
+  /// An anonymous holder of the admin token.
   case token
   case person(OperatorLogin)
 
@@ -21,11 +22,11 @@ enum AdminCaller: Sendable {
 }
 
 extension AdminContext {
-  /// Writes additional members of the 202 response, given the proposal's number. Only the proposer sees that response,
-  /// so it delivers secrets that start to work once the proposal is approved.
+  /// Writes additional members of the 202 response, given the proposal's number. Only the proposer
+  /// sees that response, so it delivers secrets that start to work once the proposal is approved.
   typealias ProposalMembers = @Sendable (UInt64, inout JSONWriter) -> Void
 
-  /// Submits a command, and answers what `answer` writes of a reply that is no refusal.
+  /// Submits a command. On success, `answer` writes the response's fields.
   func write(
     _ command: Command, answer: @escaping @Sendable (Reply, inout JSONWriter) -> Void,
     proposed: @escaping ProposalMembers = { _, _ in }
@@ -36,8 +37,8 @@ extension AdminContext {
     }
   }
 
-  /// Submits a command, and goes on with its reply and the log index that it got. Refusals are answered, unless
-  /// `refused` knows how to go on.
+  /// Submits a command and passes its reply and log index to `then`. A rejection becomes an error
+  /// response unless `refused` returns an action.
   func submit(
     _ command: Command, refused: @escaping @Sendable (Rejection) -> Action? = { _ in nil },
     then: @escaping @Sendable (Reply, UInt64) -> Action,
@@ -50,7 +51,7 @@ extension AdminContext {
           switch reply {
           case .rejected(let rejection):
             if let action = refused(rejection) { return action }
-          // What was to follow has to wait, too.
+          // The command awaits approval, so the follow-up must not run.
           case .proposed: break
           default: return then(reply, index)
           }
@@ -60,7 +61,7 @@ extension AdminContext {
     }
   }
 
-  /// Puts the proof around a command that came with a code.
+  /// Wraps the command in a second-factor proof if the request carries a code.
   private func proving(
     _ command: Command, _ submit: @escaping @Sendable (Command) -> Action
   ) -> Action {
@@ -77,14 +78,15 @@ extension AdminContext {
     }
   }
 
-  /// The request id is random: what must not run twice is idempotent by itself.
+  /// Builds the request with a random id. Commands that must not run twice are themselves
+  /// idempotent.
   func request(_ command: Command) -> Request? {
     let header = CommandHeader(
       requestID: RequestID(bytes: Random.bytes(32)), key: caller.key, timestamp: 0,
       deadline: time + AdminAPI.patience)
     let request = Request(header: header, command: command)
-    // The handlers bound their fields; this is the last look, because a command in the log that cannot be read back
-    // would end `apply` on every node for good.
+    // The handlers already limit field lengths. Check again, because an undecodable command in the
+    // log would permanently stop `apply` on every node.
     return CommandCodec.reads(request) ? request : nil
   }
 
@@ -107,7 +109,7 @@ extension AdminContext {
     return AdminAnswer.of(outcome, answer, proposed: proposed)
   }
 
-  /// What a refusal means to this caller, where that is more than it means to all.
+  /// Returns a more specific error for this caller or route, or `nil` to use the general one.
   private func failure(of rejection: Rejection) -> AdminFailure? {
     switch (rejection, caller) {
     case (.roleMissing, .token): Self.personMissing
@@ -123,8 +125,9 @@ extension AdminContext {
 }
 
 extension Command {
-  /// Takes no code: one of several that a request sends, of which the first would use it up, or the behaviour version,
-  /// which nodes have to see as it is.
+  /// Whether the command is sent without a second-factor proof. Either the request sends several
+  /// commands and the first would consume the code, or the command sets the behaviour version,
+  /// which nodes must see unwrapped.
   fileprivate var isStep: Bool {
     switch self {
     case .cancelAllOrders, .setBehaviour, .people(.note), .people(.setSecret), .people(.reseal):

@@ -1,16 +1,16 @@
-// AuditLine: a record of the trail as a line of JSON that can be checked without a node.
+// AuditLine: formats audit records as JSON lines that can be verified offline.
 //
-// Each line has what people read, the record's own bytes, the hash of the line before it and its own hash over both:
-// whoever changes or takes out a line would have to find other bytes with the same SHA-256.
-// Not here: reading records (Market), who may (AdminRoutes).
+// Each line holds readable fields, the record's bytes, the previous line's hash, and a hash of
+// those last two. Changing or removing a line within the chain would require a SHA-256 collision.
+// Not here: reading records (Market), permissions (AdminRoutes).
 
 import Gateway
 import Schema
 import Wire
 
-/// The lines of the trail.
+/// Formats audit records for export.
 public enum AuditLine {
-  /// The line of a record, with its line break. `previous`: the hash of the one before it.
+  /// Returns the record as a newline-terminated line. `previous` is the preceding record's hash.
   public static func text(_ record: AuditRecord, previous: [UInt8]) -> [UInt8] {
     var w = JSONWriter(capacity: 1024)
     w.object { w in
@@ -49,23 +49,23 @@ public enum AuditLine {
   }
 }
 
-/// Checks the lines of an exported trail, one after the other.
+/// Verifies an exported audit log line by line.
 public struct AuditCheck {
-  /// What is wrong with a line.
+  /// Describes why a line failed verification.
   public struct Fault: Error, Equatable, CustomStringConvertible {
     public let description: String
   }
 
-  /// How many lines were whole.
+  /// The number of lines verified so far.
   public private(set) var count = 0
-  /// Number and hash of the last one, in hexadecimal digits.
+  /// The number and hexadecimal hash of the last verified record.
   public private(set) var last: (number: UInt64, hash: String)?
-  /// What the first line says of the one before it, which may be past its time.
+  /// The record that precedes the first line, according to that line. It may have expired.
   private var start: TrailHead?
 
   public init() {}
 
-  /// Takes the next line, without its line break.
+  /// Verifies the next line, given without its line break.
   public mutating func take(_ line: [UInt8]) throws(Fault) {
     let place = "line \(count + 1)"
     guard let json = try? JSONValue.parse(line),
@@ -101,7 +101,7 @@ public struct AuditCheck {
     last = (record.number, Hex.encode(hash))
   }
 
-  /// Where the oldest lines were cut off a later one says what they ended with.
+  /// Checks the first line against the record that logged the removal of its predecessors.
   private func checkCut(_ record: AuditRecord) throws(Fault) {
     guard record.note.action == AuditRecord.cutAction, record.actor == .edge, let start,
       record.note.details.hasPrefix("number=\(start.number) "),
@@ -114,6 +114,6 @@ public struct AuditCheck {
 }
 
 extension AuditRecord {
-  /// What stands for the hash of the record before the first.
+  /// The previous hash of the first record.
   static let none = [UInt8](repeating: 0, count: hashBytes)
 }

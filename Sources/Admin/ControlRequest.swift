@@ -1,67 +1,67 @@
-// ControlRequest: what an operator asks of the node and its cluster, rather than of the exchange.
+// ControlRequest: admin requests addressed to the node or cluster instead of the exchange.
 //
-// Not here: how it is done (Node, Replica), and the JSON of requests (AdminCluster).
+// Not here: executing them (Node, Replica), their JSON form (AdminCluster).
 
 import Gateway
 import Raft
 import Replica
 import Schema
 
-/// What a request of the admin port asks of the node.
+/// The work that the node must do for an admin request.
 public enum AdminAction: Sendable {
-  /// As customers' requests do.
+  /// Run the action in the same way as a customer request.
   case exchange(Action)
-  /// Put this into the log, so that the trail has it, and then do what follows, whatever became of it: who saves what
-  /// is left of a cluster has no majority.
+  /// Submit an audit record, then run the control request whether or not the record was committed.
+  /// An operator who is salvaging a cluster may have no quorum.
   case noted(Request, then: ControlRequest)
-  /// Ask the node's own machinery, and answer with `AdminAPI.response`.
+  /// Run a control request and respond with `AdminAPI.response`.
   case control(ControlRequest)
 }
 
-/// A request to the node's own machinery.
+/// An operation on the node or the cluster.
 public enum ControlRequest: Hashable, Sendable {
-  /// The leader does it, whichever node was asked.
+  /// Executed by the leader, whichever node received it.
   case cluster(ClusterRequest)
-  /// Make a checkpoint of this node's state now.
+  /// Creates a snapshot of this node's state.
   case saveSnapshot
-  /// Entries from `from` on out of this node's own log. All up to `upTo` are committed and durable there. `exchange`
-  /// is the number of the exchange whose log it is.
+  /// Reads this node's log starting at `from`. Entries up to `upTo` are committed and durable.
+  /// `exchange` is the id of the exchange that owns the log.
   case readLog(from: UInt64, upTo: UInt64, exchange: UInt64)
-  /// Read one, to carry it away.
+  /// Reads part of a snapshot for a backup.
   case copySnapshot(SnapshotCopyStep)
 }
 
-/// A step of copying a snapshot of this node to another place. The first one is the manifest.
+/// A step in copying a snapshot from this node. A copy starts with the manifest.
 public enum SnapshotCopyStep: Hashable, Sendable {
-  /// The list of its files, in the format of Storage.
+  /// Reads the list of files, in Storage's format.
   case manifest(snapshot: UInt64)
-  /// Up to 1 MiB of a file, which is named by its place in the manifest.
+  /// Reads up to 1 MiB of a file, identified by its index in the manifest.
   case piece(snapshot: UInt64, file: Int, offset: Int)
-  /// All of it has reached the other place.
+  /// Reports that the copy is complete.
   case done(snapshot: UInt64)
 
   public static let pieceBytes = 1 << 20
 }
 
-/// How it ended.
+/// The result of a control request.
 public enum ControlOutcome: Sendable {
   case ended(ClusterOutcome)
-  /// A checkpoint, complete.
+  /// The snapshot was saved.
   case saved(SavedSnapshot)
   /// An encoded page of the log.
   case entries([UInt8])
-  /// This node's log begins after this index.
+  /// The requested entries were compacted. The log starts after this index.
   case logCompacted(at: UInt64)
 }
 
-/// A checkpoint of a node's state.
+/// A saved snapshot of a node's state.
 public struct SavedSnapshot: Sendable {
-  /// On the node's machine.
+  /// The snapshot's path on the node's machine.
   public var directory: String
-  /// Names it on this node.
+  /// Identifies the snapshot on its node.
   public var number: UInt64
   public var node: NodeID
-  /// The last log entry in it.
+  /// The index of the last log entry that it includes.
   public var index: UInt64
   public var bytes: UInt64
 

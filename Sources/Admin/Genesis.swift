@@ -1,16 +1,15 @@
-// Genesis: the first facts of a cluster: its name, assets, symbols and discount, as a JSON file that all founders
-// share.
+// Genesis: parses the JSON file that defines a new cluster's name, assets, symbols and discount.
 //
-// Invariants: the same meaning gives the same hash and the same commands on every node, however the file was saved;
-// nodes with another hash are refused by their peers.
-// Not here: reading the file, and which hash a cluster has that was founded before (Node), applying the commands
+// Invariants: equivalent files produce the same hash and commands on every node, regardless of
+// formatting or encoding; peers reject a node whose hash differs.
+// Not here: loading the file and finding an existing cluster's hash (Node), applying the commands
 // (Engine).
 
 import Gateway
 import Schema
 import Wire
 
-/// Why a genesis is refused, as one line.
+/// A one-line description of why a genesis is invalid.
 public struct GenesisError: Error, Equatable, Sendable, CustomStringConvertible {
   /// For example `genesis: symbols[0].tickSize is missing`.
   public let description: String
@@ -18,19 +17,19 @@ public struct GenesisError: Error, Equatable, Sendable, CustomStringConvertible 
   init(_ reason: String) { description = "genesis: \(reason)" }
 }
 
-/// Reads a genesis.
+/// Parses and validates genesis files.
 public enum Genesis {
-  /// The largest genesis, in bytes.
+  /// The maximum size of a genesis, in bytes.
   public static let bytesMax = 1 << 20
 
-  /// The highest commission that needs no confirmation: 1 %, in units of 10^-8. A higher one is usually a percentage
-  /// without its sign, since 0.1 means 10 %.
+  /// The highest commission that needs no confirmation: 1 %, in units of 10^-8. A higher one is
+  /// usually a percentage without its sign, since 0.1 means 10 %.
   public static let usualFeeMax: Int64 = 1_000_000
 
   /// The field that confirms commissions above `usualFeeMax`.
   private static let feeConfirmation = "allowHighFees"
 
-  /// The genesis of a node that was given none: a demonstration venue with BTCUSDT and ETHUSDT.
+  /// The default genesis: a demo exchange with BTCUSDT and ETHUSDT.
   public static let standard = [UInt8](
     """
     {
@@ -56,17 +55,17 @@ public enum Genesis {
 
     """.utf8)
 
-  /// A genesis, read.
+  /// A parsed genesis.
   public struct Contents: Sendable {
     public var clusterID: String
-    /// The SHA-256 of `text`: the name of the cluster among its nodes.
+    /// The SHA-256 of `text`, by which nodes identify their cluster.
     public var hash: [UInt8]
-    /// The genesis as `GenesisText` writes it.
+    /// The canonical text, as written by `GenesisText`.
     public var text: [UInt8]
-    /// The commands of the first log entry, which begin with the genesis mark.
+    /// The commands of the first log entry, starting with the genesis mark.
     public var commands: [Command]
-    /// Set if a commission above `usualFeeMax` is not confirmed. This stops a new cluster only, so that existing ones
-    /// still start.
+    /// Set if a commission above `usualFeeMax` is not confirmed. This stops a new cluster only, so
+    /// that existing ones still start.
     public var unconfirmedFee: GenesisError?
 
     init(clusterID: String, hash: [UInt8], text: [UInt8], commands: [Command]) {
@@ -76,13 +75,14 @@ public enum Genesis {
       self.commands = commands
     }
 
-    /// Of a cluster that others have founded: nothing but the mark with its hash.
+    /// Creates the contents for a node that joins an existing cluster: only the genesis mark and
+    /// hash.
     public init(foundedElsewhere hash: [UInt8]) {
       let mark = Command.genesis(GenesisMark(clusterID: "", hash: hash))
       self.init(clusterID: "", hash: hash, text: [], commands: [mark])
     }
 
-    /// The same for a cluster that was founded under another hash.
+    /// Returns a copy for a cluster that was bootstrapped with a different hash.
     public func named(_ hash: [UInt8]) -> Contents {
       var renamed = self
       renamed.hash = hash
@@ -91,8 +91,8 @@ public enum Genesis {
     }
   }
 
-  /// Reads a genesis file. Unknown fields, repeated names, symbols of unknown assets and a discount in an unknown one
-  /// are refused.
+  /// Parses a genesis file. Rejects unknown fields, duplicate names and references to unknown
+  /// assets.
   public static func read(_ file: [UInt8]) throws(GenesisError) -> Contents {
     let strict: [UInt8]
     do throws(PlainText.Failure) {
@@ -111,7 +111,7 @@ public enum Genesis {
     }
   }
 
-  /// A hash in 64 hexadecimal digits, as nodes show it when they refuse each other.
+  /// Formats a hash as 64 hexadecimal digits, as shown in handshake errors.
   public static func digits(_ hash: [UInt8]) -> String { Hex.encode(hash) }
 
   private static func json(_ text: [UInt8]) throws(AdminFailure) -> JSONValue {
@@ -175,14 +175,15 @@ public enum Genesis {
     }
     if let discount { commands.append(.setDiscount(discount)) }
     commands += offers
-    // A new cluster begins with the newest behaviour; one that was upgraded is told when.
+    // A new cluster starts at the newest behaviour version. An upgraded one is raised separately.
     commands.append(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
     var contents = Contents(clusterID: clusterID, hash: hash, text: text, commands: commands)
     if !allowsHighFees { contents.unconfirmedFee = highFee(in: commands) }
     return contents
   }
 
-  /// The confirmation is not part of the genesis hash, so adding it to a file does not name a different cluster.
+  /// The confirmation is not part of the genesis hash, so adding it to a file does not name a
+  /// different cluster.
   private static func withoutConfirmation(_ json: JSONValue) -> JSONValue {
     guard case .object(let fields) = json else { return json }
     return .object(fields.filter { $0.name != feeConfirmation })
@@ -207,7 +208,8 @@ public enum Genesis {
     return text.hasSuffix(".") ? String(text.dropLast()) : text
   }
 
-  /// `{"asset", "factor"}`: what commission may be paid in, and what the standard commission is multiplied by then.
+  /// Parses `{"asset", "factor"}`: the discount asset, and the multiplier on standard commission
+  /// paid in it.
   private static func discount(
     _ value: JSONValue, idOf: (String) -> AssetID?
   ) throws(AdminFailure) -> DiscountSettings {
@@ -224,7 +226,7 @@ public enum Genesis {
   }
 }
 
-/// Names that an operator chooses.
+/// Validates names chosen by operators.
 enum AdminNames {
   /// `[A-Za-z0-9._-]{1,64}`.
   static func isName(_ text: String) -> Bool {

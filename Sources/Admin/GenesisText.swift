@@ -1,35 +1,35 @@
-// GenesisText: the one way in which a genesis with a certain meaning is written. Its SHA-256 is the name of a new
-// cluster.
+// GenesisText: the canonical text of a genesis. Its SHA-256 identifies a new cluster.
 //
-// It is the layout of the standard genesis, which has the hash that it always had. It is a genesis itself: an earlier
-// program, which hashes the bytes of its file, founds the same cluster with it.
-// Invariant: what this writes for a genesis never changes.
-// Not here: whether the genesis makes sense (Genesis).
+// The layout matches the default genesis, whose hash therefore stays the same. The text is itself a
+// valid genesis, so an older version, which hashes the file's bytes, bootstraps the same cluster
+// from it.
+// Invariant: the canonical text of a genesis never changes.
+// Not here: validation (Genesis).
 
 import Gateway
 
-/// Writes a genesis whose members are all known and read.
+/// Writes the canonical text of a genesis that contains only known fields.
 struct GenesisText {
-  /// These come first, all others after them by name.
+  /// These fields come first. The others follow in alphabetical order.
   private static let first = [
     "clusterId", "assets", "symbols", "name", "base", "quote", "tickSize", "stepSize",
     "minNotional", "makerFee", "takerFee",
   ]
-  /// Names are not numbers, though one may have digits only.
+  /// These fields hold names, which must not be normalised as numbers even if they are all digits.
   private static let names: Set = ["clusterId", "name", "base", "quote", "asset"]
-  /// More members than this stand in rows of as many.
+  /// The maximum number of fields per line.
   private static let rowMax = 3
 
   private(set) var text = ""
 
-  /// The text of a genesis.
+  /// Returns the canonical text.
   static func of(_ genesis: JSONValue) -> [UInt8] {
     var writer = GenesisText()
     writer.write(genesis, "", indent: "", perRow: 1)
     return Array((writer.text + "\n").utf8)
   }
 
-  /// `name`: of the member that the value belongs to.
+  /// `name` is the name of the field that holds the value.
   private mutating func write(
     _ value: JSONValue, _ name: String, indent: String, perRow: Int = rowMax
   ) {
@@ -63,14 +63,14 @@ struct GenesisText {
     text += isRow ? "}" : "\n" + indent + "}"
   }
 
-  /// Without what says as much as nothing.
+  /// Sorts the fields, dropping nulls and empty arrays.
   private static func ordered(_ fields: [JSONValue.Field]) -> [JSONValue.Field] {
     func place(_ field: JSONValue.Field) -> Int { first.firstIndex(of: field.name) ?? first.count }
     return fields.filter { $0.value != .null && $0.value != .array([]) }
       .sorted { (place($0), $0.name) < (place($1), $1.name) }
   }
 
-  /// A number without a sign, and without zeros that say nothing.
+  /// Normalises a number by removing a plus sign and redundant zeros.
   private static func plain(_ number: String) -> String {
     if let integer = Int64(number) { return String(integer) }
     let halves = number.split(separator: ".", omittingEmptySubsequences: false)

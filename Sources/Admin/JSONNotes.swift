@@ -1,21 +1,20 @@
-// JSONNotes: JSON as people write it by hand, made strict: without comments, and without a comma after the last
-// element.
+// JSONNotes: converts hand-written JSON to strict JSON by removing comments and trailing commas.
 //
-// Invariant: nothing moves, so an offence in the result has the place that it has in the text.
-// Not here: reading the JSON (JSONValue).
+// Invariant: byte offsets are preserved, so parse errors point to the original text.
+// Not here: parsing (JSONValue).
 
 import Wire
 
-/// Comments (`//` or `#`, to the end of the line), spare commas and odd spaces, which JSON does not have.
+/// Handles line comments (`//` or `#`), trailing commas and unusual whitespace in JSON.
 enum JSONNotes {
-  /// The text with plain spaces in their place. What stands in strings stays.
+  /// Returns the text with these replaced by spaces. String contents are unchanged.
   static func removed(from text: PlainText) -> [UInt8] {
     var result: [UInt8] = []
     result.reserveCapacity(text.bytes.count)
     var isString = false
     var isEscaped = false
     var isComment = false
-    /// Where a comma stands that nothing has followed yet.
+    /// The offset of a comma that may turn out to be trailing.
     var comma: Int?
     /// Whether an element ends here, so that a comma may follow.
     var isElement = false

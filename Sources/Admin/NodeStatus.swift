@@ -1,7 +1,7 @@
-// NodeStatus: what one node knows of itself at one moment, and its JSON.
+// NodeStatus: a point-in-time view of a node's status, and its JSON form.
 //
-// Invariant: filled in by the node in one go, so the fields fit together.
-// Not here: how the values come about (Replica, Node), and metrics (Node).
+// Invariant: the node fills in all fields at once, so they are consistent.
+// Not here: computing the values (Replica, Node), metrics (Node).
 
 import Gateway
 import Raft
@@ -11,10 +11,10 @@ import Wire
 
 /// One setting of a node.
 public struct NodeSetting: Sendable {
-  /// As in a configuration file.
+  /// The name used in configuration files.
   public var name: String
   public var value: String
-  /// A flag, a variable, or a line of a file.
+  /// The source of the value: a flag, an environment variable or a line in a file.
   public var origin: String
 
   public init(name: String, value: String, origin: String) {
@@ -27,17 +27,17 @@ public struct NodeSetting: Sendable {
 /// The state of one node. Served at `GET /admin/v1/status`.
 public struct NodeStatus: Sendable {
   public var replica: ReplicaStatus
-  /// Of the genesis that the node has; what its replica says comes first.
+  /// The cluster id from this node's genesis. Used only if the replica reports none.
   public var clusterID = ""
   /// SHA-256 of the genesis: 32 bytes, printed as 64 hexadecimal digits.
   public var genesisHash: [UInt8] = []
-  /// The program's version, for example "0.1.0".
+  /// The release version, for example "0.1.0".
   public var version = ""
   /// The highest behaviour version that the node applies.
   public var newestBehaviour = Behaviour.newest
   /// True if the node serves clients: it knows a leader and has caught up.
   public var ready = false
-  /// Why the node is not ready, in a few words; empty if it is.
+  /// A short reason why the node is not ready; empty if it is ready.
   public var reason = ""
   /// The cluster's time in microseconds since 1970.
   public var clusterTime: Int64 = 0
@@ -46,34 +46,35 @@ public struct NodeStatus: Sendable {
   /// Resident memory of the process.
   public var residentBytes: UInt64 = 0
   public var processID: Int32 = 0
-  /// Where clients are served: host and port.
+  /// The host and port of the client listener.
   public var clientAddress = ""
-  /// Who leads if all is well: the member with the highest.
+  /// The leadership priority. The healthy member with the highest value leads.
   public var priority = 100
-  /// What can fail as a whole with the node in it; empty: it was not told.
+  /// The node's failure domain; empty if not configured.
   public var zone = ""
-  /// Free space of the data directory's disk.
+  /// Free space on the data directory's disk.
   public var freeBytes: UInt64 = 0
-  /// Writes are refused for want of space.
+  /// Whether writes are rejected because disk space is low.
   public var spaceIsLow = false
-  /// Where nodes are believed to listen for peers, this one among them: host and port.
+  /// The last known peer address (host and port) of each node, including this one.
   public var addresses: [NodeID: String] = [:]
-  /// The nodes to which a connection is up and greeted.
+  /// The peers that are connected and have completed the handshake.
   public var connected: Set<NodeID> = []
-  /// What each member said last, this one among them, and when: `time`'s clock.
+  /// The latest status report of each member, including this one, with its arrival time on this
+  /// node's clock.
   public var news: [NodeID: (news: NodeNews, time: Int64)] = [:]
-  /// Of the last 15 minutes, the oldest first.
+  /// Metric samples of the last 15 minutes, oldest first.
   public var figures: [Figures] = []
   /// This node's wall clock, microseconds since 1970.
   public var time: Int64 = 0
-  /// What the node was told, without what stands in files.
+  /// The node's configuration, excluding the contents of files that it refers to.
   public var settings: [NodeSetting] = []
-  /// The newest lines of its log, the oldest first.
+  /// Returns the node's latest log lines, oldest first.
   public var lines: @Sendable () -> [String] = { [] }
-  /// Only in a demo.
+  /// Set only in demo mode.
   public var demo: Demo?
 
-  /// Number and hash of the newest record of the trail; `nil`: there is none.
+  /// The number and hash of the latest audit record; `nil` if there is none.
   public var trail: TrailHead?
 
   public init(_ replica: ReplicaStatus) { self.replica = replica }
@@ -166,7 +167,7 @@ public struct NodeStatus: Sendable {
     }
   }
 
-  /// The newest point at which a majority agreed on a state hash.
+  /// Writes the latest point at which a majority agreed on a state hash.
   func writeAgreement(to writer: inout JSONWriter) {
     guard let point = replica.agreement.last(where: { $0.agreed != nil }), let hash = point.agreed
     else { return writer.null() }

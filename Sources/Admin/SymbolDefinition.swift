@@ -1,14 +1,14 @@
-// SymbolDefinition: assets and symbols as an operator writes them, in the genesis and in admin requests alike.
+// SymbolDefinition: parses asset and symbol definitions in the genesis and in admin requests.
 //
-// Amounts are decimal strings; a bound of "0" is switched off.
-// Not here: the final word on them (Engine refuses what it cannot hold).
+// Amounts are decimal strings, and "0" disables a bound.
+// Not here: final validation (Engine).
 
 import Gateway
 import Schema
 
 /// Reads definitions of assets and symbols.
 enum SymbolDefinition {
-  /// `{"name", "scale"}`; the scale is 8 if not given.
+  /// Parses `{"name", "scale"}`. The scale defaults to 8.
   static func asset(_ fields: inout AdminFields) throws(AdminFailure) -> AddAsset {
     let name = try fields.text("name")
     guard isName(name) else { throw fields.wrong("name", "must be 1 to 20 of A-Z and 0-9") }
@@ -16,8 +16,8 @@ enum SymbolDefinition {
     return AddAsset(name: name, scale: UInt8(scale))
   }
 
-  /// A symbol: `name`, `base`, `quote`, `tickSize`, `stepSize`, and what else `SymbolFilters` and the fees hold.
-  /// `scaleOf` knows the assets.
+  /// Parses `name`, `base`, `quote`, `tickSize`, `stepSize`, the other filters and the fees.
+  /// `scaleOf` returns an asset's scale, or `nil` if the asset is unknown.
   static func symbol(
     _ fields: inout AdminFields, scaleOf: (String) -> Int?
   ) throws(AdminFailure) -> AddSymbol {
@@ -33,7 +33,7 @@ enum SymbolDefinition {
     let name = try fields.optionalText("name") ?? base + quote
     guard isName(name) else { throw fields.wrong("name", "must be 1 to 20 of A-Z and 0-9") }
     let filters = try filters(&fields, baseScale: baseScale, quoteScale: quoteScale)
-    // A genesis tells nobody what the engine refuses: the symbol would just be missing.
+    // Validate here: if the engine rejected a genesis symbol, it would be silently missing.
     guard filters.isValid else {
       throw fields.wrong(
         "name",
@@ -79,7 +79,8 @@ enum SymbolDefinition {
     return filters
   }
 
-  /// Returns `old` with the given fields replaced. The engine decides whether tick and step size may still change.
+  /// Returns `old` with the given fields replaced. The engine decides whether tick and step size
+  /// may still change.
   static func change(
     _ old: SymbolFilters, _ fields: inout AdminFields, baseScale: Int, quoteScale: Int
   ) throws(AdminFailure) -> SymbolFilters {
@@ -116,8 +117,8 @@ enum SymbolDefinition {
     return new
   }
 
-  /// Applies `tickSize` and `stepSize`. Bounds that still have their defaults follow the new size, because those
-  /// defaults were derived from the old one.
+  /// Applies `tickSize` and `stepSize`. Bounds that still have their defaults follow the new size,
+  /// because those defaults were derived from the old one.
   private static func resized(
     _ old: SymbolFilters, _ fields: inout AdminFields, baseScale: Int, quoteScale: Int
   ) throws(AdminFailure) -> SymbolFilters {
@@ -141,7 +142,8 @@ enum SymbolDefinition {
     return new
   }
 
-  /// A commission as a fraction ("0.001" = 0.1 %), at most 10 %; 0.1 % if not given.
+  /// Parses a commission as a fraction ("0.001" is 0.1 %). The default is 0.1 % and the maximum 10
+  /// %.
   private static func rate(
     _ name: String, _ fields: inout AdminFields
   ) throws(AdminFailure) -> Int64 {
@@ -150,7 +152,7 @@ enum SymbolDefinition {
     return rate
   }
 
-  /// What the standard commission is multiplied by if it is paid in the discount asset, in 10^-8.
+  /// Parses the multiplier on standard commission paid in the discount asset, in units of 10^-8.
   static func factor(_ fields: inout AdminFields) throws(AdminFailure) -> Int64 {
     let factor = try fields.amount("factor", scale: 8)
     guard factor <= Amounts.rateUnit else {
@@ -160,17 +162,18 @@ enum SymbolDefinition {
     return factor
   }
 
-  /// A million whole quote units (Binance's for USDT), or the price of 10^8 ticks if that is above it.
+  /// Returns the larger of a million quote units (Binance's limit for USDT) and 10^8 ticks.
   private static func standardPriceMax(tick: Int64, scale: Int) -> Int64 {
     largest(1_000_000, scale: scale, steps: 100_000_000, of: tick)
   }
 
-  /// 9,000 whole base units (Binance's for BTC), or 10^9 steps if that is above it.
+  /// Returns the larger of 9,000 base units (Binance's limit for BTC) and 10^9 steps.
   private static func standardQuantityMax(step: Int64, scale: Int) -> Int64 {
     largest(9_000, scale: scale, steps: 1_000_000_000, of: step)
   }
 
-  /// The larger of `whole` units and `steps` steps, on the grid, with 10^17 as the bound.
+  /// Returns the larger of `whole` units and `steps` steps, capped at 10^17 and rounded down to a
+  /// multiple of `step`.
   private static func largest(_ whole: Int64, scale: Int, steps: Int64, of step: Int64) -> Int64 {
     let units = (0..<scale).reduce(whole) { power, _ in power * 10 }
     let (product, overflow) = step.multipliedReportingOverflow(by: steps)

@@ -1,7 +1,7 @@
-// SymbolRulesDefinition: the rules of a symbol beyond grid, sizes and notional, as an operator writes and
-// reads them. All are switched off unless they are given.
+// SymbolRulesDefinition: the JSON form of a symbol's optional trading rules, such as price bands
+// and order count limits. Every rule is off by default.
 //
-// Not here: the older filters (SymbolDefinition), exchangeInfo (SymbolRulesForm).
+// Not here: price, quantity and notional filters (SymbolDefinition), exchangeInfo (Gateway).
 
 import Gateway
 import Schema
@@ -27,8 +27,8 @@ extension SymbolDefinition {
       ("minBelow", \.trailing.minBelow), ("maxBelow", \.trailing.maxBelow),
     ]
 
-  /// Bands are `{up, down}`, multipliers of the reference price with up to 4 decimals, "0" for an open side; the
-  /// trailing bounds are in hundredths of a per cent.
+  /// Parses the rules. A band is `{up, down}`: multipliers of the reference price with up to 4
+  /// decimals, or "0" for no limit. Trailing delta bounds are in basis points.
   static func rules(
     _ fields: inout AdminFields, baseScale: Int, into rules: inout SymbolRules
   ) throws(AdminFailure) {
@@ -61,7 +61,7 @@ extension SymbolDefinition {
     try inner.finish()
   }
 
-  /// The rules as they are read.
+  /// Writes the rules in the format that `rules` parses.
   static func write(_ rules: SymbolRules, baseScale: Int, to w: inout JSONWriter) {
     for band in bands {
       w.key(dynamic: band.name)

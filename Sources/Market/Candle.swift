@@ -1,15 +1,14 @@
-// Candle: open, high, low, close and volumes of one period, and how they add up.
+// Candle: the open, high, low, close and volumes of one period.
 //
-// Invariants: low <= open, close <= high; count is the number of trades in the period; volumes
-// saturate instead of overflowing, so that folding a trade cannot stop a node.
-// Not here: when a period begins (Interval), when a candle is closed (SymbolMarket), where
-// candles are kept (SymbolMarket, MarketRows).
+// Invariants: open and close lie between low and high; `count` is the number of trades; volumes
+// saturate, so an overflow cannot crash a node.
+// Not here: period boundaries (Interval), closing and storing candles (SymbolMarket, MarketRows).
 
 import Schema
 
-/// The trading of one period.
+/// A summary of the trades in one period.
 public struct Candle: Hashable, Sendable {
-  /// When the period began.
+  /// The start of the period.
   public var openTime: Int64
   public var open: Int64
   public var high: Int64
@@ -17,14 +16,14 @@ public struct Candle: Hashable, Sendable {
   public var close: Int64
   public var volume: Int64
   public var quoteVolume: Int64
-  /// Base and quote volume of the trades whose taker bought.
+  /// The base and quote volume of trades in which the taker was the buyer.
   public var takerBuyVolume: Int64
   public var takerBuyQuoteVolume: Int64
   /// Ids of the first and last trade, -1 if there was none.
   public var firstTrade: Int64
   public var lastTrade: Int64
 
-  /// A period without trades at the price of the last trade before it.
+  /// Creates a candle without trades, flat at the previous trade's price.
   public init(flatAt price: Int64, openTime: Int64) {
     self.openTime = openTime
     open = price
@@ -39,7 +38,7 @@ public struct Candle: Hashable, Sendable {
     lastTrade = -1
   }
 
-  /// A period that begins with this trade.
+  /// Creates a candle from the period's first trade.
   public init(first trade: Trade, openTime: Int64) {
     self.init(flatAt: trade.price, openTime: openTime)
     add(trade)
@@ -67,7 +66,7 @@ public struct Candle: Hashable, Sendable {
     takerBuyQuoteVolume = saturating(takerBuyQuoteVolume, trade.quoteQuantity)
   }
 
-  /// Adds the trading of a later part of the same period. A part without trades changes nothing.
+  /// Merges a later candle of the same period. A candle without trades has no effect.
   mutating func add(_ part: Candle) {
     guard part.firstTrade >= 0 else { return }
     if firstTrade < 0 {
@@ -87,13 +86,13 @@ public struct Candle: Hashable, Sendable {
   }
 }
 
-/// a + b for amounts of at least 0, at most what 63 bits hold.
+/// Adds two non-negative amounts, saturating at `Int64.max`.
 func saturating(_ a: Int64, _ b: Int64) -> Int64 {
   let (sum, overflow) = a.addingReportingOverflow(b)
   return overflow ? Int64.max : sum
 }
 
-/// quote / volume as a price in quote units for one whole base (floor); 0 if the volume is 0.
+/// Returns quote / volume in quote units per whole base unit, rounded down; 0 if the volume is 0.
 func averagePrice(quote: Int64, volume: Int64, baseScale: Int) -> Int64 {
   guard volume > 0 else { return 0 }
   var whole: Int128 = 1

@@ -1,20 +1,22 @@
-// CandleParts: the stored candles that make up candles of any interval, on any grid.
+// CandleParts: selects the stored candles that make up a candle of any interval and time zone.
 //
-// A period is covered by the coarsest stored candles that lie within it; its ends, which those do not reach, by finer
-// ones. So a day that begins at 18:15 UTC takes five candles of 4 hours, and a few hours and quarters at its ends.
-// Invariant: every trade of the range is in exactly one part, and no part reaches over a cut.
-// Not here: adding the parts up (ReadModel+Candles), writing them (SymbolMarket).
+// The coarsest stored candles that fit cover the middle of a period, and finer ones cover its
+// edges. For example, a day starting at 18:15 UTC uses five 4-hour candles plus some hourly and
+// 15-minute ones.
+// Invariant: every trade in the range is in exactly one part, and no part spans a period boundary
+// (a cut).
+// Not here: merging the parts (ReadModel+Candles), storing them (SymbolMarket).
 
 import Schema
 import Wire
 
-/// Reads the parts of one symbol's candles of one interval.
+/// Reads the stored candles needed for one symbol and interval.
 struct CandleParts {
   private struct Step {
     let interval: Interval
     let length: Int64
-    /// Open time of the first stored candle. What was stored by a node that did not keep this interval yet has finer
-    /// candles only.
+    /// The open time of the first stored candle. Data written before this interval was introduced
+    /// has only finer candles.
     let since: Int64
   }
 
@@ -22,7 +24,7 @@ struct CandleParts {
   private let symbol: SymbolID
   private let steps: [Step]
 
-  /// `interval` on a grid that is moved by `offset`.
+  /// `offset` shifts the period boundaries from UTC.
   init(
     _ rows: any RowReader, _ symbol: SymbolID, _ interval: Interval, offset: Int64
   ) throws {
@@ -35,18 +37,19 @@ struct CandleParts {
     }
   }
 
-  /// The interval of the finest candles, which hold everything.
+  /// The finest interval in use. Its candles cover every trade.
   var finest: Interval { steps[steps.count - 1].interval }
 
-  /// When the first candle of all begins; `nil` if nobody ever traded.
+  /// The open time of the earliest candle; `nil` if the symbol has never traded.
   var start: Int64? {
     let since = steps[steps.count - 1].since
     return since == Int64.max ? nil : since
   }
 
-  /// The parts of the periods between neighbours of `cuts` (ascending, the ends included), in order of time.
+  /// Returns the parts of the periods between adjacent `cuts`, in time order. `cuts` is ascending
+  /// and includes both ends.
   ///
-  /// - Complexity: O(stored candles read), and one scan for each cut and each step finer than the grid needs.
+  /// - Complexity: O(stored candles read), plus one scan per cut for each finer interval it needs.
   func read(cuts: [Int64]) throws -> [Candle] {
     guard let from = cuts.first, let upTo = cuts.last else { return [] }
     var parts: [Candle] = []
@@ -68,7 +71,7 @@ struct CandleParts {
     let known = min(max(from, step.since), upTo)
     try read(finer, from: from, upTo: known, cuts: cuts, into: &parts)
     guard known < upTo else { return }
-    // A period of this step that a cut goes through is read in finer ones.
+    // If a cut falls inside one of this step's periods, read that period from finer candles.
     var split: Set<Int64> = []
     for at in cuts.indices where cuts[at] >= known && cuts[at] <= upTo {
       let start = step.interval.start(of: cuts[at])

@@ -1,6 +1,6 @@
-// CandleRows: reading stored candles, and collecting decoded rows in general.
+// CandleRows: reads stored candles, and provides helpers that scan and decode rows.
 //
-// Not here: writing them (SymbolMarket), and putting coarser candles together (ReadModel).
+// Not here: writing candles (SymbolMarket), building coarser ones (ReadModel).
 
 import Schema
 import Wire
@@ -39,8 +39,8 @@ enum CandleRows {
 }
 
 extension RowReader {
-  /// The rows with `from <= key < upTo`, decoded, in key order (or its reverse), at most `limit`.
-  /// `isLocal`: only those that `scanLocal` shows.
+  /// Returns up to `limit` decoded rows with `from <= key < upTo`, in key order or reversed.
+  /// `isLocal` restricts the scan to the rows that `scanLocal` returns.
   func collect<Value>(
     from: [UInt8], upTo: [UInt8], reverse: Bool, limit: Int, isLocal: Bool = false,
     _ decode: (_ key: [UInt8], _ value: [UInt8]) throws(WireError) -> Value

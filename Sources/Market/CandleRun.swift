@@ -1,25 +1,25 @@
-// CandleRun: the newest candles of one grid of one symbol, in memory, so that streams are told of them without a look
-// at the rows.
+// CandleRun: caches a symbol's latest candles for one interval, so streams need not read storage.
 //
-// Invariants: `running` holds the last trade; nobody traded between `latest` and `running`.
-// Not here: when a period is over (SymbolMarket), candles that are older (ReadModel+Candles).
+// Invariants: `running` contains the last trade; there are no trades between `latest` and
+// `running`.
+// Not here: deciding when a period ends (SymbolMarket), older candles (ReadModel+Candles).
 
 import Schema
 
-/// The running candle of an interval on one grid, and the one before it.
+/// The current and previous candle of one interval and time zone.
 struct CandleRun {
   let interval: Interval
-  /// How far the grid is moved: see `Interval.start`.
+  /// The time zone offset; see `Interval.start`.
   let offset: Int64
-  /// `nil` if nobody has traded in its period yet.
+  /// The current candle; `nil` if its period has no trades yet.
   private(set) var running: Candle?
   /// When the running candle ends; `Int64.max` if there is none.
   private(set) var end = Int64.max
-  /// The last candle with trades that is over; `nil`: not known since the start.
+  /// The last closed candle with trades; `nil` if none has closed since startup.
   private(set) var latest: Candle?
 
-  /// What is kept of each symbol: all intervals by UTC, in the order of their raw values, and by UTC+8 those whose
-  /// periods begin at other times there.
+  /// The runs kept per symbol: every interval in UTC, ordered by raw value, followed by the
+  /// intervals whose boundaries differ in UTC+8.
   static let all =
     Interval.allCases.map { CandleRun(interval: $0, offset: 0) }
     + Interval.allCases.filter { $0.start(of: 0, offset: Interval.eastern) != $0.start(of: 0) }
@@ -29,7 +29,7 @@ struct CandleRun {
     (self.interval, self.offset) = (interval, offset)
   }
 
-  /// Adds the next trade. Returns whether a candle began with it.
+  /// Adds the next trade. Returns whether it opened a new candle.
   mutating func add(_ trade: Trade) -> Bool {
     guard running == nil else {
       running?.add(trade)
@@ -39,20 +39,21 @@ struct CandleRun {
     return true
   }
 
-  /// The running candle is over.
+  /// Closes the current candle.
   mutating func close() {
     latest = running
     running = nil
     end = .max
   }
 
-  /// Begins with a candle that has trades.
+  /// Makes `candle`, which must contain trades, the current candle.
   mutating func begin(_ candle: Candle) {
     running = candle
     end = interval.end(of: candle.openTime, offset: offset)
   }
 
-  /// The candle of the period that began at `openTime`, which is not after the last trade; `nil`: it has to be read.
+  /// Returns the cached candle that opened at `openTime`, or `nil` if it must be read from storage.
+  /// `openTime` must not be later than the last trade.
   func candle(_ openTime: Int64) -> Candle? {
     if let running, running.openTime == openTime { return running }
     guard let latest, latest.openTime <= openTime else { return nil }

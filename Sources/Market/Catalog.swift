@@ -1,21 +1,23 @@
-// Catalog: the symbols, assets and commissions that the edge needs to understand a request.
+// Catalog: the symbols, assets and commissions that the APIs need to parse a request.
 //
-// A value: readers hold a snapshot while the publisher folds the next one.
-// Invariants: each list is in id order; every index points at the entry that it names.
-// Not here: accounts and keys (Directory), balances and orders (ReadModel), and who may change any of it (Engine).
+// It is a value type, so readers keep a snapshot while the publisher builds the next one.
+// Invariants: each list is in id order; the indexes match the lists.
+// Not here: accounts and keys (Directory), balances and orders (ReadModel), permission to make
+// changes (Engine).
 
 import Schema
 import Wire
 
-/// Names and ids of what is few and rarely changes. Copying is O(1); a change after a copy is O(n).
+/// Reference data that is small and rarely changes. Copying is O(1); the first change after a copy
+/// is O(n).
 public struct Catalog: Sendable {
   /// All symbols, in id order.
   public private(set) var symbols: [SymbolInfo] = []
   /// All assets, in id order.
   public private(set) var assets: [AssetInfo] = []
-  /// Over which chains assets come in and go out, in the order of assets and names.
+  /// The deposit and withdrawal networks, ordered by asset and name.
   public private(set) var networks: [Network] = []
-  /// Accounts, keys and persons; shared by all copies.
+  /// Accounts, keys and users. All copies of the catalog share it.
   public let directory: Directory
 
   private var symbolAt: [SymbolID: Int] = [:]
@@ -28,9 +30,9 @@ public struct Catalog: Sendable {
   }
 
   private var commissions: [Terms: Commission] = [:]
-  /// Who has terms on each symbol.
+  /// The accounts that have a commission override on each symbol.
   private var termed: [SymbolID: [AccountID]] = [:]
-  /// What commission may be paid in.
+  /// The discount asset and its commission factor.
   public private(set) var discount = DiscountSettings.none
   /// The behaviour version in force.
   public private(set) var behaviour = Behaviour.first
@@ -38,8 +40,8 @@ public struct Catalog: Sendable {
   /// An empty catalog.
   public init() { directory = Directory(accounts: nil) }
 
-  /// Reads the engine's stored definitions; `accounts`: all but those, which the engine has at hand. Throws if a row
-  /// cannot be read or decoded.
+  /// Loads the definitions from the engine's rows. If `accounts` is given, shares that register
+  /// instead of loading accounts and keys. Throws if a row cannot be read or decoded.
   public init(rows: any RowReader, accounts: AccountRegister? = nil) throws {
     directory = Directory(accounts: accounts)
     for asset in try rows.collect(prefix: EngineRows.assetPrefix, EngineRows.decodeAsset) {
@@ -62,7 +64,7 @@ public struct Catalog: Sendable {
     try directory.load(rows)
   }
 
-  /// Takes an event in. Returns true if it changed the catalog, and copies are older now.
+  /// Applies an event. Returns true if existing copies of the catalog are now stale.
   public mutating func fold(_ event: Event) -> Bool {
     switch event {
     case .assetAdded(let asset): put(asset: asset)
@@ -96,8 +98,8 @@ public struct Catalog: Sendable {
   /// The asset with this name.
   public func asset(named name: String) -> AssetInfo? { assetNamed[name].map { assets[$0] } }
 
-  /// The terms of an asset on the network with this name; without a name, on the asset's default one, or on its only
-  /// one.
+  /// Returns the asset's network with this name. Without a name, returns its default or only
+  /// network.
   public func network(_ asset: AssetID, _ name: String?) -> Network? {
     let known = networks.filter { $0.asset == asset }
     if let name { return known.first { $0.name == name } }
@@ -115,7 +117,7 @@ public struct Catalog: Sendable {
     asset(symbol.quote).map { Int($0.scale) } ?? 8
   }
 
-  /// What the account pays on the symbol.
+  /// Returns the account's commission rates on the symbol.
   public func commission(_ account: AccountID, _ symbol: SymbolInfo) -> Commission {
     commissions[Terms(account: account, symbol: symbol.id)]
       ?? commissions[Terms(account: .operator, symbol: symbol.id)]
@@ -123,7 +125,8 @@ public struct Catalog: Sendable {
         standard: CommissionRates(maker: symbol.makerRate, taker: symbol.takerRate))
   }
 
-  /// Terms on the symbol that differ from its plain rates, by account; `.operator` is everybody else.
+  /// Returns the symbol's commission overrides in account order. The entry for `.operator` applies
+  /// to all accounts without their own.
   public func commissions(of symbol: SymbolID) -> [AccountCommission] {
     (termed[symbol] ?? []).sorted().compactMap { account in
       commissions[Terms(account: account, symbol: symbol)].map {

@@ -1,14 +1,14 @@
-// Depth: the visible levels of one symbol's book, both sides sorted.
+// Depth: the visible price levels of one symbol's order book.
 //
-// Invariants: every stored quantity is above 0; no price occurs twice on a side; the best level of
-// a side is the last of its array, because that is where most changes happen.
-// Not here: orders (Engine), and windows of changes (DepthWindow).
+// Invariants: quantities are positive; prices are unique per side; the best level is last in its
+// array, because most changes happen there.
+// Not here: orders (Engine), batching changes (DepthWindow).
 
 import Schema
 import Wire
 
-/// A level's name: its side and price in one number. Sorted, bids come first, then asks, each from
-/// the best price on.
+/// Identifies a level by packing its side and price into one number. Bids sort before asks, and
+/// each side sorts best price first.
 struct LevelName: Hashable, Comparable, Sendable {
   /// -price for a bid, +price for an ask.
   let raw: Int64
@@ -31,7 +31,7 @@ struct Depth: Equatable, Sendable {
 
   init() {}
 
-  /// Takes over stored levels, each once. They may come in any order.
+  /// Builds the book from distinct stored levels in any order.
   init(levels: [(name: LevelName, quantity: Int64)], lastUpdateID: Int64) {
     self.lastUpdateID = lastUpdateID
     for level in levels.sorted(by: { $0.name > $1.name }) where level.quantity > 0 {
@@ -40,16 +40,16 @@ struct Depth: Equatable, Sendable {
     }
   }
 
-  /// Takes over a change.
+  /// Applies a level change.
   ///
   /// - Complexity: O(log n) to find the level, O(distance from the best price) to insert or remove
-  /// it.
+  ///   it.
   mutating func apply(_ change: LevelChange) {
     set(LevelName(change.side, change.price), change.quantity)
     lastUpdateID = change.updateID
   }
 
-  /// The quantity at a level, 0 if it is not there.
+  /// Returns the quantity at a level, or 0 if the level does not exist.
   func quantity(_ name: LevelName) -> Int64 {
     let side = name.side == .buy ? bids : asks
     let at = Self.position(of: name, in: side)
@@ -86,7 +86,7 @@ struct Depth: Equatable, Sendable {
     }
   }
 
-  /// Where the level stands or would stand: names fall along the array.
+  /// Returns the level's index or insertion point. The array is sorted by descending `LevelName`.
   private static func position(of name: LevelName, in side: [PriceLevel]) -> Int {
     side.partitionPoint { LevelName(name.side, $0.price) > name }
   }

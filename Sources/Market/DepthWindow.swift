@@ -1,34 +1,34 @@
-// DepthWindow: the levels of one symbol that changed in the running 100 ms of log time.
+// DepthWindow: tracks which levels of a symbol changed in the current 100 ms of log time.
 //
-// Invariants: windows lie on the grid of stamps, so every replica closes them at the same entry;
-// update ids of successive windows are contiguous; a window without changes says nothing.
-// Not here: the levels' quantities (Depth).
+// Invariants: windows are aligned to entry timestamps, so every replica closes them at the same
+// entry; update ids are contiguous across windows; an empty window produces no update.
+// Not here: level quantities (Depth).
 
 import Schema
 import Wire
 
-/// Changes waiting for their window to end.
+/// The level changes to publish when the current window ends.
 public struct DepthWindow: Equatable, Sendable {
   /// Length of a window in microseconds.
   public static let length: Int64 = 100_000
 
-  /// Stamp / length of the running window.
+  /// The current window's number: the timestamp divided by `length`.
   private(set) var number: Int64 = 0
-  /// Update id of the first change in it.
+  /// The update id of the window's first change.
   private(set) var firstUpdateID: Int64 = 0
-  /// Names of the changed levels, each once, in order of their first change.
+  /// The distinct changed levels, in order of first change.
   private(set) var names: [LevelName] = []
   private var seen: Set<LevelName> = []
 
   init() {}
 
-  /// Something waits for the end of the window.
+  /// Whether the window has unpublished changes.
   var isPending: Bool { !names.isEmpty }
 
-  /// When the running window ends.
+  /// The end time of the current window.
   var end: Int64 { (number + 1) * Self.length }
 
-  /// Notes a change. The caller closed an earlier window before.
+  /// Records a change. The caller must first close any earlier window.
   mutating func note(_ change: LevelChange, stamp: Int64) {
     if names.isEmpty {
       number = stamp / Self.length
@@ -38,7 +38,7 @@ public struct DepthWindow: Equatable, Sendable {
     if seen.insert(name).inserted { names.append(name) }
   }
 
-  /// Ends a window that is pending: the diff, with the quantities of `depth`.
+  /// Closes a pending window and returns its diff, taking the quantities from `depth`.
   mutating func close(_ symbol: SymbolID, _ depth: Depth) -> DepthDiff {
     let sorted = names.sorted()
     let first = firstUpdateID
@@ -55,12 +55,12 @@ public struct DepthWindow: Equatable, Sendable {
       asks: side(.sell), time: time)
   }
 
-  // MARK: Bytes
+  // MARK: Encoding
 
   func encode(into writer: inout ByteWriter) {
     writer.i64(number)
     writer.i64(firstUpdateID)
-    writer.bool(false)  // Of no use any more.
+    writer.bool(false)  // Unused; kept for the stored layout.
     writer.u32(UInt32(names.count))
     for name in names { writer.i64(name.raw) }
   }

@@ -1,27 +1,26 @@
-// Directory: accounts, their API keys, persons and their sessions, found by id and by name.
+// Directory: looks up accounts, API keys, users and sessions by id or name.
 //
-// All threads share one table that is changed in place: a million accounts are never copied. Readers see a change at
-// once, also where they hold an older catalog. Accounts and keys are the engine's own in a node, and may be a moment
-// newer than the rest.
-// Invariant: ids count up, so each list is in id order.
-// Not here: balances and what is sealed about persons (ReadModel), and who may change any of it (Engine).
+// All threads share one table that is updated in place, which avoids copying millions of accounts.
+// Readers see changes immediately, even through an older catalog. On a node, accounts and keys are
+// shared with the engine and may be slightly ahead of the rest.
+// Invariant: ids increase, so each list is in id order.
+// Not here: balances and encrypted user data (ReadModel), permission to make changes (Engine).
 
 import Schema
 import Synchronization
 import Wire
 
-/// Accounts, keys, persons and sessions. Every method may be called on any thread, and takes the lock for as long as
-/// one look-up lasts.
+/// Accounts, keys, users and sessions. Thread-safe: each method holds a lock for a single lookup.
 public final class Directory: Sendable {
   private let register: AccountRegister
-  /// The engine writes the register, and not the publisher.
+  /// Whether the engine updates the register. Otherwise the publisher does.
   private let isShared: Bool
   private let list = Mutex(PeopleList())
-  /// The newest key of which the publisher was told. Later ones are not known yet: their holder waits until the rest of
-  /// what the engine did before them is.
+  /// The newest key that the publisher has seen. Later keys stay hidden, so that their holders
+  /// cannot read state from before the key was created.
   private let newestKey = Atomic<UInt64>(0)
 
-  /// `accounts`: the register of the engine whose events are folded, if it is at hand.
+  /// `accounts` is the engine's register, if it can be shared.
   init(accounts: AccountRegister?) {
     register = accounts ?? AccountRegister()
     isShared = accounts != nil
@@ -59,49 +58,49 @@ public final class Directory: Sendable {
     register.keys(of: account)
   }
 
-  // MARK: Persons and sessions
+  // MARK: Users and sessions
 
-  /// The person with this number.
+  /// Returns the user with this id.
   public func person(_ id: PersonID) -> Person? { list.withLock { $0.person(id) } }
 
-  /// The person with this login name, as its keyed hash.
+  /// Returns the user whose login name has this keyed hash.
   public func person(named name: ShortHash) -> Person? {
     list.withLock { $0.person(named: name) }
   }
 
-  /// The person who owns the account; none for accounts of operators, and for those below another.
+  /// Returns the account's owner; `nil` for operator-managed accounts and sub-accounts.
   public func person(owning account: AccountID) -> Person? {
     list.withLock { $0.person(owning: account) }
   }
 
-  /// At most `limit` persons in id order, beginning after the id `after`, or with the first one.
+  /// Returns up to `limit` users in id order, starting after `after` if it is given.
   public func persons(after: PersonID?, limit: Int) -> [Person] {
     list.withLock { $0.persons(after: after, limit: limit) }
   }
 
-  /// A session that was not ended. Whether its time is over says `Session.end`.
+  /// Returns a session that has not been ended. The caller must check `Session.end` for expiry.
   public func session(_ id: KeyID) -> Session? { list.withLock { $0.session(id) } }
 
-  /// The sessions of a person, the newest first.
+  /// Returns a user's sessions, newest first.
   public func sessions(of person: PersonID) -> [Session] {
     list.withLock { $0.sessions(of: person) }
   }
 
-  /// Operators and services, in the order of their numbers.
+  /// Operators and services, in id order.
   public var operators: [Person] { list.withLock { $0.operators } }
 
-  /// What the venue asks of persons.
+  /// The user policy.
   public var policy: PeoplePolicy { list.withLock { $0.policy } }
-  /// What the venue tells everybody; it may have ended.
+  /// The notice shown to all customers. It may have expired.
   public var notice: VenueNotice? { list.withLock { $0.notice } }
 
-  /// Under which secret of the cluster values are sealed.
+  /// Identifies the cluster secret that encrypts stored values.
   public var secret: SecretName { list.withLock { $0.secret } }
 
-  /// The end of the trail; `nil` before its first record.
+  /// The head of the audit log; `nil` if it has no records.
   public var trail: TrailHead? { list.withLock { $0.trail } }
 
-  /// The last line that was cut off; `nil`: all are there.
+  /// The last audit record removed by retention; `nil` if none has been removed.
   public var trailCut: TrailHead? { list.withLock { $0.trailCut } }
 
   // MARK: Changes, by the publisher only

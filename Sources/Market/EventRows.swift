@@ -1,28 +1,29 @@
-// EventRows: the stored sequence of events: a row for each log entry that has some, and by day an index of the entries
-// that concern an account: a row for 64 entries, with a bit for each.
+// EventRows: stores the event log, with one row per log entry that has events. A daily per-account
+// index has one bitmap row per 64 entries.
 //
-// Invariants: the sequence is whole from the first entry of its first day to the last entry that was folded; where an
-// entry is missing (an older program ran in between), it begins anew; days are those of the stamps, in UTC, and end as
-// a whole, so that old rows are removed by two ranges a day and nobody looks for them.
-// Not here: bytes of events (EventCodec), reading (ReadModel+Events), removing what is too old (the owner of the rows).
+// Invariants: the event log has no gaps from the start of its first day to the last applied entry;
+// after a gap (an older version ran in between), it restarts; events expire by whole UTC days of
+// entry timestamps, so removal takes two range deletes a day and no scan.
+// Not here: event encoding (EventCodec), queries (ReadModel+Events), deleting expired rows (the
+// store's owner).
 
 import Schema
 import Wire
 
-/// Rows that are not needed any more: `from <= key < upTo`.
+/// A range of rows to delete: `from <= key < upTo`.
 public struct RowRange: Equatable, Sendable {
   public var from: [UInt8]
   public var upTo: [UInt8]
 }
 
-/// An account with events in the running block of entries.
+/// An account that has events in the current block of entries.
 private struct Touch {
   var account: AccountID
-  /// A bit for each entry of the block.
+  /// A bitmap of the block's entries that affect the account.
   var entries: UInt64 = 0
-  /// When the newest of them was made.
+  /// The timestamp of the latest such entry.
   var stamp: Int64 = 0
-  /// Its rows are not written yet.
+  /// Whether there are changes that have not been written.
   var isNew = false
 }
 
@@ -36,28 +37,28 @@ struct EventRows {
   }
 
   static let dayLength: Int64 = 86_400_000_000
-  /// How many entries a row of the index covers.
+  /// The number of entries that an index row covers.
   static let blockLength: UInt64 = 64
 
   /// Days with entries, oldest first.
   private(set) var days: [Day] = []
   /// The log index after the last entry that was folded.
   private(set) var next: UInt64 = 0
-  /// How many whole days are kept besides the running one; 0: no events are kept.
+  /// The retention in whole days, not counting the current day. 0 disables the event log.
   var daysMax = 7
-  /// What is too old since it was last asked for.
+  /// The first retained day, set if older rows have expired since the last `takeExpired`.
   private var expired: Day?
 
   private var entry: (index: UInt64, stamp: Int64) = (0, 0)
   private var bytes = PackedBytes()
   private var touches: [Touch] = []
   private var touchAt: [AccountID: Int] = [:]
-  /// Which touches are new.
+  /// The indexes of the `touches` with unwritten changes.
   private var new: [Int] = []
 
   init() {}
 
-  /// Goes on where stored rows end.
+  /// Resumes from the stored rows.
   init(rows: any RowReader) throws {
     guard let value = try rows.row(MarketRows.eventMarkKey) else { return }
     var reader = try MarketRows.open(value)
@@ -75,14 +76,14 @@ struct EventRows {
         }
       }
     } catch is WireError {
-      // A newer program wrote it: the sequence begins anew.
+      // A newer version wrote these events, so restart the event log.
       next = 0
     }
     for at in new { touches[at].isNew = false }
     new.removeAll()
   }
 
-  /// The entry that a row tells of.
+  /// Decodes the events of one log entry from its row.
   static func entry(key: [UInt8], value: [UInt8]) throws(WireError) -> EntryEvents {
     let index = UInt64(bitPattern: try MarketRows.number(key, at: 3))
     var reader = try MarketRows.open(value)
@@ -160,7 +161,7 @@ struct EventRows {
     new.removeAll(keepingCapacity: true)
   }
 
-  /// Ends the entry: all of its events stand in one row.
+  /// Finishes the entry by writing all its events to one row.
   mutating func end(into rows: inout RowBatch) {
     guard bytes.count > 0 else { return }
     bytes.withBytes(0..<bytes.count) { events in
@@ -175,7 +176,7 @@ struct EventRows {
     }
   }
 
-  /// Ends an applied batch: says whom it concerned, and how far the sequence goes.
+  /// Finishes an applied batch by writing the account index and the event log's extent.
   mutating func store(into rows: inout RowBatch) {
     storeTouches(into: &rows)
     guard daysMax > 0 else { return }
@@ -188,7 +189,7 @@ struct EventRows {
     rows.put(MarketRows.eventMarkKey, value.bytes)
   }
 
-  /// Gives up the oldest day before the running one; `false` if there is none.
+  /// Expires the oldest day. Returns `false` if no day precedes the current one.
   mutating func forgetOldest(into rows: inout RowBatch) -> Bool {
     guard days.count > 1 else { return false }
     days.removeFirst()
@@ -197,7 +198,7 @@ struct EventRows {
     return true
   }
 
-  /// The rows that became too old since the last call.
+  /// Returns the row ranges that have expired since the last call.
   mutating func takeExpired() -> [RowRange] {
     guard let end = expired else { return [] }
     expired = nil

@@ -1,13 +1,13 @@
-// FeeDays: what the venue has earned on each day, by asset: commissions of trades, and fees of withdrawals.
+// FeeDays: daily revenue per asset from trading commissions and withdrawal fees.
 //
-// Counted from `Behaviour.people` on, when all nodes do.
-// Invariant: the sums follow from the log alone, however it is cut into runs.
-// Not here: text (Admin).
+// Counting starts at `Behaviour.people`, when every node supports it.
+// Invariant: the totals depend only on the log, regardless of batching.
+// Not here: formatting (Admin).
 
 import Schema
 import Wire
 
-/// What came in of one asset on one day.
+/// The fees collected in one asset on one day.
 public struct FeeDay: Hashable, Sendable {
   /// In days since 1970.
   public var day: Int64
@@ -16,11 +16,11 @@ public struct FeeDay: Hashable, Sendable {
   public var ofWithdrawals: Int64 = 0
 }
 
-/// The sums of the newest day.
+/// Accumulates the latest day's fee totals.
 struct FeeDays {
-  /// Few, in the order of their assets.
+  /// One total per asset, in asset order.
   private var sums: [FeeDay] = []
-  /// Which of them are not stored yet.
+  /// Whether each total has unwritten changes.
   private var isChanged: [Bool] = []
   private var isCounting = false
 
@@ -78,7 +78,7 @@ struct FeeDays {
     isChanged[position] = true
   }
 
-  /// Adds the sums that changed since the last call.
+  /// Writes the totals that changed since the last call.
   mutating func store(into rows: inout RowBatch) {
     for position in sums.indices where isChanged[position] {
       isChanged[position] = false
@@ -118,7 +118,8 @@ extension FeeDay {
 extension ReadModel {
   private static let feesMax = 10_000
 
-  /// What came in from day `first` on, in days since 1970, oldest first; no more than the newest 10,000 sums.
+  /// Returns the fee totals from day `first` (days since 1970), oldest first. At most the latest
+  /// 10,000 totals are returned.
   public func fees(since first: Int64) throws -> [FeeDay] {
     let end = RowKey.after(RowKey.start(MarketRows.feePrefix).bytes)
     return try rows.collect(

@@ -1,17 +1,18 @@
-// HistoryPages: an account's orders or trades of all markets in one list, the newest first, page by page.
+// HistoryPages: pages through an account's orders or trades across all symbols, newest first.
 //
-// Rows stand market by market, and in each they are in the order of time. So the newest row that each market has left
-// is all that has to be compared, and no further index is stored.
-// Not here: Binance's lists of one market (HistoryWindow), text forms (Gateway).
+// Rows are grouped by symbol and sorted by time within each group. Merging the groups therefore
+// needs no additional index.
+// Not here: Binance's per-symbol queries (HistoryWindow), formatting (Gateway).
 
 import Schema
 import Wire
 
-/// Where a page of history ended: the next one has the rows before it.
+/// A paging cursor. The next page contains the rows before it.
 public struct HistoryPlace: Hashable, Sendable, Comparable {
-  /// Of the row, microseconds since 1970.
+  /// The row's time, in microseconds since 1970.
   public var time: Int64
-  /// What its key has after the account: market, number, and perhaps side. Of one moment the greatest comes first.
+  /// The part of the row's key after the account: symbol, id and, for trades, side. Among rows with
+  /// equal times, the greatest key comes first.
   public var row: [UInt8]
 
   public init(time: Int64, row: [UInt8] = []) {
@@ -25,39 +26,41 @@ public struct HistoryPlace: Hashable, Sendable, Comparable {
   }
 }
 
-/// What a page of history shows.
+/// Selects the rows of a history page.
 public struct HistoryFilter: Sendable {
   /// `nil`: all markets.
   public var symbol: SymbolID?
   public var side: Side?
   /// Microseconds since 1970, inclusive.
   public var start = Int64.min
-  /// The rows before it; `nil`: from the newest on.
+  /// Selects rows before this cursor; `nil` starts at the newest row.
   public var before: HistoryPlace?
-  /// Entries that one page has.
+  /// The maximum number of entries per page.
   public var limit = 100
 
   public init() {}
 }
 
-/// A page of history. `next`: where the following one begins; `nil` where there is nothing more.
+/// A page of history. `next` is the cursor for the next page, or `nil` on the last page.
 public struct HistoryPage<Value> {
   public var entries: [Value] = []
   public var next: HistoryPlace?
 }
 
-/// The rows of an account under one prefix, whose keys go on with market and number.
+/// Merges an account's rows whose keys consist of a prefix, a symbol and an id.
 struct HistoryPages<Value> {
-  /// Rows that one page looks at, so that a filter which little passes does not keep the thread from others.
+  /// The maximum number of rows scanned per page, so that a selective filter cannot block the
+  /// thread.
   private static var looksMax: Int { 5_000 }
 
   let rows: any RowReader
-  /// With what the keys of all markets begin.
+  /// The key prefix shared by all symbols.
   let prefix: [UInt8]
   let decode: (_ key: [UInt8], _ value: [UInt8]) throws(WireError) -> Value
   let time: (Value) -> Int64
 
-  /// - Complexity: O(limit) row reads, and O(log rows) seeks for each market in which the account has any.
+  /// - Complexity: O(limit) row reads, and O(log rows) seeks for each market in which the account
+  ///   has any.
   func page(
     _ filter: HistoryFilter, where isWanted: (Value) -> Bool
   ) throws -> HistoryPage<Value> {
@@ -85,13 +88,13 @@ struct HistoryPages<Value> {
 
   // MARK: Markets
 
-  /// Rows of one market that were read ahead, the newest last.
+  /// The prefetched rows of one symbol, newest last.
   private struct Market {
     let prefix: [UInt8]
-    /// Rows that are older have keys below it.
+    /// The exclusive upper bound for the keys of unread rows.
     var end: [UInt8]
     var rows: [(place: HistoryPlace, value: Value)] = []
-    /// How many rows are read at once. It grows with how many are needed.
+    /// The number of rows to prefetch. It doubles with each read, up to 64.
     var ahead = 1
   }
 
@@ -102,7 +105,8 @@ struct HistoryPages<Value> {
     return writer.bytes
   }
 
-  /// The markets in which the account has rows, by a seek for each.
+  /// Returns the key prefix of each symbol in which the account has rows, using one seek per
+  /// symbol.
   private func traded() throws -> [[UInt8]] {
     var markets: [[UInt8]] = []
     while let next = try rows.collect(
@@ -119,14 +123,14 @@ struct HistoryPages<Value> {
     let own = prefix.dropFirst(self.prefix.count)
     if place.row.starts(with: own) { return Market(prefix: prefix, end: self.prefix + place.row) }
     let window = HistoryWindow(rows: rows, prefix: prefix, decode: decode, time: time)
-    // Of the same moment, markets with smaller keys are still to come.
+    // At equal times, symbols with smaller keys have not been returned yet.
     let isBelow = own.lexicographicallyPrecedes(place.row) && place.time < .max
     return Market(
       prefix: prefix,
       end: window.key(try window.first(atOrAfter: isBelow ? place.time + 1 : place.time)))
   }
 
-  /// Puts a market into its place by its newest row, or leaves it out if it has none.
+  /// Inserts a symbol in order of its newest row, or drops it if it has no rows left.
   private func insert(_ market: Market, into markets: inout [Market]) throws {
     var market = market
     if market.rows.isEmpty {
@@ -145,8 +149,8 @@ struct HistoryPages<Value> {
 }
 
 extension ReadModel {
-  /// The account's orders in one state, or the closed ones in any, the newest first by when they were placed. A page
-  /// may be short, or empty, and still have a next one.
+  /// Returns the account's orders with `status`, or all closed orders if it is `nil`, most recently
+  /// placed first. A short or empty page may still have a next page.
   public func orders(
     _ account: AccountID, _ filter: HistoryFilter, status: OrderStatus? = nil
   ) throws -> HistoryPage<OrderView> {
@@ -160,7 +164,7 @@ extension ReadModel {
     }
   }
 
-  /// The account's sides of trades, as `orders`.
+  /// Returns the account's trades, paged like `orders`.
   public func trades(
     _ account: AccountID, _ filter: HistoryFilter
   ) throws -> HistoryPage<AccountTrade> {

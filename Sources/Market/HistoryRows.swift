@@ -1,13 +1,14 @@
-// HistoryRows: the rows by which accounts find their orders, trades and transfers again, and persons their records.
+// HistoryRows: writes the history rows of accounts' orders, trades and transfers, and the audit
+// log.
 //
-// Invariants: an order has one row that holds its latest view, open or closed; each side of a trade
+// Invariants: each order, open or closed, has one row with its latest state; each side of a trade
 // has one row.
-// Not here: public market data (SymbolMarket), and reading (ReadModel).
+// Not here: public market data (SymbolMarket), queries (ReadModel).
 
 import Schema
 import Wire
 
-/// Collects the history of an applied batch: only the latest view of an order is written, once.
+/// Collects the history of an applied batch. Each order is written once, in its latest state.
 struct HistoryRows {
   private struct OrderKey: Hashable {
     var account: AccountID
@@ -20,7 +21,7 @@ struct HistoryRows {
 
   init() {}
 
-  /// Notes an order's view after a change.
+  /// Records an order's state after a change.
   mutating func note(_ order: OrderView) {
     let key = OrderKey(account: order.account, symbol: order.symbol, id: order.id)
     if let at = positions[key] {
@@ -31,13 +32,13 @@ struct HistoryRows {
     }
   }
 
-  /// An order entered: its client order id now means this order.
+  /// Records a new order and maps its client order id to it.
   mutating func accepted(_ order: OrderView, into rows: inout RowBatch) {
     note(order)
     name(order, into: &rows)
   }
 
-  /// An order's quantity was lowered: it has another client order id from now on.
+  /// Records a quantity reduction and the order's new client order id.
   mutating func amended(_ amendment: Amendment, into rows: inout RowBatch) {
     let order = amendment.order
     note(order)
@@ -53,7 +54,7 @@ struct HistoryRows {
         amendment.execution.value), entry.encoded())
   }
 
-  /// A prevented match: one row for each account, and one for each order to find it by.
+  /// Records a prevented match, with one row per account and one index row per order.
   mutating func prevented(_ match: PreventedMatch, into rows: inout RowBatch) {
     note(match.maker)
     note(match.taker)
@@ -73,7 +74,7 @@ struct HistoryRows {
     }
   }
 
-  /// A list was placed, changed or ended.
+  /// Records an order list that was placed, changed or completed.
   func changed(_ list: OrderListView, into rows: inout RowBatch) {
     var value = MarketRows.start(capacity: 256)
     OrderListCodec.encode(list, into: &value)
@@ -96,7 +97,7 @@ struct HistoryRows {
       MarketRows.clientIDKey(order.account, order.symbol, order.clientOrderID), value.bytes)
   }
 
-  /// Both sides of a trade.
+  /// Records both sides of a trade.
   mutating func traded(_ trade: Trade, into rows: inout RowBatch) {
     note(trade.maker)
     note(trade.taker)
@@ -122,7 +123,7 @@ struct HistoryRows {
       [MarketRows.version])
   }
 
-  /// A deposit or withdrawal, named by its place in the log.
+  /// Records a deposit or withdrawal, keyed by its position in the log.
   func moved(_ funds: FundsMoved, index: UInt64, ordinal: UInt32, into rows: inout RowBatch) {
     let transfer = Transfer(
       index: index, ordinal: ordinal, asset: funds.asset, amount: funds.amount, id: funds.id,
@@ -130,7 +131,7 @@ struct HistoryRows {
     rows.put(MarketRows.transferKey(funds.account, index, ordinal), transfer.encoded())
   }
 
-  /// A withdrawal in two phases, which is found by its account, and while it is open among all that are.
+  /// Indexes a two-phase withdrawal by account and, while it is open, in the open withdrawals.
   func changed(_ withdrawal: Withdrawal, into rows: inout RowBatch) {
     let (account, time, id) = (withdrawal.account, withdrawal.requestedAt, withdrawal.id)
     rows.put(
@@ -146,7 +147,8 @@ struct HistoryRows {
     }
   }
 
-  /// A deposit that a chain brings, found as a withdrawal is. One that the chain dropped leaves nothing.
+  /// Indexes an on-chain deposit by account and, while it is pending, in the pending deposits. A
+  /// deposit that the chain dropped is removed from both.
   func changed(_ deposit: Deposit, into rows: inout RowBatch) {
     let key = MarketRows.moneyKey(
       MarketRows.depositPrefix, deposit.account, deposit.seenAt, deposit.id)
@@ -159,7 +161,7 @@ struct HistoryRows {
     }
   }
 
-  /// A line of the trail, which is found by its number, by whom it concerns and by who did it.
+  /// Stores an audit record by number, and indexes it by subject and actor.
   func recorded(_ record: AuditRecord, into rows: inout RowBatch) {
     rows.put(MarketRows.recordKey(record.number), AuditCodec.encode(record))
     for person in record.persons {
@@ -167,7 +169,7 @@ struct HistoryRows {
     }
   }
 
-  /// Adds the orders noted since the last call.
+  /// Writes the orders recorded since the last call.
   mutating func store(into rows: inout RowBatch) {
     for order in orders {
       var value = MarketRows.start(capacity: 256)

@@ -1,23 +1,22 @@
-// HistoryWindow: Binance's rules for a list with `fromId`, `startTime`, `endTime` and `limit`, over
-// rows in id order.
+// HistoryWindow: applies Binance's `fromId`, `startTime`, `endTime` and `limit` rules to rows in id
+// order.
 //
-// Neither start nor end: the newest. Start only: the oldest from it on. End only: the newest up to
-// it. Both: like start, bounded by end. Bounds are inclusive, the answer ascends.
-// Invariant that makes time searchable: ids and stamps grow together, so rows in id order are in
-// time order.
-// Not here: which combinations a route allows (Gateway).
+// With a start time, a query returns the oldest matching rows; without one, the newest. Bounds are
+// inclusive, and results are ascending.
+// Invariant: ids and timestamps increase together, so rows can be binary searched by time.
+// Not here: the parameter combinations that each route allows (Gateway).
 
 import Schema
 import Wire
 
-/// A list of rows whose keys are a prefix, an id of eight bytes, and possibly more.
+/// Queries rows whose keys consist of a prefix, an 8-byte id and an optional suffix.
 struct HistoryWindow<Value> {
   let rows: any RowReader
   let prefix: [UInt8]
   let decode: (_ key: [UInt8], _ value: [UInt8]) throws(WireError) -> Value
   let time: (Value) -> Int64
 
-  /// The rows that the rules select.
+  /// Returns the rows that match the parameters.
   ///
   /// - Complexity: O(limit) row reads, and O(log ids) seeks for each bound in time.
   func select(fromID: Int64?, start: Int64?, end: Int64?, limit: Int) throws -> [Value] {
@@ -45,8 +44,7 @@ struct HistoryWindow<Value> {
     return Array(values.prefix { time($0) <= end })
   }
 
-  /// The smallest id from which on all rows have `time >= moment`; one above the last id if there
-  /// is none.
+  /// Returns the smallest id from which all rows have `time >= moment`, or the last id plus one.
   func first(atOrAfter moment: Int64) throws -> Int64 {
     let last = try rows.collect(
       from: prefix, upTo: RowKey.after(prefix), reverse: true, limit: 1
@@ -54,7 +52,7 @@ struct HistoryWindow<Value> {
       (try MarketRows.number(key, at: prefix.count), try decode(key, value))
     }.first
     guard let last, time(last.1) >= moment else { return (last?.0 ?? 0) + 1 }
-    // Between two local rows lies at most a block of an archive, so the search fetches no other one.
+    // At most one archive block lies between two local rows, so the search fetches only that block.
     var first = try firstLocal(atOrAfter: moment, upTo: last.0)
     var failure: WireError?
     try rows.scan(from: key(first), upTo: RowKey.after(prefix), reverse: false) { key, value in
@@ -70,7 +68,8 @@ struct HistoryWindow<Value> {
     return first
   }
 
-  /// The same of the local rows, where the row `last` is late enough.
+  /// Like `first(atOrAfter:)`, but searches local rows only. Row `last` must be at or after
+  /// `moment`.
   private func firstLocal(atOrAfter moment: Int64, upTo last: Int64) throws -> Int64 {
     var low: Int64 = 0
     var high = last

@@ -1,11 +1,11 @@
-// Interval: Binance's candle intervals, and where their periods begin.
+// Interval: Binance's candle intervals and their period boundaries.
 //
-// Invariants: periods of an interval tile time without gaps; a period of a coarser interval is a
-// whole number of periods of its base. Calendar arithmetic is integer (proleptic Gregorian, from
-// Howard Hinnant's "chrono-compatible low-level date algorithms").
-// Not here: candles (Candle), and the text of time zones (Gateway).
+// Invariants: an interval's periods cover time without gaps; each period is a whole number of
+// periods of its base interval. Calendar arithmetic uses integers (proleptic Gregorian, from Howard
+// Hinnant's "chrono-compatible low-level date algorithms").
+// Not here: candles (Candle), parsing time zones (Gateway).
 
-/// How long a candle lasts. Raw values are stored: never renumber, only add.
+/// A candle's duration. Raw values are stored, so never renumber them.
 public enum Interval: UInt8, Sendable, CaseIterable {
   case second1 = 1
   case minute1 = 2
@@ -52,7 +52,7 @@ public enum Interval: UInt8, Sendable, CaseIterable {
     self = found
   }
 
-  /// The intervals whose candles are stored, ascending; the others are put together from them.
+  /// The intervals whose candles are stored, ascending. The others are derived from them.
   public static let bases: [Interval] = [.second1, .minute1, .minute15, .hour1, .hour4, .day1]
 
   /// Length in microseconds; `nil` for the month.
@@ -77,10 +77,10 @@ public enum Interval: UInt8, Sendable, CaseIterable {
     }
   }
 
-  /// The coarsest stored interval whose periods make up whole periods of this one on a grid shifted
-  /// by `offset`.
+  /// Returns the coarsest stored interval that evenly divides this one's periods at time zone
+  /// `offset`.
   public func base(offset: Int64) -> Interval {
-    // Months and weeks begin with a day.
+    // Months and weeks start on a day boundary.
     let length = length.map { $0 < Self.day ? $0 : Self.day } ?? Self.day
     let fitting = Self.bases.last { base in
       guard let unit = base.length, unit <= length else { return false }
@@ -89,9 +89,8 @@ public enum Interval: UInt8, Sendable, CaseIterable {
     return fitting ?? .second1
   }
 
-  /// The stored intervals from which candles of this one are put together, coarsest first: each
-  /// fills the ends of periods which the one before it does not reach. The last is the finest that
-  /// holds everything.
+  /// Returns the stored intervals used to build this one, coarsest first. Each fills the edges that
+  /// the previous one leaves, and the last covers every trade.
   func ladder(offset: Int64) -> [Interval] {
     let base = base(offset: offset)
     let finest: Interval = self == .second1 ? .second1 : .minute1
@@ -101,7 +100,7 @@ public enum Interval: UInt8, Sendable, CaseIterable {
     }
   }
 
-  /// About how many stored candles one candle of this interval is read from.
+  /// Estimates the number of stored candles read per candle of this interval.
   public func rowsPerCandle(offset: Int64) -> Int {
     let base = base(offset: offset)
     guard partsOf(base) > Self.partsMax else { return Int(partsOf(base)) }
@@ -114,7 +113,7 @@ public enum Interval: UInt8, Sendable, CaseIterable {
     return rows
   }
 
-  /// So many parts are read in one go rather than by looking for coarser ones.
+  /// Up to this many parts are read directly, without looking for coarser candles.
   private static let partsMax: Int64 = 6
 
   private func partsOf(_ unit: Interval) -> Int64 {
@@ -126,9 +125,8 @@ public enum Interval: UInt8, Sendable, CaseIterable {
     Self.bases.last { $0.rawValue < rawValue && $0.rawValue >= base.rawValue } ?? base
   }
 
-  /// When the period that holds `time` began, on the UTC grid moved by `offset` microseconds (a
-  /// time zone east of Greenwich is positive: its days begin earlier). A week begins on Monday, a
-  /// month on its first day; three days count from 1970-01-01.
+  /// Returns the start of the period that contains `time`. `offset` is the time zone in
+  /// microseconds east of UTC. Weeks start on Monday, and three-day periods count from 1970-01-01.
   public func start(of time: Int64, offset: Int64 = 0) -> Int64 {
     let local = time + offset
     if let length {
@@ -140,7 +138,7 @@ public enum Interval: UInt8, Sendable, CaseIterable {
     return Self.days(year: year, month: month, day: 1) * Self.day - offset
   }
 
-  /// When the period that began at `start` ends (the next one's start).
+  /// Returns the exclusive end of the period that begins at `start`.
   public func end(of start: Int64, offset: Int64 = 0) -> Int64 {
     if let length { return start + length }
     let (year, month, _) = Self.civil(days: Self.floor(start + offset, Self.day))
@@ -148,7 +146,7 @@ public enum Interval: UInt8, Sendable, CaseIterable {
     return Self.days(year: next.0, month: next.1, day: 1) * Self.day - offset
   }
 
-  /// The offset of UTC+8, the one zone besides UTC in which streams tell candles.
+  /// The offset of UTC+8, the only time zone besides UTC that candle streams support.
   public static let eastern: Int64 = 8 * hour
 
   private static let hour: Int64 = 3_600_000_000
@@ -159,7 +157,7 @@ public enum Interval: UInt8, Sendable, CaseIterable {
     return a % b < 0 ? quotient - 1 : quotient
   }
 
-  /// Days since 1970-01-01 to year, month (1...12) and day (1...31).
+  /// Converts days since 1970-01-01 to a year, month (1...12) and day (1...31).
   static func civil(days: Int64) -> (year: Int64, month: Int64, day: Int64) {
     let z = days + 719_468
     let era = floor(z, 146_097)

@@ -1,6 +1,6 @@
-// MarketRowValues: the bytes of history rows, one pair of functions a row.
+// MarketRowValues: encodes and decodes the values of history rows.
 //
-// Invariant: decode(encode(x)) == x; fields that stand in the key are not repeated in the value.
+// Invariants: decode(encode(x)) == x; key fields are not repeated in the value.
 // Not here: keys (MarketRows).
 
 import Schema
@@ -86,7 +86,7 @@ extension Candle {
 
 extension AccountTrade {
   func encoded() -> [UInt8] {
-    // Layout 2 has the list of the order at its end.
+    // Layout 2 appends the order's list id.
     var writer = MarketRows.start(capacity: 72, version: list == .none ? 1 : 2)
     writer.i64(order.value)
     writer.i64(price)

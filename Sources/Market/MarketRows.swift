@@ -1,16 +1,16 @@
-// MarketRows: keys and bytes of the rows that Market keeps. The only place that knows them.
+// MarketRows: the key layouts and value versions of Market's rows.
 //
-// Keys: prefix, shard, then the fields named at each prefix, big-endian. Every value begins with a
-// version byte.
-// Invariant: a layout changes only together with its version.
-// Not here: when rows are written (MarketState, HistoryRows) and read (ReadModel).
+// A key consists of the prefix, the shard and the big-endian fields listed next to each prefix.
+// Every value starts with a version byte.
+// Invariant: a layout change requires a new version.
+// Not here: writing rows (MarketState, HistoryRows), reading them (ReadModel).
 
 import Schema
 import Wire
 
 /// Row layouts of Market.
 enum MarketRows {
-  // Never use a number again for something else.
+  // Never reuse a prefix for another purpose.
   static let statePrefix: UInt8 = 0x40  // symbol
   static let levelPrefix: UInt8 = 0x41  // symbol, level name
   static let tradePrefix: UInt8 = 0x42  // symbol, trade id
@@ -30,10 +30,10 @@ enum MarketRows {
 
   static let eventPrefix: UInt8 = 0x50  // log index
   static let accountEventPrefix: UInt8 = 0x5B  // day, account, log index / 64
-  static let eventMarkPrefix: UInt8 = 0x5C  // one row: how far the events go
+  static let eventMarkPrefix: UInt8 = 0x5C  // one row: the extent of the event log
   static let accountChangePrefix: UInt8 = 0x53  // account
-  static let recordPrefix: UInt8 = 0x54  // number in the trail
-  static let personRecordPrefix: UInt8 = 0x55  // person, number in the trail
+  static let recordPrefix: UInt8 = 0x54  // audit record number
+  static let personRecordPrefix: UInt8 = 0x55  // user, audit record number
   static let depositPrefix: UInt8 = 0x56  // account, time, deposit id
   static let withdrawalPrefix: UInt8 = 0x57  // account, time, withdrawal id
   static let openWithdrawalPrefix: UInt8 = 0x58  // account, time, withdrawal id
@@ -111,7 +111,7 @@ enum MarketRows {
     return writer.bytes
   }
 
-  /// Rows named by a number of one order: its prevented matches, its amendments.
+  /// Returns the key prefix of an order's prevented matches or amendments.
   static func orderKey(
     _ prefix: UInt8, _ account: AccountID, _ symbol: SymbolID, _ order: OrderID
   ) -> ByteWriter {
@@ -159,7 +159,7 @@ enum MarketRows {
     return writer.bytes
   }
 
-  /// A deposit or withdrawal by when it was first seen or asked for.
+  /// Returns the key of a deposit or withdrawal. `time` is when it was first seen or requested.
   static func moneyKey(
     _ prefix: UInt8, _ account: AccountID, _ time: Int64, _ id: String
   ) -> [UInt8] {
@@ -182,7 +182,7 @@ enum MarketRows {
     Packer.bytes(11) { pack(eventPrefix, index, into: &$0) }
   }
 
-  /// Of all assets of a day.
+  /// Returns the key prefix of a day's fee totals.
   static func feeKey(_ day: Int64) -> [UInt8] {
     Packer.bytes(11) { pack(feePrefix, UInt64(bitPattern: day), into: &$0) }
   }
@@ -204,7 +204,7 @@ enum MarketRows {
     packer.u64(number)
   }
 
-  /// The number in the eight bytes at `offset` of a key.
+  /// Decodes the 8-byte number at `offset` in a key.
   static func number(_ key: [UInt8], at offset: Int) throws(WireError) -> Int64 {
     guard offset + 8 <= key.count else {
       throw .truncated(needed: offset + 8, left: key.count)
@@ -213,7 +213,7 @@ enum MarketRows {
     return try reader.i64()
   }
 
-  /// The market in a key that begins with (account, symbol).
+  /// Decodes the symbol from a key that starts with (account, symbol).
   static func symbol(_ key: [UInt8]) throws(WireError) -> SymbolID {
     guard key.count >= afterAccountAndSymbol else {
       throw .truncated(needed: afterAccountAndSymbol, left: key.count)
@@ -222,7 +222,7 @@ enum MarketRows {
     return SymbolID(try reader.u32())
   }
 
-  /// The text that ends a key, from `offset` on.
+  /// Decodes the text from `offset` to the end of a key.
   static func id(_ key: [UInt8], at offset: Int) throws(WireError) -> String {
     guard offset <= key.count, let id = String(validating: key[offset...], as: UTF8.self) else {
       throw .invalid("id in a row key")
@@ -230,16 +230,16 @@ enum MarketRows {
     return id
   }
 
-  /// Where what comes after (time) begins in a key.
+  /// The key offset after (time).
   static let afterTime = 11
-  /// Where the time after (account) begins in a key, and what comes after that.
+  /// The key offsets after (account) and after (account, time).
   static let afterAccount = 11
   static let afterAccountAndTime = 19
-  /// Where the number after (symbol) begins in a key.
+  /// The key offset after (symbol).
   static let afterSymbol = 7
-  /// Where the number after (account, symbol) begins in a key.
+  /// The key offset after (account, symbol).
   static let afterAccountAndSymbol = 15
-  /// Where the number after (account, symbol, order id) begins in a key.
+  /// The key offset after (account, symbol, order id).
   static let afterOrder = 23
 
   // MARK: Values
@@ -250,7 +250,7 @@ enum MarketRows {
     return writer
   }
 
-  /// Opens a value of a row that has had two layouts.
+  /// Returns a reader and the version for a value that may have layout 1 or 2.
   static func openEither(
     _ value: [UInt8]
   ) throws(WireError) -> (reader: ByteReader, version: UInt8) {
@@ -260,7 +260,7 @@ enum MarketRows {
     return (reader, version)
   }
 
-  /// Opens a value: its version must be known.
+  /// Returns a reader for a value. Throws if its version is unknown.
   static func open(_ value: [UInt8]) throws(WireError) -> ByteReader {
     var reader = ByteReader(value)
     guard try reader.u8() == version else { throw .invalid("market row version") }

@@ -1,14 +1,13 @@
-// MarketState: market data of all symbols, folded from the engine's events.
+// MarketState: market data for all symbols, built from the engine's events.
 //
-// Invariants: the same events give the same rows and updates, however they are cut into runs and
-// wherever the node restarted in between; nothing here is decided by a clock or by the order of a
-// hash table.
-// Not here: queries (ReadModel), and one symbol's data (SymbolMarket).
+// Invariants: the same events produce the same rows and updates, regardless of batching and
+// restarts; nothing depends on a clock or on hash table order.
+// Not here: queries (ReadModel), per-symbol data (SymbolMarket).
 
 import Schema
 import Wire
 
-/// Everything that market data needs in memory.
+/// The in-memory market data of all symbols.
 public struct MarketState {
   private(set) var symbols: [SymbolMarket] = []
   private var positions: [SymbolID: Int] = [:]
@@ -18,7 +17,7 @@ public struct MarketState {
   /// The earliest deadline of all symbols.
   private var deadline = Int64.max
   private var aggregate: PendingAggregate?
-  /// Position of the symbol whose levels the running command changed.
+  /// The index of the symbol whose levels the current command changed.
   private var touched: Int?
 
   private struct PendingAggregate {
@@ -36,17 +35,17 @@ public struct MarketState {
     findDeadline()
   }
 
-  /// An exchange without symbols.
+  /// Creates the state of an exchange without symbols.
   public init() { events = EventRows() }
 
   func symbol(_ id: SymbolID) -> SymbolMarket? { positions[id].map { symbols[$0] } }
 
-  /// The running candle of an interval on the UTC grid, `nil` if nobody has traded in it yet.
+  /// Returns an interval's current UTC candle, or `nil` if it has no trades yet.
   public func runningCandle(_ symbol: SymbolID, _ interval: Interval) -> Candle? {
     positions[symbol].flatMap { symbols[$0].runningCandle(interval) }
   }
 
-  /// Takes the events of an applied batch in: adds the rows that changed, and what streams are told.
+  /// Applies a batch of events, appending changed rows to `rows` and stream updates to `updates`.
   ///
   /// - Complexity: O(events), and O(log levels) for each changed level.
   public mutating func fold(
@@ -157,7 +156,7 @@ public struct MarketState {
     deadline = min(deadline, symbols[position].deadline)
   }
 
-  /// The taker order or the price changed, or its command is over: the aggregate is complete.
+  /// Completes the aggregate trade when the taker order or price changes, or the command ends.
   private mutating func endAggregate(into rows: inout RowBatch, updates: inout [MarketUpdate]) {
     guard let done = aggregate else { return }
     aggregate = nil
@@ -167,7 +166,8 @@ public struct MarketState {
     updates.append(.aggregateTrade(done.value))
   }
 
-  /// The level changes of a command are over: only now the top of the book is worth telling.
+  /// Publishes the top of the book after a command's last level change, skipping intermediate
+  /// states.
   private mutating func endLevels(updates: inout [MarketUpdate]) {
     guard let position = touched else { return }
     touched = nil

@@ -1,8 +1,8 @@
-// MarketValues: what market data is made of, as plain values.
+// MarketValues: the value types of market data.
 //
-// Prices are quote units for one whole base, quantities base units, quote quantities quote units
-// (10^-scale each); times are microseconds since 1970.
-// Not here: how they come about (SymbolMarket) and their text forms (Gateway).
+// Prices are in quote units per whole base unit, quantities in base units, and quote quantities in
+// quote units (10^-scale each). Times are microseconds since 1970.
+// Not here: computing the values (SymbolMarket), formatting them (Gateway).
 
 import Schema
 
@@ -46,7 +46,7 @@ public struct BookTicker: Hashable, Sendable {
   public var ask: PriceLevel
 }
 
-/// A public trade as history keeps it.
+/// A public trade in the trade history.
 public struct TradeRecord: Hashable, Sendable {
   public var id: TradeID
   public var price: Int64
@@ -85,7 +85,7 @@ public struct AccountTrade: Hashable, Sendable {
   public var list: OrderListID = .none
 }
 
-/// A trade that self-trade prevention kept from happening, as an account that took part sees it.
+/// A match blocked by self-trade prevention, as seen by one of its accounts.
 public struct AccountPreventedMatch: Hashable, Sendable {
   public var symbol: SymbolID
   public var id: PreventedMatchID
@@ -95,13 +95,13 @@ public struct AccountPreventedMatch: Hashable, Sendable {
   public var group: TradeGroupID
   public var mode: SelfTradePrevention
   public var price: Int64
-  /// What each side lost; 0 if it lost nothing.
+  /// The quantity that expired on each side; 0 if none did.
   public var takerQuantity: Int64
   public var makerQuantity: Int64
   public var time: Int64
 }
 
-/// One lowering of an order's quantity.
+/// A reduction of an order's quantity.
 public struct AccountAmendment: Hashable, Sendable {
   public var symbol: SymbolID
   public var order: OrderID
@@ -113,8 +113,8 @@ public struct AccountAmendment: Hashable, Sendable {
   public var time: Int64
 }
 
-/// A deposit (amount above 0) or a withdrawal (below 0) of an account, named by its event: log
-/// index and ordinal.
+/// A deposit (positive amount) or withdrawal (negative), identified by its event's log index and
+/// ordinal.
 public struct Transfer: Hashable, Sendable {
   public var index: UInt64
   public var ordinal: UInt32
@@ -124,8 +124,8 @@ public struct Transfer: Hashable, Sendable {
   public var time: Int64
 }
 
-/// Trading over a period that ends now (Binance's 24 h ticker). Ids are -1 and prices 0 if there
-/// was no trade.
+/// Statistics for a period ending now, as in Binance's 24-hour ticker. Without trades, ids are -1
+/// and prices are 0.
 public struct TickerStatistics: Hashable, Sendable {
   public var symbol: SymbolID
   public var openTime: Int64
@@ -159,28 +159,28 @@ public struct TickerStatistics: Hashable, Sendable {
   }
 }
 
-/// The volume-weighted price of the last minutes; the last price if nobody traded in them.
+/// The volume-weighted price over the last `minutes`, or the last price if they had no trades.
 public struct AveragePrice: Hashable, Sendable {
   public var symbol: SymbolID
   public var minutes: Int
   public var price: Int64
-  /// Time of the last trade, 0 if there was none ever.
+  /// The time of the last trade; 0 if the symbol has never traded.
   public var closeTime: Int64
 }
 
-/// What market streams are told. The order is the order of the events that caused it.
+/// An update for market data streams. Updates are ordered like the events that caused them.
 public enum MarketUpdate: Hashable, Sendable {
   case trade(Trade)
   case aggregateTrade(AggregateTrade)
-  /// After each command that changed a best price or its quantity.
+  /// Sent after each command that changes a best price or its quantity.
   case bookTicker(BookTicker)
-  /// One per symbol and window of 100 ms in which a level changed.
+  /// Sent once per symbol for each 100 ms window in which a level changed.
   case depth(DepthDiff)
-  /// The log's time has reached another tenth of a second, as windows have: periods may have ended after `from` and up
-  /// to `to`, the stamps of two entries.
+  /// Log time crossed a 100 ms boundary. Periods may have ended between the entry timestamps `from`
+  /// (exclusive) and `to` (inclusive).
   case timePassed(from: Int64, to: Int64)
 
-  /// The symbol it is about; `nil`: all of them.
+  /// The affected symbol; `nil` if the update applies to all symbols.
   public var symbol: SymbolID? {
     switch self {
     case .trade(let trade): trade.symbol

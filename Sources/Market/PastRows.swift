@@ -1,29 +1,29 @@
-// PastRows: which rows of orders, trades and candles never change any more, so that they can leave the state store.
+// PastRows: finds order, trade and candle rows that are final and can leave the state store.
 //
-// Invariants: nobody deletes rows of these kinds; a row that stays behind does no harm, and neither does one that only
-// names a younger order: what the store has counts.
-// Not here: where they go (Storage), after how long (Node).
+// Invariants: rows of these kinds are never deleted; leaving a row behind is harmless, as is moving
+// a client id row that is later reused, because the state store takes precedence.
+// Not here: where rows are moved (Storage), the age threshold (Node).
 
 import Schema
 import Wire
 
-/// Chooses rows of closed orders, trades and candles from before a moment, a few at a time.
+/// Iterates in batches over the rows of closed orders, trades and candles before a cutoff time.
 public final class PastRows {
-  /// How many rows are looked at together.
+  /// The number of rows scanned per batch.
   private static let rowsAtOnce = 2000
 
-  /// Microseconds since 1970.
+  /// The cutoff, in microseconds since 1970.
   private let end: Int64
-  /// What is not looked at yet.
+  /// The row prefixes that remain to be scanned.
   private var kinds = PastRows.kinds[...]
   private var next: [UInt8] = []
-  /// The newest order of each market that was placed before `end`. Ids and times grow together.
+  /// The newest order id per symbol placed before `end`. Ids increase with time.
   private var orders: [SymbolID: Int64] = [:]
   private var lastList: Int64 = 0
 
   public init(before end: Int64) { self.end = end }
 
-  /// Ascending. Orders come before the rows that name them.
+  /// The prefixes in ascending order, so orders are scanned before the rows that refer to them.
   private static let kinds = [
     MarketRows.tradePrefix, MarketRows.aggregatePrefix, MarketRows.candlePrefix,
     MarketRows.orderPrefix, MarketRows.clientIDPrefix, MarketRows.accountTradePrefix,
@@ -32,8 +32,8 @@ public final class PastRows {
     MarketRows.orderPreventedPrefix, MarketRows.amendmentPrefix,
   ]
 
-  /// The series of a row that may go on from a file into an archive; `nil` for candles, which a start and the streams
-  /// read without waiting, and which grow with time alone.
+  /// Returns the series under which a row may be archived. Returns `nil` for candles: startup and
+  /// streams must read them without waiting, and their number grows only with time.
   public static func series(of key: [UInt8]) -> RowSeries? {
     switch key.first {
     case MarketRows.candlePrefix: nil
@@ -48,7 +48,7 @@ public final class PastRows {
     }
   }
 
-  /// The next of them, in the order of their keys; perhaps none among those that were looked at. `nil`: that was all.
+  /// Returns the next batch of final rows in key order, which may be empty, or `nil` at the end.
   public func next(in rows: any RowReader) throws -> [RowChange]? {
     guard let prefix = kinds.first else { return nil }
     let start = RowKey.start(prefix).bytes
@@ -102,7 +102,7 @@ public final class PastRows {
     }
   }
 
-  /// Whether an order of the market in the key is from before the end.
+  /// Returns whether `order`, on the symbol in `key`, was placed before the cutoff.
   private func isPast(_ order: Int64, _ key: [UInt8]) throws(WireError) -> Bool {
     order <= orders[try MarketRows.symbol(key)] ?? 0
   }

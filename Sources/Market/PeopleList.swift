@@ -1,14 +1,17 @@
-// PeopleList: persons and open sessions in memory.
+// PeopleList: the in-memory table of users and open sessions.
 //
-// Invariants: persons are numbered from 1 without gaps; a login name and an account lead to one person each.
-// Not here: locks (Directory), sealed and hashed secrets (ReadModel+People), when a session ends (Engine).
+// Invariants: user ids count from 1 without gaps; each login name and each account maps to at most
+// one user.
+// Not here: locking (Directory), encrypted and hashed secrets (ReadModel+People), session expiry
+// (Engine).
 
 import Schema
 import Wire
 
-/// Persons, and the sessions of each.
+/// Users and their sessions.
 struct PeopleList: ~Copyable {
-  // Not private, nor is `Login`: the compiler refers to them from other files, where it makes room for a `Slab`.
+  // `Entry` and `Login` cannot be private: code generated for `Slab` refers to them from other
+  // files.
   struct Entry {
     var person: Person
     /// The newest session, or -1.
@@ -17,7 +20,7 @@ struct PeopleList: ~Copyable {
 
   struct Login {
     var session: Session
-    /// The one that the same person opened before it, or -1.
+    /// The same user's previous session, or -1.
     var older: Int32
   }
 
@@ -29,7 +32,7 @@ struct PeopleList: ~Copyable {
   private(set) var policy = PeoplePolicy.standard
   private(set) var notice: VenueNotice?
   private(set) var secret = SecretName.first
-  /// Where the few are who have roles: nobody has to look through all persons for them.
+  /// The indexes of users with roles, so that listing them needs no full scan.
   private var staff: [Int32] = []
   var trail: TrailHead?
   var trailCut: TrailHead?
@@ -42,7 +45,7 @@ struct PeopleList: ~Copyable {
 
   func person(_ id: PersonID) -> Person? { index(of: id).map { entries[$0].person } }
 
-  /// Operators and services, in the order of their numbers.
+  /// Operators and services, in id order.
   var operators: [Person] { staff.map { entries[Int($0)].person } }
 
   func person(named name: ShortHash) -> Person? {

@@ -1,18 +1,20 @@
-// ReadModel+Accounts: queries about one account, from stored rows.
+// ReadModel+Accounts: queries for one account's orders, trades and balances.
 //
-// Not here: who may ask (Gateway), money that came and went (ReadModel+Funds), and the engine's own rows (EngineRows).
+// Not here: authorisation (Gateway), deposits and withdrawals (ReadModel+Funds), the engine's row
+// layouts (EngineRows).
 
 import Schema
 import Wire
 
 extension ReadModel {
-  /// The latest view of an order, open or closed. `nil`: the account has no such order.
+  /// Returns the latest state of an open or closed order, or `nil` if the account has no such
+  /// order.
   public func order(_ account: AccountID, _ symbol: SymbolID, id: OrderID) throws -> OrderView? {
     let key = MarketRows.key(MarketRows.orderPrefix, account, symbol, id.value)
     return try rows.row(key).map(Self.orderView)
   }
 
-  /// The newest order under a client order id.
+  /// Returns the newest order with this client order id.
   public func order(
     _ account: AccountID, _ symbol: SymbolID, clientOrderID: ShortText
   ) throws -> OrderView? {
@@ -22,8 +24,8 @@ extension ReadModel {
     return try order(account, symbol, id: OrderID(try reader.i64()))
   }
 
-  /// Open orders of a symbol, or of all symbols, in symbol and id order, at most `limit`. Whoever
-  /// must not miss one asks for one more than it can take.
+  /// Returns up to `limit` open orders on one or all symbols, sorted by symbol and id. To detect
+  /// truncation, request one more than needed.
   public func openOrders(
     _ account: AccountID, _ symbol: SymbolID?, limit: Int
   ) throws -> [OrderView] {
@@ -33,8 +35,7 @@ extension ReadModel {
     return try rows.collect(prefix: prefix, limit: limit, EngineRows.decodeOpenOrder)
   }
 
-  /// Orders in every state, ascending by id (and so by creation time): from `fromID` up, or
-  /// Binance's window rules.
+  /// Returns orders of any status in id (creation) order, selected by the rules of `HistoryWindow`.
   public func allOrders(
     _ account: AccountID, _ symbol: SymbolID, fromID: OrderID?, start: Int64?, end: Int64?,
     limit: Int
@@ -46,10 +47,9 @@ extension ReadModel {
     return try window.select(fromID: fromID?.value, start: start, end: end, limit: limit)
   }
 
-  /// The account's sides of trades, ascending: of one order (from `fromID` up), or from `fromID`
-  /// up, or Binance's window rules. A trade of the account with itself is listed twice, and a page
-  /// never ends between its two sides (it is then one longer than `limit`): the next page begins at
-  /// the next id.
+  /// Returns the account's trades in id order, for one order or by the rules of `HistoryWindow`. A
+  /// self-trade is listed once per side. A page may exceed `limit` by one to keep both sides
+  /// together, because the next page starts at the next id.
   public func accountTrades(
     _ account: AccountID, _ symbol: SymbolID, orderID: OrderID?, fromID: TradeID?, start: Int64?,
     end: Int64?, limit: Int
@@ -93,18 +93,18 @@ extension ReadModel {
     }
   }
 
-  /// What the operator set for the whole exchange.
+  /// Returns the exchange-wide settings.
   public func settings() throws -> ExchangeSettings {
     try rows.row(EngineRows.settingsKey).map(EngineRows.decodeSettings) ?? ExchangeSettings()
   }
 
-  /// Balances that have a row, in asset order.
+  /// Returns the account's stored balances, in asset order.
   public func balances(_ account: AccountID) throws -> [BalanceChange] {
     try rows.collect(
       prefix: EngineRows.balancePrefix(account: account), EngineRows.decodeBalance)
   }
 
-  /// Orders placed in the calendar windows that hold `time`.
+  /// Returns the number of orders placed in the rate limit windows that contain `time`.
   public func orderCounts(_ account: AccountID, at time: Int64) throws -> OrderCounts {
     guard let value = try rows.row(EngineRows.orderCounts(account: account)) else {
       return OrderWindows.none.counts(at: time)

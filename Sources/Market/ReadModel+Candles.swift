@@ -1,18 +1,18 @@
-// ReadModel+Candles: candles of every interval, put together from the stored ones.
+// ReadModel+Candles: builds candles of any interval from the stored ones.
 //
-// Invariants: the answer has no gaps between its first and last candle: a period without trades is
-// flat at the price before it; no candle begins before the first trade's or after now's.
-// Not here: folding trades (SymbolMarket), the grid (Interval).
+// Invariants: results have no gaps, because a period without trades is flat at the previous price;
+// results lie between the first trade's period and the current one.
+// Not here: applying trades (SymbolMarket), period boundaries (Interval).
 
 import Schema
 import Wire
 
 extension ReadModel {
-  /// Candles by open time, ascending, at most `limit`, the running one included. `start` and `end`
-  /// bound open times (inclusive, UTC) by Binance's window rules. `offset` moves the grid (a time
-  /// zone, microseconds east).
+  /// Returns up to `limit` candles in time order, including the current one. `start` and `end` are
+  /// inclusive UTC bounds on the open time, following Binance's rules. `offset` is the time zone in
+  /// microseconds east of UTC.
   ///
-  /// - Complexity: O(stored candles read), `Interval.rowsPerCandle` for each of the answer.
+  /// - Complexity: O(stored candles read), about `Interval.rowsPerCandle` per result.
   public func klines(
     _ symbol: SymbolID, _ interval: Interval, start: Int64?, end: Int64?, offset: Int64 = 0,
     limit: Int, now: Int64
@@ -43,10 +43,11 @@ extension ReadModel {
     return Self.candles(cuts, try parts.read(cuts: cuts), price: before?.close ?? 0)
   }
 
-  /// The candle of the period that began at `openTime`, flat if nobody traded in it. `nil`: the symbol is unknown, or
-  /// its first trade came later.
+  /// Returns the candle that opened at `openTime`, flat if it had no trades. Returns `nil` if the
+  /// symbol is unknown or first traded later.
   ///
-  /// - Complexity: O(1) by UTC and UTC+8 for the running period and the newest that is over; else as `klines`.
+  /// - Complexity: O(1) for the current and last closed period in UTC and UTC+8; otherwise as
+  ///   `klines`.
   public func candle(
     _ symbol: SymbolID, _ interval: Interval, openTime: Int64, offset: Int64 = 0
   ) throws -> Candle? {
@@ -58,7 +59,7 @@ extension ReadModel {
     ).first
   }
 
-  /// One candle between each two cuts.
+  /// Merges the parts into one candle per pair of adjacent cuts.
   private static func candles(_ cuts: [Int64], _ parts: [Candle], price: Int64) -> [Candle] {
     var price = price
     var next = parts.startIndex

@@ -1,12 +1,12 @@
-// ReadModel+Events: the stored sequence of events, from any number that is kept.
+// ReadModel+Events: reads the event log from any retained position.
 //
-// Not here: how the rows come about (EventRows), text forms (Gateway, Admin).
+// Not here: writing the rows (EventRows), formatting (Gateway, Admin).
 
 import Schema
 import Wire
 
 extension ReadModel {
-  /// The log index from which on all events are stored.
+  /// The first log index from which all events are retained.
   public var oldestEvent: UInt64 {
     let events = market.events
     guard events.next == appliedIndex + 1, let first = events.days.first else {
@@ -15,8 +15,7 @@ extension ReadModel {
     return first.first
   }
 
-  /// Whether the event that a reader has is still the one with its number. Not so after the exchange was put back to an
-  /// older state.
+  /// Returns whether `mark` still identifies the same event. A restore from backup can replace it.
   public func knows(_ mark: EventMark) throws -> Bool {
     guard let time = mark.time else { return true }
     guard let value = try rows.row(MarketRows.eventKey(mark.number.index)) else { return false }
@@ -24,11 +23,11 @@ extension ReadModel {
     return try reader.i64() == time
   }
 
-  /// The events of the entries from log index `index` on: one entry at least, and no more once there are `limit` events
-  /// or half a MiB was read. `account`: only entries that concern it; they come whole, but only its own events count.
-  /// Empty: nothing more has happened.
+  /// Returns the events from log index `index`, stopping after the entry that reaches `limit`
+  /// events or 512 KiB. With `account`, returns only the entries that affect it, in full, and
+  /// counts only its events. An empty result marks the end of the log.
   ///
-  /// - Complexity: O(bytes read), and O(kept days) for an account.
+  /// - Complexity: O(bytes read), plus O(retained days) with `account`.
   public func events(
     from index: UInt64, of account: AccountID? = nil, limit: Int
   ) throws -> [EntryEvents] {
@@ -66,7 +65,7 @@ extension ReadModel {
     return page.entries
   }
 
-  /// Adds what `add` makes of each row, until the page is full.
+  /// Passes each row in the range to `add` until the page is full.
   private func fill(
     _ page: inout EventPage, from: [UInt8], upTo: [UInt8],
     _ add: (_ page: inout EventPage, _ key: [UInt8], _ value: [UInt8]) throws -> Void
@@ -80,8 +79,8 @@ extension ReadModel {
     try outcome.get()
   }
 
-  /// When something of the account changed last: an order, a balance, a key, its terms. `nil`: not since its changes
-  /// are kept.
+  /// Returns when the account's orders, balances, keys or settings last changed, or `nil` if no
+  /// change has been recorded.
   public func lastChange(_ account: AccountID) throws -> Int64? {
     let key = Packer.bytes(11) {
       MarketRows.pack(MarketRows.accountChangePrefix, account.value, into: &$0)
@@ -93,12 +92,12 @@ extension ReadModel {
   }
 }
 
-/// Entries that are read together.
+/// A page of log entries, limited by event count and size.
 private struct EventPage {
-  /// Whose events count; `nil`: everybody's.
+  /// The account whose events count towards the limit; `nil` counts all events.
   let account: AccountID?
   var eventsLeft: Int
-  /// An entry may hold many events of others, and reading them keeps the publisher.
+  /// Limits time on the publisher thread, since an entry may hold many events of other accounts.
   private var bytesLeft = 512 << 10
   private(set) var entries: [EntryEvents] = []
 

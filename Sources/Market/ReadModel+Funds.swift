@@ -1,32 +1,33 @@
-// ReadModel+Funds: money that came to accounts and left them, and withdrawals on their way.
+// ReadModel+Funds: queries for completed funds movements and for withdrawals.
 //
-// The row of a movement says how much moved, when and under which id. What it was stands in the engine's own rows.
-// Not here: which of it a customer is shown (Gateway).
+// A movement's row holds its amount, time and id. Its origin is looked up in the engine's rows.
+// Not here: choosing what customers see (Gateway).
 
 import Schema
 import Wire
 
-/// What moved the money of a `Transfer`.
+/// The cause of a `Transfer`.
 public enum TransferOrigin: Hashable, Sendable {
   /// A deposit or withdrawal that an operator booked by hand.
   case outside
-  /// A chain brought it.
+  /// An on-chain deposit.
   case deposit(Deposit)
-  /// A withdrawal in two phases, which was confirmed.
+  /// A confirmed two-phase withdrawal.
   case withdrawal(Withdrawal)
-  /// Another account paid or received it.
+  /// A transfer to or from another account.
   case account(AccountID)
 }
 
 extension Withdrawal {
-  /// The transaction that customers are told; empty before there is one. Older ones have it in their note.
+  /// The transaction id shown to customers; empty until there is one. Older withdrawals store it in
+  /// their note.
   public var hashOnChain: String {
     transaction.isEmpty && !isCounted && state == .confirmed ? note : transaction
   }
 }
 
 extension ReadModel {
-  /// The newest `limit` movements of an account's money, ascending.
+  /// Returns the account's latest `limit` funds movements, oldest first.
   public func transfers(_ account: AccountID, limit: Int) throws -> [Transfer] {
     let prefix = MarketRows.transferPrefix(account).bytes
     let newest = try rows.collect(
@@ -35,9 +36,9 @@ extension ReadModel {
     return newest.reversed()
   }
 
-  /// What `transfer` of `account` was.
+  /// Returns the cause of one of the account's transfers.
   ///
-  /// - Complexity: two or three rows.
+  /// - Complexity: reads two or three rows.
   public func origin(of transfer: Transfer, _ account: AccountID) throws -> TransferOrigin {
     if let other = try otherAccount(transfer, account) { return .account(other) }
     if transfer.amount > 0 {
@@ -48,7 +49,7 @@ extension ReadModel {
       else { return .outside }
       return .deposit(deposit)
     }
-    // Ids of withdrawals at once and in two phases are apart, so one id may name one of each.
+    // Immediate and two-phase withdrawals have separate id spaces, so the id alone is ambiguous.
     guard let withdrawal = try withdrawal(transfer.id),
       withdrawal.state == .confirmed, withdrawal.account == account,
       withdrawal.updatedAt == transfer.time, withdrawal.asset == transfer.asset,
@@ -57,8 +58,8 @@ extension ReadModel {
     return .withdrawal(withdrawal)
   }
 
-  /// Who was on the other side of a movement between accounts. Its two events follow each other, first the payer's; a
-  /// deposit under the same id has no such neighbour.
+  /// Returns the counterparty of a transfer between accounts. Such a transfer has two adjacent
+  /// events, the payer's first, which distinguishes it from a deposit with the same id.
   private func otherAccount(_ transfer: Transfer, _ account: AccountID) throws -> AccountID? {
     guard let value = try rows.row(EngineRows.transferKey(transfer.id)) else { return nil }
     let known = try EngineRows.decodeTransfer(id: transfer.id, value: value)
@@ -73,24 +74,24 @@ extension ReadModel {
   }
 }
 
-// Withdrawals in two phases.
+// Two-phase withdrawals.
 extension ReadModel {
-  /// Withdrawals that a page looks at, whether it wants them or not.
+  /// The maximum number of withdrawals scanned per page, including those filtered out.
   private static let withdrawalsPerLook = 100_000
 
-  /// One withdrawal, open or ended.
+  /// Returns the withdrawal with this id, in any state.
   public func withdrawal(_ id: String) throws -> Withdrawal? {
     let key = EngineRows.withdrawalKey(id)
     return try rows.row(key).map { try EngineRows.decodeWithdrawal(key: key, value: $0) }
   }
 
-  /// Withdrawals in the order of their ids, after `after`, at most `limit` of those that are wanted.
-  /// `next`: the id to go on after, or `nil` at the end.
+  /// Returns up to `limit` matching withdrawals in id order, starting after `after`. `next` is the
+  /// cursor for the next page, or `nil` at the end.
   public func withdrawals(
     after: String?, limit: Int, where isWanted: (Withdrawal) -> Bool
   ) throws -> (withdrawals: [Withdrawal], next: String?) {
     let prefix = EngineRows.withdrawalPrefix
-    // The smallest key after that of `after`.
+    // Appending a zero byte gives the smallest greater key.
     let from = after.map { EngineRows.withdrawalKey($0) + [0] } ?? prefix
     var found: [Withdrawal] = []
     var next: String?

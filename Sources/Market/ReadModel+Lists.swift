@@ -1,17 +1,17 @@
-// ReadModel+Lists: queries about an account's order lists, prevented matches and amendments, from stored rows.
+// ReadModel+Lists: queries for an account's order lists, prevented matches and amendments.
 //
-// Not here: who may ask (Gateway), and the engine's own rows (EngineRows).
+// Not here: authorisation (Gateway), the engine's row layouts (EngineRows).
 
 import Schema
 import Wire
 
 extension ReadModel {
-  /// The latest view of a list, open or ended. `nil`: the account has no such list.
+  /// Returns the latest state of an order list, or `nil` if the account has no such list.
   public func orderList(_ account: AccountID, id: OrderListID) throws -> OrderListView? {
     try rows.row(MarketRows.key(MarketRows.listPrefix, account, id)).map(Self.list)
   }
 
-  /// The newest list under a client list id.
+  /// Returns the newest order list with this client list id.
   public func orderList(_ account: AccountID, clientListID: ShortText) throws -> OrderListView? {
     guard let value = try rows.row(MarketRows.listNameKey(account, clientListID)) else {
       return nil
@@ -20,8 +20,8 @@ extension ReadModel {
     return try orderList(account, id: OrderListID(try reader.i64()))
   }
 
-  /// Open lists in id order, at most `limit`. Whoever must not miss one asks for one more than it
-  /// can take.
+  /// Returns up to `limit` open lists in id order. To detect truncation, request one more than
+  /// needed.
   public func openOrderLists(_ account: AccountID, limit: Int) throws -> [OrderListView] {
     let prefix = MarketRows.key(MarketRows.openListPrefix, account).bytes
     let ids = try rows.collect(
@@ -32,8 +32,7 @@ extension ReadModel {
     return try ids.compactMap { try orderList(account, id: $0) }
   }
 
-  /// Lists in every state, ascending by id (and so by creation time): from `fromID` up, or
-  /// Binance's window rules.
+  /// Returns lists of any status in id (creation) order, selected by the rules of `HistoryWindow`.
   public func allOrderLists(
     _ account: AccountID, fromID: OrderListID?, start: Int64?, end: Int64?, limit: Int
   ) throws -> [OrderListView] {
@@ -54,7 +53,7 @@ extension ReadModel {
     }
   }
 
-  /// The prevented matches of an order from `fromID` up, ascending.
+  /// Returns an order's prevented matches in id order, starting at `fromID`.
   public func preventedMatches(
     _ account: AccountID, _ symbol: SymbolID, of order: OrderID, fromID: PreventedMatchID,
     limit: Int
@@ -66,7 +65,7 @@ extension ReadModel {
     }
   }
 
-  /// The amendments of an order from `fromID` up, ascending.
+  /// Returns an order's amendments in id order, starting at `fromID`.
   public func amendments(
     _ account: AccountID, _ symbol: SymbolID, of order: OrderID, fromID: ExecutionID, limit: Int
   ) throws -> [AccountAmendment] {

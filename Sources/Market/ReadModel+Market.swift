@@ -1,14 +1,14 @@
-// ReadModel+Market: queries about symbols.
+// ReadModel+Market: queries for depth, trades and tickers.
 //
-// `now` is cluster time in microseconds; a stamp ahead of it wins. A period that ends now holds the
-// running minute.
-// Not here: candles (ReadModel+Candles), queries about accounts (ReadModel+Accounts).
+// `now` is cluster time in microseconds; the last entry's timestamp replaces it if that is later. A
+// period that ends now includes the current minute.
+// Not here: candles (ReadModel+Candles), account queries (ReadModel+Accounts).
 
 import Schema
 import Wire
 
 extension ReadModel {
-  /// The best `limit` levels of both sides. `nil`: no such symbol. O(limit).
+  /// Returns the best `limit` levels of each side, or `nil` for an unknown symbol. O(limit).
   public func depth(_ symbol: SymbolID, limit: Int) -> DepthSnapshot? {
     guard let market = market.symbol(symbol) else { return nil }
     return DepthSnapshot(
@@ -16,7 +16,7 @@ extension ReadModel {
       bids: market.depth.top(.buy, limit: limit), asks: market.depth.top(.sell, limit: limit))
   }
 
-  /// The best prices. `nil`: no such symbol. O(1).
+  /// Returns the best bid and ask, or `nil` for an unknown symbol. O(1).
   public func bookTicker(_ symbol: SymbolID) -> BookTicker? { market.symbol(symbol)?.top }
 
   /// The price of the last trade, `nil` if there was none. O(1).
@@ -27,8 +27,8 @@ extension ReadModel {
     catalog.symbols.filter { (market.symbol($0.id)?.recent.last?.time ?? 0) > stamp }
   }
 
-  /// Trades from `fromID` up, or the newest; ascending, at most `limit`. From memory if the last
-  /// 1,000 suffice.
+  /// Returns up to `limit` trades in id order, starting at `fromID`, or the latest trades without
+  /// it. The last 1,000 trades are served from memory.
   public func trades(_ symbol: SymbolID, fromID: TradeID?, limit: Int) throws -> [TradeRecord] {
     guard let recent = market.symbol(symbol)?.recent, recent.count > 0 else { return [] }
     let oldest = recent[0].id.value
@@ -46,8 +46,7 @@ extension ReadModel {
     return try window.select(fromID: fromID?.value, start: nil, end: nil, limit: limit)
   }
 
-  /// Aggregate trades by Binance's window rules, `fromID` before times; bounds inclusive,
-  /// ascending, at most `limit`.
+  /// Returns up to `limit` aggregate trades in id order, selected by the rules of `HistoryWindow`.
   public func aggregateTrades(
     _ symbol: SymbolID, fromID: Int64?, start: Int64?, end: Int64?, limit: Int
   ) throws -> [AggregateTrade] {
@@ -60,12 +59,12 @@ extension ReadModel {
     return try window.select(fromID: fromID, start: start, end: end, limit: limit)
   }
 
-  /// The rolling 24 hours. `nil`: no such symbol. O(minutes with trades).
+  /// Returns rolling 24-hour statistics, or `nil` for an unknown symbol. O(minutes with trades).
   public func ticker24(_ symbol: SymbolID, now: Int64) -> TickerStatistics? {
     ticker(symbol, over: .day1, now: now)
   }
 
-  /// The same over any `length` of at most a day.
+  /// Returns rolling statistics over `length`, capped at one day.
   public func ticker(
     _ symbol: SymbolID, over length: Interval, now: Int64
   ) -> TickerStatistics? {
@@ -78,8 +77,8 @@ extension ReadModel {
     return statistics(market, total: total, before: before, start: start, end: end)
   }
 
-  /// Trading from the minute that holds `since` until now, for at most eight days. `nil`: no such
-  /// symbol.
+  /// Returns statistics from the minute that contains `since` until now, capped at eight days, or
+  /// `nil` for an unknown symbol.
   public func statistics(
     _ symbol: SymbolID, since: Int64, now: Int64
   ) throws -> TickerStatistics? {
@@ -112,7 +111,8 @@ extension ReadModel {
       ask: top.ask)
   }
 
-  /// The average price over 5 minutes, the running one included. `nil`: no such symbol.
+  /// Returns the 5-minute average price, including the current minute, or `nil` for an unknown
+  /// symbol.
   public func averagePrice(_ symbol: SymbolID, now: Int64) -> AveragePrice? {
     guard let market = market.symbol(symbol) else { return nil }
     let minutes: Int64 = 5

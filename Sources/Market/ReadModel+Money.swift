@@ -1,21 +1,22 @@
-// ReadModel+Money: what is stored about customers' money on its way in and out, and about what they may take out.
+// ReadModel+Money: queries for deposits, withdrawals, withdrawal limits and reserves.
 //
-// Invariant: money that is open is found without a look at all that ever moved.
-// Not here: networks (Catalog), what was booked (ReadModel+Funds), who may ask (Gateway, Admin).
+// Invariant: open deposits and withdrawals are found without scanning the history.
+// Not here: networks (Catalog), completed movements (ReadModel+Funds), authorisation (Gateway,
+// Admin).
 
 import Schema
 import Wire
 
-// What customers may do.
+// Withdrawal limits and addresses.
 extension ReadModel {
-  /// How much of the asset may leave an account of this level within 24 hours.
+  /// Returns the asset's 24-hour withdrawal limit for a verification level.
   public func allowance(_ asset: AssetID, level: UInt8) throws -> Int64 {
     let key = EngineRows.allowanceKey(asset, level: level)
     return try rows.row(key).map { try EngineRows.decodeAllowance(key: key, value: $0).amount } ?? 0
   }
 
-  /// How much of it counts against the allowance at `stamp`: what has left the account within 24 hours or is on its
-  /// way, fees included.
+  /// Returns the amount counted against the 24-hour limit at `stamp`, including open withdrawals
+  /// and fees.
   public func withdrawn(_ account: AccountID, _ asset: AssetID, at stamp: Int64) throws -> Int64 {
     let key = EngineRows.withdrawnKey(account, asset)
     return try rows.row(key).map {
@@ -23,12 +24,12 @@ extension ReadModel {
     } ?? 0
   }
 
-  /// The account's address book, in the order of its numbers.
+  /// Returns the account's address book, in id order.
   public func payees(_ account: AccountID) throws -> [Payee] {
     try rows.collect(prefix: EngineRows.payeePrefix(account), EngineRows.decodePayee)
   }
 
-  /// Where the account's deposits go on a network; `nil` before it has taken an address.
+  /// Returns the account's deposit address on a network, or `nil` if none is assigned yet.
   public func depositAddress(_ account: AccountID, network: String) throws -> DepositAddress? {
     let shared = catalog.networks.first { $0.name == network && !$0.sharedAddress.isEmpty }
     if let address = shared?.sharedAddress {
@@ -41,17 +42,16 @@ extension ReadModel {
   }
 }
 
-// Money on its way.
+// Deposits and withdrawals.
 extension ReadModel {
-  /// One deposit that a chain brought.
+  /// Returns the on-chain deposit with this id.
   public func deposit(_ id: String) throws -> Deposit? {
     let key = EngineRows.depositKey(id)
     return try rows.row(key).map { try EngineRows.decodeDeposit(key: key, value: $0) }
   }
 
-  /// The account's deposits that a chain brought, the newest first, of those that were first seen before `before`.
-  /// At least `limit`, if there are so many: those of one moment come together, so that the time of the last one leads
-  /// on.
+  /// Returns the account's on-chain deposits first seen before `before`, newest first. A page may
+  /// exceed `limit` to keep equal times together, so the last time can serve as the next cursor.
   public func deposits(
     _ account: AccountID, before: Int64? = nil, limit: Int
   ) throws -> [Deposit] {
@@ -60,7 +60,7 @@ extension ReadModel {
     }
   }
 
-  /// The account's withdrawals in two phases, by when they were asked for; else as `deposits`.
+  /// Returns the account's two-phase withdrawals by request time, paged like `deposits`.
   public func withdrawals(
     _ account: AccountID, before: Int64? = nil, limit: Int
   ) throws -> [Withdrawal] {
@@ -69,7 +69,7 @@ extension ReadModel {
     }
   }
 
-  /// Withdrawals of all accounts in an open state, the oldest first, at most `limit`.
+  /// Returns up to `limit` withdrawals of all accounts in the given open state, oldest first.
   public func openWithdrawals(
     _ state: WithdrawalState, limit: Int = 1_000
   ) throws -> [Withdrawal] {
@@ -78,7 +78,8 @@ extension ReadModel {
       .prefix(limit).compactMap { try withdrawal($0.id) }
   }
 
-  /// For each open state how many withdrawals are in it, and since when the first of them is.
+  /// Returns, for each open state, the number of withdrawals and the earliest time at which one
+  /// entered it.
   public func waitingWithdrawals() throws -> [WithdrawalState: (count: Int, since: Int64)] {
     try open(RowKey.start(MarketRows.openWithdrawalPrefix).bytes).reduce(into: [:]) {
       guard let state = WithdrawalState(rawValue: $1.state) else { return }
@@ -94,7 +95,8 @@ extension ReadModel {
     }
   }
 
-  /// What of each asset the account's open withdrawals hold, fees included. It is part of `BalanceChange.locked`.
+  /// Returns the amount per asset locked by the account's open withdrawals, including fees. It is
+  /// part of `BalanceChange.locked`.
   public func withdrawing(_ account: AccountID) throws -> [AssetID: Int64] {
     try openWithdrawals(of: account).reduce(into: [:]) {
       $0[$1.asset, default: 0] += $1.amount + $1.fee
@@ -109,7 +111,7 @@ extension ReadModel {
     }.compactMap { try deposit($0) }
   }
 
-  /// Lists the withdrawals from before there were customers, once the exchange is at the version that knows them.
+  /// Indexes existing withdrawals when the cluster reaches `Behaviour.people`.
   func listWithdrawals(_ settings: ExchangeSettings, into batch: inout RowBatch) {
     guard settings.behaviour >= Behaviour.people else { return }
     do {
@@ -170,14 +172,15 @@ public struct Reserve: Hashable, Sendable {
   public var owed: Int64
   /// The part of `owed` that belongs to the fee account.
   public var fees: Int64
-  /// The part of `owed` that may have left the wallets before their report: claimed and sent withdrawals.
+  /// The part of `owed` that may have left the wallets before their report: claimed and sent
+  /// withdrawals.
   public var inFlight: Int64
 
   /// The part of `owed` that neither the wallets nor payments in flight cover.
   public var missing: Int64 { max(0, owed - inFlight - (holding?.amount ?? 0)) }
 }
 
-// What the venue holds.
+// Custody.
 extension ReadModel {
   /// Returns the reserve of every asset that is owed or has a wallet report, in asset order.
   public func reserves() throws -> [Reserve] {
@@ -220,7 +223,8 @@ extension ReadModel {
       .filter { !$0.isCleared }.sorted { ($0.reportedAt, $0.id) < ($1.reportedAt, $1.id) }
   }
 
-  /// How many unused addresses each network has, in the order of the networks' names; those without any are left out.
+  /// Returns the number of unassigned addresses per network, in name order. Omits networks with
+  /// none.
   public func stock() throws -> [(network: String, unused: Int)] {
     var counts: [(network: String, unused: Int)] = []
     for network in Set(catalog.networks.map(\.name)).sorted() {

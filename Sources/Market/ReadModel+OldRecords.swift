@@ -1,15 +1,15 @@
-// ReadModel+OldRecords: lines of the trail that were cut off leave the store, some with each line that comes.
+// ReadModel+OldRecords: deletes expired audit records, a few for each new record.
 //
-// Not here: where the trail is cut (Engine).
+// Not here: deciding which records have expired (Engine).
 
 import Schema
 import Wire
 
 extension ReadModel {
-  /// As many as are removed with one that comes.
+  /// The maximum number of records deleted per new record.
   private static let removedPerRecord = 64
 
-  /// Removes some of the lines that were cut off; nothing shows them any more.
+  /// Deletes a batch of expired audit records, which queries already hide.
   func removeOldRecords(into batch: inout RowBatch) {
     guard let cut = catalog.directory.trailCut, removed < cut.number else { return }
     do {
@@ -22,7 +22,7 @@ extension ReadModel {
       }
       removed = min(cut.number, old.last?.number ?? cut.number)
     } catch {
-      // The next line that comes tries again.
+      // The next audit record triggers a retry.
     }
   }
 }

@@ -1,16 +1,17 @@
-// ReadModel+OpenOrders: open orders of all accounts, for operators.
+// ReadModel+OpenOrders: lists the open orders of all accounts, for operators.
 //
-// Not here: those of one account (ReadModel+Accounts), the book without names (Depth).
+// Not here: one account's orders (ReadModel+Accounts), aggregated price levels (Depth).
 
 import Schema
 import Wire
 
 extension ReadModel {
-  /// So many accounts are looked at for one page.
+  /// The maximum number of accounts scanned per page.
   private static let accountsPerPage = 10_000
 
-  /// Open orders on a symbol, or on all, account by account, beginning after the account `after`. A page ends with the
-  /// account that reaches `limit`; `next`: after which account to go on, `nil` where there are no more.
+  /// Returns open orders on one or all symbols, grouped by account, starting after account `after`.
+  /// A page ends with the account that reaches `limit`. `next` is the next cursor, or `nil` at the
+  /// end.
   public func openOrders(
     on symbol: SymbolID?, after: AccountID?, limit: Int
   ) throws -> (orders: [OrderView], next: AccountID?) {

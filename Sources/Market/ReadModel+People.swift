@@ -1,43 +1,47 @@
-// ReadModel+People: what is stored about persons and not kept in memory: secrets, profiles, the trail.
+// ReadModel+People: queries for user data that is not kept in memory: credentials, profiles and the
+// audit log.
 //
-// Not here: persons and sessions (Directory), opening what is sealed (Gateway), who may see it (Gateway, Admin).
+// Not here: users and sessions (Directory), decryption (Gateway), authorisation (Gateway, Admin).
 
 import Schema
 import Wire
 
 extension ReadModel {
-  /// What the person's login is compared with. `nil`: no such person, or one that was erased.
+  /// Returns the user's stored credentials, or `nil` if the user is unknown or erased.
   public func secrets(of person: PersonID) throws -> PersonSecrets? {
     try rows.row(EngineRows.secretsKey(person)).map { value throws(WireError) in
       try EngineRows.decodeSecrets(value: value)
     }
   }
 
-  /// The sealed profile. `nil`: no such person, or one that was erased.
+  /// Returns the user's encrypted profile, or `nil` if the user is unknown or erased.
   public func profile(of person: PersonID) throws -> [UInt8]? {
     try rows.row(EngineRows.profileKey(person)).map { value throws(WireError) in
       try EngineRows.decodeProfile(value: value)
     }
   }
 
-  /// Returns the number of attempts counted under a subject and the time of the last one; `nil` if there are none.
+  /// Returns the number of attempts counted under a subject and the time of the last one; `nil` if
+  /// there are none.
   public func attempts(_ subject: ShortHash) throws -> (count: UInt32, last: Int64)? {
     guard let value = try rows.row(RowKeys.attempt(subject)) else { return nil }
     return try EngineRows.decodeAttempts(value: value)
   }
 
-  /// The commands that wait for others to agree, oldest first; some may have ended.
+  /// Returns the commands that await approval, oldest first. Some may have expired.
   public func proposals() throws -> [Proposal] {
     try rows.collect(prefix: EngineRows.proposalPrefix, EngineRows.decodeProposal)
   }
 
-  /// Address and device of who opened the session, sealed under the person's key; `nil`: there is no such record.
+  /// Returns the IP address and device that opened a session, encrypted with the user's key, or
+  /// `nil` if there is no such record.
   public func device(of session: KeyID) throws -> [UInt8]? {
     guard session.isSession else { return nil }
     return try record(session.openingRecord)?.note.sealed
   }
 
-  /// How far the trail was mailed, and the number of its newest line; `nil`: there is none.
+  /// Returns the last audit record processed for email and the newest record, by number; `nil` if
+  /// the audit log is empty.
   public func mailed() throws -> (upTo: UInt64, newest: UInt64)? {
     try rows.row(EngineRows.trailKey).map { value throws(WireError) in
       let (head, mailed, _) = try EngineRows.decodeTrail(value: value)
@@ -47,7 +51,7 @@ extension ReadModel {
 
   private var firstRecord: UInt64 { (catalog.directory.trailCut?.number ?? 0) + 1 }
 
-  /// A line of the trail; `nil` also for one that is past its time.
+  /// Returns an audit record, or `nil` if it does not exist or has expired.
   public func record(_ number: UInt64) throws -> AuditRecord? {
     guard number >= firstRecord else { return nil }
     return try rows.row(MarketRows.recordKey(number)).map { value throws(WireError) in
@@ -55,7 +59,7 @@ extension ReadModel {
     }
   }
 
-  /// The lines of the trail after number `after`, at most `limit`, in order.
+  /// Returns up to `limit` audit records after number `after`, oldest first.
   public func records(after: UInt64, limit: Int) throws -> [AuditRecord] {
     try storedRecords(after: max(after, firstRecord - 1), limit: limit)
   }
@@ -68,8 +72,8 @@ extension ReadModel {
     ) { _, value throws(WireError) in try AuditCodec.decode(value) }
   }
 
-  /// What concerns the person, and what the person did: at most `limit` lines of the trail, the newest first, beginning
-  /// below number `before`, or with the last.
+  /// Returns up to `limit` audit records in which the user is the subject or actor, newest first,
+  /// starting below number `before` if it is given.
   public func records(of person: PersonID, before: UInt64?, limit: Int) throws -> [AuditRecord] {
     let first = MarketRows.personRecordKey(person, firstRecord)
     let numbers = try rows.collect(

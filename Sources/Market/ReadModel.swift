@@ -1,16 +1,16 @@
-// ReadModel: what queries read on the publisher thread.
+// ReadModel: the state that queries read on the publisher thread.
 //
-// Invariant: memory and rows stand at the same log index when a query runs (the publisher stores a
-// run before it answers).
-// Not here: JSON (Gateway), waiting for a read index (Replica); the queries are in the files
-// ReadModel+... .
+// Invariant: memory and stored rows are at the same log index when a query runs, because the
+// publisher stores each batch before it serves queries.
+// Not here: JSON (Gateway), waiting for a read index (Replica), the queries (the ReadModel
+// extensions).
 
 import Schema
 import Wire
 
 /// Market data in memory and history in rows, at one log index. Owned by one thread.
 public final class ReadModel {
-  /// Names and ids.
+  /// Symbols, assets, accounts and other reference data.
   public private(set) var catalog: Catalog
   /// Depth, tickers and running candles.
   public private(set) var market: MarketState
@@ -18,14 +18,15 @@ public final class ReadModel {
   public let rows: any RowReader
   /// The log index that this state reflects.
   public private(set) var appliedIndex: UInt64
-  /// The stamp of that entry, microseconds since 1970.
+  /// The timestamp of that entry, in microseconds since 1970.
   public private(set) var stamp: Int64
 
-  /// Lines of the trail up to this number are gone from the store.
+  /// Audit records up to this number have been deleted from the store.
   var removed: UInt64 = 0
 
-  /// Rebuilds everything from rows that stand at `appliedIndex`. `eventDays`: for how many whole days events are kept.
-  /// `accounts`: the register of the engine whose events are folded, if it is at hand. Throws if a row cannot be read.
+  /// Rebuilds the model from rows stored at `appliedIndex`. `eventDays` is the event retention in
+  /// whole days. `accounts` is the engine's register, if it can be shared. Throws if a row cannot
+  /// be read.
   public init(
     rows: any RowReader, appliedIndex: UInt64, stamp: Int64, eventDays: Int = 7,
     accounts: AccountRegister? = nil
@@ -38,8 +39,8 @@ public final class ReadModel {
     market.events.daysMax = eventDays
   }
 
-  /// Takes an applied batch in: `batch` gets the rows to store with it, `updates` what streams are told.
-  /// Returns true if the catalog changed. Queries wait until `batch` is stored.
+  /// Applies a batch of events, appending rows to `batch` and stream updates to `updates`. Returns
+  /// true if the catalog changed. Queries must wait until `batch` is stored.
   public func fold(
     _ events: EventBatch, into batch: inout RowBatch, updates: inout [MarketUpdate]
   ) -> Bool {
@@ -60,13 +61,13 @@ public final class ReadModel {
     return changed
   }
 
-  /// Gives up the oldest day of events before the running one, to make space; `false` if there is none. `batch` gets
-  /// the rows to store, and `takeExpiredRows` names those to remove after it.
+  /// Expires the oldest day of events to free space. Returns `false` if no day precedes the current
+  /// one. Store `batch`, then delete the rows returned by `takeExpiredRows`.
   public func forgetOldestEvents(into batch: inout RowBatch) -> Bool {
     market.events.forgetOldest(into: &batch)
   }
 
-  /// Rows that nothing reads any more, since the last call. To be removed after the batch that was folded last is
-  /// stored.
+  /// Returns the rows that have expired since the last call. Delete them after storing the latest
+  /// batch.
   public func takeExpiredRows() -> [RowRange] { market.events.takeExpired() }
 }

@@ -1,9 +1,8 @@
-// Ring: the last values of a sequence, in order.
+// Ring: a fixed-capacity ring buffer.
 //
-// Invariant: holds at most `capacity` values; position 0 is the oldest.
-// Not here: what the values are.
+// Invariants: it holds at most `capacity` values; position 0 is the oldest.
 
-/// A bounded sequence that forgets its oldest value when it is full.
+/// A bounded sequence that drops its oldest value when it is full.
 struct Ring<Value> {
   private var values: [Value] = []
   private var oldest = 0

@@ -1,8 +1,8 @@
-// RollingDay: one symbol's trading of the last 24 hours, in minutes.
+// RollingDay: a symbol's one-minute candles for the last 24 hours.
 //
-// Invariants: candles of minutes with trades only, ascending, at most 1,441; `previousClose` is the
-// close of the minute with trades before the first of them.
-// Not here: candles of other intervals (SymbolMarket).
+// Invariants: it holds at most 1,441 candles in time order, all with trades; `previousClose` is the
+// last price before the first of them.
+// Not here: other intervals (SymbolMarket).
 
 import Schema
 
@@ -11,7 +11,7 @@ struct RollingDay: Equatable, Sendable {
   static let length: Int64 = 86_400_000_000
 
   private(set) var minutes: [Candle] = []
-  /// Price before the first minute kept, 0 if nobody ever traded before it.
+  /// The last price before the first retained minute; 0 if there was no earlier trade.
   private(set) var previousClose: Int64 = 0
 
   init() {}
@@ -21,8 +21,7 @@ struct RollingDay: Equatable, Sendable {
     self.previousClose = previousClose
   }
 
-  /// The first minute that a day ending at `time` counts; up to 59.999999 s are added so that
-  /// minutes count whole.
+  /// Returns the start of the 24 hours ending at `time`, rounded down to a whole minute.
   static func start(endingAt time: Int64) -> Int64 { Interval.minute1.start(of: time - length) }
 
   mutating func add(_ trade: Trade) {
@@ -40,7 +39,7 @@ struct RollingDay: Equatable, Sendable {
     minutes.append(Candle(first: trade, openTime: minute))
   }
 
-  /// All trading since `start` as one candle, and the price before it. O(minutes).
+  /// Returns one candle for all trades since `start`, and the price before it. O(minutes).
   func total(since start: Int64) -> (total: Candle, previousClose: Int64) {
     var total = Candle(flatAt: 0, openTime: start)
     var before = previousClose

@@ -1,74 +1,76 @@
-// Statement: each change of an account's balances in a span of time, with what they were before and after.
+// Statement: lists an account's balance changes in a period, with opening and closing balances.
 //
-// It goes back from the present balances, so it is exact for any span without a balance being kept for each day.
-// Invariants: for each asset the amounts of all pages add up to zero; what is there at the end counts as going out;
-// what happened at one time stands on one page.
-// Not here: text (Gateway).
+// It works backwards from the current balances, so any period is exact without stored daily
+// balances.
+// Invariants: each asset's amounts sum to zero over all pages, with the closing balance counted as
+// an outflow; lines with equal times share a page.
+// Not here: formatting (Gateway).
 
 import Schema
 import Wire
 
-/// A page of what happened to an account's money.
+/// One page of an account statement.
 public struct Statement: Sendable {
-  /// Why a balance changed; or what it was when the span began, and when it ended.
+  /// The cause of a balance change, or an opening or closing balance.
   public enum Kind: Int, Sendable {
     case opening, deposit, withdrawal, transfer, trade, fee, closing
   }
 
-  /// One change of one asset.
+  /// A change in the balance of one asset.
   public struct Line: Sendable {
     public var time: Int64
     public var kind: Kind
     public var asset: AssetID
-    /// Above zero what comes in; of `closing` below zero, since it is taken over.
+    /// Positive for credits and negative for debits. A closing balance is negated.
     public var amount: Int64
-    /// Of `trade` and `fee`.
+    /// Set for `trade` and `fee` lines.
     public var trade: AccountTrade?
-    /// Of what came from a chain or went there.
+    /// Set for on-chain deposits and withdrawals.
     public var network = ""
     public var address = ""
     public var transaction = ""
-    /// The id of a movement.
+    /// The id of the deposit, withdrawal or transfer.
     public var reference = ""
-    /// Orders what happened at one time.
+    /// Orders lines that have equal times.
     fileprivate var rank = 0
   }
 
-  /// In the order of time; openings first and closings last.
+  /// The lines in time order, with opening balances first and closing balances last.
   public fileprivate(set) var lines: [Line] = []
-  /// When the next page begins, in microseconds; `nil`: this is the last one.
+  /// The start of the next page, in microseconds; `nil` on the last page.
   public fileprivate(set) var next: Int64?
 }
 
-/// Reads a page of a statement piece by piece, so that others get their turn on the thread that reads.
+/// Reads a statement page in chunks, so that other queries can run in between.
 public struct StatementReader: Sendable {
-  /// Rows of one kind, which are read from their end on.
+  /// A cursor that reads one range of rows backwards.
   private struct Way {
-    /// `nil`: movements.
+    /// The symbol whose trades are read; `nil` for funds movements.
     var symbol: SymbolInfo?
     var prefix: [UInt8]
     var end: [UInt8]
   }
 
-  /// Of a page, but for what happened at one time, openings and closings.
+  /// The maximum number of lines per page. Lines with equal times, and opening and closing
+  /// balances, may exceed it.
   public static let linesMax = 5_000
-  /// How many trades and movements a piece looks at.
+  /// The maximum number of trades and funds movements scanned per chunk.
   static let looksMax = 5_000
 
   private let account: AccountID
   private let (from, to): (Int64, Int64)
   private let start: Int64
   private var ways: [Way] = []
-  /// When the reading began.
+  /// The balances at the time the reader was created.
   private var balances: [AssetID: Int64] = [:]
-  /// What has changed since `start`, and of that what since `to`.
+  /// The net changes since `start` and since `to`, respectively.
   private var changes: [AssetID: Int64] = [:]
   private var later: [AssetID: Int64] = [:]
   private var rank = 0
   private var page = Statement()
 
-  /// A page of the span from `from` up to, but not at, `to`, in microseconds, that begins at `start`: `from`, or
-  /// `Statement.next` of the page before.
+  /// Prepares a page of the period `from..<to`, in microseconds. `start` is `from` for the first
+  /// page, and the previous page's `Statement.next` after that.
   public init(
     of account: AccountID, from: Int64, to: Int64, start: Int64, _ model: ReadModel
   ) throws {
@@ -85,7 +87,7 @@ public struct StatementReader: Sendable {
     }
   }
 
-  /// What comes after the present end belongs to no balance that was read.
+  /// Adds a cursor at the current last row. Later rows are not reflected in `balances`.
   private mutating func add(
     _ prefix: [UInt8], _ symbol: SymbolInfo?, _ model: ReadModel
   ) throws {
@@ -95,9 +97,10 @@ public struct StatementReader: Sendable {
     }
   }
 
-  /// Reads on. `nil`: there is more to read, in another turn.
+  /// Reads the next chunk. Returns the page once it is complete, or `nil` if another call is
+  /// needed.
   ///
-  /// - Complexity: O(n) rows since `start`, over all turns.
+  /// - Complexity: O(rows since `start`) over all calls.
   public mutating func read(_ model: ReadModel) throws -> Statement? {
     var left = Self.looksMax
     while !ways.isEmpty {
@@ -109,7 +112,7 @@ public struct StatementReader: Sendable {
     return page
   }
 
-  /// Reads the last way back to `start`. Returns false if there is more.
+  /// Reads the last cursor back towards `start`. Returns false if the chunk limit was reached.
   private mutating func readWay(_ left: inout Int, _ model: ReadModel) throws -> Bool {
     let way = ways[ways.count - 1]
     var (trades, movements, failure): ([AccountTrade], [Transfer], WireError?) = ([], [], nil)
@@ -151,14 +154,14 @@ public struct StatementReader: Sendable {
     }
     guard line.time < page.next ?? .max else { return }
     var line = line
-    // They are read backwards.
+    // Rows are read newest first.
     rank -= 1
     line.rank = rank
     page.lines.append(line)
     if page.lines.count >= 2 * Self.linesMax { cut() }
   }
 
-  /// Puts the lines into their order, and leaves those that are too many to the next page.
+  /// Sorts the lines and defers any excess to the next page.
   private mutating func cut() {
     page.lines.sort { ($0.time, $0.rank) < ($1.time, $1.rank) }
     guard page.lines.count > Self.linesMax else { return }

@@ -1,15 +1,13 @@
-// SymbolMarket: market data of one symbol: depth, windows, recent trades, running candles, the
-// rolling day.
+// SymbolMarket: one symbol's depth, recent trades, current candles and 24-hour statistics.
 //
-// Invariants: memory is bounded (levels of the book, 1,000 trades, 44 candles, 1,441 minutes);
-// everything here can be rebuilt from the rows that `store` and `fold` wrote, and then says the
-// same as before.
-// Not here: history of accounts (HistoryRows), and queries (ReadModel).
+// Invariants: memory is bounded (the book's levels, 1,000 trades, 44 candles, 1,441 minutes);
+// rebuilding from the stored rows gives identical results.
+// Not here: account history (HistoryRows), queries (ReadModel).
 
 import Schema
 import Wire
 
-/// One symbol's part of the fold.
+/// The in-memory market data of one symbol.
 struct SymbolMarket {
   static let recentTradesMax = 1000
 
@@ -18,16 +16,16 @@ struct SymbolMarket {
   let quote: AssetID
   var depth = Depth()
   var window = DepthWindow()
-  /// What `bookTicker` streams were told last.
+  /// The last update sent to `bookTicker` streams.
   var reportedTop: BookTicker
   var recent = Ring<TradeRecord>(capacity: recentTradesMax)
   /// The id of the next aggregate trade.
   var nextAggregate: Int64 = 1
   private var candles = CandleRun.all
   var day = RollingDay()
-  /// When the next candle or window ends; `Int64.max` if nothing waits.
+  /// The next end time of a candle or depth window; `Int64.max` if none is open.
   private(set) var deadline = Int64.max
-  /// Stamp of the last entry that changed this symbol's market data.
+  /// The timestamp of the last entry that changed this symbol's market data.
   private(set) var lastStamp: Int64 = 0
 
   private var stateIsDirty = false
@@ -43,7 +41,7 @@ struct SymbolMarket {
     reportedTop = BookTicker(symbol: info.id, updateID: 0, bid: nothing, ask: nothing)
   }
 
-  /// The best prices now.
+  /// The current best bid and ask.
   var top: BookTicker {
     BookTicker(
       symbol: id, updateID: depth.lastUpdateID, bid: depth.best(.buy), ask: depth.best(.sell))
@@ -53,17 +51,17 @@ struct SymbolMarket {
     candles[Int(interval.rawValue) - 1].running
   }
 
-  /// The candle of the period that began at `openTime`, if memory has it.
+  /// Returns the candle that opened at `openTime`, if it is in memory.
   func candle(_ interval: Interval, openTime: Int64, offset: Int64) -> Candle? {
-    // Where the grids agree, the one by UTC is kept.
+    // If the boundaries are the same in both time zones, only the UTC candle is kept.
     let own = candles.last { $0.interval == interval && ($0.offset == offset || $0.offset == 0) }
     guard let own, interval.start(of: openTime, offset: own.offset) == openTime else { return nil }
     return own.candle(openTime)
   }
 
-  // MARK: Fold
+  // MARK: Applying events
 
-  /// Time has come to `stamp`: ends windows and candles that end at or before it.
+  /// Closes the depth window and candles that end at or before `stamp`.
   mutating func advance(
     to stamp: Int64, into rows: inout RowBatch, updates: inout [MarketUpdate]
   ) {
@@ -79,7 +77,7 @@ struct SymbolMarket {
     findDeadline()
   }
 
-  /// Takes a level change. `advance` was called with the stamp of its entry.
+  /// Applies a level change. Call `advance` with its entry's timestamp first.
   mutating func apply(_ change: LevelChange, stamp: Int64) {
     touch(stamp)
     depth.apply(change)
@@ -89,7 +87,7 @@ struct SymbolMarket {
     if dirtyLevelSet.insert(name).inserted { dirtyLevels.append(name) }
   }
 
-  /// Takes a trade. `advance` was called with the stamp of its entry.
+  /// Applies a trade. Call `advance` with its entry's timestamp first.
   mutating func apply(_ trade: Trade, into rows: inout RowBatch) {
     touch(trade.stamp)
     let record = TradeRecord(
@@ -104,7 +102,7 @@ struct SymbolMarket {
     if opened { findDeadline() }
   }
 
-  /// The best prices if they differ from what streams were told last.
+  /// Returns the best bid and ask if they have changed since they were last published.
   mutating func newTop() -> BookTicker? {
     let now = top
     guard now.bid != reportedTop.bid || now.ask != reportedTop.ask else { return nil }
@@ -124,7 +122,7 @@ struct SymbolMarket {
 
   // MARK: Rows
 
-  /// Stores a running candle, if those of its grid are stored.
+  /// Stores a run's current candle if it is a UTC candle of a stored interval.
   private func put(_ run: CandleRun, into rows: inout RowBatch) {
     guard let candle = run.running, run.offset == 0, Interval.bases.contains(run.interval) else {
       return
@@ -132,7 +130,7 @@ struct SymbolMarket {
     rows.put(MarketRows.candleKey(id, run.interval, candle.openTime), candle.encoded())
   }
 
-  /// Adds the rows that changed since the last call.
+  /// Writes the rows that changed since the last call.
   mutating func store(into rows: inout RowBatch) {
     guard stateIsDirty else { return }
     stateIsDirty = false
@@ -191,7 +189,8 @@ struct SymbolMarket {
     }
   }
 
-  /// The newest trades as far as they follow each other without those of an archive, which may be away at a start.
+  /// Returns the latest consecutive trades in local storage. The archive may be unavailable at
+  /// startup.
   private static func lastTrades(
     of symbol: SymbolID, _ rows: any RowReader
   ) throws -> [TradeRecord] {
@@ -203,7 +202,7 @@ struct SymbolMarket {
     return unbroken.reversed().map(\.element)
   }
 
-  /// The candles that hold the last trade, unless they had been closed before.
+  /// Restores the candles that contain the last trade, unless they were already closed.
   private mutating func restoreCandles(lastTrade: Int64, _ rows: any RowReader) throws {
     for at in candles.indices {
       let (interval, offset) = (candles[at].interval, candles[at].offset)
