@@ -1,4 +1,4 @@
-// CandlePartsTests: how few stored candles an answer is read from, and stores that lack some of them.
+// CandlePartsTests: the number of stored candles that a query reads, and stores with missing ones.
 
 import Schema
 import Storage
@@ -7,7 +7,7 @@ import Wire
 
 @testable import Market
 
-/// Counts the rows that a reader hands out.
+/// Counts the rows that a reader returns.
 private final class CountingRows: RowReader {
   private let rows: MemoryStore
   private(set) var count = 0
@@ -34,7 +34,7 @@ private final class CountingRows: RowReader {
   private static let minute: Int64 = 60_000_000
   private static let hour: Int64 = 60 * minute
 
-  /// Every stored interval, with a trade in each minute.
+  /// Returns a store with candles for every stored interval and a trade in each minute.
   private static func busy() -> MemoryStore {
     let rows = MemoryStore()
     var batch = RowBatch()
@@ -74,7 +74,7 @@ private final class CountingRows: RowReader {
       for (one, next) in zip(candles, candles.dropFirst()) {
         #expect(next.firstTrade == one.lastTrade + 1)
       }
-      // Beside the candles: a row for each step of the ladder, the price before, the ends of the range.
+      // Allow extra rows for each interval size, the previous price and the ends of the range.
       let most = candles.count * rows + 40
       #expect(counting.count - before <= most, "\(name) \(minutes)")
     }

@@ -1,4 +1,4 @@
-// CandleRunTests: what streams tell of candles comes from memory, and is what the rows say.
+// CandleRunTests: candle streams are served from memory and match the stored rows.
 
 import Schema
 import Storage
@@ -8,7 +8,7 @@ import Wire
 @testable import Market
 
 @Suite struct CandleRunTests {
-  /// Rows that count how often somebody looks at them.
+  /// A row reader that counts its reads.
   private final class CountedRows: RowReader {
     let store = MemoryStore()
     var reads = 0

@@ -10,7 +10,7 @@ import Wire
   static let start: Int64 = 1_795_237_445_123_456
   static let hour: Int64 = 3_600_000_000
 
-  /// What the trades of a period add up to.
+  /// Aggregates the trades of a period directly.
   static func naive(
     _ trades: [Trade], _ symbol: UInt32, from: Int64, upTo: Int64
   ) -> Candle {

@@ -6,7 +6,7 @@ import Storage
 import Testing
 
 @Suite struct CatalogTests {
-  /// Folds events; returns which of them changed the catalog.
+  /// Folds events and returns whether each one changed the catalog.
   private func fold(_ catalog: inout Catalog, _ events: [Event]) -> [Bool] {
     events.map { catalog.fold($0) }
   }
@@ -63,12 +63,12 @@ import Testing
     key.revoked = true
     engine.put(key, row: EngineRows.row(key))
     #expect(catalog.directory.account(named: "alice") == account)
-    // What the publisher tells is older.
+    // The publisher's event is older than the catalog's copy of the key.
     key.revoked = false
     _ = catalog.fold(.keyChanged(key))
     #expect(catalog.directory.key(named: "key")?.revoked == true)
     #expect(catalog.directory.keys(of: account.id).map(\.id) == [key.id])
-    // The engine has made more than was told.
+    // The engine has created more keys than the publisher has reported.
     for number in 2...UInt64(200) {
       key = KeyInfo(
         id: KeyID(number), account: account.id, apiKey: "key\(number)", sealedSecret: [],

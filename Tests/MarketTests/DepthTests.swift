@@ -1,4 +1,4 @@
-// DepthTests: the book as levels, and the windows of its changes.
+// DepthTests: order book price levels and windows of depth updates.
 
 import Schema
 import Testing

@@ -23,7 +23,7 @@ import Wire
     let copy = catalog
     let alice = account(1001)
     var alicesKey = key(7, of: 1001)
-    // No copy of the catalog has to be made for them.
+    // Account and key events do not change the catalog, so it need not be copied.
     let changes = [catalog.fold(.accountChanged(alice)), catalog.fold(.keyChanged(alicesKey))]
     #expect(changes == [false, false])
     let directory = copy.directory

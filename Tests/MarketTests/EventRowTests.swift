@@ -1,4 +1,4 @@
-// EventRowTests: the stored sequence of events: whole, numbered, found by account, and bounded by days.
+// EventRowTests: stored events are complete, numbered, indexed by account and subject to retention.
 
 import Schema
 import Storage

@@ -1,4 +1,4 @@
-// ExchangeTests: the fold over the real engine's events and rows, against the engine's own state.
+// ExchangeTests: compares the model folded from the real engine's output with the engine's state.
 
 import Engine
 import Schema
@@ -49,7 +49,7 @@ struct Venue: ~Copyable {
     }
   }
 
-  /// Applies commands as one entry, stores and folds them.
+  /// Applies commands as one entry, then stores and folds the results.
   mutating func run(_ commands: [(KeyID, Command)]) -> [Reply] {
     index += 1
     var events = EventBatch()
@@ -128,7 +128,7 @@ struct Venue: ~Copyable {
     try checkRebuild(venue.publisher, venue.traders.map(\.account))
   }
 
-  /// A model rebuilt from the stored rows answers like the one that folded them.
+  /// Checks that a model rebuilt from stored rows matches the live model.
   private func checkRebuild(_ publisher: Publisher, _ accounts: [AccountID]) throws {
     let model = publisher.model
     let again = try ReadModel(

@@ -1,4 +1,4 @@
-// FoldTests: market data as a fold, against the naive venue's own record.
+// FoldTests: compares folded market data with NaiveVenue's records.
 
 import Schema
 import Storage
@@ -73,7 +73,7 @@ import Wire
     let whole = try Publisher()
     var expected = whole.run(definitions)
     expected += whole.run(events)
-    // The model tells of time, not the fold.
+    // Time updates come from the model, not from the fold.
     expected.removeAll { $0.symbol == nil }
 
     let rows = MemoryStore()

@@ -1,7 +1,7 @@
-// HistoryMoveTests: whatever leaves the state store for files and for an archive is answered as before, at each step
-// and after each crash.
+// HistoryMoveTests: moving rows to history files and an archive never changes query results, at any
+// step or after any crash.
 //
-// Every query reads rows, and nothing else of the past. So all rows are compared, and some queries for good measure.
+// Queries read history only through rows, so the tests compare all rows and a sample of queries.
 // Not here: when rows are moved (Tests/Cluster/test_history.py).
 
 import Schema
@@ -12,27 +12,27 @@ import Wire
 
 @testable import Market
 
-/// A state store that follows the rows of a venue, and gives up its old ones.
+/// A state store that mirrors a venue's rows and moves old ones to history files.
 private final class MovingStore {
   private let folder = TemporaryDirectory("history")
   private(set) var store: StateStore
   private var known: [[UInt8]: [UInt8]] = [:]
 
-  /// The archive's, by name.
+  /// The archived objects, by name.
   private var objects: [String: [UInt8]] = [:]
-  /// How many blocks were taken from it.
+  /// The number of blocks fetched from the archive.
   private(set) var fetches = 0
 
   init() throws { store = try Self.open(folder.file("state")) }
 
-  /// Small blocks and objects, so that a little history has many.
+  /// Uses small blocks and objects, so that a short history spans many of them.
   private static func open(_ path: String) throws -> StateStore {
     var options = StateStoreOptions()
     (options.archiveBlockBytes, options.archiveObjectBytes) = (600, 4000)
     return try StateStore.open(path: path, options: options)
   }
 
-  /// Moves all files on into the archive.
+  /// Moves all history files to the archive.
   func archive() throws {
     while let writer = try store.archiveHistory(bytesMin: 0, series: PastRows.series) {
       steps: while true {
@@ -45,7 +45,7 @@ private final class MovingStore {
     }
   }
 
-  /// Asks again with each block that was missed, as a node does.
+  /// Fetches each missing block and retries the read, as a node does.
   func fetching<Value>(_ read: () throws -> Value) throws -> Value {
     while true {
       do { return try read() } catch let error as StorageError {
@@ -56,7 +56,7 @@ private final class MovingStore {
     }
   }
 
-  /// Takes what has changed, as the publisher writes it.
+  /// Writes the changed rows, as the publisher does.
   func follow(_ rows: MemoryStore) throws {
     var batch = RowBatch()
     var now: [[UInt8]: [UInt8]] = [:]
@@ -69,7 +69,7 @@ private final class MovingStore {
     try store.write(batch)
   }
 
-  /// Moves what is from before `end`. Of what the store has to delete then, it gets to `share` of 4 parts.
+  /// Moves the rows older than `end`, then completes only `share` quarters of the deletions.
   func move(before end: Int64, deleting share: Int) throws -> Int {
     let past = PastRows(before: end)
     let moved = try store.moveOut { try past.next(in: $0) }
@@ -85,14 +85,14 @@ private final class MovingStore {
 
   func join() throws { while let copy = try store.joinHistory() { while try copy.step() {} } }
 
-  /// Begins anew, with all that was written.
+  /// Flushes and reopens the store.
   func restart() throws {
     try store.flush()
     store.close()
     store = try Self.open(store.path)
   }
 
-  /// What a node has that took over a snapshot.
+  /// Replaces the store with a checkpoint of itself, as if installed from a snapshot.
   func adopt(_ number: Int) throws {
     let copy = folder.file("copy\(number)")
     try store.checkpoint(to: copy)
@@ -104,7 +104,7 @@ private final class MovingStore {
 @Suite struct HistoryMoveTests {
   private static let hour: Int64 = 3_600_000_000
 
-  /// Orders, lists, amendments, and matches that are prevented.
+  /// Generates orders, order lists, amendments and prevented matches.
   private static func act(_ venue: inout Venue, _ random: inout SeededRandom) {
     let (account, key) = venue.traders[Int(random.below(2))]
     let symbol = SymbolID(1)
@@ -178,7 +178,7 @@ private final class MovingStore {
       try store.restart()
       return try ReadModel(rows: store.store, appliedIndex: truth.appliedIndex, stamp: truth.stamp)
     }
-    // All trades are old now.
+    // All trades are now old enough to have been moved.
     let quiet = try started()
     #expect(truth.lastPrice(symbol) != nil && quiet.lastPrice(symbol) == truth.lastPrice(symbol))
     let trades = try store.fetching { try quiet.trades(symbol, fromID: nil, limit: 50) }
@@ -221,7 +221,7 @@ private final class MovingStore {
         try store.collect(from: from, upTo: upTo, reverse: reverse, limit: limit) { ($0, $1) }
       }
     }
-    // These come first, while the cache may be empty.
+    // Run the queries first, while the cache may still be empty.
     try compareAnswers(moving, publisher.model, &random)
     for _ in 0..<200 {
       let (one, other) = (
@@ -235,7 +235,7 @@ private final class MovingStore {
       let descending = try scan(truth[low].key, truth[high].key, reverse: true, limit: 20)
       #expect(descending.map(\.key) == truth[low..<high].reversed().prefix(20).map(\.key))
     }
-    // Piece by piece, since each block that is missed begins a scan anew.
+    // Scan in small ranges, because each missing block restarts the scan.
     for low in stride(from: 0, to: truth.count, by: 200) {
       let part = truth[low..<min(low + 200, truth.count)]
       let from = low == 0 ? [0] : truth[low].key

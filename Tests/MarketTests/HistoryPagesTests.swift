@@ -1,4 +1,4 @@
-// HistoryPagesTests: orders and trades of all markets in one list, against the venue's own record.
+// HistoryPagesTests: compares paged orders and trades across markets with NaiveVenue's records.
 
 import Schema
 import Testing
@@ -12,13 +12,13 @@ import Wire
   private static func venue(seed: UInt64) throws -> (ReadModel, NaiveVenue) {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: HistoryTests.start))
-    // Entries come so fast that many share a moment.
+    // Entries arrive so fast that many share a timestamp.
     var venue = NaiveVenue(seed: seed, start: HistoryTests.start, step: 1)
     for _ in 0..<100 { _ = publisher.run(venue.run(entries: 7)) }
     return (publisher.model, venue)
   }
 
-  /// All pages, one after another.
+  /// Reads every page in order.
   private func walk<Value>(
     _ filter: HistoryFilter, _ page: (HistoryFilter) throws -> HistoryPage<Value>
   ) throws -> [Value] {

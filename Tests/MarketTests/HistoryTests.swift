@@ -1,4 +1,4 @@
-// HistoryTests: what accounts and lists find again in rows, against the venue's own record.
+// HistoryTests: compares account and order list history queries with NaiveVenue's records.
 
 import Schema
 import Testing
@@ -19,7 +19,7 @@ import Wire
     return (publisher, venue)
   }
 
-  /// Binance's window rules over a plain array.
+  /// Applies Binance's time window rules to a plain array.
   private static func select<T>(
     _ all: [T], _ id: (T) -> Int64, _ time: (T) -> Int64, fromID: Int64?, start: Int64?,
     end: Int64?, limit: Int

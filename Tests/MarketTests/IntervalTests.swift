@@ -1,4 +1,4 @@
-// IntervalTests: where periods begin.
+// IntervalTests: the boundaries of candle intervals.
 
 import Testing
 import Wire

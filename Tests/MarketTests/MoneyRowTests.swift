@@ -1,4 +1,4 @@
-// MoneyRowTests: withdrawals are found by account, by time and while they are open, over the real engine.
+// MoneyRowTests: looking up the real engine's withdrawals by account, time and open status.
 
 import Schema
 import Testing
@@ -7,7 +7,7 @@ import Wire
 @testable import Market
 
 @Suite struct MoneyRowTests {
-  /// The withdrawals of each entry, a second apart, by the first trader.
+  /// Requests withdrawals for the first trader, in entries one second apart.
   private func ask(_ venue: inout Venue, _ entries: [[String]]) {
     for ids in entries {
       venue.stamp += 1_000_000
@@ -70,7 +70,7 @@ import Wire
     var venue = try Venue()
     ask(&venue, [["old"], ["done"]])
     move(&venue, "done", .rejected)
-    // An older program has kept no such rows.
+    // Older versions did not write these rows.
     var none = RowBatch()
     for row in venue.publisher.rows.rows
     where [MarketRows.withdrawalPrefix, MarketRows.openWithdrawalPrefix].contains(row.key[0]) {

@@ -1,11 +1,11 @@
-// NaiveVenue: a slow, obviously right exchange that makes events in the engine's order, and
-// remembers the truth.
-// Not here: money, filters, refusals.
+// NaiveVenue: a slow, simple reference exchange that emits events in the engine's order and records
+// the expected results.
+// Not here: balances, filters and rejections.
 
 import Schema
 import Wire
 
-/// Random trading of two symbols, with everything that happened in plain arrays.
+/// Trades two symbols at random and records the history in plain arrays.
 struct NaiveVenue {
   struct Book {
     var open: [OrderView] = []
@@ -25,14 +25,14 @@ struct NaiveVenue {
   private var random: SeededRandom
   private let step: Int64
 
-  /// - Parameter step: stamps grow by up to twice this many microseconds an entry.
+  /// - Parameter step: half the maximum timestamp increase per entry, in microseconds.
   init(seed: UInt64, start: Int64, step: Int64) {
     random = SeededRandom(seed)
     stamp = start
     self.step = step
   }
 
-  /// The events of `count` further log entries.
+  /// Returns the events of the next `count` log entries.
   mutating func run(entries count: Int) -> EventBatch {
     var batch = EventBatch()
     for _ in 0..<count {
@@ -121,7 +121,7 @@ struct NaiveVenue {
       symbol: maker.symbol, id: TradeID(books[at].nextTrade), price: maker.price,
       quantity: quantity, quoteQuantity: quote, maker: maker, taker: taker,
       makerFee: quantity / 1000, takerFee: quantity / 500,
-      // Now and then a side pays in an asset that is not traded here.
+      // Occasionally one side pays its fee in an asset that is not traded here.
       makerFeeAsset: AssetID(books[at].nextTrade % 5 == 0 ? 3 : maker.side == .buy ? 1 : 2),
       takerFeeAsset: AssetID(books[at].nextTrade % 7 == 0 ? 3 : taker.side == .buy ? 1 : 2),
       stamp: stamp)

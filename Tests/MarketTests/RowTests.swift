@@ -1,5 +1,4 @@
-// RowTests: the layout of Market's rows, byte by byte. If one of these changes, its version must
-// change with it.
+// RowTests: the exact bytes of Market's rows. Changing a layout requires a new version.
 
 import Schema
 import Testing

@@ -1,4 +1,4 @@
-// Support: what the tests of this room share: random numbers, all rows of a store, definitions.
+// Support: shared helpers for the Market tests: random numbers, row listings and definitions.
 // Not here: events (NaiveVenue).
 
 import Market
@@ -39,7 +39,7 @@ enum Fixture {
 
   static let symbols = [symbol(1, "BTCUSDT", bitcoin), symbol(2, "ETHUSDT", ether)]
 
-  /// A fresh exchange's first entry.
+  /// Returns the events of a new exchange's first entry.
   static func definitions(index: UInt64 = 1, stamp: Int64) -> EventBatch {
     var batch = EventBatch()
     batch.begin(index: index, stamp: stamp)
@@ -68,7 +68,7 @@ final class Publisher {
 
   init() throws { model = try ReadModel(rows: rows, appliedIndex: 0, stamp: 0) }
 
-  /// Stores the engine's rows of a run together with its own.
+  /// Folds a batch of events and stores the resulting rows together with the engine's.
   func run(_ events: EventBatch, with rows: RowBatch = RowBatch()) -> [MarketUpdate] {
     var batch = rows
     var fresh: [MarketUpdate] = []
