@@ -1,6 +1,6 @@
 // swift-tools-version: 6.2
-// A package of somebody else. The address is never asked: scripts/test-packages.sh tells git where the
-// sources lie.
+// A third-party package that depends on Castle. The URL is never contacted, because
+// scripts/test-packages.sh redirects git to the local sources.
 
 import PackageDescription
 
