@@ -1,4 +1,4 @@
-// CodecTests: every message survives its bytes; no bytes make the decoder trap.
+// CodecTests: every message round-trips, and no input makes the decoder trap.
 
 import Raft
 import TestSupport

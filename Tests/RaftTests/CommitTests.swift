@@ -1,4 +1,4 @@
-// CommitTests: what counts towards a commit. Figure 8 and others' bugs are told in Scenarios/.
+// CommitTests: the commit rules. Scenarios/ covers figure 8 and bugs from other implementations.
 
 import Raft
 import Testing
@@ -69,7 +69,7 @@ import Testing
     #expect(lab[2].core?.compactable == lab[1].core?.compactable)
   }
 
-  /// Its log would be compacted under each new attempt, and it would fetch for ever.
+  /// Otherwise the log would be compacted during each attempt and the follower would fetch forever.
   @Test func `a log is kept anew when a snapshot goes on after a long silence`() throws {
     let settings = Settings(
       heartbeatTicks: 2, electionTicks: 10, windowBytesMax: 300, floorTicks: 20)

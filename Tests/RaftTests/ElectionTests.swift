@@ -78,9 +78,9 @@ private func entryID(_ term: UInt64, _ index: UInt64) -> EntryID {
     lab.crash(1)
     lab.tick(2, 10)
     lab.drop()
-    // Longer, but its last term is older.
+    // The candidate's log is longer, but its last term is older.
     lab.inject(voteRequest(from: 3, to: 2, term: 9, last: entryID(0, last.index.value + 5)))
-    // The same term, but shorter.
+    // The candidate's log has the same last term, but is shorter.
     lab.inject(
       voteRequest(from: 3, to: 2, term: 10, last: entryID(last.term.value, last.index.value - 1)))
     #expect(!lab.pool.contains(where: isVote))

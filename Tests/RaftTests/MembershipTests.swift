@@ -1,9 +1,9 @@
-// MembershipTests: every mistake gets its sentence, and a change is finished whoever leads.
+// MembershipTests: each invalid change has its own error, and changes survive leader failover.
 
 import Raft
 import Testing
 
-/// A node of the lab as a member.
+/// Returns the `Member` for a lab node.
 func member(_ id: UInt64, _ address: String = "") -> Member {
   Member(id: NodeID(id), incarnation: id * 10, address: address)
 }
@@ -98,7 +98,7 @@ func member(_ id: UInt64, _ address: String = "") -> Member {
     _ = try node.changeMembership(.addLearner(member(4), promote: true), &out)
     settle()
     #expect(node.configuration?.lineage == 77, "a change of members leaves it the same cluster")
-    // It holds nothing, and says so wherever it is asked.
+    // The node has an empty log and reports that for every probed index.
     for _ in 0..<10 where out.snapshotsNeeded.isEmpty {
       node.tick(&out)
       settle()
@@ -217,8 +217,8 @@ func member(_ id: UInt64, _ address: String = "") -> Member {
     #expect(lab[leader].term == term)
   }
 
-  /// The leader dies after `steps` deliveries of a replacement; whoever follows finishes it or never
-  /// heard of it.
+  /// The leader crashes after `steps` deliveries of a replacement. Its successor either completes
+  /// the change or never received it.
   @Test(arguments: 0..<60) func `a leader that dies at any step leaves no half change`(_ steps: Int)
   {
     let lab = ready(spare: 4)

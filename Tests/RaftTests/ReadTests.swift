@@ -1,4 +1,4 @@
-// ReadTests: ReadIndex rounds: who confirms what, and when a read must wait or fail.
+// ReadTests: confirmation of ReadIndex rounds, and when a read must wait or fail.
 
 import Raft
 import Testing
@@ -16,7 +16,7 @@ import Testing
     let lab = Lab()
     lab.elect(1, [2, 3])
     lab.read(1, 7)
-    // Heartbeats are answered, but appends are lost.
+    // Deliver heartbeats and their responses, but drop appends.
     lab.pool.removeAll { if case .append = $0.body { true } else { false } }
     lab.tick(1, 2)
     let heartbeats = lab.pool.filter { if case .heartbeat = $0.body { true } else { false } }

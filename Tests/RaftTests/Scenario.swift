@@ -1,28 +1,28 @@
-// Scenario: plays a text transcript against the lab and writes down what happened.
+// Scenario: runs a text transcript against the lab and records the results.
 //
-// A transcript holds comments (#), commands (first column) and what they led to (two spaces). Playing
-// it gives the same text again, or the behaviour has changed. After each command every node that
-// changed is shown: role, term, commit index, the terms of its log (3*2 means term 3 twice), what of it
-// is durable if not all, and its configuration if that changed.
-// Not here: what each command does (ScenarioCommands).
+// A transcript contains comments (#), commands (unindented) and results (indented by two spaces).
+// Running it must reproduce the same text. After each command, every changed node is printed with
+// its role, term, commit index and log terms (3*2 means two entries of term 3). The durable part of
+// the log is added if it differs, and the configuration if it changed.
+// Not here: the commands (ScenarioCommands).
 
 import Raft
 
-/// What playing a transcript gave.
+/// The result of running a transcript.
 struct ScenarioResult {
   var text: String
   var violation: String?
-  /// How often the planted bug's branch ran.
+  /// The number of times the injected bug's branch ran.
   var plantedRuns: Int
 }
 
-/// Plays one transcript.
+/// Runs one transcript.
 final class Scenario {
   var lab = Lab(1...1)
   var bug: RaftBug?
-  /// Messages put aside, to arrive late.
+  /// Messages held back for late delivery.
   var late: [Message] = []
-  /// What the present command has to say besides the nodes' states.
+  /// The current command's output, other than node states.
   var said: [String] = []
   private var shown: [NodeID: String] = [:]
   private var shownConfiguration: [NodeID: String] = [:]
@@ -48,7 +48,7 @@ final class Scenario {
       plantedRuns: scenario.lab.settings.planted.runs)
   }
 
-  /// A new cluster: nothing of it was shown yet.
+  /// Starts a new cluster and forgets the states printed so far.
   func begin(_ lab: Lab) {
     self.lab = lab
     for node in lab.nodes {
@@ -96,7 +96,7 @@ final class Scenario {
 
   private func list(_ words: [String]) -> String { words.joined(separator: ", ") }
 
-  /// One node in one line.
+  /// Formats a node's state as one line.
   func state(_ node: LabNode) -> String {
     guard node.isUp, let role = node.role else { return "\(node.id): down" }
     var line = "\(node.id): \(role) term \(node.term) commit \(node.core?.commit ?? .zero)"
@@ -108,7 +108,7 @@ final class Scenario {
     return line
   }
 
-  /// Terms in a row: `1 2*3 5`.
+  /// Formats terms with run-length encoding: `1 2*3 5`.
   static func terms(_ terms: [UInt64]) -> String {
     guard !terms.isEmpty else { return "empty" }
     var runs: [(term: UInt64, count: Int)] = []
@@ -123,7 +123,7 @@ final class Scenario {
       .joined(separator: " ")
   }
 
-  /// A configuration in words.
+  /// Formats a configuration.
   func words(_ configuration: Configuration?) -> String {
     guard let configuration else { return "no configuration" }
     func ids(_ members: [Member]) -> String { list(members.map { "\($0.id)" }) }

@@ -1,6 +1,6 @@
-// ScenarioCommands: the words of the transcripts.
+// ScenarioCommands: the commands available in transcripts.
 //
-// Not here: what is written down (Scenario), and the lab that the words drive (Lab).
+// Not here: recording the results (Scenario) and the cluster itself (Lab).
 
 import Raft
 
@@ -90,7 +90,7 @@ extension Scenario {
         settings: settings, bug: bug))
   }
 
-  /// Lets time pass; with nodes named, only those hear each other. Messages of one kind may be lost.
+  /// Advances time. If nodes are listed, only they exchange messages. Drops messages of `kind`.
   private func run(_ ids: [UInt64], losing kind: String? = nil) {
     let among = ids.count > 1 ? Array(ids.dropFirst()) : lab.nodes.map(\.id.value)
     for _ in 0..<ids[0] {
@@ -109,7 +109,7 @@ extension Scenario {
     if accepted < count { said.append("\(accepted) of \(count) proposals taken") }
   }
 
-  /// `fill 6 1 2`: node 1 proposes six entries, one by one; nodes 1 and 2 hear of them and apply them.
+  /// `fill 6 1 2`: node 1 proposes six entries one by one, and nodes 1 and 2 apply them.
   private func fill(_ ids: [UInt64]) {
     let among = Array(ids.dropFirst())
     for _ in 0..<ids[0] {
@@ -137,8 +137,8 @@ extension Scenario {
     for node in lab.nodes { node.core?.learnPriority(of: NodeID(ids[0]), UInt8(ids[1])) }
   }
 
-  /// `member 1 add 4`, `add 4 promote`, `promote 4`, `remove 3`, `replace 3 4`; a last word
-  /// `incarnation=20` gives the new node another one's.
+  /// `member 1 add 4`, `add 4 promote`, `promote 4`, `remove 3`, `replace 3 4`. A trailing
+  /// `incarnation=20` gives the new node another node's incarnation.
   private func change(_ id: UInt64, _ words: [String]) {
     let ids = words.compactMap(UInt64.init)
     var newcomer = Member(id: NodeID(ids.last ?? 0), incarnation: (ids.last ?? 0) * 10)
@@ -194,7 +194,7 @@ extension Scenario {
   /// `drop`, `drop append`, `drop 1 2` (from 1 to 2), `drop to 3`, `drop from 3`
   private func drop(_ words: [String]) { lab.pool.removeAll { Self.fits($0, words) } }
 
-  /// Puts messages aside that `arrive` delivers later; they stay in the pool's order.
+  /// Holds back messages, in pool order, until `arrive` delivers them.
   private func setAside(_ words: [String]) {
     late += lab.pool.filter { Self.fits($0, words) }
     lab.pool.removeAll { Self.fits($0, words) }

@@ -1,7 +1,7 @@
-// ScenarioTests: every transcript in Scenarios/ plays as it is written, and every planted bug makes
-// at least one of them play otherwise.
+// ScenarioTests: every transcript in Scenarios/ reproduces its recorded output, and every injected
+// bug changes the output of at least one.
 //
-// SCENARIO_REWRITE=1 writes down what happens instead: read the difference before you keep it.
+// SCENARIO_REWRITE=1 overwrites the recorded output. Review the diff before committing it.
 
 import Foundation
 import Raft

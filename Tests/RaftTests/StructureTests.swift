@@ -1,4 +1,4 @@
-// StructureTests: the parts under the algorithm: log window, in-flight ring, quorums.
+// StructureTests: Raft's data structures: the log window, the in-flight ring and quorums.
 
 import Testing
 import Wire

@@ -1,4 +1,4 @@
-// TransferTests: handing leadership over (thesis, section 3.10).
+// TransferTests: leadership transfer (thesis, section 3.10).
 
 import Raft
 import Testing

@@ -1,28 +1,28 @@
-// Lab: a cluster that does only what the test says: which message is delivered, which disk is done.
+// Lab: a Raft cluster in which the test controls message delivery and disk completion.
 //
-// Time passes by `tick`; messages wait in `pool` until delivered or dropped; disks finish at once
-// unless held. A checker looks on.
+// `tick` advances time. Messages wait in `pool` until delivered or dropped. Disk writes complete
+// immediately unless held. LabChecker verifies the safety properties throughout.
 
 import Raft
 import Wire
 
-/// A hand-driven cluster.
+/// A cluster that the test drives step by step.
 final class Lab {
   let configuration: Configuration
   let nodes: [LabNode]
   var checker: LabChecker
-  /// Messages that left and are not delivered yet, oldest first.
+  /// Messages sent but not yet delivered, oldest first.
   var pool: [Message] = []
   var readsReady: [UInt64: LogIndex] = [:]
   var readsFailed: [UInt64] = []
   var snapshotsNeeded: [SnapshotNeed] = []
-  /// Messages that `exchange` loses.
+  /// Selects the messages that `exchange` drops.
   var losing: ((Message) -> Bool)?
-  /// Disks that do not finish until `persist`.
+  /// Nodes whose disk writes stay pending until `persist` is called.
   var heldDisks: Set<NodeID> = []
   let settings: Settings
 
-  /// Nodes up to `spare` exist, but are no members yet.
+  /// Creates a cluster. Additional nodes up to id `spare` exist but are not members yet.
   convenience init(
     _ ids: ClosedRange<UInt64> = 1...3, spare: UInt64 = 0, settings: Settings? = nil,
     bug: RaftBug? = nil
@@ -50,7 +50,7 @@ final class Lab {
     for node in nodes { start(node.id.value) }
   }
 
-  /// Three nodes of which the first leads, and all know it.
+  /// Returns a three-node cluster in which all nodes know node 1 as the leader.
   static func led() -> Lab {
     let lab = Lab()
     lab.elect(1, [2, 3])
@@ -65,7 +65,7 @@ final class Lab {
     return node
   }
 
-  /// The terms of a node's log, from index 1.
+  /// Returns the term of each entry in a node's log, starting at index 1.
   func terms(_ id: UInt64) -> [UInt64] { self[id].shadow.map(\.term.value) }
 
   func commit(_ id: UInt64) -> UInt64 { self[id].core?.commit.value ?? 0 }
@@ -160,7 +160,7 @@ final class Lab {
     settle(self[id])
   }
 
-  /// Asks a node to change the members. Returns why it refused.
+  /// Requests a membership change. Returns the reason if the node rejects it.
   @discardableResult
   func change(_ id: UInt64, _ change: MembershipChange) -> MembershipRefusal.Reason? {
     defer { settle(self[id]) }
@@ -172,7 +172,7 @@ final class Lab {
     }
   }
 
-  /// Lets time pass for all nodes that are up, with a perfect network.
+  /// Advances time on all running nodes and delivers every message.
   func run(_ ticks: Int) {
     for _ in 0..<ticks {
       for node in nodes where node.isUp { tick(node.id.value) }
@@ -180,7 +180,7 @@ final class Lab {
     }
   }
 
-  /// Answers what a node asked of its log's files.
+  /// Serves a node's pending reads from its log files.
   func answerFetches(_ id: UInt64) {
     let node = self[id]
     while let fetch = node.fetches.first {
@@ -190,13 +190,13 @@ final class Lab {
     }
   }
 
-  /// Drops the log's files up to an index.
+  /// Compacts a node's log files up to `index`.
   func cut(_ id: UInt64, _ index: UInt64) {
     self[id].cut = LogIndex(index)
     self[id].core?.logCompacted(to: self[id].shadow[Int(index) - 1])
   }
 
-  /// Stops a node and starts it again with another one's state as of its commit index.
+  /// Restarts a node with the state of `source` at that node's commit index.
   func install(_ id: UInt64, from source: UInt64) {
     let commit = Int(self.commit(source))
     let state = Array(self[source].disk.entries.prefix(commit))
@@ -207,14 +207,14 @@ final class Lab {
 
   // MARK: The network
 
-  /// Delivers what waits from one node to another; later answers stay in the pool.
+  /// Delivers the pending messages from one node to another. Responses stay in the pool.
   func deliver(_ from: UInt64, to: UInt64) {
     let due = pool.filter { $0.from.value == from && $0.to.value == to }
     pool.removeAll { $0.from.value == from && $0.to.value == to }
     for message in due { inject(message) }
   }
 
-  /// Delivers everything among these nodes until none of them has anything to say.
+  /// Delivers messages among the given nodes until none remain.
   func exchange(_ ids: [UInt64]) {
     for _ in 0..<10_000 {
       guard

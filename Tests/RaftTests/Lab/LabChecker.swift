@@ -1,13 +1,14 @@
-// LabChecker: what must hold across the nodes of a cluster at every moment, counted naively.
+// LabChecker: checks Raft's safety properties across all nodes, by brute force.
 //
-// Checked: election safety, one vote a term (also across crashes), log matching, leader append-only,
-// leader completeness, committed entries never change and are durable on a quorum, monotone terms and
-// commits, acknowledgements only of what is durable.
-// Not here: reads, which each test judges by itself; random histories (the simulator).
+// It checks election safety, one vote per term (also across crashes), log matching, leader
+// append-only and leader completeness. It also checks that committed entries never change and are
+// durable on a quorum, that terms and commit indexes never decrease, and that nodes acknowledge
+// only durable entries.
+// Not here: reads (checked by each test) and random histories (the simulator).
 
 import Raft
 
-/// Watches a cluster. The first violation stays.
+/// Observes a cluster and records the first violation.
 struct LabChecker {
   struct Ballot: Hashable {
     var voter: NodeID
@@ -16,13 +17,13 @@ struct LabChecker {
 
   let configuration: Configuration
   private(set) var violation: String?
-  /// `committed[i - 1]`: the entry that was committed at index `i`, whoever said so first.
+  /// `committed[i - 1]` is the entry first reported as committed at index `i`.
   private var committed: [EntryID] = []
-  /// The term of the node that said so.
+  /// The term of the node that first reported each commit.
   private var committedIn: [Term] = []
   private var leaders: [Term: NodeID] = [:]
   private var ballots: [Ballot: NodeID] = [:]
-  /// The entry before each entry, and a digest of its payload.
+  /// The predecessor and payload digest of each entry.
   private var entries: [EntryID: (parent: EntryID, payload: [UInt8])] = [:]
 
   init(_ configuration: Configuration) { self.configuration = configuration }
@@ -33,7 +34,7 @@ struct LabChecker {
 
   // MARK: After each call
 
-  /// Looks at a node after each call.
+  /// Checks a node after each call into its core.
   mutating func observe(_ node: LabNode, _ nodes: [LabNode]) {
     guard node.isUp else { return }
     let term = node.core?.term ?? .zero
@@ -54,7 +55,7 @@ struct LabChecker {
       return
     }
     leaders[term] = node.id
-    // A leader elected late, in a term that is over, need not have what later terms committed.
+    // A leader elected late, in an outdated term, may lack entries committed in later terms.
     for (i, id) in committed.enumerated()
     where committedIn[i] < term && (i >= node.shadow.count || node.shadow[i] != id) {
       fail("leader \(node.id) of term \(term) lacks the committed entry \(id)")
@@ -85,7 +86,7 @@ struct LabChecker {
     }
   }
 
-  /// Counted one by one, by the configuration in force before the call that committed.
+  /// Counts durable copies using the configuration in force before the committing call.
   private func isDurableOnQuorum(
     _ id: EntryID, _ configuration: Configuration, _ nodes: [LabNode]
   ) -> Bool {
@@ -100,7 +101,8 @@ struct LabChecker {
       && (configuration.outgoing.isEmpty || majority(configuration.outgoing))
   }
 
-  /// Whether a node holds an entry durably, or will act as if it did because its disk was damaged since.
+  /// Returns whether a node holds an entry durably, or must act as if it did because its disk was
+  /// corrupted since.
   private static func holds(_ node: LabNode, _ id: EntryID) -> Bool {
     if node.disk.term(at: id.index) == id.term { return true }
     switch node.suspect {
@@ -112,7 +114,7 @@ struct LabChecker {
 
   // MARK: Writes and messages
 
-  /// Follows a write into the node's log as it will be once durable.
+  /// Applies a pending write to the node's shadow log.
   mutating func observe(_ write: LogWrite, of node: LabNode) {
     if let after = write.truncateAfter {
       if node.role == .leader { fail("leader \(node.id) truncates its log") }
@@ -136,13 +138,13 @@ struct LabChecker {
     }
   }
 
-  /// Looks at a write once it is durable.
+  /// Checks a write once it is durable.
   mutating func observeDurable(_ write: LogWrite, of node: LabNode) {
     guard let hardState = write.hardState, let vote = hardState.vote else { return }
     ballot(node.id, hardState.term, vote)
   }
 
-  /// Looks at a message as it leaves.
+  /// Checks a message as it is sent.
   mutating func observe(_ message: Message, of node: LabNode) {
     switch message.body {
     case .voteResponse(granted: true):

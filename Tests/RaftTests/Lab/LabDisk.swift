@@ -1,17 +1,17 @@
-// LabDisk: one node's log on a disk that forgets what was not finished.
+// LabDisk: one node's log, on a disk that loses unfinished writes in a crash.
 //
-// Invariant: writes become durable in order, each whole or not at all.
-// Not here: when a write is finished (Lab).
+// Invariant: writes become durable atomically and in order.
+// Not here: deciding when a write finishes (Lab).
 
 import Raft
 
-/// A log disk. `durable` survives a crash, the queue does not.
+/// A log disk. Finished writes survive a crash; queued writes do not.
 struct LabDisk {
   private(set) var hardState = HardState()
-  /// Entry `i` stands at `entries[i - 1]`.
+  /// Entry `i` is stored at `entries[i - 1]`.
   private(set) var entries: [Entry] = []
   private(set) var queue: [LogWrite] = []
-  /// What the log held when entries were removed last, and the last entry that stayed.
+  /// The log before the most recent truncation, and the last index that the truncation kept.
   private(set) var replaced: (entries: [Entry], after: LogIndex)?
 
   var last: LogIndex { LogIndex(UInt64(entries.count)) }
@@ -40,7 +40,7 @@ struct LabDisk {
 
   mutating func loseHardState() { hardState = HardState() }
 
-  /// Everything becomes another node's log, as a snapshot does in effect.
+  /// Replaces the log with another node's entries, to model installing a snapshot.
   mutating func replace(_ entries: [Entry]) {
     precondition(queue.isEmpty)
     replaced = nil
@@ -50,14 +50,15 @@ struct LabDisk {
     }
   }
 
-  /// The record of the last removal is damaged, and all behind it is lost: what was removed stands again.
+  /// Simulates corruption of the last truncation record. Later writes are lost and the truncated
+  /// entries reappear.
   mutating func forgetRemoval() {
     guard let replaced else { return }
     entries = replaced.entries
     self.replaced = nil
   }
 
-  /// A disk that comes back without its newest entries: a fault that Raft does not promise to survive.
+  /// Discards durable entries after `index`. Raft does not guarantee to survive this fault.
   mutating func lose(after index: LogIndex) {
     precondition(queue.isEmpty)
     replaced = nil

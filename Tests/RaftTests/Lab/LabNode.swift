@@ -1,6 +1,6 @@
-// LabNode: one node of the lab: the core, its disk, and what the checker saw of it last.
+// LabNode: a lab node's Raft core, its disk and the state that the checker last observed.
 //
-// Not here: what a node does with its output (Lab), what must hold (LabChecker).
+// Not here: handling a node's output (Lab) and the safety properties (LabChecker).
 
 import Raft
 
@@ -10,16 +10,16 @@ final class LabNode {
   var core: Consensus?
   var disk = LabDisk()
   var output = Output()
-  /// Applied and stored; never beyond the durable log.
+  /// The last index applied and stored. It never exceeds the durable log.
   var stored = LogIndex.zero
-  /// The log's files hold nothing up to here.
+  /// The log files are compacted up to this index.
   var cut = LogIndex.zero
-  /// Damage that is not repaired; kept on disk, so that it survives a restart.
+  /// Unrepaired log corruption. It is stored on disk and survives a restart.
   var suspect: Suspect?
   var voteUnreadable = false
   /// The in-memory log as the writes describe it.
   var shadow: [EntryID] = []
-  /// What the core asked of the log's files.
+  /// The core's pending reads from the log files.
   var fetches: [LogFetch] = []
   var lastTerm = Term.zero
   var lastCommit = LogIndex.zero
@@ -58,7 +58,7 @@ final class LabNode {
     return entry.flatMap { try? Configuration(decoding: $0.payload) }
   }
 
-  /// What the log's files answer.
+  /// Returns the result of a read from the log files.
   func fetched(_ fetch: LogFetch, countMax: Int) -> LogFetched {
     let after = EntryID(term: disk.term(at: fetch.after) ?? .zero, index: fetch.after)
     guard fetch.after >= cut else {
@@ -71,14 +71,14 @@ final class LabNode {
 
   // MARK: Damage, while the node is down
 
-  /// The log is readable only up to `index`.
+  /// Corrupts the log after `index`.
   func damage(after index: LogIndex, isEndKnown: Bool) {
     claim(isEndKnown: isEndKnown)
     disk.lose(after: index)
     stored = min(stored, index)
   }
 
-  /// The log is readable only up to its last removal of entries, and so ends in what was removed.
+  /// Corrupts the log from its last truncation on, so that it ends with the truncated entries.
   func damageRemoval(isEndKnown: Bool) {
     guard let replaced = disk.replaced else { return }
     claim(isEndKnown: isEndKnown)
@@ -96,14 +96,14 @@ final class LabNode {
     if !isEndKnown { suspect = .unknown }
   }
 
-  /// Term and vote are unreadable.
+  /// Makes the term and vote unreadable.
   func loseHardState() {
     voteUnreadable = true
     disk.loseHardState()
   }
 
-  /// Takes another node's state: entries up to its end are covered by it. What the own log holds after
-  /// that stays; a log that does not hold its end goes.
+  /// Installs another node's state. Later entries are kept if the local log contains the state's
+  /// last entry; otherwise the log is discarded.
   func install(_ state: [Entry]) {
     let end = state.last?.id ?? .zero
     let isHeld = disk.term(at: end.index) == end.term
