@@ -1,4 +1,4 @@
-// BehaviourTests: the leader raises the behaviour version only if every member has said that its program applies it.
+// BehaviourTests: the leader raises the behaviour version only if every member reports support.
 
 import Raft
 import Schema
@@ -10,7 +10,7 @@ import Wire
 @testable import Simulator
 
 @Suite struct BehaviourTests {
-  /// A cluster that serves, its leader, and the others.
+  /// Returns a serving cluster, its leader and the followers.
   private static func cluster(
     _ seed: UInt64
   ) throws -> (world: World, leader: SimNode, rest: [SimNode]) {
@@ -19,7 +19,7 @@ import Wire
     return (world, leader, world.nodes.filter { $0 !== leader })
   }
 
-  /// The leader hears from a node, as if that had begun again with a program of these versions.
+  /// Sends the leader a handshake as if `node` had restarted with support for `behaviours`.
   private static func say(
     _ behaviours: ClosedRange<UInt16>, _ node: SimNode, to leader: SimNode, _ world: World
   ) throws {
@@ -30,7 +30,7 @@ import Wire
     #expect(boot.coordinator.greet(hello, leader.now(world.time), &boot.effects) == .accept)
   }
 
-  /// Node 4, which is no member and has an old program, says hello to the leader.
+  /// Sends the leader a handshake from node 4, a non-member running an old binary.
   private static func knock(at leader: SimNode, _ boot: Boot, _ world: World) {
     var hello = boot.coordinator.hello
     hello.node = NodeID(4)
@@ -71,7 +71,7 @@ import Wire
         Self.raise(to: newest, at: node, world) == .refused(sentence), "node \(node.id)")
       #expect(Self.behaviours(world) == [1, 1, 1])
     }
-    // What it can apply is another matter.
+    // A version that the node supports is accepted.
     #expect(Self.isDone(Self.raise(to: UInt32(old), at: rest[0], world)))
     #expect(Self.behaviours(world) == [UInt32(old), UInt32(old), UInt32(old)])
     try Self.say(PeerHello.ownVersions, rest[1], to: leader, world)
@@ -90,7 +90,7 @@ import Wire
     #expect(Self.raise(to: 2, at: leader, world) == .refused(sentence))
     #expect(Self.raise(to: 2, at: rest[1], world) == .refused(sentence))
     #expect(Self.behaviours(world) == [1, 1, 1])
-    // What the engine refuses is left to it.
+    // Requests that the engine rejects are passed on for it to reject.
     boot.coordinator.peers.hellos.removeAll()
     let same = Self.raise(to: 1, at: leader, world)
     #expect(Self.isDone(same))
@@ -117,7 +117,7 @@ import Wire
     world.startAll()
     #expect(world.run(upTo: 20_000_000) { world.isServing })
     #expect(Self.behaviours(world) == [old, old, old])
-    // The newer program, and the version follows.
+    // Once the node is upgraded, the version can be raised.
     world.crash(world.nodes[2])
     world.nodes[2].newestBehaviour = Behaviour.newest
     world.start(world.nodes[2])
@@ -178,7 +178,7 @@ import Wire
       "the state of this node is at behaviour version 3, but this binary supports only up to 2:"
       + " upgrade exnode"
     #expect(error?.description == sentence)
-    // It is not called damaged: a peer's state would not help.
+    // The state is not reported as corrupt, because a peer's snapshot would not help.
     let world = World.directed(309)
     world.nodes[0].newestBehaviour = 2
     world.nodes[0].store = SimStore(store, upTo: 2)
@@ -211,7 +211,7 @@ import Wire
     #expect(codes == ["notHeardFrom"])
   }
 
-  /// A version that was agreed to came into force after a node had joined that could not apply it.
+  /// Regression: an approved version took effect after a node that did not support it had joined.
   @Test func `a node that cannot apply a version that is on its way does not join`() throws {
     let (world, leader, rest) = try Self.cluster(311)
     let boot = try #require(leader.boot)
@@ -256,7 +256,7 @@ import Wire
     let boot = try #require(leader.boot)
     let isRefused = { boot.coordinator.gate.hasRefused }
     try #require(world.run(upTo: 100_000) { isRefused() })
-    // On its way, or not sent yet.
+    // The request is either in flight or not yet sent.
     world.setBlocked(leader, rest[0], true)
     world.lose(from: leader, to: rest[0])
     world.run(100_000)
@@ -271,7 +271,7 @@ import Wire
       return
     }
     #expect(Self.behaviours(world) == [1, 1, 1])
-    // A write of its own is another matter.
+    // The node's own write is not affected.
     #expect(Self.isDone(Self.raise(to: 2, at: rest[0], world)))
   }
 

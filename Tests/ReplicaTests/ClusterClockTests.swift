@@ -1,4 +1,4 @@
-// ClusterClockTests: the cluster's time under clocks that disagree, jump and fall silent.
+// ClusterClockTests: cluster time when node clocks disagree, jump or stop reporting.
 
 import Raft
 import Testing
@@ -8,7 +8,8 @@ import Testing
 @Suite struct ClusterClockTests {
   static let wall: Int64 = 1_800_000_000_000_000
 
-  /// A three-voter clock whose peers' walls differ from its own by `offsets`, after `seconds` of samples every 50 ms.
+  /// Returns a three-voter clock whose peers' wall clocks differ by `offsets`, after sampling every
+  /// 50 ms for `seconds`.
   static func clock(
     _ offsets: [Int64], leading: Bool = false, seconds: Int64 = 2
   ) -> (ClusterClock, Moment) {
@@ -75,7 +76,8 @@ import Testing
     }
   }
 
-  /// All machines were suspended together (a laptop, a host that was moved): the next leader has the right time.
+  /// Models suspending all machines together (a laptop or a migrated host). The next leader has the
+  /// correct time.
   @Test func `a leader whose time is far behind all wall clocks is off, until it follows`() {
     var (clock, now) = Self.clock([0, 0], leading: true)
     now.wall += 3_600_000_000
@@ -107,8 +109,8 @@ import Testing
     #expect(clock.isOff)
   }
 
-  /// All clocks were an hour ahead, entries were stamped, and the clocks are put right; or all nodes come back with
-  /// clocks that are an hour behind.
+  /// Either all clocks were an hour ahead when entries were timestamped and are then corrected, or
+  /// all nodes restart with clocks an hour behind.
   @Test(arguments: [true, false])
   func `after wrong clocks time goes on from the last stamp, a little slower`(isNew: Bool) {
     let hour: Int64 = 3_600_000_000

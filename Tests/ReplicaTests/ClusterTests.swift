@@ -1,6 +1,6 @@
-// ClusterTests: what three nodes do together, step by step.
-// Not here: random histories and every invariant (Simulator), planted bugs (MutantTests), the parts (ClusterClockTests,
-// EntryPayloadTests, DuplicateTableTests, GreetingTests).
+// ClusterTests: scripted tests of a three-node cluster.
+// Not here: random histories and invariants (Simulator), injected bugs (MutantTests) and unit tests
+// (ClusterClockTests, EntryPayloadTests, DuplicateTableTests, GreetingTests).
 
 import Raft
 import Schema
@@ -37,7 +37,7 @@ import Testing
     let world = try World.market(31)
     let leader = try #require(world.leader)
     world.crash(leader)
-    // The others hear at once that its connections are gone, and elect a few ticks later.
+    // The followers see the connections close immediately and elect a leader a few ticks later.
     world.trade(50, every: 100)
     #expect(world.owed > 20)
     #expect(world.run(upTo: 3_000_000) { world.owed == 0 })
@@ -62,13 +62,13 @@ import Testing
     #expect(world.violations == [])
   }
 
-  /// Two hundred reads on all nodes while a market runs and leadership changes once. The checker sees those that are
-  /// stale or early. Returns how many were answered.
+  /// Issues 200 reads across all nodes during trading and one leader change. The checker detects
+  /// stale or premature reads. Returns the number of reads answered.
   static func readsUnderLoad(
     _ seed: UInt64, _ bug: ReplicaBug? = nil
   ) throws -> (answered: Int, world: World) {
     let world = try World.market(seed, .calm, bug)
-    // Its reads are confirmed before it has what they must show.
+    // Slow one follower so that its reads are confirmed before it has applied the read index.
     world.nodes.first { $0 !== world.leader }?.machine.diskSlowness = 10
     var reads: [Int] = []
     for number in 1...200 {
@@ -117,7 +117,7 @@ import Testing
     #expect(try entries(10_000_000) == 0, "nobody watches")
     try #require(follower.boot).coordinator.watchTime(true)
     #expect(try (9...11).contains(entries(10_000_000)))
-    // The next leader hears of it too.
+    // The next leader also receives it.
     world.crash(try #require(world.leader))
     #expect(world.run(upTo: 5_000_000) { world.leader != nil })
     world.run(1_000_000)
@@ -195,7 +195,7 @@ import Testing
     #expect(world.failures == [])
   }
 
-  /// Whether a write ended without being executed because its deadline had passed.
+  /// Returns whether a write was skipped because its deadline had passed.
   private func isLate(_ outcomes: [Outcome]) -> Bool {
     switch outcomes.first {
     case .expired, .reply(.rejected(.deadlinePassed), _, _): true
@@ -230,7 +230,7 @@ import Testing
       Issue.record("it was not executed")
       return
     }
-    // Not executed, but of the time in which outcomes are kept.
+    // This request was never executed and is still within the outcome retention period.
     let late = world.want(within: 500_000)
     world.run(30_000_000)
     world.submit(late, at: world.nodes[1])
@@ -251,7 +251,7 @@ import Testing
     let leader = try #require(world.leader)
     for node in world.nodes where node !== leader { world.crash(node) }
     let limit = ReplicaSettings().pendingMax
-    // Only the operator may fill a node (ShareTests).
+    // Only the operator may use a node's full capacity (see ShareTests).
     let writes = (0...limit).map { _ in world.ask(by: .admin, at: leader) }
     world.run(1_000)
     #expect(world.outcomes(writes[limit]) == [.overloaded])

@@ -1,8 +1,8 @@
-// DirectedWorld: the simulator's world where a test says what happens: good weather, and no client or fault but those
-// that it asks for.
+// DirectedWorld: a simulator world scripted by the test, with only the clients and faults that the
+// test requests.
 //
-// Invariant: the simulator's checker looks on all the time; `violations` says what it found.
-// Not here: machines, disks, the network, and what must hold (Simulator).
+// Invariant: the simulator's checker always runs, and `violations` returns its findings.
+// Not here: machines, disks, the network and the invariants (Simulator).
 
 import Raft
 import Schema
@@ -13,7 +13,7 @@ import Wire
 @testable import Simulator
 
 extension Swarm {
-  /// Three machines whose states are compared, and logs cut, often enough for short histories.
+  /// Three machines that compare state hashes and compact logs often enough for short tests.
   static var calm: Swarm {
     var swarm = Swarm()
     swarm.genesisBehaviour = Behaviour.first
@@ -27,7 +27,7 @@ extension Swarm {
 }
 
 extension World {
-  /// A world that has not begun.
+  /// Returns a world that has not started.
   static func directed(_ seed: UInt64, _ swarm: Swarm = .calm, _ bug: ReplicaBug? = nil) -> World {
     var swarm = swarm
     if swarm.wallOffsets.isEmpty {
@@ -42,7 +42,7 @@ extension World {
     return world
   }
 
-  /// A world in which all nodes serve.
+  /// Returns a world in which all nodes are serving.
   static func market(_ seed: UInt64, _ swarm: Swarm = .calm, _ bug: ReplicaBug? = nil) throws
     -> World
   {
@@ -76,7 +76,7 @@ extension World {
     setBlocked(b.position, a.position, value ? 1 : -1)
   }
 
-  /// Loses what is under way from one machine to another. Returns how many messages that were.
+  /// Drops the messages in flight from one machine to another and returns their count.
   @discardableResult
   func lose(from: SimNode, to: SimNode) -> Int {
     let lost = network.flights.indices.filter { slot in
@@ -86,7 +86,7 @@ extension World {
     return lost.count
   }
 
-  /// Starts a machine that is no member, with an empty disk.
+  /// Starts a non-member machine with an empty disk.
   func startSpare() throws -> SimNode {
     let node = try #require(nodes.first { $0.standing == .spare })
     node.standing = .running
@@ -97,7 +97,7 @@ extension World {
 
   // MARK: Clients
 
-  /// Something that a customer, or the operator, wants from now on. Returns its number.
+  /// Registers a customer or operator request and returns its number.
   func want(
     _ command: Command = .revokeKey(RevokeKey(apiKey: "none")),
     by key: KeyID = Venue.accounts[0].key, within window: Int64 = 5_000_000
@@ -113,7 +113,7 @@ extension World {
     return operations.count - 1
   }
 
-  /// Sends it to a node, perhaps again.
+  /// Submits or resubmits a request to a node.
   func submit(_ number: Int, at node: SimNode) {
     guard node.boot != nil else { return }
     if operations[number].attempts > 0 { operations[number].floor = 0 }
@@ -131,7 +131,7 @@ extension World {
     return number
   }
 
-  /// Asks a node for a read that must show all that any node has applied.
+  /// Issues a read that must reflect every entry that any node has applied.
   func read(at node: SimNode) -> Int {
     let floor = nodes.compactMap { $0.boot?.coordinator.appliedIndex }.max() ?? 0
     operations.append(SimOperation(client: 0, request: nil, since: time, floor: floor))
@@ -139,7 +139,7 @@ extension World {
     return operations.count - 1
   }
 
-  /// Orders and cancels of all customers at all nodes that run.
+  /// Submits orders and cancels for all customers across the running nodes.
   func trade(_ rounds: Int = 1, every pause: Int64 = 2_000) {
     for _ in 0..<rounds {
       let client = clientChance.pick(clients)
@@ -151,14 +151,14 @@ extension World {
     }
   }
 
-  /// Whether a node still owes it an answer.
+  /// Returns whether the request still awaits a response from a node.
   func waits(_ number: Int) -> Bool { tickets.values.contains { $0.operation == number } }
 
   var owed: Int { tickets.count }
 
   func outcomes(_ number: Int) -> [Outcome] { operations[number].answers.map(\.outcome) }
 
-  /// The answers to all writes that are no replies.
+  /// The write outcomes that are not engine replies.
   var failures: [Outcome] {
     operations.flatMap(\.answers).map(\.outcome).filter {
       if case .reply = $0 { false } else { true }
@@ -167,10 +167,10 @@ extension World {
 
   // MARK: What is wrong
 
-  /// The first thing that the checker found.
+  /// The checker's first violation, if any.
   var violations: [String] { checker.failure.map { ["\($0.check): \($0.text)"] } ?? [] }
 
-  /// Lets everything be answered, and compares all nodes with a replay of the log.
+  /// Waits for all responses, then compares every node with a replay of the log.
   func settle() {
     if !run(upTo: 20_000_000, until: { owed == 0 }) {
       checker.fail("liveness", "\(owed) answers never come")
@@ -179,9 +179,9 @@ extension World {
     finish()
   }
 
-  /// Compares all nodes, which must be at rest, with a replay of the log.
+  /// Compares every node with a replay of the log. The nodes must be idle.
   func finish() {
-    // Nobody asks again here: what ended without an outcome stays so.
+    // Requests are not retried here, so an unknown outcome stays unknown.
     for number in operations.indices where operations[number].isOpen && !waits(number) {
       operations[number].outcome = .unknown
     }
@@ -205,19 +205,19 @@ extension World {
 }
 
 extension SimNode {
-  /// The last entry on its disk.
+  /// The last entry on the node's disk.
   var last: EntryID { shadow.last }
 
-  /// After which entry its log begins.
+  /// The entry just before the start of the node's log.
   var base: EntryID { boot?.log.bounds.base ?? .zero }
 
-  /// Whether it has got some pieces of a snapshot, and not all.
+  /// Returns whether the node has received some, but not all, chunks of a snapshot.
   func fetches(_ world: World) -> Bool {
     guard let install, !install.missing.isEmpty else { return false }
     return install.missing.count + 2 < snapshotPieces(world)
   }
 
-  /// How many pieces the snapshots of the others have.
+  /// Returns the number of chunks in the other nodes' snapshots.
   func snapshotPieces(_ world: World) -> Int {
     let blobs = world.nodes.compactMap { $0.snapshot?.blob.count }
     return (blobs.max() ?? 0) / world.swarm.snapshots.cuts.pieceBytes

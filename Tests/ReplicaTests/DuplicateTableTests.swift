@@ -1,4 +1,4 @@
-// DuplicateTableTests: what is kept, when it is forgotten, and that rows alone rebuild it.
+// DuplicateTableTests: recording outcomes, expiring them and rebuilding the table from rows.
 
 import Schema
 import Storage
@@ -10,7 +10,7 @@ import Wire
 
 @Suite struct DuplicateTableTests {
   static let second: Int64 = 1_000_000
-  /// All accounts are below it.
+  /// An upper bound on account ids.
   static let accounts = AccountID(2_000)
   static let start: Int64 = 1_800_000_000 * second
 
@@ -143,7 +143,7 @@ import Wire
     #expect(store.count == 0)
   }
 
-  /// An entry's outcomes, each by itself a second later past keeping than the one before.
+  /// Records `count` outcomes for one entry, with expiry times one second apart.
   static func entry(_ table: inout DuplicateTable, index: UInt64, _ count: Int, reply: Int) {
     for number in 0..<UInt64(count) {
       let reply = [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: reply)
@@ -241,7 +241,7 @@ import Wire
       do { try load(Array(value.prefix(count))) } catch { continue }
       whole += 1
     }
-    // Behind the first and behind the second: the state hash knows.
+    // Truncation after the first or second outcome still parses. The state hash detects it.
     #expect(whole == 2)
     var random = SeededRandom(11)
     for _ in 0..<2_000 {
@@ -249,8 +249,8 @@ import Wire
       damaged[random.below(damaged.count)] = UInt8(random.below(256))
       try? load(damaged)
     }
-    // Whether the rows add up is known only once all are read, and by then these would have trapped, or taken all
-    // memory.
+    // The rows are checked for consistency only after all are read. By then, these values would
+    // have trapped or exhausted memory.
     for (stamp, account) in [(Int64.max, 1001), (Self.start, 1 << 30)] as [(Int64, UInt64)] {
       let memory = UnsafeMutableRawBufferPointer.allocate(byteCount: 256, alignment: 8)
       defer { memory.deallocate() }
@@ -261,7 +261,7 @@ import Wire
         RequestID(1, 2, 3, 4), stamp, .max, AccountID(account), empty, start + head)
       #expect(throws: ReplicaError.self) { try load(Array(memory[..<(head + count)])) }
     }
-    // All of them are past keeping.
+    // All of these outcomes have expired.
     let store = MemoryStore()
     store.write(rows)
     #expect(throws: ReplicaError.self) {

@@ -1,4 +1,4 @@
-// EntryPayloadTests: the bytes of command entries, peer messages and hellos, valid, newer and broken.
+// EntryPayloadTests: valid, newer and malformed command entries, peer messages and handshakes.
 
 import Raft
 import Schema

@@ -1,4 +1,4 @@
-// FenceTests: replicas compare their states while a market runs; whoever differs is kept from serving.
+// FenceTests: replicas compare state hashes during trading, and a diverged replica is fenced.
 
 import Raft
 import Schema
@@ -8,7 +8,7 @@ import Testing
 @testable import Simulator
 
 @Suite struct FenceTests {
-  /// Nobody gets another's state: a fence stays where it is.
+  /// No node receives a snapshot, so a fenced node stays fenced.
   static let settings: Swarm = {
     var settings = Swarm.calm
     settings.snapshots.installs = false
@@ -49,12 +49,12 @@ import Testing
     for node in world.nodes where node !== wrong {
       #expect(try world.status(node).ready)
     }
-    // Its log goes on: with one of the others down, its acknowledgements make the majority.
+    // The fenced node still replicates. With another node down, it completes the majority.
     let other = try #require(world.nodes.first { $0 !== wrong && $0 !== world.leader })
     world.crash(other)
     let number = world.ask(at: try #require(world.leader))
     #expect(world.run(upTo: 3_000_000) { !world.waits(number) })
-    // Reads and writes are refused there, before and after a restart.
+    // The fenced node rejects reads and writes, before and after a restart.
     for _ in 0..<2 {
       let read = world.read(at: wrong)
       world.run(1_000)
@@ -69,8 +69,8 @@ import Testing
     }
   }
 
-  /// A request, and the word that fences the node where it was asked, may be applied there in one turn; and the log's
-  /// time may have passed the request's deadline with them.
+  /// A node may apply a request and the entry that fences it in the same iteration. Cluster time
+  /// may pass the request's deadline in that iteration too.
   @Test func `who waits at a node that is fenced hears that nobody knows, and nothing else`() throws
   {
     var unknown = 0
@@ -85,7 +85,7 @@ import Testing
       world.trade(world.clientChance.below(10))
       let number = world.ask(within: world.clientChance.among(2_000..<6_000), at: wrong)
       world.run(world.clientChance.among(0..<3_000))
-      // It hears all at once what the others say meanwhile.
+      // Pause the node so that it receives its peers' messages in one burst.
       for _ in 0..<60 {
         world.pause(wrong, for: 1_500)
         world.trade(every: 1_000)

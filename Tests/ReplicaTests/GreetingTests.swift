@@ -1,4 +1,4 @@
-// GreetingTests: who is let in at first boot and later, by the rules of identity.
+// GreetingTests: the identity rules that admit or reject peers, at bootstrap and later.
 
 import Raft
 import Schema
@@ -24,7 +24,7 @@ import Wire
       settings: settings, restored: restored, rows: rows, seed: 1)
   }
 
-  /// A hundredth of a second, with a disk that does all at once.
+  /// Advances the node by 10 ms, completing disk writes immediately.
   static func turn(_ node: inout Coordinator, _ now: inout Moment, _ effects: inout Effects) {
     now.monotonic += 10_000
     now.wall += 10_000
@@ -73,8 +73,9 @@ import Wire
     #expect(node.configuration?.voters == Self.members)
   }
 
-  /// The third node was new when the cluster was founded without it, and still believed the first to be new when the
-  /// second came back with an empty disk: the two founded another cluster over the orders of the first.
+  /// Regression: node 3 missed the bootstrap and still believed node 1 to be new when node 2
+  /// returned with an empty disk. The two bootstrapped a second cluster over the first one's
+  /// orders.
   @Test func `a node that lost its disk founds nothing on what a member said before`() throws {
     var node = try Self.coordinator(3)
     var effects = Effects()
@@ -85,7 +86,7 @@ import Wire
     #expect(node.greet(hello, Self.now, &effects) == .accept)
     for _ in 0..<500 { node.tick(Self.now, &effects) }
     #expect(node.configuration == nil)
-    // The first node, were it new, would say so.
+    // If node 1 really were new, it would report that again.
     _ = node.greet(Self.hello(1, founders: founders), Self.now, &effects)
     #expect(node.configuration?.voters == founders)
   }
@@ -101,7 +102,7 @@ import Wire
     #expect(node.configuration != nil && Self.faults(node) == "")
   }
 
-  /// A data directory that processes with these numbers used, each until it was so old.
+  /// Returns the history of a directory used by each process `nonce` up to the age `until`.
   static func history(_ uses: (nonce: UInt64, until: UInt64)...) -> DirectoryHistory {
     var history = DirectoryHistory()
     for use in uses {
@@ -111,7 +112,7 @@ import Wire
     return history
   }
 
-  /// A hello of node 2 with such a data directory.
+  /// Returns a handshake from node 2 with the given directory history.
   private static func aged(_ history: DirectoryHistory) -> PeerHello {
     var hello = hello(2)
     hello.history = history
@@ -129,12 +130,12 @@ import Wire
     let kept = try #require(effects.boots)
     #expect(kept.map(\.age) == [9])
     effects.removeAll()
-    // The same process on another connection; what it said before may come later.
+    // The same process connects again. Its older handshakes may arrive out of order.
     for age in [9, 7] as [UInt64] {
       #expect(node.greet(Self.aged(Self.history((5, age))), Self.now, &effects) == .accept)
     }
     #expect(effects.boots == nil)
-    // It was copied at age 4, and was used for long, or started often, where nobody heard it.
+    // These copies were taken at age 4, then ran for long or restarted often while isolated.
     let copies = [
       Self.history((5, 4), (6, 5)), Self.history((5, 4), (6, 9)), Self.history((5, 4), (6, 1_000)),
       Self.history((5, 4), (6, 6), (7, 8), (8, 12)),
@@ -147,13 +148,13 @@ import Wire
       #expect(reason.contains("rolled back"))
     }
     #expect(effects.boots == nil, "what a copy says is not remembered")
-    // The directory that it was made of is welcome.
+    // The original directory is accepted.
     var later = try Self.coordinator(
       restored: RestoredReplica(history: Self.history((1, 4)), boots: kept))
     #expect(later.greet(Self.aged(copies[3]), Self.now, &effects) != .accept)
     let present = Self.history((5, 9), (8, 10))
     #expect(later.greet(Self.aged(present), Self.now, &effects) == .accept)
-    // And another one under that name is another matter.
+    // A different incarnation with the same node id is evaluated separately.
     var other = Self.aged(Self.history((9, 1)))
     other.incarnation = 21
     #expect(later.greet(other, Self.now, &effects) == .accept)
@@ -170,13 +171,14 @@ import Wire
     #expect(node.greet(informed, Self.now, &effects) != .accept)
     #expect(Self.faults(node).contains("rolled back"))
     let kept = try #require(effects.boots)
-    // Whoever was away since the copy was made would not notice.
+    // A peer that has been down since the copy was taken would not detect the rollback.
     var later = try Self.coordinator(
       restored: RestoredReplica(history: Self.history((7, 3), (8, 4), (9, 900)), boots: kept))
     #expect(later.greet(Self.hello(2), Self.now, &effects) != .accept)
   }
 
-  /// All machines were put back together, and the right disk returns to one of them while the others still run.
+  /// All machines are rolled back together. One then gets its current disk back while the others
+  /// are still running.
   @Test func `what a copy has heard of other copies condemns nobody`() throws {
     var node = try Self.coordinator(
       restored: RestoredReplica(
@@ -191,7 +193,8 @@ import Wire
     #expect(!Self.faults(node).contains("rolled back"))
   }
 
-  /// This node was away since the copy was made, and would remember what the copy says against the right directory.
+  /// This node has been down since the copy was taken. If it trusted the copy's reports, it would
+  /// reject the current directory.
   @Test func `a copy that knows what it is condemns itself alone`() throws {
     var copy = Self.aged(Self.history((5, 30), (6, 40)))
     copy.boots = [DirectoryBoot(node: NodeID(2), incarnation: 20, age: .max, nonce: 0)]
@@ -202,7 +205,7 @@ import Wire
     #expect(node.greet(Self.aged(Self.history((5, 50))), Self.now, &effects) == .accept)
   }
 
-  /// One of the others knew nothing, and had let it in; the one that holds everything came later.
+  /// A peer unaware of the rollback admitted the node before the up-to-date peer connected.
   @Test func `a node that finds out that it is an older copy answers no consensus any more`() throws
   {
     let configuration = Configuration(voters: Self.members)
@@ -254,7 +257,8 @@ import Wire
     #expect(node.clock.offset(of: NodeID(4), Self.now) == nil)
   }
 
-  /// Found by the simulator: the first peer that had ever said hello decided, for good.
+  /// Regression found by the simulator: the first handshake received decided the result
+  /// permanently.
   @Test func `a new node joins although an older hello does not name it`() throws {
     var node = try Self.coordinator(4, voters: [1, 2, 3, 4])
     var effects = Effects()
@@ -269,7 +273,8 @@ import Wire
     #expect(Self.faults(node) == "")
   }
 
-  /// Found by the simulator: a member that lags refused the new leader, and could never catch up.
+  /// Regression found by the simulator: a lagging member rejected the new leader and never caught
+  /// up.
   @Test func `a member that lags lets those in who joined later, but not those who left`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
@@ -287,7 +292,7 @@ import Wire
     for hello in refused {
       #expect(node.greet(hello, Self.now, &effects) != .accept)
     }
-    // A node that left knows an older configuration with both; its id was given before.
+    // A removed node presents an older configuration that lists both nodes. Its id is already used.
     var later = try Self.coordinator(2, voters: [1, 2, 3])
     let left = Self.hello(3, empty: false, configuration: Configuration(voters: Self.members))
     let shrunk = try #require(
@@ -333,7 +338,7 @@ import Wire
     _ = node.greet(Self.hello(3), Self.now, &effects)
     #expect(told() == [NodeID(2), NodeID(3)])
     effects.removeAll()
-    // The news of the activation were lost: the connection to node 3 was still being made.
+    // The activation report was lost because the connection to node 3 was still being opened.
     #expect(node.greet(Self.hello(3), Self.now, &effects) == .accept)
     #expect(told() == [NodeID(3)])
     effects.removeAll()
@@ -366,8 +371,8 @@ import Wire
     #expect(Self.faults(node).contains("exctl member replace"))
   }
 
-  /// Found by the simulator: the first three nodes, all replaced and wiped since, founded an empty
-  /// cluster of their own beside the one that lived.
+  /// Regression found by the simulator: the three initial members, since replaced and wiped,
+  /// bootstrapped an empty cluster beside the live one.
   @Test func `wiped nodes found nothing beside a cluster that one of them was told of`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
@@ -380,7 +385,7 @@ import Wire
     #expect(node.hello.isNew)
     _ = node.greet(Self.hello(2), Self.now, &effects)
     effects.removeAll()
-    // One that took a first node's place dials them all, and is refused by those that do not know it.
+    // A replacement node dials all initial members and is rejected by those that do not know it.
     let present = try #require(
       Configuration(voters: (5...7).map { Member(id: NodeID($0), incarnation: $0 * 10) }))
     let member = Self.hello(5, empty: false, configuration: present)
@@ -391,12 +396,12 @@ import Wire
     for _ in 0..<500 { node.tick(Self.now, &effects) }
     #expect(node.configuration == nil)
     #expect(Self.faults(node).contains("exctl member add"))
-    // The peers that were not told do not go on without it.
+    // Peers that have not learned of the live cluster do not bootstrap without this node.
     var other = try Self.coordinator(2)
     _ = other.greet(Self.hello(3), Self.now, &effects)
     _ = other.greet(node.hello, Self.now, &effects)
     #expect(other.configuration == nil)
-    // A cluster of another genesis says nothing about this one.
+    // A cluster with a different genesis has no effect on this one.
     var stranger = member
     stranger.genesisHash = [UInt8](repeating: 0xAB, count: 32)
     var unrelated = try Self.coordinator()

@@ -1,4 +1,4 @@
-// HaltTests: an entry that this program cannot apply stops it in place, and it says why.
+// HaltTests: a node halts at an entry that its binary cannot apply, and reports the reason.
 
 import Raft
 import Schema
@@ -38,7 +38,7 @@ import Testing
     #expect(effects.applied.map(\.lastIndex) == [1])
   }
 
-  /// Its window was full of entries that it would never apply, and it took no more.
+  /// Regression: the log window filled with unapplied entries and the node stopped accepting more.
   @Test func `a node whose apply halted still acknowledges`() throws {
     var settings = Swarm.calm
     settings.batching.windowBytes = 2_000

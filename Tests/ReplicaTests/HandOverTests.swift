@@ -1,4 +1,4 @@
-// HandOverTests: leaders that cannot go on, nodes that are about to end, and disks that are full.
+// HandOverTests: leadership transfer when a leader is stuck, shutting down or out of disk space.
 
 import Raft
 import Schema
@@ -28,7 +28,7 @@ import Testing
   @Test func `a draining leader tries until somebody can take over`() throws {
     let world = try World.market(94)
     let leader = try #require(world.leader)
-    // The messages that hand over are lost for a while.
+    // Drop many of the leadership transfer messages for a while.
     world.swarm.network.lossPercent = 60
     leader.boot?.coordinator.drain()
     world.run(1_500_000)
@@ -91,7 +91,7 @@ import Testing
   @Test func `leadership goes past a node whose state must not be used`() throws {
     let world = try World.market(100, FenceTests.settings)
     world.run(1_000_000)
-    // The first by id, which would be chosen among equals; fenced, and without another's state.
+    // Fence the node with the lowest id, which would win a tie. It receives no snapshot.
     let wrong = world.nodes[0]
     try world.corrupt(wrong)
     world.trade(100)
@@ -109,7 +109,7 @@ import Testing
     let world = try World.market(101)
     var leader = try #require(world.leader)
     let others = world.nodes.filter { $0 !== leader }
-    // The first by id of the others has none either.
+    // The follower with the lowest id is also low on space.
     others[0].boot?.coordinator.setSpace(isLow: true)
     world.run(100_000)
     leader.boot?.coordinator.setSpace(isLow: true)
@@ -125,7 +125,7 @@ import Testing
     settings.batching.batchesOutstanding = 4
     let world = try World.market(111, settings)
     let leader = try #require(world.leader)
-    // The first by id of the others: it would be chosen among equals.
+    // Use the follower with the lowest id, which would win a tie.
     let behind = try #require(world.nodes.first { $0 !== leader })
     behind.machine.storeHangs = true
     let boot = try #require(behind.boot)

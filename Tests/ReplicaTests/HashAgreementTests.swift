@@ -74,7 +74,7 @@ import Wire
     #expect(table.hasOldReport(of: NodeID(1), before: 65, []))
     #expect(!table.hasOldReport(of: NodeID(1), before: 64, []))
     #expect(!table.hasOldReport(of: NodeID(3), before: 65, []))
-    // It started from an older state, and came to another one this time.
+    // The node restarted from an older state and computed a different hash this time.
     #expect(!table.hasOldReport(of: NodeID(1), before: 0, [HashSample(index: 64, hash: 7)]))
     #expect(table.hasOldReport(of: NodeID(1), before: 0, [HashSample(index: 64, hash: 8)]))
     #expect(table.dispute { _ in true }?.index == 64)
@@ -127,7 +127,8 @@ import Wire
     store.write(batch)
     let row = try #require(store.row(ReplicaRows.recordKey))
     #expect(try StateRecord(decoding: row).samples == record.samples)
-    // What was forgotten is too old; what is held can still be decided, and then nobody is in doubt.
+    // Evicted reports are too old to decide. Retained ones can still be decided, which clears all
+    // doubt.
     #expect(table.hasReport(of: NodeID(3), at: 96) && !table.hasReport(of: NodeID(3), at: 64))
     _ = table.count(Self.report(3, 8), Self.three)
     #expect(table.lastAgreed == HashSample(index: 64, hash: 8))
@@ -155,7 +156,7 @@ import Wire
     var table = HashAgreement()
     var newest: [[UInt64]: UInt64] = [:]
     for i in 1...400 as ClosedRange<UInt64> {
-      // Two or three that differ, out of those who speak at this time.
+      // Pick up to three distinct reporters from the currently active nodes.
       let first = i / 40 % 5 + 1
       let speaking = Set((0..<3).map { _ in first + random.next() % 3 }).sorted()
       for node in speaking {
@@ -171,7 +172,7 @@ import Wire
     var old = table.encoded
     old[1] = 1
     #expect(throws: WireError.self) { try HashAgreement(decoding: old) }
-    // Who votes no more holds nothing.
+    // Reports from nodes that are no longer voters are not retained.
     let two = Self.configuration(8...9)
     _ = table.count(HashReport(node: NodeID(8), incarnation: 80, index: 4000, hash: 1), two)
     #expect(table.points.count == HashAgreement.pointsMax)
@@ -240,13 +241,13 @@ extension HashAgreement {
     try self.init(decoding: Array(bytes))
   }
 
-  /// Found by the simulator: where commits were slow, each repetition of a report became an entry of its own, and soon
-  /// nothing else was committed.
+  /// Regression found by the simulator: with slow commits, every resent report became a new entry,
+  /// and these soon crowded out all other entries.
   @Test func `a repeated report is one entry a term, however long it takes to commit`() throws {
     var node = try GreetingTests.coordinator(voters: [1])
     var effects = Effects()
     var now = GreetingTests.now
-    /// Ticks, and counts the entries with reports; they are committed only if the disk keeps up.
+    /// Ticks and counts the entries that carry reports. They commit only if the disk keeps up.
     func run(_ ticks: Int, reported: Bool, commits: Bool) throws -> Int {
       var found = 0
       for _ in 0..<ticks {

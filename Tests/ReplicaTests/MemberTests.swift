@@ -1,4 +1,4 @@
-// MemberTests: nodes join, leave and take each other's place while a market runs; mistakes get one sentence.
+// MemberTests: adding, removing and replacing nodes during trading, and errors for invalid changes.
 
 import Raft
 import Schema
@@ -8,7 +8,7 @@ import Testing
 @testable import Simulator
 
 @Suite struct MemberTests {
-  /// Three members, and a machine that may join.
+  /// Returns a world with three members and one spare machine.
   static func market(
     _ seed: UInt64, _ settings: Swarm = SnapshotTests.settings(), _ bug: ReplicaBug? = nil
   ) throws -> World {
@@ -17,7 +17,7 @@ import Testing
     return try World.market(seed, settings, bug)
   }
 
-  /// What `node` says to `peer`, which wants to talk to it.
+  /// Returns the message with which `node` rejects a handshake from `peer`.
   private static func refusal(of peer: SimNode, by node: SimNode, _ world: World) throws -> String {
     let hello = try #require(peer.boot).coordinator.hello
     let boot = try #require(node.boot)
@@ -103,13 +103,13 @@ import Testing
     let term = world.leader?.boot?.coordinator.term
     world.run(5_000_000)
     #expect(world.leader?.boot?.coordinator.term == term, "it disturbs nobody")
-    // Its id is not given again.
+    // The removed node's id cannot be reused.
     let again = try Self.change(
       .add(dead.id, address: "x:1", promote: true, incarnation: 99), world)
     if case .refused = again {} else { Issue.record("it ended as \(String(describing: again))") }
   }
 
-  /// It may go on asking for votes, where it has not heard that its removal is committed; nobody listens.
+  /// A node unaware that its removal committed may keep requesting votes. The others ignore it.
   @Test func `a removed node says so and disturbs nobody`() throws {
     let world = try Self.market(113)
     let leader = try #require(world.leader)

@@ -1,9 +1,9 @@
-// MutantTests: every planted bug of this room is caught by a proof that the right code passes.
+// MutantTests: each bug injected into Replica fails a check that the correct code passes.
 //
-// Invariant: a proof ends with what it found wrong and with how often the planted branch ran; a bug counts as caught
-// only if both say something.
-// Not here: the planted bugs (ReplicaBug), and the simulator's search for them, which alone catches those without a
-// proof (SimulatorTests, exsim mutants).
+// Invariant: a check returns its violations and the number of times the injected branch ran. A bug
+// counts as caught only if there is a violation and the branch ran.
+// Not here: the bugs (ReplicaBug) and the simulator's random search, which covers the bugs that
+// have no check here (SimulatorTests, exsim mutants).
 
 import Raft
 import Schema
@@ -16,7 +16,7 @@ import Wire
 @Suite struct MutantTests {
   struct Verdict {
     var wrong: [String] = []
-    /// How often the planted branches ran.
+    /// The number of times the injected branches ran.
     var runs = 0
 
     init() {}
@@ -95,7 +95,7 @@ import Wire
 
   // MARK: Proofs
 
-  /// A request that comes again after its deadline gets the recorded reply.
+  /// A request retried after its deadline gets the recorded reply.
   static func repetition(_ bug: ReplicaBug?) throws -> Verdict {
     var machine = try StateMachineTests.machine()
     machine.planted = Planted(bug)
@@ -111,7 +111,7 @@ import Wire
     return verdict
   }
 
-  /// A peer comes with a data directory that was older when it was heard last.
+  /// A peer connects with a data directory that was rolled back since its last handshake.
   static func ages(_ bug: ReplicaBug?) throws -> Verdict {
     var node = try GreetingTests.coordinator()
     let planted = Planted(bug)
@@ -129,13 +129,13 @@ import Wire
     return verdict
   }
 
-  /// Reads on all nodes, while a market runs and leadership changes.
+  /// Reads from all nodes during trading and a leader change.
   static func reads(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     let (answered, world) = try ClusterTests.readsUnderLoad(seed, bug)
     return Verdict(world, answered == 200 ? [] : ["\(answered) of 200 reads were answered"])
   }
 
-  /// A leader that others have replaced without its knowledge is asked for a read.
+  /// Reads from a leader that does not know it has been deposed.
   static func deposedReads(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     let world = try World.market(seed, .calm, bug)
     let old = try #require(world.leader)
@@ -157,7 +157,7 @@ import Wire
       world, index >= floor ? [] : ["a read at \(index) does not see the write at \(floor)"])
   }
 
-  /// A learner beside three voters.
+  /// Runs a learner alongside three voters.
   static func learners(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     let world = try MemberTests.market(seed, SnapshotTests.settings(), bug)
     let learner = try world.startSpare()
@@ -177,7 +177,7 @@ import Wire
     return Verdict(world, counted.map { "a learner has a voice at \($0.index)" })
   }
 
-  /// The first of two forwarded writes is lost on its way.
+  /// The first of two forwarded writes is lost in transit.
   static func forwards(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     let world = try World.market(seed, .calm, bug)
     let leader = try #require(world.leader)
@@ -195,14 +195,14 @@ import Wire
       world, indexes[0] <= indexes[1] ? [] : ["\(indexes[1]) overtook \(indexes[0])"])
   }
 
-  /// A leader whose state differs from that of the others.
+  /// The leader's state diverges from the followers'.
   static func fence(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     let world = try World.market(seed, FenceTests.settings, bug)
     let leader = try #require(world.leader)
     try world.corrupt(leader)
     world.trade(100)
     world.run(3_000_000)
-    // The checker would only say that the states differ, which is given here.
+    // Skip the checker, which would only report the deliberate divergence.
     var verdict = Verdict()
     verdict.runs = world.planted.replica.runs
     if try world.status(leader).ready { verdict.wrong.append("a wrong state serves") }
@@ -210,7 +210,7 @@ import Wire
     return verdict
   }
 
-  /// A wrong state that nobody has found out yet is the first that a node which lags asks for.
+  /// A lagging node first requests a snapshot from a node whose divergence is still undetected.
   static func spread(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     var settings = SnapshotTests.settings()
     settings.nodes = 5
@@ -239,7 +239,7 @@ import Wire
 }
 
 extension MutantTests {
-  /// What a voter contradicted is asked for while that voter is away for many points.
+  /// A state that a voter contradicted is requested while that voter misses many hash comparisons.
   static func contradiction(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     let world = try World.market(seed, SnapshotTests.settings(), bug)
     _ = try SnapshotTests.contradicted(world)
@@ -250,7 +250,7 @@ extension MutantTests {
     return spared(world)
   }
 
-  /// What is being sent is contradicted.
+  /// A snapshot is contradicted while it is being sent.
   static func contradictionOnTheWay(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     var settings = SnapshotTests.settings()
     settings.hashInterval = 1 << 40
@@ -261,14 +261,14 @@ extension MutantTests {
     return spared(world)
   }
 
-  /// What is fetched is overtaken by the log.
+  /// The log overtakes a snapshot that is being fetched.
   static func overtaken(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     let world = try World.market(seed, SnapshotTests.settings(), bug)
     _ = try SnapshotTests.overtaken(world) { $0.fetches(world) }
     return spared(world)
   }
 
-  /// A version is raised before and after the last member gets the program that applies it.
+  /// Raises the behaviour version before and after the last member is upgraded to support it.
   static func behaviours(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     var settings = Swarm.calm
     settings.nodes = 5
@@ -293,7 +293,8 @@ extension MutantTests {
     return Verdict(world, wrong)
   }
 
-  /// Nobody may have installed anything. The checker would only say that the states differ, which is given.
+  /// Checks that no node installed a snapshot. Skips the checker, which would only report the
+  /// deliberate divergence.
   private static func spared(_ world: World) -> Verdict {
     var verdict = Verdict()
     verdict.runs = world.planted.replica.runs

@@ -1,6 +1,6 @@
-// OriginTests: an exchange that was begun anew serves nothing beside the one that it was begun from.
+// OriginTests: a restored cluster does not serve while the original cluster is running.
 //
-// Not here: two of them with real processes (Tests/Cluster/test_restore.py).
+// Not here: the same check with real processes (Tests/Cluster/test_restore.py).
 
 import Raft
 import Schema
@@ -10,7 +10,7 @@ import Wire
 @testable import Replica
 
 @Suite struct OriginTests {
-  /// The log of node 3, which began exchange `lineage`; with `served`, it has led there.
+  /// Restores node 3 as the first node of `lineage`. With `served`, it has already been the leader.
   private static func restored(
     lineage: UInt64 = 30, served: Bool = false, boots: [DirectoryBoot] = []
   ) throws -> RestoredReplica {
@@ -30,13 +30,13 @@ import Wire
       boots: boots)
   }
 
-  /// A member of the exchange that the genesis founded, or of a later one.
+  /// Returns a handshake from a member of the original cluster or of a later lineage.
   private static func member(_ id: UInt64, lineage: UInt64 = 0) -> PeerHello {
     let configuration = Configuration(voters: GreetingTests.members, lineage: lineage)
     return GreetingTests.hello(id, empty: false, configuration: configuration)
   }
 
-  /// Lets seconds pass, with a disk that does all at once.
+  /// Advances time by `seconds`, completing disk writes immediately.
   private static func run(
     _ node: inout Coordinator, seconds: Int, _ now: inout Moment, _ effects: inout Effects
   ) {
@@ -74,7 +74,7 @@ import Wire
     var effects = Effects()
     Self.run(&node, seconds: 1, &now, &effects)
     if isRefusal {
-      // As the other side words it, whatever program it runs.
+      // Use the rejection message that a real peer produces. It is the same in every version.
       var other = try GreetingTests.coordinator(1)
       for id in [2, 3] as [UInt64] { _ = other.greet(GreetingTests.hello(id), now, &effects) }
       guard case .refuse(let reason) = other.greet(node.hello, now, &effects) else {
@@ -111,7 +111,7 @@ import Wire
       "it refuses us: node 3 belongs to cluster \(name)-000000000000001e, node 2 to cluster \(name)\(exchange):"
         + " one was begun anew from the other; a node changes over with an empty data directory and a new id"
     }
-    // A younger one is none of its business.
+    // A cluster with a newer lineage is ignored.
     node.refused(by: NodeID(2), refusal("-00000000000000ff"), now, &effects)
     node.refused(by: NodeID(2), "it refuses us: this node is node 2", now, &effects)
     Self.run(&node, seconds: 1, &now, &effects)

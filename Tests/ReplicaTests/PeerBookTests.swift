@@ -1,4 +1,4 @@
-// PeerBookTests: whom a node dials while its log lags, while it is a member, and once it is none any more.
+// PeerBookTests: the peers that a node dials while it lags, while it is a member and after removal.
 
 import Raft
 import Testing
@@ -12,7 +12,7 @@ import Testing
     ids.map { Book.Entry(id: NodeID($0), address: "n\($0)") }
   }
 
-  /// Members from the fourth on were added with their addresses, as in a log.
+  /// Builds contacts in which members from id 4 on carry addresses, as they would in the log.
   static func contacts(_ ids: [UInt64], highest: UInt64? = nil, names: Bool) -> Contacts {
     Contacts(
       members: ids.map {
@@ -30,7 +30,7 @@ import Testing
     var book = Book(own: NodeID(6), configured: Self.entries([3, 4, 5, 6]))
     Self.follow(&book, Self.contacts([3, 4, 5, 6], names: true))
     #expect(Self.dialled(book) == [3, 4, 5])
-    // Its log begins with those who founded the cluster, and are gone.
+    // The node's log starts with the initial members, which have since left.
     Self.follow(&book, Self.contacts([1, 2, 3], names: false))
     #expect(Self.dialled(book) == [3, 4, 5])
     Self.follow(&book, Self.contacts([4, 5, 6], names: true))

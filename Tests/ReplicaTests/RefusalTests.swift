@@ -1,4 +1,4 @@
-// RefusalTests: "refused" is only said of a write that nobody has seen.
+// RefusalTests: a write is reported as rejected only if no node can have accepted it.
 
 import Raft
 import Schema

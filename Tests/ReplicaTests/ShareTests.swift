@@ -1,4 +1,5 @@
-// ShareTests: no account can shut out the others by what it has waiting or recorded; the operator always gets in.
+// ShareTests: one account's pending requests or recorded outcomes cannot starve other accounts, and
+// operator requests are always admitted.
 
 import Raft
 import Schema
@@ -8,7 +9,7 @@ import Testing
 @testable import Replica
 @testable import Simulator
 
-/// A cluster of one node whose disk is at once.
+/// A single-node cluster whose disk writes complete immediately.
 private final class LoneNode {
   var coordinator: Coordinator
   var effects = Effects()
@@ -41,7 +42,7 @@ private final class LoneNode {
     effects.applied.removeAll()
   }
 
-  /// Submits, without a turn.
+  /// Submits commands without running an iteration.
   func submit(_ commands: [Command], _ key: KeyID) {
     let submissions = commands.map { command in
       number += 1
@@ -55,7 +56,7 @@ private final class LoneNode {
     coordinator.submit(submissions, now, &effects)
   }
 
-  /// How many of the answers so far are replies, and how many refusals.
+  /// Consumes the responses so far and counts the replies and rejections.
   func takeAnswers() -> (replies: Int, refused: Int) {
     let outcomes = effects.answers.map(\.outcome)
     effects.answers.removeAll()
@@ -64,7 +65,7 @@ private final class LoneNode {
     return (replies, refused)
   }
 
-  /// Submits one after the other, each answered before the next.
+  /// Submits commands one at a time, waiting for each response.
   @discardableResult
   func send(_ commands: [Command], _ key: KeyID) -> (replies: Int, refused: Int) {
     for command in commands {
@@ -80,7 +81,7 @@ private final class LoneNode {
   private static let first = KeyID(1)
   private static let second = KeyID(2)
 
-  /// Something cheap that is recorded: a cancel of an order that does not exist.
+  /// Returns cheap commands whose outcomes are recorded: cancels of a nonexistent order.
   private static func work(_ count: Int, _ account: UInt64) -> [Command] {
     let cancel = CancelOrder(
       account: AccountID(account), symbol: SymbolID(1), orderID: OrderID(77),
@@ -98,7 +99,7 @@ private final class LoneNode {
     var settings = ReplicaSettings()
     settings.duplicatesMax = 80
     let node = try LoneNode(settings)
-    // The operator made both accounts and the genesis: those outcomes stand in the table too.
+    // The table also holds the outcomes of the genesis and of creating both accounts.
     let before = node.coordinator.machine.duplicatesCount
     #expect(node.send(Self.work(50, 1001), Self.first) == (20, 30))
     #expect(node.send(Self.work(10, 1002), Self.second) == (10, 0))

@@ -1,4 +1,4 @@
-// SnapshotTests: nodes that cannot be served from the log, or whose state is wrong, get another's state.
+// SnapshotTests: a node that has diverged, or cannot catch up from the log, receives a snapshot.
 
 import Raft
 import Schema
@@ -16,7 +16,7 @@ import Testing
     return settings
   }
 
-  /// Trades until the other nodes have cut what `node` needs.
+  /// Trades until the other nodes have compacted the entries that `node` needs.
   static func leaveBehind(_ node: SimNode, _ world: World) throws {
     let end = node.last.index
     for _ in 0..<40 {
@@ -98,7 +98,7 @@ import Testing
   @Test func `an interrupted install goes on where it stopped`() throws {
     var settings = Self.settings()
     settings.snapshots.speed = 100_000
-    // What the comparison of states appends does not make the snapshot too old.
+    // Retain enough log that hash report entries do not make the snapshot obsolete.
     settings.trailingBytes = 4 << 10
     let world = try World.market(105, settings)
     let node = try #require(world.nodes.first { $0 !== world.leader })
@@ -122,8 +122,8 @@ import Testing
 }
 
 extension SnapshotTests {
-  /// Two of three have a state, and one of these is wrong: nothing tells which, so none is sent. Once
-  /// one of them says itself that its state is damaged, the other's is.
+  /// Only two of three nodes have a state and they disagree, so neither state is sent. Once one
+  /// node reports its own state as corrupt, the other's is sent.
   @Test func `a state that another voter contradicts is not sent`() throws {
     var settings = Self.settings()
     settings.hashInterval = 1 << 40
@@ -152,8 +152,8 @@ extension SnapshotTests {
 }
 
 extension SnapshotTests {
-  /// A leader with a wrong state, which one voter contradicts and then goes; the third has lost its
-  /// store. Returns the two others.
+  /// Sets up a diverged leader, a voter that contradicts it and goes down, and a third node that
+  /// has lost its store. Returns the two followers.
   static func contradicted(
     _ world: World, lasting: Bool = true
   ) throws -> (away: SimNode, empty: SimNode) {
@@ -173,7 +173,7 @@ extension SnapshotTests {
     return (away, empty)
   }
 
-  /// Otherwise the wrong state would have the majority, and the right one would be replaced.
+  /// Otherwise the diverged state would gain a majority and replace the correct one.
   @Test(arguments: [32, 1 << 40] as [UInt64])
   func `a contradicted state is not sent, however long the other voter is away`(
     interval: UInt64
@@ -200,7 +200,7 @@ extension SnapshotTests {
     #expect(try world.status(empty).fence != nil)
   }
 
-  /// A majority has it again at a later point.
+  /// A majority agrees on the state at a later index.
   @Test func `a state that is right again is compared anew, and sent`() throws {
     var settings = Self.settings()
     settings.hashInterval = 1 << 40
@@ -216,8 +216,8 @@ extension SnapshotTests {
     #expect(Set(hashes).count == 1)
   }
 
-  /// A leader with a wrong state alone with a voter that lost its store; the third comes back while
-  /// the snapshot is on its way, and held up. Returns the one that must not get it.
+  /// A diverged leader sends a snapshot to a voter that lost its store. The third node returns
+  /// while the transfer is stalled. Returns the node that must not install the snapshot.
   static func contradictedOnTheWay(_ world: World) throws -> SimNode {
     world.trade(100)
     let wrong = try #require(world.leader)
@@ -246,8 +246,8 @@ extension SnapshotTests {
     #expect(empty.install?.missing.isEmpty == false)
   }
 
-  /// A node that lags fetches a snapshot from the leader; then another leads, whose log still reaches
-  /// back far enough. Returns the node that lagged.
+  /// While a lagging node fetches a snapshot, leadership moves to a node whose log still has the
+  /// missing entries. Returns the lagging node.
   static func overtaken(
     _ world: World, until isFarEnough: (SimNode) -> Bool
   ) throws -> SimNode {
@@ -255,7 +255,7 @@ extension SnapshotTests {
     let node = try #require(world.nodes.first { $0 !== first })
     let second = try #require(world.nodes.last { $0 !== first })
     world.crash(node)
-    // What is not flushed is not cut.
+    // Block flushes so that this node cannot compact its log.
     second.machine.storeHangs = true
     for _ in 0..<40 where first.base.index <= node.last.index {
       world.trade(50)
@@ -263,7 +263,7 @@ extension SnapshotTests {
     try #require(first.base.index > node.last.index)
     world.start(node)
     try #require(world.run(upTo: 30_000_000) { isFarEnough(node) }, "nothing is fetched")
-    // What is being fetched is held up meanwhile.
+    // Stall the snapshot transfer meanwhile.
     world.setBlocked(first, node, true)
     let boot = try #require(first.boot)
     try #require(
@@ -288,7 +288,7 @@ extension SnapshotTests {
     #expect(world.violations == [])
   }
 
-  /// Whoever swaps cannot be called back: then the log has to reach back to the snapshot.
+  /// A swap cannot be cancelled once it starts, so the log must still reach back to the snapshot.
   @Test func `the log is not compacted beyond a snapshot that is being swapped in`() throws {
     var settings = Self.settings()
     settings.snapshots.swapDelay = 10_000_000..<10_000_001

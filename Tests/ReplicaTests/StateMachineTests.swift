@@ -1,4 +1,4 @@
-// StateMachineTests: what applying an entry means for time, repetition, faults and rows.
+// StateMachineTests: how applying an entry handles time, duplicates, faults and rows.
 
 import Raft
 import Schema
@@ -29,7 +29,7 @@ import Wire
         deadline: deadline), command: .addAsset(AddAsset(name: asset, scale: 2)))
   }
 
-  /// A machine with the genesis of the tests at index 1.
+  /// Returns a state machine with the test genesis applied at index 1.
   static func machine(newestBehaviour: UInt32 = Behaviour.newest) throws -> StateMachine {
     var machine = StateMachine(newestBehaviour: newestBehaviour)
     var genesis: [Request] = []

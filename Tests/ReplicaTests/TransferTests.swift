@@ -1,4 +1,5 @@
-// TransferTests: the two sides of a snapshot transfer by themselves: bounds, throttle, silence, other sources.
+// TransferTests: unit tests of the snapshot sender and receiver: limits, throttling, timeouts and
+// switching sources.
 
 import Raft
 import Testing
@@ -91,7 +92,7 @@ import Wire
     _ = silent.receive(Self.ask(5), from: NodeID(2), stored: 100, .open, 0, &effects)
     _ = silent.receive(Self.ask(5), from: NodeID(2), stored: 100, .open, limit, &effects)
     #expect(silent.isAgreed(for: NodeID(2)) == false)
-    // What turns out wrong goes no further.
+    // A contradicted snapshot is no longer served.
     let gone = SnapshotMessage.refused(transfer: 5, .gone)
     let piece = SnapshotMessage.pieceRequest(transfer: 5, piece: Self.piece)
     #expect(silent.receive(piece, from: NodeID(2), stored: nil, .open, limit, &effects) == gone)
@@ -113,12 +114,12 @@ import Wire
     let refused = server.receive(piece, from: NodeID(2), stored: 100, .disputed, 0, &effects)
     #expect(refused == .refused(transfer: 5, .unable))
     #expect(effects.count == 1 && server.transferCount == 0)
-    // Also between two requests, and what is being read does not leave any more.
+    // This also holds between two requests, and a chunk already being read is not sent.
     server = begun()
     server.contradicted(Self.id)
     let bytes = [UInt8](repeating: 0, count: 1000)
     #expect(server.read(NodeID(2), 5, Self.piece, bytes, 0) == nil)
-    // What a majority has confirmed meanwhile goes on.
+    // The transfer continues if a majority has confirmed the snapshot in the meantime.
     server = begun()
     let count = effects.count
     let next = SnapshotPiece(file: 2, offset: 0, count: 1000)
@@ -270,7 +271,7 @@ import Wire
     var server = Self.server()
     var effects: [SnapshotEffect] = []
     _ = server.receive(Self.ask(5), from: NodeID(2), stored: 100, .agreed, 0, &effects)
-    // It looks for hours at what it has already.
+    // The receiver spends hours verifying the files that it already has.
     var now: Int64 = 0
     for _ in 0..<10_000 {
       now += SnapshotClient.keepaliveInterval
