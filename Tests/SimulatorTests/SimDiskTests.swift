@@ -1,4 +1,4 @@
-// SimDiskTests: what the simulated disk keeps and loses.
+// SimDiskTests: which writes the simulated disk keeps and which it loses.
 
 import Storage
 import Testing

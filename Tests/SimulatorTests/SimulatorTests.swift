@@ -1,4 +1,4 @@
-// SimulatorTests: the simulator is deterministic, finds nothing in the code as it is, and finds planted bugs.
+// SimulatorTests: the simulator is deterministic, passes on correct code and finds injected bugs.
 
 import Testing
 
@@ -35,7 +35,7 @@ import Testing
     #expect(report.tally.kinds >= Simulation.kindsMin)
   }
 
-  /// Those of Replica that have no proof of their own in its MutantTests.
+  /// The Replica bugs listed here have no dedicated check in Replica's MutantTests.
   @Test(arguments: [
     "raft:ackBeforeDurable", "replica:answerBeforeCommit", "replica:ignoreDuplicates",
     "replica:rowsWithoutMarker", "replica:ignoreDeadline", "replica:rowsBeforeDurable",
