@@ -1,6 +1,6 @@
-// ArchiveTests: history files that go on into an archive: what stays on the disk, crashes, wrong bytes, and memory.
+// ArchiveTests: archiving history files: local remains, crashes, corruption and memory use.
 //
-// Not here: that queries answer the same (MarketTests' HistoryMoveTests), a bucket
+// Not here: query results (HistoryMoveTests in MarketTests) and real buckets
 // (Tests/Cluster/test_history_archive.py).
 
 import TestSupport
@@ -25,7 +25,7 @@ import Wire
     [0x45, move, UInt8(number >> 8), UInt8(number & 0xFF)]
   }
 
-  /// Makes a history file of one series, whose rows cannot be compressed.
+  /// Creates a history file with one series of incompressible rows.
   private func move(_ move: UInt8, _ store: StateStore, count: Int = rowCount) throws {
     var random = SeededRandom(UInt64(move))
     var parts = [
@@ -39,7 +39,7 @@ import Wire
     while try copy.step() {}
   }
 
-  /// The objects of the next file that is large enough, up to a crash after `limit` of them.
+  /// Archives the next file of at least `bytesMin`, simulating a crash after `limit` objects.
   private func archive(
     _ store: StateStore, bytesMin: Int = 0, limit: Int = .max
   ) throws -> [String: [UInt8]] {

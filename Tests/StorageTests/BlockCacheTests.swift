@@ -1,6 +1,6 @@
-// BlockCacheTests: what a state store needs for each read stays in its cache.
+// BlockCacheTests: the blocks that every state store read needs stay cached.
 //
-// Not here: how long reads take (exbench history).
+// Not here: read latency (exbench history).
 
 import TestSupport
 import Testing
@@ -17,7 +17,7 @@ import Wire
     return key.bytes
   }
 
-  /// What this thread has read from files so far, from the system's cache too.
+  /// Returns the bytes that this thread has read from files, including page cache hits.
   private func bytesRead() throws -> Int {
     let text = try LinuxDisk().open("/proc/thread-self/io", writable: false).read(at: 0, count: 64)
     let words = String(decoding: text, as: UTF8.self).split(whereSeparator: \.isWhitespace)
@@ -37,7 +37,7 @@ import Wire
     for first in stride(from: UInt32(0), to: 600_000, by: 10_000) {
       var batch = RowBatch()
       for number in first..<first + 10_000 { batch.put(key(number), [1]) }
-      // So that files overlap, and become one.
+      // Make the files overlap so that they are compacted into one.
       batch.put(key(0), [1])
       try store.write(batch)
     }

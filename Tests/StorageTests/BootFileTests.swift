@@ -1,4 +1,4 @@
-// BootFileTests: the age of a data directory is counted durably, whatever happens to one of its slots.
+// BootFileTests: a data directory's age is stored durably and survives the loss of either slot.
 
 import Raft
 import TestSupport
@@ -9,7 +9,7 @@ import Testing
 @Suite struct BootFileTests {
   private static let peer = DirectoryBoot(node: NodeID(2), incarnation: 20, age: 7, nonce: 5)
 
-  /// A process uses the directory.
+  /// Simulates a process starting on the directory.
   private static func begin(_ disk: any Disk, nonce: UInt64 = 1) throws -> BootFile {
     let file = try open(disk, nonce: nonce)
     try file.begin()
@@ -75,7 +75,7 @@ import Testing
     #expect(stops > 20 && stops < 1_000)
   }
 
-  /// More than a sector of contents, or no write could be torn.
+  /// The contents must exceed one sector, or no write could be torn.
   @Test func `a second crash does not take what the first one left`() throws {
     let whole = FaultDisk()
     try Self.begin(whole).keep(

@@ -1,6 +1,6 @@
-// ClusterRecoveryTests: one stopped node becomes a cluster of its own, whole or not at all.
+// ClusterRecoveryTests: atomic recovery of a stopped node as a new single-node cluster.
 //
-// Not here: the questions to the operator (exctl).
+// Not here: the operator prompts (exctl).
 
 import Raft
 import TestSupport
@@ -12,7 +12,7 @@ import Testing
   private static let genesis = [UInt8](repeating: 0xA1, count: 32)
   private static let members = (UInt64(1)...3).map { Member(id: NodeID($0), incarnation: 100 + $0) }
 
-  /// The stopped node `id`, with a configuration entry and `entries` more of `term`.
+  /// Creates stopped node `id`, with a configuration entry and `entries` more entries in `term`.
   private func stopped(
     _ disk: any Disk, _ id: UInt64, entries: Int, term: UInt64 = 1, commit: UInt64 = 0
   ) throws {
@@ -75,7 +75,7 @@ import Testing
     #expect(configuration.lineage == 777, "it is another cluster")
     #expect(log.hardState.term == Term(1002) && log.claim == .none)
     #expect(try disk.list("/n2/log").contains { $0.hasSuffix(".segment") }, "the old log stays")
-    // It can be done once more.
+    // Recovery can be repeated.
     try ClusterRecovery.survey(["/n2"], disk: disk)
       .begin(incarnation: 778, options: LogScenario.options)
     #expect(try reopen(disk.after(.power)).0.epoch == 2)
@@ -93,7 +93,7 @@ import Testing
     #expect(damaged.knownUpTo == LogIndex(5))
   }
 
-  /// What the directory of node `id` remembers: its own past, and what it heard of others.
+  /// Records the age of node `id`'s directory and the ages that it last saw for its peers.
   private func remember(_ disk: FaultDisk, _ id: UInt64, age: UInt64, _ peers: [(UInt64, UInt64)])
     throws
   {
@@ -107,7 +107,7 @@ import Testing
     let disk = FaultDisk()
     for id in 1...3 as ClosedRange<UInt64> { try stopped(disk, id, entries: Int(id)) }
     #expect(try ClusterRecovery.survey(["/n1", "/n2", "/n3"], disk: disk).isQuorum)
-    // The third copy was made last.
+    // The third copy is the most recent.
     try remember(disk, 1, age: 5, [(2, 5), (3, 5)])
     try remember(disk, 2, age: 10, [(1, 10), (3, 10)])
     try remember(disk, 3, age: 15, [(1, 15), (2, 15)])
@@ -302,7 +302,7 @@ import Testing
 }
 
 @Suite struct SnapshotRestoreTests {
-  /// A snapshot on a disk.
+  /// Creates a snapshot on `disk`.
   private func snapshot(_ disk: FaultDisk) throws -> Snapshot {
     let store = try SnapshotStore.open(disk: disk, directory: "/backup")
     return try ModelSnapshot(index: 50, tables: [1, 2]).make(store, disk)
@@ -388,7 +388,7 @@ import Testing
       isDone = (try? restore(disk, from: made.directory)) != nil
       for crash in LogRepairTests.crashes where !isDone {
         let restarted = disk.after(crash)
-        // Where a log was begun already, a new directory has to be taken.
+        // If the log was already created, the restore needs a new directory.
         do {
           try restore(restarted, from: made.directory)
         } catch let error as StorageError {

@@ -1,11 +1,11 @@
-// CopyOnWriteTests: the file systems that a node warns of.
+// CopyOnWriteTests: detection of the file systems that a node warns about.
 
 import Testing
 
 @testable import Storage
 
 @Suite struct CopyOnWriteTests {
-  /// The numbers of linux/magic.h, and of ZFS on Linux.
+  /// The magic numbers come from linux/magic.h and ZFS on Linux.
   @Test func `file systems are told by their number`() {
     #expect(CopyOnWrite.name(magic: 2_435_016_766) == "btrfs")
     #expect(CopyOnWrite.name(magic: 3_393_526_350) == "bcachefs")

@@ -1,4 +1,5 @@
-// DataDirectoryTests: one owner, one node, one cluster, and no log that vanishes unnoticed.
+// DataDirectoryTests: a directory belongs to one process, node and cluster, and a missing log is
+// detected.
 
 import Glibc
 import Raft

@@ -1,6 +1,6 @@
-// DiskFaultTests: writes that land beside their place, disks that fill up, hang or go back in time.
+// DiskFaultTests: misdirected writes, and disks that fill up, hang or roll back.
 //
-// Not here: crashes (LogCrashTests), rot (LogDamageTests).
+// Not here: crashes (LogCrashTests) and bit rot (LogDamageTests).
 
 import Raft
 import Storage
@@ -35,7 +35,7 @@ import Testing
     }
   }
 
-  /// Found by the simulator: the read looked for the entry in the wrong group for ever.
+  /// Regression found by the simulator: the read searched the wrong group for the entry forever.
   @Test func `a read that meets a whole group of other entries says so`() throws {
     let disk = FaultDisk()
     let (store, _) = try LogRepairTests.open(disk)

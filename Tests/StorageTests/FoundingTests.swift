@@ -1,5 +1,5 @@
-// FoundingTests: a data directory knows what its cluster was founded with after any crash, and changes over to another
-// cluster only while it holds nothing.
+// FoundingTests: a data directory keeps its bootstrap record across any crash, and can switch to
+// another cluster only while it is empty.
 
 import Raft
 import TestSupport

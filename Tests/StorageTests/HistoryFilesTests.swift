@@ -1,6 +1,6 @@
-// HistoryFilesTests: files of old rows beside a state store: how many there are, what a crash leaves, and damage.
+// HistoryFilesTests: history files beside a state store: file counts, crashes and corruption.
 //
-// Not here: that queries answer the same (MarketTests' HistoryMoveTests).
+// Not here: query results (HistoryMoveTests in MarketTests).
 
 import Glibc
 import TestSupport
@@ -22,7 +22,7 @@ import Wire
     #expect(try copy.take(.max) == rows)
   }
 
-  /// 100 rows of a move.
+  /// Returns the 100 rows for the given move.
   private func rows(_ move: UInt8) -> [RowChange] {
     (0..<100).map { RowChange(key: [0x45, move, $0], value: [$0]) }
   }

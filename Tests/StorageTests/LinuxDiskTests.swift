@@ -1,6 +1,6 @@
-// LinuxDiskTests: the real file system does what the log and the snapshots ask of it.
+// LinuxDiskTests: the real file system operations that the log and snapshots rely on.
 //
-// Not here: failures (FaultDisk stands in for those).
+// Not here: failures (simulated with FaultDisk).
 
 import Glibc
 import TestSupport
@@ -29,7 +29,7 @@ import Testing
   }
 
   @Test func `a zeroed file is made where nothing can be written past the cache, too`() throws {
-    // A file system in memory refuses direct writes, or takes them; the result is the same.
+    // The result is the same whether or not tmpfs supports direct writes.
     let path = "/dev/shm/castle-zeroed-test"
     if try disk.exists(path) { try disk.remove(path) }
     let file = try disk.createZeroed(path, count: 1 << 20)
@@ -40,7 +40,7 @@ import Testing
   @Test(arguments: [0, 5, 4096, (1 << 20) - 1, (2 << 20) + 4099])
   func `a file read from the device has the bytes that were synced`(_ count: Int) throws {
     let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 31) }
-    // A file system in memory may have no device.
+    // An in-memory file system may have no device.
     for path in [place.file("plain"), "/dev/shm/castle-direct-test"] {
       if try disk.exists(path) { try disk.remove(path) }
       let file = try disk.create(path)
@@ -69,7 +69,7 @@ import Testing
     let short = LinuxDirectFile(path, reopening: descriptor) {
       pread($0, $1, max(4096, $2 / 8192 * 4096), $3)
     }
-    // A file system in memory may have no device.
+    // An in-memory file system may have no device.
     if let short { #expect(try short.read(at: 0, count: bytes.count + 1) == bytes) }
     let refused = LinuxDirectFile(path, reopening: descriptor) { _, _, _, _ in
       errno = EINVAL

@@ -1,7 +1,8 @@
-// LogCrashTests: stop the machine after the n-th disk operation, for every n, and prove that the log kept its promise.
+// LogCrashTests: stops the machine after each disk operation in turn and checks the log's
+// durability guarantees.
 //
-// The proof must be able to fail: planted bugs (syncs that do nothing) have to be caught by it.
-// Not here: damage to durable bytes (LogDamageTests).
+// To show that the check can fail, it must catch injected bugs (syncs that do nothing).
+// Not here: corruption of durable bytes (LogDamageTests).
 
 import Glibc
 import Raft
@@ -14,7 +15,7 @@ import Wire
   static let crashes: [FaultDisk.Crash] =
     [.process, .power] + (0..<6).map { FaultDisk.Crash.tornPower(seed: $0) }
 
-  /// The first broken promise over all stop points and crashes, if any.
+  /// Returns the first violation over all stop points and crash kinds, if any.
   static func firstViolation(
     _ crashes: [FaultDisk.Crash] = crashes, _ planted: Planted<StorageBug> = Planted(),
     _ plant: (inout FaultDisk.Faults) -> Void = { _ in }
@@ -89,9 +90,11 @@ import Wire
       for failure in [EIO, ENOSPC] {
         let disk = FaultDisk(FaultDisk.Faults(failAt: failAt, failure: failure))
         let run = LogRun(scenario, on: disk)
-        // Only the making of a spare ahead of time may fail without an end, and the run treats that as an end too.
+        // Only a failure to preallocate a spare segment is not fatal, and the run stops on that
+        // too.
         #expect(!run.finished, "call \(failAt) failed and nobody noticed")
-        // The process exits and starts again on the same machine, whose cache may lie after a failed sync.
+        // The process restarts on the same machine, whose cache may hold data that a failed sync
+        // lost.
         let restarted = run.violation(on: disk.after(.process))
         #expect(restarted == nil, "call \(failAt), errno \(failure): \(restarted ?? "")")
       }

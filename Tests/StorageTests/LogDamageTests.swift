@@ -1,6 +1,7 @@
-// LogDamageTests: flip, zero and remove durable bytes: every damage is reported with file and offset, or harmless.
+// LogDamageTests: flips, zeroes and removes durable bytes. Each corruption must be harmless or be
+// reported with its file and offset.
 //
-// The one allowed exception is the last group: if one of its sectors is all zero, it cannot be told from a torn write.
+// The only exception is a zeroed sector in the last group, which looks like a torn write.
 // Not here: unsynced bytes at a crash (LogCrashTests).
 
 import Raft
@@ -10,7 +11,7 @@ import Testing
 import Wire
 
 @Suite struct LogDamageTests {
-  /// A finished scenario's disk, and what it holds.
+  /// Runs the scenario to completion and returns the disk and its expected contents.
   private func finished() throws -> (disk: FaultDisk, log: ModelLog, segments: [String]) {
     let disk = FaultDisk()
     let run = LogRun(LogScenario.standard(cuts: false), on: disk)
@@ -19,7 +20,7 @@ import Wire
     return (disk, run.acknowledged, segments.filter { $0.hasSuffix(".segment") })
   }
 
-  /// Where the tail of the log starts in its last used segment.
+  /// Verifies the log. The report locates the tail in the last used segment.
   private func report(_ disk: FaultDisk) throws -> LogReport {
     try LogStore.verify(disk: disk, directory: LogScenario.directory)
   }
@@ -31,7 +32,8 @@ import Wire
     var random = SeededRandom(3)
     for segment in whole.segments {
       for block in 0..<segment.bytesUsed / 4096 {
-        // Header, body in each sector, sector marks, trailer; then bytes at random.
+        // Cover the header, the body in each sector, sector marks and the trailer, then random
+        // bytes.
         var places = [0, 5, 40, 83, 84, 511, 512, 513, 1024, 2048, 3584, 4011, 4012, 4050, 4095]
         places += (0..<6).map { _ in Int.random(in: 0..<4096, using: &random) }
         for place in places {
@@ -168,7 +170,7 @@ import Wire
       mixed.damage(segment.file) { $0 = bytes }
       #expect(isSuspect(try LogRun.reopen(mixed)), "\(segment.file)")
     }
-    // The last group of another history: every checksum of its own is right.
+    // Substitute the last group from the other log. All of its own checksums are valid.
     let last = try #require(segments.last)
     let group = last.bytesUsed - 3 * 4096..<last.bytesUsed
     let bytes = other.bytes(last.file)

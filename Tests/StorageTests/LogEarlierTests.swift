@@ -1,6 +1,7 @@
-// LogEarlierTests: what is left of a damaged log can be an earlier state of itself, with entries that were replaced.
+// LogEarlierTests: the intact part of a corrupt log can be an earlier state that contains
+// overwritten entries.
 //
-// Not here: how a node with such a log behaves (RaftTests, the transcripts `own-damage-*`).
+// Not here: how a node with such a log behaves (the `own-damage-*` transcripts in RaftTests).
 
 import Raft
 import Storage
@@ -12,7 +13,7 @@ import Testing
     EntryID(term: Term(term), index: LogIndex(index))
   }
 
-  /// Writes entries as one group, after a truncation if they do not follow the last one.
+  /// Writes entries as one group, truncating first if they overlap the log.
   private func write(
     _ store: LogStore, _ indexes: ClosedRange<UInt64>, term: UInt64, in present: UInt64
   ) throws {
@@ -27,7 +28,8 @@ import Testing
     ])
   }
 
-  /// Entries 1 to 5 of term 1, 6 to 8 of term 3, and two of `term` that replaced these; that group is damaged.
+  /// Writes entries 1 to 5 in term 1 and 6 to 8 in term 3, replaces the latter with two entries in
+  /// `term`, and corrupts that last group.
   private func replaced(by term: UInt64) throws -> FaultDisk {
     let disk = FaultDisk()
     let (store, _) = try LogRepairTests.open(disk)
@@ -109,12 +111,12 @@ import Testing
     var cuts = 0
     var bases: Set<LogIndex> = []
     for round in UInt64(1)...60 {
-      // Some groups replace the end of the one before, at the beginning of a segment or within it.
+      // Some groups overwrite the end of the previous one, at the start of a segment or within it.
       let first = UInt64(held.count) - (round % 4 == 0 || round % 5 == 0 ? 2 : 0)
       try write(store, first...first + 3, term: round, in: round)
       held.removeSubrange(Int(first)...)
       held += (first...first + 3).map { id(round, $0) }
-      // Up to two entries before the end: as far as nothing will be replaced.
+      // Stay clear of the last entries, which a later round may overwrite.
       let stable = LogIndex(UInt64(held.count) - 3)
       store.stateIsDurable(upTo: stable)
       try store.compact(upTo: stable, segmentsMax: round.isMultiple(of: 2) ? 1 : .max)

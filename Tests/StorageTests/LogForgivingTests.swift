@@ -1,6 +1,7 @@
-// LogForgivingTests: damage that the durable state covers takes nothing from the end of the log, and leaves no claim.
+// LogForgivingTests: corruption in entries that the durable state covers neither shortens the log
+// nor marks it suspect.
 //
-// Not here: damage after the state (LogRepairTests, LogEarlierTests).
+// Not here: corruption in later entries (LogRepairTests, LogEarlierTests).
 
 import Raft
 import Storage
@@ -9,7 +10,7 @@ import Testing
 import Wire
 
 @Suite struct LogForgivingTests {
-  /// The first segment that stays when everything up to `applied` is cut away.
+  /// Returns the first segment that remains after compacting up to `applied`.
   private func firstKept(_ disk: FaultDisk, _ applied: EntryID) throws -> UInt64 {
     let copy = disk.after(.process)
     let (store, _) = try LogRepairTests.open(copy)
@@ -72,7 +73,7 @@ import Wire
     #expect(forgiven > 100 && within > 10 && missed > 100, "\(forgiven), \(within), \(missed)")
   }
 
-  /// One segment of 40 groups, an entry each, and where each group is.
+  /// Creates one segment of 40 single-entry groups and returns the position of each group.
   static func single() throws -> (disk: FaultDisk, log: ModelLog, blocks: [Int]) {
     let disk = FaultDisk()
     var options = LogScenario.options
@@ -135,7 +136,7 @@ import Wire
   @Test func `an end that is damaged, or stands in a wrong place, is missed`() throws {
     let (whole, log, blocks) = try Self.single()
     for applied in [log.entries[25].id, log.entries[38].id] {
-      // The last group is damaged, too.
+      // The last group is also corrupt.
       let damaged = whole.after(.process)
       damaged.flip(Self.file, byte: blocks[2] * 4096 + 300, bit: 3)
       damaged.flip(Self.file, byte: blocks[39] * 4096 + 300, bit: 3)
@@ -194,8 +195,9 @@ import Wire
     #expect(try LogRepairTests.open(disk.after(.power)).1.claim == found.claim)
   }
 
-  /// The end of a log is lost and claimed, then an older group of the same segment is damaged, which the state covers:
-  /// the entries after the state are written anew. Stops after the n-th operation of that, for every n.
+  /// Loses the end of a log, which records a claim, then corrupts an older group in the same
+  /// segment that the state covers. Repair rewrites the entries after the state. The check stops
+  /// the machine after each operation of that repair in turn.
   static func firstForgottenClaim(_ planted: Planted<StorageBug> = Planted()) throws -> String? {
     let (whole, log, blocks) = try single()
     let applied = log.entries[25].id

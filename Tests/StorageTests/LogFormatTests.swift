@@ -1,8 +1,8 @@
-// LogFormatTests: the bytes on disk, field by field, against a stored text.
+// LogFormatTests: compares the on-disk format, field by field, with stored expected bytes.
 //
-// If one of these fails because the format changed on purpose: raise the version, teach the reader both, then store the
-// new text.
-// Not here: behaviour of the log (LogCrashTests, LogDamageTests).
+// To change the format, raise its version, make the reader accept both versions, then update the
+// expected bytes.
+// Not here: the log's behaviour (LogCrashTests, LogDamageTests).
 
 import Raft
 import TestSupport
@@ -149,7 +149,7 @@ import Wire
       let different = (0..<80).filter { before[$0] != after[$0] }
       #expect(!different.isEmpty && different.allSatisfy { range.contains($0) }, "\(name)")
     }
-    // Nothing but magic, version and the checksum itself is outside of these fields.
+    // These fields cover everything except the magic, the version and the checksum.
     #expect(LogFormat.headerFields.count == fields.count + 3)
   }
 
@@ -225,7 +225,7 @@ import Wire
     return spaced(writer.bytes, sizes)
   }
 
-  /// Hexadecimal fields; the 32 bytes of a genesis hash by name.
+  /// Formats fields as hexadecimal, with a name in place of the 32-byte genesis hash.
   private func spaced(_ bytes: [UInt8], _ sizes: [Int]) -> String {
     var rest = bytes[...]
     var fields: [String] = []

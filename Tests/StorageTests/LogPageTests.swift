@@ -1,4 +1,4 @@
-// LogPageTests: entries on their way out of a node, and in archives: the same entries come back, or none.
+// LogPageTests: exported and archived log pages decode to the same entries or are rejected.
 
 import Raft
 import Storage

@@ -1,6 +1,7 @@
-// LogRepairTests: a damaged log says what it may have held, goes on after its intact part, and remembers.
+// LogRepairTests: a corrupt log reports which entries it may have lost, persists that claim and
+// continues after its intact part.
 //
-// Not here: which damage is found (LogDamageTests), resets to a snapshot (LogResetTests).
+// Not here: detecting corruption (LogDamageTests) and resets to a snapshot (LogResetTests).
 
 import Raft
 import Storage
@@ -18,7 +19,7 @@ import Wire
       options: LogScenario.options)
   }
 
-  /// A log of many groups and segments, and its report.
+  /// Creates a log with many groups and segments and returns its report.
   static func finished() throws -> (disk: FaultDisk, log: ModelLog, report: LogReport) {
     let disk = FaultDisk()
     let run = LogRun(LogScenario.standard(cuts: false), on: disk)
@@ -53,7 +54,8 @@ import Wire
         #expect(found.hardState.term == log.hardState.term, "\(place)")
         #expect(found.hardState.vote == log.hardState.vote, "\(place)")
         let intact = try found.entries(after: found.base.index)
-        // What was truncated later may be in the intact part: it is as the log was then.
+        // The intact part shows an earlier state of the log, so it may hold entries truncated
+        // later.
         let known = Dictionary(uniqueKeysWithValues: log.entries.map { ($0.index, $0) })
         #expect(
           intact.allSatisfy { known[$0.index].map { $0.term } ?? Term(9) >= $0.term }, "\(place)")
@@ -119,7 +121,7 @@ import Wire
     let (disk, _, report) = try Self.finished()
     let last = try #require(report.segments.last)
     let block = last.bytesUsed / 4096 - 1
-    // Both headers of the last block, which is whole otherwise: no torn write looks like that.
+    // Corrupt both headers of the otherwise intact last block. A torn write cannot do that.
     disk.flip(last.file, byte: block * 4096 + 9, bit: 0)
     disk.flip(last.file, byte: (block + 1) * 4096 - 9, bit: 0)
     let (store, found) = try Self.open(disk)
@@ -168,7 +170,8 @@ import Wire
     }
   }
 
-  /// Found by the simulator: the claim of an earlier repair, which had ended since, was taken for the present one.
+  /// Regression found by the simulator: an earlier repair's expired claim was used as the current
+  /// one.
   @Test func `damage before the end of an earlier claim does not hide a later one`() throws {
     let (disk, log, report) = try Self.finished()
     disk.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
@@ -182,19 +185,20 @@ import Wire
     #expect(held > log.last)
     let segment = try #require(
       try LogStore.verify(disk: disk, directory: LogScenario.directory).segments.last)
-    // The last entry is lost, and claimed by the second repair.
+    // The last entry is lost, and the second repair records a claim for it.
     let again = disk.after(.power)
     again.flip(segment.file, byte: segment.bytesUsed - 2 * 4096 + 300, bit: 3)
     let (second, lost) = try Self.open(again)
     #expect(lost.suspect == .upTo(held) && lost.last < held)
     try second.repair()
-    // Then a group from before the end of the first claim.
+    // Then corrupt a group written before the first claim was cleared.
     let last = again.after(.power)
     last.flip(segment.file, byte: 2 * 4096 + 300, bit: 3)
     #expect(try Self.open(last).1.suspect == .upTo(held))
   }
 
-  /// Damages, repairs, writes on and clears; stops after the n-th operation, for every n.
+  /// Corrupts and repairs a log, appends to it and clears the claim, stopping after each operation
+  /// in turn.
   static func firstViolation(
     _ planted: Planted<StorageBug> = Planted()
   ) throws -> String? {

@@ -1,6 +1,6 @@
-// LogResetTests: a log follows a state store that was installed from a snapshot.
+// LogResetTests: resetting the log to match a state store installed from a snapshot.
 //
-// Not here: installing (SnapshotCrashTests).
+// Not here: the installation (SnapshotCrashTests).
 
 import Raft
 import Storage
@@ -79,7 +79,7 @@ import Testing
         let isOld = found.last == log.last && found.base == .zero
         let isNew = found.last == base && found.base == base
         #expect(isNew || isOld && !wasReset, "stop \(stopAfter), \(crash): \(found.last)")
-        // A term that was being stored may be kept: nobody voted in it.
+        // The term being written may survive, which is safe because no vote was cast in it.
         let term = found.hardState.term
         #expect(term == base.term || !isNew && term == log.hardState.term, "stop \(stopAfter)")
         try store.reset(to: base)

@@ -1,6 +1,6 @@
-// LogScenario: a script of log writes, a naive model of what they mean, and the proof that a reopened log agrees.
+// LogScenario: a script of log writes, a reference model, and a check that a reopened log matches.
 //
-// Invariant: the model knows nothing of blocks, groups or segments.
+// Invariant: the model is independent of blocks, groups and segments.
 // Not here: crashes (LogCrashTests).
 
 import Raft
@@ -8,7 +8,7 @@ import Storage
 import TestSupport
 import Wire
 
-/// What a log holds, as plain values.
+/// The expected contents of a log.
 struct ModelLog: Equatable {
   var entries: [Entry] = []
   var hardState = HardState()
@@ -34,7 +34,8 @@ struct LogScenario {
   private var sequence: UInt64 = 0
   private var random: SeededRandom
 
-  /// Appends, truncations, votes, terms, segment switches, ready and missing spares, cuts, a group above one segment.
+  /// Covers appends, truncations, votes, terms, segment switches with and without a spare,
+  /// compaction, and a group larger than a segment.
   static func standard(cuts: Bool = true) -> LogScenario {
     var script = LogScenario(seed: 11)
     script.vote(term: 1, for: 2)
@@ -85,7 +86,7 @@ struct LogScenario {
     steps.append(.write([truncation]))
   }
 
-  /// Three writes in one group, one of which undoes part of the one before it.
+  /// Adds a group of three writes, one of which partly undoes the previous one.
   mutating func several() {
     let first = write(entries: entries(4, [5, 6, 7]))
     let index = model.last.index.value - 2
@@ -123,7 +124,8 @@ struct LogScenario {
     return model.hardState == before ? nil : model.hardState
   }
 
-  /// The states that a log may be in while `writes` are on their way, from before the first to after the last.
+  /// Returns every state that the log may be in while `writes` are in flight, including the initial
+  /// and final states.
   static func states(_ start: ModelLog, _ writes: [LogWrite]) -> [ModelLog] {
     var states = [start]
     var log = start
@@ -145,7 +147,7 @@ struct LogScenario {
 
 /// A run of a scenario until it ends or the machine stops.
 struct LogRun {
-  /// What was acknowledged, and what was under way when the machine stopped.
+  /// The acknowledged state, and the writes in flight when the machine stopped.
   var acknowledged = ModelLog()
   var underWay: [LogWrite] = []
   var compactedUpTo = LogIndex.zero
@@ -177,7 +179,7 @@ struct LogRun {
     }
   }
 
-  /// Opens the log that a crash left and compares. `nil` if everything is as promised.
+  /// Reopens the log after a crash and compares it with the model. Returns `nil` if they match.
   func violation(on disk: FaultDisk) -> String? {
     do {
       let (store, found) = try LogStore.open(
@@ -219,7 +221,7 @@ struct LogRun {
     return nil
   }
 
-  /// Writes on, loses power, and looks again: the log must be as good as new.
+  /// Appends, simulates a power loss and reopens, to check that the recovered log is fully usable.
   private func goOn(
     _ store: LogStore, _ found: RecoveredLog, _ entries: [Entry], _ disk: FaultDisk
   ) throws -> String? {

@@ -1,6 +1,6 @@
-// LogScrubTests: reading cold segments and snapshots again finds every damage, and finds none where there is none.
+// LogScrubTests: scrubbing cold segments and snapshots finds all corruption, with no false alarms.
 //
-// Not here: damage at start (LogDamageTests).
+// Not here: corruption found at startup (LogDamageTests).
 
 import Raft
 import Storage
@@ -9,7 +9,7 @@ import Testing
 import Wire
 
 @Suite struct LogScrubTests {
-  /// All damage of one round.
+  /// Runs one full scrub and returns the corruption found.
   private func round(_ store: LogStore, bytes: Int) -> (damages: [LogDamage], steps: Int) {
     var cursor = ScrubCursor()
     var damages: [LogDamage] = []
@@ -50,7 +50,7 @@ import Wire
             for byte in start..<start + 4096 { bytes[byte] = 0 }
           }
         default:
-          // A write that went to the wrong place: a whole block of the same log.
+          // Simulate a misdirected write by copying an intact block from the same log.
           let other = disk.bytes(report.segments[0].file)
           disk.damage(segment.file) {
             $0.replaceSubrange(start..<start + 4096, with: other[..<4096])

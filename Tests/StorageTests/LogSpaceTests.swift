@@ -1,6 +1,7 @@
-// LogSpaceTests: a full disk is found before a group is begun; the reserve carries the log over; cuts leave a window.
+// LogSpaceTests: detecting a full disk before a group is written, using the space reserve, and
+// retaining trailing entries on compaction.
 //
-// Not here: damage (LogScrubTests).
+// Not here: corruption (LogScrubTests).
 
 import Glibc
 import Raft
@@ -20,7 +21,7 @@ import Testing
     ).0
   }
 
-  /// Opens the log with a reserve, which is held.
+  /// Opens the log with its space reserve allocated.
   private func openWithReserve(_ disk: TightDisk) throws -> LogStore {
     let reserve = SpaceReserve(
       disk: disk, path: "/reserve", bytes: 2 * Self.segment, lowBytes: 1000)
@@ -95,7 +96,7 @@ import Testing
     #expect(try reserve.check().isLow)
     try LogRepairTests.write(store)
     #expect(try disk.exists("/data/reserve"), "the present segment has room")
-    // The disk of this test does not count: giving back is what makes room.
+    // This disk does not track usage, so only releasing the reserve frees space.
     var thrown: StorageError?
     while thrown == nil {
       do { try LogRepairTests.write(store) } catch let error as StorageError { thrown = error }
@@ -117,7 +118,7 @@ import Testing
     let disk = TightDisk(inner)
     let store = try openWithReserve(disk)
     disk.free.store(Self.segment - 1, ordering: .relaxed)
-    // The disk of this test does not count: giving back is what makes room.
+    // This disk does not track usage, so only releasing the reserve frees space.
     #expect(throws: StorageError.self) { try store.repair() }
     #expect(try !disk.exists("/reserve"))
     disk.free.store(2 * Self.segment, ordering: .relaxed)
@@ -147,7 +148,7 @@ import Testing
       "nothing half done is left")
   }
 
-  /// A repaired log whose last group was never finished: whatever comes next needs a new segment.
+  /// Creates a repaired log with a torn last group, so that the next write needs a new segment.
   private func torn() throws -> (disk: FaultDisk, last: EntryID) {
     let (whole, log, report) = try LogRepairTests.finished()
     whole.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
@@ -181,7 +182,7 @@ import Testing
         try store.clearSuspect()
       }
     }
-    // The disk of this test does not count: giving back is what makes room.
+    // This disk does not track usage, so only releasing the reserve frees space.
     let refused = #expect(throws: StorageError.self) { try end() }
     #expect(refused?.isFull == true && !store.hasFailed, "nothing was begun")
     #expect(try !disk.exists("/reserve"))
@@ -241,7 +242,7 @@ import Testing
         Int(kept) <= 30 - min(30, entries) && Int(kept) > 30 - 3 - max(3, entries), "\(entries)")
     }
     for segments in 1...9 {
-      // The present segment is used whole.
+      // The current segment is full.
       let kept = try base { $0.trailingBytes = segments * Self.segment }
       #expect(kept == UInt64(30 - 3 * segments), "\(segments)")
     }

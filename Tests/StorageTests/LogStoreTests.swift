@@ -1,6 +1,6 @@
-// LogStoreTests: reading, cutting, spares and the real disk.
+// LogStoreTests: reads, compaction, spare segments and the real disk.
 //
-// Not here: crashes (LogCrashTests) and damage (LogDamageTests).
+// Not here: crashes (LogCrashTests) and corruption (LogDamageTests).
 
 import Raft
 import Storage

@@ -1,4 +1,4 @@
-// MemoryStoreTests: the model store by itself.
+// MemoryStoreTests: the in-memory reference store.
 
 import Storage
 import Testing

@@ -1,7 +1,8 @@
-// ModelSnapshot: checkpoints without RocksDB: files with known bytes on any disk, and a reader that recomputes their
-// hash.
+// ModelSnapshot: fake checkpoints with known contents that need no RocksDB, and a reader that
+// recomputes their hash.
 //
-// Invariant: what `read` returns follows from every byte of every file but the last one, which it is compared with.
+// Invariant: the result of `read` depends on every byte of every file except the last, which holds
+// the value to compare with.
 // Not here: crashes (SnapshotCrashTests).
 
 import Raft
@@ -9,14 +10,14 @@ import Storage
 import TestSupport
 import Wire
 
-/// A state store's files, as far as snapshots know them.
+/// A state store's files as the snapshot code sees them.
 struct ModelSnapshot {
   static let genesis = [UInt8](repeating: 7, count: 32)
 
   var applied: EntryID
   var files: [String: [UInt8]]
 
-  /// Two snapshots share the table files of the seeds that they share.
+  /// Each seed in `tables` generates one table file, so snapshots with a common seed share a file.
   init(index: UInt64, tables: [UInt64]) {
     applied = EntryID(term: Term(2), index: LogIndex(index))
     files = [:]
@@ -32,7 +33,7 @@ struct ModelSnapshot {
     files["MANIFEST-000005"] = writer.bytes
   }
 
-  /// Writes the files, as a checkpoint does: nothing is synced.
+  /// Writes the files without syncing, as a checkpoint does.
   func checkpoint(_ disk: any Disk, _ path: String) throws(StorageError) {
     try disk.makeDirectory(path)
     for name in files.keys.sorted() {
@@ -41,7 +42,7 @@ struct ModelSnapshot {
     try disk.create(path + "/LOG").write([1, 2, 3], at: 0)
   }
 
-  /// Makes a snapshot of it.
+  /// Creates a snapshot of these files in `store`.
   @discardableResult
   func make(_ store: SnapshotStore, _ disk: any Disk) throws -> Snapshot {
     try store.make { (path) throws(StorageError) in
@@ -51,7 +52,7 @@ struct ModelSnapshot {
     }
   }
 
-  /// What a directory holds.
+  /// Reads the snapshot contents from a directory.
   static func read(_ disk: any Disk, _ path: String) throws -> SnapshotContents {
     var files: [String: [UInt8]] = [:]
     for name in try disk.list(path) where name != "LOG" && name != "manifest" {

@@ -1,6 +1,6 @@
-// MutantTests: every planted bug of this room is caught by a proof that the right code passes.
+// MutantTests: each bug injected into Storage fails a check that the correct code passes.
 //
-// Not here: the proofs (LogCrashTests, LogRepairTests, SnapshotCrashTests, SnapshotDamageTests).
+// Not here: the checks (LogCrashTests, LogRepairTests, SnapshotCrashTests, SnapshotDamageTests).
 
 import TestSupport
 import Testing
@@ -9,7 +9,7 @@ import Wire
 @testable import Storage
 
 @Suite struct MutantTests {
-  /// The proof that must catch each bug: what it found wrong, `nil` if nothing.
+  /// Runs the check that must catch the injected bug. Returns the violation, or `nil` if none.
   static func proof(_ planted: Planted<StorageBug>) throws -> String? {
     switch planted.bug {
     case .ackBeforeSync, .hardStateNotInGroup, .spareNotZeroed:
@@ -21,7 +21,7 @@ import Wire
     }
   }
 
-  /// A transfer with one flipped bit that the rows' own check does not see.
+  /// Transfers a snapshot with a flipped bit that the row check cannot detect.
   static func spoiledTransfer(_ planted: Planted<StorageBug> = Planted()) throws -> String? {
     let disk = try SnapshotInstalling.node()
     disk.planted = planted
@@ -55,7 +55,7 @@ import Wire
     }
   }
 
-  // The other proofs are tests of their own.
+  // The other checks have their own tests.
   @Test func `the right code passes the proof of a spoiled transfer`() throws {
     #expect(try Self.spoiledTransfer() == nil)
   }

@@ -1,8 +1,8 @@
-// SnapshotCrashTests: stop the machine after the n-th disk operation of making and of installing a snapshot, for
-// every n.
+// SnapshotCrashTests: stops the machine after each disk operation of creating or installing a
+// snapshot.
 //
-// The proof must be able to fail: MutantTests plants bugs that it has to catch.
-// Not here: RocksDB (SnapshotStoreTests), damage to durable bytes (SnapshotDamageTests).
+// To show that the checks can fail, MutantTests injects bugs that they must catch.
+// Not here: RocksDB (SnapshotStoreTests) and corruption of durable bytes (SnapshotDamageTests).
 
 import Raft
 import TestSupport
@@ -11,11 +11,11 @@ import Wire
 
 @testable import Storage
 
-/// Makes three snapshots and removes old ones, until the machine stops.
+/// Creates three snapshots and removes old ones, until the machine stops.
 struct SnapshotMaking {
   static let path = "/data/snapshots"
 
-  /// The snapshots that must be there, whatever happens.
+  /// The snapshots that must survive any crash.
   var kept: Set<UInt64> = []
   var finished = false
 
@@ -67,7 +67,7 @@ struct SnapshotInstalling {
 
   var finished = false
 
-  /// A node with the old store, all of it durable.
+  /// Returns a disk on which the old store is fully durable.
   static func node() throws -> FaultDisk {
     let disk = FaultDisk()
     let data = try open(disk)
@@ -92,7 +92,7 @@ struct SnapshotInstalling {
     return try model.make(store, disk).manifest
   }
 
-  /// Sends what is missing, at most `pieces` of it. `spoil` changes bytes on the way.
+  /// Sends up to `pieces` missing chunks. `spoil` corrupts bytes in transit.
   static func send(
     _ install: SnapshotInstall, pieces: Int = .max, of model: ModelSnapshot = new,
     spoil: (inout [UInt8], Int) -> Void = { _, _ in }
@@ -215,7 +215,7 @@ struct SnapshotInstalling {
       #expect(isDone == (disk.calls < failAt), "call \(failAt) failed and nobody noticed")
       #expect(!isDone || install.isSwapped)
       disk.setFaults(FaultDisk.Faults())
-      // What Node does.
+      // Handle the failure as Node does.
       if install.isSwapped {
         #expect(throws: StorageError.self) { try install.discard() }
       } else {

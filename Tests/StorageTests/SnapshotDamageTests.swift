@@ -1,7 +1,7 @@
-// SnapshotDamageTests: damaged pieces, files, manifests and pointers are found and named; transfers go on where they
-// ended.
+// SnapshotDamageTests: corrupt chunks, files, manifests and pointers are detected and reported, and
+// interrupted transfers resume.
 //
-// Not here: crashes (SnapshotCrashTests), formats (SnapshotFormatTests).
+// Not here: crashes (SnapshotCrashTests) and formats (SnapshotFormatTests).
 
 import Glibc
 import Raft
@@ -183,7 +183,7 @@ import Testing
       #expect(text.hasPrefix("/data/CURRENT: ") && text.contains("damaged"), "\(text)")
       #expect(!text.contains("\n"))
     }
-    // The pointer is gone: the store that it named must not be taken for an unused one.
+    // With the pointer missing, the store that it referred to must not be treated as unused.
     let lost = disk.after(.process)
     _ = try Installing.open(lost)
     let restarted = lost.after(.process)
@@ -193,7 +193,7 @@ import Testing
     let name = try #require(try restarted.list("/data").first { $0.hasPrefix("state-") })
     let kept = try ModelSnapshot.read(restarted, "/data/" + name)
     #expect(kept.applied == Installing.new.applied)
-    // A peer's snapshot takes its place, as it does that of a damaged store.
+    // A peer's snapshot replaces it, as it would replace a corrupt store.
     let newest = ModelSnapshot(index: 90, tables: [1, 5])
     let again = try SnapshotInstall(
       try Installing.open(restarted), manifest: try Installing.manifest(newest))

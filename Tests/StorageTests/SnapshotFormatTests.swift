@@ -1,7 +1,7 @@
-// SnapshotFormatTests: the bytes of manifests and pointers, and every flipped bit in them.
+// SnapshotFormatTests: the encoding of manifests and pointers, and detection of any flipped bit.
 //
-// If one of these fails because a format changed on purpose: raise its version, teach the reader both, store the new
-// text.
+// To change a format, raise its version, make the reader accept both versions, then update the
+// expected bytes.
 
 import Raft
 import TestSupport
@@ -30,7 +30,7 @@ import Wire
 
   @Test func `every field is where the stored text says`() throws {
     let manifest = try Self.manifest()
-    // The bytes of a configuration are Raft's.
+    // Raft owns the encoding of a configuration.
     var plain = manifest.contents
     plain.configuration = nil
     let short = try SnapshotManifest(contents: plain, files: manifest.files)
@@ -113,7 +113,7 @@ import Wire
     #expect(seen.insert(FileChecksum.of(bytes.reversed())).inserted)
   }
 
-  /// Hexadecimal fields.
+  /// Formats fields as hexadecimal.
   private func spaced(_ bytes: [UInt8], _ sizes: [Int]) -> String {
     var rest = bytes[...]
     var fields: [String] = []

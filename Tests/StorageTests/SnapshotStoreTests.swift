@@ -1,4 +1,4 @@
-// SnapshotStoreTests: real checkpoints of a real state store, made, read, sent, installed and opened again.
+// SnapshotStoreTests: creating, reading, sending, installing and reopening RocksDB checkpoints.
 //
 // Not here: crashes (SnapshotCrashTests) and formats (SnapshotFormatTests).
 
@@ -12,7 +12,7 @@ import Wire
   static let genesis = [UInt8](repeating: 7, count: 32)
   private static let marker: [UInt8] = [1, 0, 0]
 
-  /// What the rows say: the marker, and the hash of all others.
+  /// Reads the marker row and hashes all other rows.
   static func describe(_ rows: any RowReader) throws -> SnapshotContents {
     var reader = ByteReader(try rows.row(marker) ?? [])
     let index = LogIndex(try reader.u64())
@@ -43,7 +43,7 @@ import Wire
     try store.write(batch)
   }
 
-  /// Sends a snapshot from one node to another, in pieces of `bytes`.
+  /// Sends a snapshot from one node to another in chunks of `bytes`.
   private func send(
     _ snapshot: Snapshot, of source: SnapshotStore, to install: SnapshotInstall, bytes: Int
   ) throws {
@@ -87,7 +87,7 @@ import Wire
     try write(installed, upTo: 40, rows: 5)
     installed.close()
 
-    // A newer snapshot of the same sender: the receiver has its old table files already.
+    // The receiver already has the older table files of the sender's next snapshot.
     try state.flush()
     let second = try snapshots.make(of: state, describe: Self.describe)
     #expect(snapshots.snapshots.map(\.applied.index.value) == [30, 20])

@@ -1,7 +1,9 @@
-// StateStoreTests: the RocksDB store against the memory model, its batches across a kill -9, checkpoints, memory.
+// StateStoreTests: the RocksDB store compared with the in-memory model, batches across kill -9,
+// checkpoints and memory use.
 //
-// A kill keeps the page cache, so it proves that batches are atomic and flushes complete, not that they are synced.
-// Not here: what rows mean.
+// The page cache survives a kill. That test therefore shows that batches are atomic and flushes
+// complete, but not that they are synced.
+// Not here: the meaning of rows.
 
 import Glibc
 import Storage
@@ -31,7 +33,7 @@ import Wire
       try LinuxDisk().list(path).filter { $0.hasSuffix(ending) }
     }
     var options = StateStoreOptions()
-    // More than any disk has.
+    // Require more free space than any disk has.
     options.spareBytes = Int.max / 2
     var store = try StateStore.open(path: path, options: options)
     for number in 0..<12 as Range<UInt8> {
@@ -42,10 +44,10 @@ import Wire
       try store.flush()
     }
     #expect(try files(".sst").count == 12)
-    // It does not wait for the one that waits.
+    // Closing does not block on the operation that is waiting for space.
     store.close()
 
-    // Notes of an earlier release.
+    // Simulate the RocksDB info log of an earlier release.
     try LinuxDisk().create(path + "/LOG").sync()
     store = try StateStore.open(path: path)
     defer { store.close() }
@@ -180,8 +182,8 @@ import Wire
     return options
   }
 
-  /// Runs only in the process that the next test starts, until it is killed: each batch writes
-  /// one counter to all rows, and after each flush a file says so.
+  /// Runs only in the child process of the next test, until it is killed. Each batch writes one
+  /// counter to all rows, and each flush is recorded in a file.
   @Test(.enabled(if: childDirectory != nil)) func `the child that is killed`() throws {
     let directory = try #require(Self.childDirectory)
     let store = try StateStore.open(path: directory + "/state", options: Self.childOptions())
@@ -226,7 +228,7 @@ import Wire
     }
   }
 
-  /// A counter, and enough bytes that memtables fill and flush by themselves.
+  /// Encodes a counter with enough padding to fill memtables and trigger automatic flushes.
   private static func value(_ counter: UInt64) -> [UInt8] {
     var writer = ByteWriter()
     writer.u64(counter)
@@ -248,7 +250,7 @@ import Wire
     return pread(file, &value, 8, 0) == 8 ? value : 0
   }
 
-  /// Starts this test program again with only the child's test.
+  /// Starts this test binary as a child process that runs only the child test.
   private static func startChild(_ directory: String) throws -> pid_t {
     let arguments = [
       "/proc/self/exe", "--testing-library", "swift-testing", "--filter",

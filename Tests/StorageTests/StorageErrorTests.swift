@@ -1,6 +1,6 @@
-// StorageErrorTests: what RocksDB says in words is told apart: damage, a full disk, and neither.
+// StorageErrorTests: classifying RocksDB error messages as corruption, a full disk or neither.
 //
-// Not here: what follows from it (StoreDamageTests).
+// Not here: handling those errors (StoreDamageTests).
 
 import Testing
 

@@ -1,4 +1,4 @@
-// StoreBufferTests: a buffered store shows at every read what an unbuffered one would.
+// StoreBufferTests: every read from a buffered store matches an unbuffered store.
 
 import CRocksDB
 import TestSupport
@@ -19,7 +19,7 @@ import Wire
     for index in 1...400 as ClosedRange<UInt64> {
       var batch = RowBatch()
       for _ in 0..<(1 + Int(random.next() % 40)) {
-        // Keys of 1 to 20 bytes from few letters: equal heads, prefixes of each other, repetitions.
+        // Keys of 1 to 20 bytes from a tiny alphabet produce shared prefixes and duplicates.
         let key = (0..<(1 + Int(random.next() % 20))).map { _ in UInt8(random.next() % 2) }
         if random.next() % 4 == 0 {
           batch.delete(key)
@@ -80,7 +80,7 @@ import Wire
     let store = try StateStore.open(path: folder.path + "/rows", options: StateStoreOptions())
     defer { store.close() }
     var random = SeededRandom(4)
-    /// A MiB of rows in a file of their own, below the newest ones.
+    /// Writes 1 MiB of rows to a separate file, below the newest rows.
     func fill(_ prefix: UInt8) throws {
       var batch = RowBatch()
       for number in 0..<64 as Range<UInt8> {
@@ -94,7 +94,7 @@ import Wire
     for prefix in 1...3 as ClosedRange<UInt8> { try fill(prefix) }
     let before = store.fileBytes
     #expect(before > 3 << 20)
-    // The last row of the second file is the first that is kept.
+    // The last row of the second file is the first row to keep.
     try store.remove(from: [1], upTo: [2, 63])
     #expect(store.fileBytes == before)
     try store.flush()

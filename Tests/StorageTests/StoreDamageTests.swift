@@ -1,8 +1,9 @@
-// StoreDamageTests: a flipped bit in rows that nobody asks for is found before a copy is relied on, and stays known.
+// StoreDamageTests: a flipped bit in rows that are never queried is detected before a copy is
+// trusted, and the corruption is remembered.
 //
-// What was only misread is forgiven once.
+// A transient read error is tolerated once.
 //
-// Not here: files of finished snapshots (SnapshotDamageTests).
+// Not here: the files of finished snapshots (SnapshotDamageTests).
 
 import Glibc
 import Raft
@@ -14,7 +15,7 @@ import Wire
 @Suite struct StoreDamageTests {
   private static let genesis = [UInt8](repeating: 7, count: 32)
 
-  /// What the marker row alone says: history is no part of it.
+  /// Describes the store from the marker row alone, ignoring history rows.
   private static func describe(_ rows: any RowReader) throws -> SnapshotContents {
     var reader = ByteReader(try rows.row([1]) ?? [])
     let index = LogIndex(try reader.u64())
@@ -28,7 +29,7 @@ import Wire
       path: path, node: NodeID(1), genesisHash: genesis, randomIncarnation: 5)
   }
 
-  /// A closed store of 2000 rows of history in one table file.
+  /// Creates and closes a store with 2000 history rows in one table file.
   private static func history(_ path: String) throws {
     let store = try StateStore.open(path: path)
     var random = SeededRandom(4)
@@ -42,7 +43,7 @@ import Wire
     store.close()
   }
 
-  /// Flips one bit at a part, in thousandths, of the store's table file.
+  /// Flips one bit `part` thousandths of the way into the store's table file.
   private static func flip(_ path: String, at part: Int) throws {
     let disk = LinuxDisk()
     let name = try #require(try disk.list(path).first { $0.hasSuffix(".sst") })
@@ -107,8 +108,8 @@ import Wire
     #expect(error?.description.contains("Corruption") == true && !install.isSwapped)
   }
 
-  /// From now on no open table file of the store can be read: reading the lowest addresses of a process's memory fails
-  /// as a device does.
+  /// Makes reads of the store's open table files fail. Reading the lowest addresses of
+  /// /proc/self/mem gives the same error as a failing device.
   private static func failReads(_ path: String) throws {
     let memory = Glibc.open("/proc/self/mem", O_RDONLY | O_CLOEXEC)
     try #require(memory >= 0)
@@ -128,7 +129,7 @@ import Wire
     try #require(count > 0)
   }
 
-  /// Opens a store, and has it find rows that the device does not read.
+  /// Opens a store and makes it hit a read error.
   private static func misread(_ path: String) throws {
     let store = try StateStore.open(path: path)
     try failReads(path)
@@ -146,11 +147,11 @@ import Wire
     let path = place.file("state")
     try Self.history(path)
     try Self.misread(path)
-    // The second time, before everything was read by a running store, the store is not asked.
+    // After a second read error with no full verification in between, the store does not open.
     try Self.misread(path)
     let refused = #expect(throws: StorageError.self) { try StateStore.open(path: path) }
     #expect(refused?.description.contains("was found damaged") == true)
-    // A tool reads everything anyway.
+    // Read-only access is still allowed, because a tool reads every row anyway.
     let index = try StateStore.withReadOnly(path: path) { try Self.describe($0).applied.index }
     #expect(index == LogIndex(10))
   }

@@ -1,12 +1,12 @@
-// TightDisk: a disk that says how much room it has left, for tests of full disks.
-// Not here: faults (FaultDisk, to which everything else goes).
+// TightDisk: a disk that reports a chosen amount of free space, for full-disk tests.
+// Not here: faults (FaultDisk, which handles all other calls).
 
 import Storage
 import Synchronization
 import TestSupport
 
 final class TightDisk: Disk {
-  /// Bytes that it claims to have left.
+  /// The free space to report, in bytes.
   let free = Atomic(Int.max)
   private let inner: FaultDisk
 
