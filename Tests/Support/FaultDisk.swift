@@ -1,38 +1,40 @@
-// FaultDisk: a disk in memory that remembers what is durable, fails on demand and loses what was not synced.
+// FaultDisk: an in-memory disk that tracks durability, fails on demand and loses unsynced data.
 //
-// Model, after what Linux file systems do at their worst:
-//   * written 512-byte sectors are durable after the file's sync; names after their directory's sync
-//   * at a power loss each sector and each name change that is not durable survives or not, one by one
-//   * after a failed sync the cache still shows the bytes, a later sync succeeds and saves nothing, and dropping the
-//     cache shows what the device holds
-// Not here: what survives a power loss (FaultDiskImage).
+// It models the worst behaviour of Linux file systems:
+//   * A written 512-byte sector is durable once its file is synced, and a file name once its
+//     directory is synced.
+//   * On power loss, each unsynced sector and name change survives or is lost independently.
+//   * After a failed sync, the cache still returns the data and a later sync succeeds without
+//     saving it. Dropping the cache exposes the contents of the device.
+// Not here: the state after a power loss (FaultDiskImage).
 
 import Glibc
 import Storage
 import Synchronization
 import Wire
 
-/// A simulated disk for tests. Every changing call is counted, so that a test can stop the machine after the n-th.
+/// A simulated disk. It counts mutating calls so that a test can stop the machine after the nth.
 public final class FaultDisk: Disk {
   static let sectorBytes = 512
 
-  /// What to do wrong.
+  /// The faults to inject.
   public struct Faults: Sendable {
-    /// Changing calls that still work; the machine stops during the next one.
+    /// The number of mutating calls that succeed. The machine stops during the next one.
     public var stopAfter: Int?
-    /// The number (from 1) of the changing call that fails, and with what error number.
+    /// The 1-based number of the mutating call that fails with the errno in `failure`.
     public var failAt: Int?
     public var failure: Int32 = EIO
-    /// All calls of this kind fail, from call `failAt` on, instead of one.
+    /// Whether calls keep failing after call `failAt`.
     public var failsForever = false
-    /// The number (from 1) of the changing call that, if it is a write, goes so many bytes beside its place.
+    /// The 1-based number of the mutating call that, if it is a write, lands `misdirectBy` bytes
+    /// off.
     public var misdirectAt: Int?
     public var misdirectBy = 4096
-    /// The bytes that all files together may have; more is refused as a full disk. `nil`: boundless.
+    /// The total size limit for all files, beyond which the disk is full. `nil` means unlimited.
     public var capacity: Int?
-    /// Called in each sync, without a lock: a disk that hangs.
+    /// Called during each sync, outside the lock, to simulate a hanging disk.
     public var onSync: (@Sendable () -> Void)?
-    /// Planted bugs: syncs that do nothing.
+    /// Injected bugs that turn syncs into no-ops.
     public var ignoresSync = false
     public var ignoresDirectorySync = false
 
@@ -47,9 +49,9 @@ public final class FaultDisk: Disk {
   struct Content {
     var current: [UInt8] = []
     var durable: [UInt8] = []
-    /// Sectors that differ from what the device holds.
+    /// Sectors whose cached contents differ from the device.
     var dirty: Set<Int> = []
-    /// Dirty sectors that a failed sync gave up.
+    /// Dirty sectors that a failed sync discarded.
     var lost: Set<Int> = []
     var unreadable: Set<Int> = []
   }
@@ -78,7 +80,7 @@ public final class FaultDisk: Disk {
     var directories: Set<String> = []
     var locks: Set<String> = []
 
-    /// Bytes that files can still take.
+    /// The remaining capacity in bytes.
     var free: Int {
       guard let capacity = faults.capacity else { return .max }
       return max(0, capacity - Set(names.values).reduce(0) { $0 + contents[$1].current.count })
@@ -95,13 +97,13 @@ public final class FaultDisk: Disk {
 
   init(_ state: State) { self.state = Mutex(state) }
 
-  /// Stays planted in what a crash leaves.
+  /// The injected bug. It carries over to the disk that a crash leaves.
   public var planted: Planted<StorageBug> {
     get { state.withLock { $0.planted } }
     set { state.withLock { $0.planted = newValue } }
   }
 
-  /// What to do wrong from now on. Calls are counted anew.
+  /// Replaces the injected faults and resets the call count.
   public func setFaults(_ faults: Faults) {
     state.withLock {
       $0.faults = faults
@@ -109,7 +111,7 @@ public final class FaultDisk: Disk {
     }
   }
 
-  /// Changing calls so far.
+  /// The number of mutating calls so far.
   public var calls: Int { state.withLock { $0.calls } }
 
   /// Whether the machine was stopped by `stopAfter`.
@@ -121,7 +123,7 @@ public final class FaultDisk: Disk {
     state.withLock { state in state.names[path].map { state.contents[$0].current } ?? [] }
   }
 
-  /// Changes stored bytes of a file behind everybody's back.
+  /// Corrupts a file's stored bytes, bypassing the write path.
   public func damage(_ path: String, _ change: (inout [UInt8]) -> Void) {
     state.withLock { state in
       guard let id = state.names[path] else { preconditionFailure("no file \(path)") }
@@ -258,8 +260,9 @@ public final class FaultDisk: Disk {
     }
   }
 
-  /// Runs one changing call, unless it is the one that fails or stops the machine. A write that is under way when the
-  /// machine stops reaches the cache: part of it may survive. A sync that is under way does nothing.
+  /// Runs a mutating call, unless it is the one chosen to fail or stop the machine. A write in
+  /// progress at the stop reaches the cache and may partly survive. A sync in progress has no
+  /// effect.
   func change(
     _ path: String, isSync: Bool = false, _ body: (inout State) -> Void
   ) throws(StorageError) {

@@ -1,4 +1,4 @@
-// FaultDiskImage: the disk that the next start finds after a crash.
+// FaultDiskImage: the state of a FaultDisk after a crash.
 //
 // Not here: faults while running (FaultDisk).
 
@@ -6,13 +6,13 @@ import Storage
 import Wire
 
 extension FaultDisk {
-  /// What happens to everything that was not synced.
+  /// The kind of crash, which determines whether unsynced data survives.
   public enum Crash: Sendable, CustomStringConvertible {
-    /// The process died, the machine did not: the cache stays, and stays unsynced.
+    /// Only the process dies. The page cache survives and is still unsynced.
     case process
-    /// Power loss, nothing unsynced survives.
+    /// Power loss that discards all unsynced data.
     case power
-    /// Power loss, each unsynced 512-byte sector and name change survives or not, by this seed.
+    /// Power loss in which `seed` decides which unsynced sectors and name changes survive.
     case tornPower(seed: UInt64)
 
     public var description: String {
@@ -24,7 +24,7 @@ extension FaultDisk {
     }
   }
 
-  /// The disk after a crash, without faults, stops and locks. This disk stays as it is.
+  /// Returns a copy of the disk after a crash: running, with no faults or locks.
   public func after(_ crash: Crash) -> FaultDisk {
     var state = state.withLock { $0 }
     state.faults = Faults()
@@ -36,7 +36,7 @@ extension FaultDisk {
     case .power: Self.losePower(&state) { false }
     case .tornPower(let seed):
       var random = SeededRandom(seed)
-      // Some seeds lose little, some lose nearly all.
+      // Vary the survival rate by seed, from nearly all data to very little.
       let kept = [2, 5, 8][Int(seed % 3)]
       Self.losePower(&state) { Int.random(in: 0..<10, using: &random) < kept }
     }
@@ -50,7 +50,7 @@ extension FaultDisk {
     for id in state.contents.indices {
       let dirty = state.contents[id].dirty.subtracting(state.contents[id].lost).sorted()
       let surviving = dirty.filter { _ in survives() }
-      // A file that grew is as long as its last surviving sector makes it.
+      // A file that grew ends at its last surviving sector.
       if let last = surviving.last {
         let count = state.contents[id].current.count
         state.contents[id].durable.grow(to: min((last + 1) * sectorBytes, count))

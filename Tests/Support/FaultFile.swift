@@ -1,6 +1,6 @@
-// FaultFile: an open file of a FaultDisk.
+// FaultFile: an open file on a FaultDisk.
 //
-// Not here: which calls fail (FaultDisk).
+// Not here: choosing which calls fail (FaultDisk).
 
 import Glibc
 import Storage
@@ -86,13 +86,13 @@ final class FaultFile: DiskFile {
 }
 
 extension FaultDisk.Content {
-  /// The bytes of a sector, as far as the file has them.
+  /// Returns the byte range of a sector, clipped to the file's length.
   func range(_ sector: Int, in bytes: [UInt8]) -> Range<Int> {
     let start = sector * FaultDisk.sectorBytes
     return start..<max(start, min(start + FaultDisk.sectorBytes, bytes.count))
   }
 
-  /// Makes sectors durable, and the file's size.
+  /// Makes the given sectors and the file size durable.
   mutating func settle(_ sectors: Set<Int>) {
     durable.grow(to: current.count)
     for sector in sectors {
@@ -109,7 +109,8 @@ extension [UInt8] {
     append(contentsOf: [UInt8](repeating: 0, count: count - self.count))
   }
 
-  /// Puts a part of other bytes at `offset`, growing if needed. By memcpy: tests run unoptimised.
+  /// Copies `source[part]` to `offset`, growing if needed. Uses memcpy because tests are built
+  /// without optimisation.
   mutating func overwrite(_ offset: Int, with source: [UInt8], _ part: Range<Int>) {
     guard !part.isEmpty else { return }
     grow(to: offset + part.count)

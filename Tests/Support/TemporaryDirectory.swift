@@ -1,4 +1,4 @@
-// TemporaryDirectory: a directory of a test's own, removed when the test lets go of it.
+// TemporaryDirectory: a directory for one test, removed when the object is released.
 
 import Glibc
 
@@ -14,7 +14,7 @@ public final class TemporaryDirectory {
 
   deinit { Self.removeAll(path) }
 
-  /// A path inside it.
+  /// Returns the path of `name` inside the directory.
   public func file(_ name: String) -> String { path + "/" + name }
 
   private static func names(_ path: String) -> [String] {
