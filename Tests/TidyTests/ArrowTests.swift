@@ -1,4 +1,4 @@
-// ArrowTests: imports between rooms go one way, and pure rooms import nothing that could do I/O.
+// ArrowTests: imports between modules go one way, and pure modules import nothing that can do I/O.
 //
 // docs/internals/architecture.md describes the modules. The package manager does not enforce the
 // import rules, because a transitive import compiles.
@@ -6,7 +6,7 @@
 import Testing
 
 @Suite struct ArrowTests {
-  /// What each room may import. Absent: no rule (test support).
+  /// The imports allowed in each module. Unlisted modules (test support) are unrestricted.
   static let allowed: [String: Set<String>] = [
     "Wire": ["CLinux", "COpenSSL", "Synchronization"],
     "Raft": ["Wire"],

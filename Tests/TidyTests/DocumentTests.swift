@@ -1,4 +1,5 @@
-// DocumentTests: links in the documents lead somewhere, and public declarations of the pure rooms are documented.
+// DocumentTests: documentation links resolve, and public declarations in pure modules have doc
+// comments.
 
 import Foundation
 import Testing

@@ -1,6 +1,6 @@
-// RuleTests: the list of what people try against logins and money tells of rules and tests that there are.
+// RuleTests: the list of login and funds abuse cases refers only to rules and tests that exist.
 //
-// Not here: that each test fails without its rule (scripts/rules.py, make rules).
+// Not here: checking that each test fails without its rule (scripts/rules.py, make rules).
 
 import Foundation
 import Testing

@@ -1,17 +1,17 @@
-// Source: the repository's own files, as the tidy tests read them.
+// Source: reads repository files for the tidy tests.
 // Not here: the rules (TidyTests, ArrowTests, DocumentTests).
 
 import Foundation
 
 /// One text file of the repository.
 struct Source: CustomStringConvertible {
-  /// Path below the repository, for example `Sources/Raft/Entry.swift`.
+  /// The path relative to the repository root, for example `Sources/Raft/Entry.swift`.
   let path: String
   let lines: [String]
 
   var description: String { path }
 
-  /// `Sources/Raft/...` and `Tests/RaftTests/...` are both of the room `Raft`.
+  /// The module name: `Raft` for both `Sources/Raft/...` and `Tests/RaftTests/...`.
   var room: String {
     let parts = path.split(separator: "/")
     guard parts.count > 2 else { return "" }
@@ -24,7 +24,7 @@ struct Source: CustomStringConvertible {
     return url.path
   }()
 
-  /// All files that git would commit and whose name ends in one of `endings`.
+  /// Returns the files that git would commit whose names end in one of `endings`.
   static func files(_ endings: [String], under folder: String = "") -> [Source] {
     let start = root + "/" + folder
     guard let walk = FileManager.default.enumerator(atPath: start) else { return [] }
@@ -46,7 +46,7 @@ struct Source: CustomStringConvertible {
     return found.sorted { $0.path < $1.path }
   }
 
-  /// The line without its string literals and comment, so that rules look at code only.
+  /// Strips string literals and the comment from a line, so that rules match only code.
   static func code(_ line: String) -> String {
     var out = ""
     var quoted = false

@@ -1,4 +1,4 @@
-// TidyTests: the house rules that a machine can check: lengths, banned words, headers, documented public declarations.
+// TidyTests: automated style checks for lengths, banned words, headers and public doc comments.
 
 import Foundation
 import Testing
@@ -66,7 +66,7 @@ import Testing
   }
 
   @Test func `banned words stay out`() {
-    // Each with what to write instead. The words are split so that this file does not offend.
+    // Each banned word with its alternative. The words are split so that this file passes.
     let banned: [(word: String, instead: String)] = [
       ("TO" + "DO", "do it, or leave it out and say so in the docs"),
       ("FIX" + "ME", "fix it"),
@@ -117,7 +117,7 @@ import Testing
       let walk = try #require(FileManager.default.enumerator(atPath: Source.root + "/" + folder))
       for case let path as String in walk {
         let isHidden = path.split(separator: "/").contains { $0.hasPrefix(".") }
-        // Python's test runner keeps its cache where it ran; git ignores it.
+        // pytest leaves a cache in its working directory, which git ignores.
         if isHidden, !path.contains(".pytest_cache") { wrong.append("\(folder)/\(path)") }
       }
     }
@@ -135,7 +135,8 @@ import Testing
     #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
   }
 
-  /// Start line, length and name of each function, found by indentation: it ends at the brace in its own column.
+  /// Returns the start line, length and name of each function. A function ends at the closing brace
+  /// with the same indentation.
   private func functions(of file: Source) -> [(Int, Int, String)] {
     var found: [(Int, Int, String)] = []
     for (start, line) in file.lines.enumerated() {
