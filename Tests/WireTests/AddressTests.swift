@@ -1,4 +1,4 @@
-// AddressTests: which texts name a node, and hexadecimal digits.
+// AddressTests: parsing of node addresses and hexadecimal digits.
 
 import Testing
 import Wire

@@ -1,4 +1,4 @@
-// ByteTests: what the writer writes the reader reads, and nothing is read past the end.
+// ByteTests: values round-trip through the writer and reader, which never reads past the end.
 
 import Testing
 import Wire

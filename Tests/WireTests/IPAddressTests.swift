@@ -1,4 +1,4 @@
-// IPAddressTests: addresses and ranges of both families, as people and other programs write them; Base64.
+// IPAddressTests: IPv4 and IPv6 addresses and ranges in their common notations, and Base64.
 
 import TestSupport
 import Testing

@@ -1,12 +1,12 @@
-// NumberTests: numbers take exactly the bytes that they need, and come back.
-// Not here: what is made of them (the tests of the rooms that own layouts).
+// NumberTests: numbers round-trip and use the minimum number of bytes.
+// Not here: layouts built from them (tested with the module that owns each layout).
 
 import Testing
 
 @testable import Wire
 
 @Suite struct NumberTests {
-  // Around each power of two, where the count of bytes changes or nearly does.
+  // Values around each power of two, where the encoded length may change.
   private static let edges: [UInt64] =
     [0, .max]
     + (0..<64).flatMap { shift -> [UInt64] in
@@ -42,7 +42,7 @@ import Testing
   }
 
   @Test func `a row is hashed with keys that grow by steps`() {
-    // The keys of the first pairs come from a table: it must hold what the steps come to.
+    // The keys for the first pairs come from a lookup table, which must match the computed keys.
     let row = (0..<560).map { UInt8(truncatingIfNeeded: $0 &* 37 &+ 11) }
     for count in stride(from: 16, through: 560, by: 16) {
       var sum: UInt128 = 0

@@ -1,4 +1,4 @@
-// PlainTextTests: one text in every form that editors save, and files that are no text.
+// PlainTextTests: decoding the encodings that editors save, and rejecting binary files.
 
 import Testing
 import Wire
@@ -41,7 +41,7 @@ import Wire
     }
   }
 
-  /// Why it is refused as a text, or as lines of settings.
+  /// Returns the reason that the bytes are rejected as text or as settings lines.
   private func failure(_ bytes: [UInt8]) -> String? {
     do throws(PlainText.Failure) {
       _ = try SettingLine.all(in: PlainText(bytes))
