@@ -1,21 +1,21 @@
 // swift-tools-version: 6.2
 //
-// The house: one target a room. Arrows (imports between rooms) go one way; the Tidy test holds them,
-// because the package manager does not. See docs/internals/architecture.md.
+// One target per module. Imports between modules go in one direction; TidyTests enforces this
+// because SwiftPM does not. See docs/internals/architecture.md.
 
 import PackageDescription
 
-/// Whether others depend on this package. Its manifest is read twice then: with the
-/// folder "/" before there are files, and where the package manager has put them.
+/// Whether the package is being built as a dependency. SwiftPM then evaluates the manifest twice:
+/// in "/" before the checkout exists, and again in the checkout.
 let isDependency =
   Context.packageDirectory == "/" || Context.packageDirectory.contains("/checkouts/")
 
-/// Tests look into the rooms (@testable) and run against the release build, the one that ships.
-/// The package manager may refuse dependencies that have such flags.
+/// Tests use `@testable` imports against the release build, which is the one that ships. SwiftPM
+/// may reject unsafe flags in a dependency.
 let testable: [SwiftSetting] =
   isDependency ? [] : [.unsafeFlags(["-enable-testing"], .when(configuration: .release))]
 
-/// A world of objects on one thread: checks for overlapping access are a seventh of its time.
+/// For the single-threaded simulator, where exclusivity checks take a seventh of the run time.
 let singleThreaded: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"])]
 
 let strict: [SwiftSetting] =
@@ -51,7 +51,7 @@ func tests(_ room: String, _ dependencies: [Target.Dependency]) -> Target {
     swiftSettings: strict)
 }
 
-/// Files in a test folder that tests read by path, and the build must leave alone.
+/// Test fixtures that are read by path and excluded from the build.
 let fixtures: [String: [String]] = ["Engine": ["Scenarios"], "Raft": ["Scenarios"]]
 
 let package = Package(
@@ -142,7 +142,7 @@ let package = Package(
   cxxLanguageStandard: .cxx17
 )
 
-// Others get the engine alone: nothing else to fetch, and few names that theirs could collide with.
+// Dependents get only the engine, which avoids extra downloads and module name collisions.
 if isDependency {
   let products = ["CastleEngine", "castle-match"]
   let rooms = ["CastleEngine", "Match", "CMatch", "Engine", "Schema", "Wire", "CLinux", "COpenSSL"]

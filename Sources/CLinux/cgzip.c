@@ -3,7 +3,7 @@
 #include <limits.h>
 #include <zlib.h>
 
-// The window is zlib's largest, of 2^15 bytes; 16 more asks for gzip's frame instead of zlib's own.
+// 15 selects zlib's largest window (2^15 bytes); adding 16 selects the gzip format.
 enum { window_bits = 15 + 16, memory_level = 8 };
 
 size_t cg_compress(const void *bytes, size_t count, void *room, size_t size, int effort) {
@@ -23,7 +23,7 @@ int cg_expand(const void *bytes, size_t count, void *room, size_t size) {
   if (count > UINT_MAX || size > UINT_MAX) return 0;
   z_stream stream = {0};
   if (inflateInit2(&stream, window_bits) != Z_OK) return 0;
-  // An empty member needs no room, and zlib some address.
+  // zlib requires an output pointer even if the output is empty.
   unsigned char nothing;
   stream.next_in = (Bytef *)bytes;
   stream.avail_in = (uInt)count;

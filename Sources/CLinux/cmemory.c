@@ -1,4 +1,4 @@
-// cmemory: see the header. Growing moves page tables and copies nothing, where the system can do that.
+// See cmemory.h. Where mremap is available, growing a block remaps pages instead of copying them.
 
 #define _GNU_SOURCE
 #include "cmemory.h"

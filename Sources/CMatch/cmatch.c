@@ -6,7 +6,7 @@
 
 enum { RING = 4096, TRADE = 1 };
 
-// Nobody reads it: each library pays for writing its reports, and for no more.
+// Never read. It makes each library pay for writing its reports and nothing else.
 static cm_report ring[RING];
 static cm_figures figures;
 

@@ -14,7 +14,7 @@
 
 namespace {
 
-/// Drops RocksDB's notes. Its own logger writes them beside the data, and ends the process where they find no room.
+/// Discards RocksDB's info log. The default logger aborts the process when the disk is full.
 class NoNotes final : public rocksdb::Logger {
   public:
     NoNotes() : rocksdb::Logger(rocksdb::InfoLogLevel::FATAL_LEVEL) {}
@@ -22,7 +22,8 @@ class NoNotes final : public rocksdb::Logger {
     void Logv(const char *, va_list) override {}
 };
 
-/// Lets a compaction begin when there is room for all that it may write: its inputs go when it has finished.
+/// Delays a compaction until its output fits on the disk, since its inputs are deleted only
+/// afterwards.
 class RoomFirst final : public rocksdb::EventListener {
   public:
     RoomFirst(const char *path, uint64_t spare) : path_(path), spare_(spare) {}
@@ -39,7 +40,7 @@ class RoomFirst final : public rocksdb::EventListener {
     void end() { ended_ = true; }
 
   private:
-    /// A disk that cannot be looked at is RocksDB's business.
+    /// If statvfs fails, proceed and let RocksDB report the error.
     bool has(uint64_t bytes) const {
         struct statvfs disk;
         return statvfs(path_.c_str(), &disk) != 0 || disk.f_bavail * disk.f_frsize >= bytes;
@@ -56,7 +57,7 @@ struct cr_room {
     std::shared_ptr<RoomFirst> listener;
 };
 
-/// What the C interface calls `rocksdb_options_t` holds this and nothing else.
+/// `rocksdb_options_t` is a struct whose only member is `rocksdb::Options`.
 static rocksdb::Options &unwrap(void *options) { return *static_cast<rocksdb::Options *>(options); }
 
 void cr_no_notes(void *options) { unwrap(options).info_log = std::make_shared<NoNotes>(); }
@@ -98,7 +99,7 @@ cr_file *cr_file_open(void *options, const char *path, char **failure) {
     return nullptr;
 }
 
-/// What the C interface calls `rocksdb_iterator_t` holds this and nothing else.
+/// Has the same layout as `rocksdb_iterator_t`.
 struct cr_rows {
     rocksdb::Iterator *rows;
 };

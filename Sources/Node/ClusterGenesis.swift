@@ -1,8 +1,8 @@
-// ClusterGenesis: the genesis that this node goes by. A new cluster has it from the file; every other node from its
-// data directory, and the file is not needed any more.
+// Determines the node's genesis. A new cluster reads it from the genesis file; after that it comes
+// from the data directory.
 //
-// Invariant: a cluster keeps the hash that it was founded with, whatever the file says today.
-// Not here: what a genesis means (Admin/Genesis), how a node finds the cluster that it is to join (ClusterSearch).
+// Invariant: a cluster keeps the genesis hash it was bootstrapped with, even if the file changes.
+// Not here: parsing a genesis (Admin/Genesis), finding the cluster to join (ClusterSearch).
 
 import Admin
 import Gateway
@@ -13,18 +13,18 @@ import Schema
 import Storage
 import Wire
 
-/// What a node knows of the founding of its cluster.
+/// The genesis of the node's cluster, as far as the node knows it.
 struct ClusterGenesis {
-  /// Only the genesis mark stands in its commands where this node founds nothing.
+  /// Holds only the genesis mark if this node cannot bootstrap a cluster.
   var contents: Genesis.Contents
-  /// Whether the commands are known, so that the cluster can begin with them.
+  /// Whether the genesis commands are known, which bootstrapping requires.
   var mayFound: Bool
-  /// What the data directory keeps; `nil` if an earlier program made it.
+  /// The genesis stored in the data directory; `nil` if an older version created the directory.
   var kept: [UInt8]?
-  /// The genesis file, read: what an earlier program makes of it is the hash of its bytes.
+  /// The parsed genesis file. Older versions identify the cluster by `hash`, the hash of its bytes.
   var file: (path: String, contents: Genesis.Contents, hash: [UInt8])?
 
-  /// - Throws: one clear line: the file of a new cluster is missing, cannot be read, or is no genesis.
+  /// - Throws: if a new cluster's genesis file is missing, unreadable or invalid.
   static func find(_ settings: NodeSettings, log: Logger) throws -> ClusterGenesis {
     if let founding = try DataDirectory.founding(at: settings.dataDirectory) {
       return known(founding, settings, log)
@@ -52,7 +52,7 @@ struct ClusterGenesis {
     }
   }
 
-  /// The name of a cluster that this node has yet to hear from.
+  /// The placeholder hash of a cluster that this node has not contacted yet.
   static let noHash = [UInt8](repeating: 0, count: LogIdentity.genesisHashBytes)
 
   private static func read(
@@ -78,13 +78,13 @@ struct ClusterGenesis {
     return ClusterGenesis(contents: contents, mayFound: true, kept: contents.text)
   }
 
-  /// Of a node that gets everything from others; `hash` names their cluster, as far as that is known.
+  /// Returns the genesis of a joining node. `hash` identifies the cluster, if it is known.
   private static func joining(cluster hash: [UInt8]) -> ClusterGenesis {
     ClusterGenesis(
       contents: Genesis.Contents(foundedElsewhere: hash), mayFound: false, kept: [])
   }
 
-  // MARK: A directory that exists
+  // MARK: Existing data directory
 
   private static func known(
     _ founding: Founding, _ settings: NodeSettings, _ log: Logger
@@ -98,7 +98,7 @@ struct ClusterGenesis {
     do {
       let file = try read(path)
       found.file = file
-      // The directory of an earlier program has no genesis, and may hold nothing else yet.
+      // A directory created by an older version stores no genesis and may still be empty.
       if founding.genesis == nil, file.hash == founding.genesisHash {
         found.begin(with: file.contents)
       }
@@ -113,8 +113,8 @@ struct ClusterGenesis {
     mayFound = true
   }
 
-  /// Looks at what stands after the stored state, which is empty. Where an earlier program began a cluster and did not
-  /// get to its genesis, somebody has to say it.
+  /// Checks the log entries that follow an empty state store. If an older version started a cluster
+  /// but never logged its genesis, the operator must supply the file.
   func checkBeginning(_ entries: [Entry], _ directory: String, _ log: Logger) throws(SettingError) {
     guard !mayFound, kept == nil, !entries.contains(where: { $0.kind == .command }) else { return }
     let way = "start it with the --genesis file that it was made with"
@@ -124,8 +124,8 @@ struct ClusterGenesis {
     log.warning("\(directory) holds nothing yet, and this node can only join others: else \(way)")
   }
 
-  /// Says that the file is not used any more, and whether it means something else than what the cluster was founded
-  /// with.
+  /// Logs that the genesis file is ignored, with a warning if it differs from the cluster's
+  /// genesis.
   func judgeFile(_ files: NodeFiles, _ log: Logger) {
     guard let file, !files.directory.isNew else { return }
     let place = "\(files.directory.path) knows its cluster"
@@ -143,7 +143,7 @@ struct ClusterGenesis {
     )
   }
 
-  /// What the cluster was founded with, if its log still reaches back to that.
+  /// Returns the genesis commands if the log still contains them.
   private static func firstCommands(_ log: LogStore) -> [Command]? {
     guard let first = try? log.read(after: .zero, bytesMax: 1 << 20).entries,
       let entry = first.first(where: { $0.kind == .command }),
@@ -153,7 +153,8 @@ struct ClusterGenesis {
     return payload.requests.map(\.command)
   }
 
-  /// Without the hash, which the bytes of the file may have given, and the version, which the programs gave.
+  /// Strips the hash and the behaviour version, which depend on the binary that bootstrapped the
+  /// cluster.
   private static func terms(_ commands: [Command]) -> [Command] {
     commands.compactMap { command in
       switch command {

@@ -1,12 +1,12 @@
-// ClusterSearch: a node whose directory holds nothing yet finds out to which cluster it belongs: to that of the members
-// who refuse it because it names another one.
+// Lets a node with an empty data directory adopt the cluster of the peers that reject its genesis
+// hash.
 //
 // Invariants:
-//   * a node changes over only while it has no configuration and an empty log, and at most once: with a restart, so
-//     that there is one path, that of a start
-//   * it believes only who has proven to know the cluster secret, and of earlier programs, which prove nothing when
-//     they refuse, only the hash of the very file that it was given
-// Not here: the change itself (DataDirectory), who is let in (Replica).
+//   * a node switches at most once, and only while it has no configuration and an empty log; it
+//     then restarts, so that start-up is the only code path
+//   * it trusts only peers that proved they know the cluster secret; older versions send no proof
+//     with a rejection, so from them it accepts only the hash of its own genesis file
+// Not here: updating the directory (DataDirectory), admitting nodes (Replica).
 
 import Admin
 import Gateway
@@ -16,7 +16,7 @@ import Replica
 import Storage
 import Synchronization
 
-/// Listens to refusals.
+/// Inspects handshake rejections for the cluster to join.
 final class ClusterSearch: Sendable {
   private let directory: DataDirectory
   private let file: (contents: Genesis.Contents, hash: [UInt8])?
@@ -33,7 +33,8 @@ final class ClusterSearch: Sendable {
       hasJoined || files.recovered.last != .zero || files.marker.configuration != nil)
   }
 
-  /// A call to a peer has failed; `hello`: its own, proven, if it refused this node.
+  /// Handles a failed connection to a peer. `hello` is the peer's authenticated handshake, if it
+  /// rejected this node.
   func refused(by peer: NodeID, _ reason: String, _ hello: [UInt8]?) {
     let isAlone = shared.status.withLock { $0.configuration == nil && $0.lastIndex == 0 }
     guard !isOver.load(ordering: .relaxed), isAlone else { return }

@@ -1,23 +1,23 @@
-// Drills: faults and small sizes that operators and tests switch on through the environment. Nothing here
-// is meant for a node that serves customers; without the variables nothing is looked at.
+// Fault injection and reduced limits for tests and drills, enabled by environment variables.
+// Do not use them in production. They have no effect unless the variables are set.
 //
-//   EXNODE_DRILL_DISK_HANG=FILE     while FILE exists, no log write begins
-//   EXNODE_DRILL_WRONG_STATE=FILE   when FILE appears, it is removed, and one value of the state in memory is changed
-//   EXNODE_DRILL_WRONG_ROW=FILE     when FILE appears, it is removed, and one stored row is changed, but not the memory
-//   EXNODE_DRILL_DEAF=FILE          while FILE exists, messages of the nodes whose numbers it holds are dropped
-//   EXNODE_DRILL_CLOCK=FILE         while FILE exists, the wall clock is off by as many seconds as it holds
-//   EXNODE_DRILL_SEGMENT_KIB=N      new log segments have N KiB
-//   EXNODE_DRILL_FLUSH_KIB=N        the state store is flushed every N KiB of log
-//   EXNODE_DRILL_KEPT_KIB=N         so much log stays for followers that lag
-//   EXNODE_DRILL_ABSENCE_MS=N       how long an absent member keeps the log from being compacted
-//   EXNODE_DRILL_READER_MS=N        how long a reader may be silent before it is forgotten
-//   EXNODE_DRILL_HISTORY_MS=N       old history leaves the state store after N ms instead of days
-//   EXNODE_DRILL_NEWEST_LEVEL=N     the node plays an older program, which applies versions up to N only
-//   EXNODE_DRILL_HASH_INTERVAL=N    every how many entries the voters compare their states
-//   EXNODE_DRILL_DEMO=FOLDER        the admin port shows FOLDER/count.json, and writes into FOLDER/kill which one is to
-//                                   be killed: whoever started the nodes does it (scripts/demo.sh)
+//   EXNODE_DRILL_DISK_HANG=FILE     blocks log writes while FILE exists
+//   EXNODE_DRILL_WRONG_STATE=FILE   when FILE appears, removes it and corrupts a value in memory
+//   EXNODE_DRILL_WRONG_ROW=FILE     when FILE appears, removes it and corrupts a stored row
+//   EXNODE_DRILL_DEAF=FILE          drops messages from the nodes listed in FILE
+//   EXNODE_DRILL_CLOCK=FILE         offsets the wall clock by the seconds in FILE
+//   EXNODE_DRILL_SEGMENT_KIB=N      the size of new log segments
+//   EXNODE_DRILL_FLUSH_KIB=N        the amount of log between state store flushes
+//   EXNODE_DRILL_KEPT_KIB=N         the amount of log retained for lagging followers
+//   EXNODE_DRILL_ABSENCE_MS=N       how long an absent member delays log compaction
+//   EXNODE_DRILL_READER_MS=N        how long a read replica may be unreachable before removal
+//   EXNODE_DRILL_HISTORY_MS=N       history retention in the state store, instead of days
+//   EXNODE_DRILL_NEWEST_LEVEL=N     simulates a binary that supports behaviour versions up to N
+//   EXNODE_DRILL_HASH_INTERVAL=N    the number of entries between state hash comparisons
+//   EXNODE_DRILL_DEMO=FOLDER        the admin port serves FOLDER/count.json and writes the id of
+//                                   a node to FOLDER/kill, for scripts/demo.sh to kill it
 //
-// Not here: a disk that is slow all the time (--added-sync-delay-us).
+// Not here: a permanently slow disk (--added-sync-delay-us).
 
 import Admin
 import Glibc
@@ -26,31 +26,32 @@ import Schema
 import Storage
 import Wire
 
-/// What the environment asks for.
+/// The drills enabled in the environment.
 enum Drills {
-  /// A hang that is switched on and off by a file.
+  /// Simulates a hung disk while a file exists.
   struct DiskHang: Sendable {
     fileprivate let path: String
 
-    /// Returns when the file does not exist.
+    /// Blocks while the file exists.
     func wait() {
       while access(path, F_OK) == 0 { usleep(5000) }
     }
   }
 
-  /// A flaw in the state that appears once for each time that a file does.
+  /// Corrupts the in-memory state once each time a file appears.
   struct WrongState: Sendable {
     fileprivate let path: String
 
-    /// Whether the flaw is due.
+    /// Removes the trigger file and returns whether it existed.
     func take() -> Bool { access(path, F_OK) == 0 && unlink(path) == 0 }
   }
 
-  /// A row that is wrong in the store alone.
+  /// Corrupts a stored row without changing the in-memory state.
   struct WrongRow: Sendable {
     fileprivate let path: String
 
-    /// Changes a row that seldom changes, if the flaw is due. Whoever reads all rows finds that they do not add up.
+    /// If triggered, corrupts a rarely written row, so that the next full read fails its
+    /// consistency check.
     func strike(_ store: StoreBuffer) throws {
       guard access(path, F_OK) == 0 else { return }
       var batch = RowBatch()
@@ -67,15 +68,15 @@ enum Drills {
     }
   }
 
-  /// One side of a cut between nodes; the connections stay open.
+  /// Simulates a one-way partition while the connections stay open.
   struct Deafness: Sendable {
     fileprivate let path: String
 
-    /// Whether a message of `node` is lost.
+    /// Returns whether messages from `node` are dropped.
     func drops(_ node: NodeID) -> Bool { words(path).contains { UInt64($0) == node.value } }
   }
 
-  /// A wall clock that is wrong.
+  /// Simulates wall clock skew.
   struct WrongClock: Sendable {
     fileprivate let path: String
 
@@ -83,7 +84,7 @@ enum Drills {
     var offset: Int64 { words(path).first.flatMap { Int64($0) }.map { $0 * 1_000_000 } ?? 0 }
   }
 
-  /// What a switch holds; nothing while it does not exist.
+  /// Returns the words in a trigger file; empty if it does not exist.
   private static func words(_ path: String) -> [Substring] {
     guard let file = fopen(path, "r") else { return [] }
     defer { fclose(file) }
@@ -92,7 +93,7 @@ enum Drills {
     return String(decoding: bytes[..<count], as: UTF8.self).split(whereSeparator: \.isWhitespace)
   }
 
-  /// The demo's switches, for the operators' page.
+  /// Returns the demo controls for the operator console.
   static func demo() -> Demo? {
     text("DEMO").map { folder in
       Demo(

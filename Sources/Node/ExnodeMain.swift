@@ -1,15 +1,14 @@
-// ExnodeMain: the command line of a node, and its exit codes.
+// The entry point of exnode.
 //
-// Exit codes: 0 stopped as asked, 1 cannot start, 64 wrong usage, 74 the disk failed.
-// Not here: what settings mean (NodeSettings), what a node does (NodeProcess), what
-// signals do (NodeEnd).
+// Exit codes: 0 stopped on request, 1 cannot start, 64 usage error, 74 disk failure.
+// Not here: settings (NodeSettings), running the node (NodeProcess), signal handling (NodeEnd).
 
 import Admin
 import ArgumentParser
 import Glibc
 import Logging
 
-/// The flags as a command, for its help text.
+/// The root command, which provides the help text.
 struct ExnodeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "exnode", abstract: "One node of a Castle exchange.",
@@ -31,7 +30,8 @@ struct ExnodeMain {
     sigaddset(&signals, SIGINT)
     sigaddset(&signals, Restart.signal)
     sigaddset(&signals, SIGHUP)
-    // Before any thread starts: all of them inherit the mask, and only `NodeEnd` sees the signals.
+    // Block the signals before any thread starts, so all inherit the mask and only `NodeEnd`
+    // receives them.
     pthread_sigmask(SIG_BLOCK, &signals, nil)
     NodeEnd.watchStart(signals: signals)
     let settings: NodeSettings
@@ -57,7 +57,7 @@ struct ExnodeMain {
     NodeEnd.wait(node, signals: signals, log: log)
   }
 
-  /// SIGHUP is for what can be read again. Where nothing can it does what the system or `nohup` says.
+  /// Restores the inherited handling of SIGHUP, for a node that has nothing to reload.
   private static func leaveHangUp(of signals: inout sigset_t) {
     sigdelset(&signals, SIGHUP)
     var hangUp = sigset_t()
@@ -66,7 +66,7 @@ struct ExnodeMain {
     pthread_sigmask(SIG_UNBLOCK, &hangUp, nil)
   }
 
-  /// Everything that this process was told, as it stands now.
+  /// Reads the current settings from flags, environment and configuration file.
   static func readSettings() throws -> NodeSettings {
     let flags = parseFlags()
     if flags.version {

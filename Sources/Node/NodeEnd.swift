@@ -1,40 +1,40 @@
-// NodeEnd: from the first signal to the end of the process, or to its new beginning.
+// Handles the signals that stop or restart the process.
 //
 // Invariants:
-//   * one thread takes all signals, and none that asks for the end is lost: what comes after the last look is still
-//     there for the program that begins anew
-//   * a start that takes long does not hold up the end
-//   * whoever ends the process sooner, for an error, keeps to what was asked for (`wanted`)
-//   * a disk that does not answer keeps nobody waiting for longer than `patience`: what it did not take was never
-//     acknowledged, and the next start finds what a crash would have left
-// Not here: taking the node down (NodeProcess), replacing the program (Restart).
+//   * one thread receives all signals and no stop signal is lost: one that arrives after the last
+//     check stays pending for the restarted process
+//   * a slow start-up does not delay a stop
+//   * code that exits early because of an error honours the pending request (`wanted`)
+//   * a hung disk delays the exit by at most `patience`: unwritten data was never acknowledged, and
+//     the next start recovers as after a crash
+// Not here: stopping the node's components (NodeProcess), re-executing the binary (Restart).
 
 import Glibc
 import Logging
 import Synchronization
 
-/// How the process of a node ends.
+/// Controls how the process exits.
 enum NodeEnd {
-  /// Microseconds. A stop takes about five seconds at most where the disk answers.
+  /// The shutdown timeout in microseconds. With a healthy disk, stopping takes at most about 5 s.
   private static let patience: Int64 = 8_000_000
 
-  /// What somebody asked for. The later one counts for more: who wants the node to stop wants no new beginning.
+  /// A shutdown request. Later cases take precedence, so a stop overrides a restart.
   enum Wish: UInt8 {
     case nothing, anew, stop
   }
 
   private static let wish = Atomic(Wish.nothing.rawValue)
 
-  /// What the process was asked for so far. Any thread.
+  /// The strongest request so far. Thread-safe.
   static var wanted: Wish { Wish(rawValue: wish.load(ordering: .relaxed)) ?? .nothing }
 
-  /// Remembers what the process is asked for. Any thread.
+  /// Records a request. Thread-safe.
   static func ask(for wish: Wish) { Self.wish.max(wish.rawValue, ordering: .relaxed) }
 
   private static let hasStarted = Atomic(false)
 
-  /// Until `wait`, whoever asks for the end gets it at once: nobody is served yet, and the next start finds what a
-  /// crash would have left.
+  /// Exits immediately on a stop signal until `wait` is called. No client is being served yet, and
+  /// the next start recovers as after a crash.
   static func watchStart(signals: sigset_t) {
     var ends = signals
     sigdelset(&ends, Restart.signal)
@@ -44,14 +44,14 @@ enum NodeEnd {
       while !hasStarted.load(ordering: .relaxed) {
         guard let received = next(of: asked, within: 50_000_000) else { continue }
         guard hasStarted.load(ordering: .relaxed) else { _exit(0) }
-        // It is for the one who waits since.
+        // Start-up has finished meanwhile; pass the signal on to `wait`.
         kill(getpid(), received)
       }
     }
   }
 
-  /// Waits for the first of `signals`, which all threads block, and does what it asks for. Another one that asks for
-  /// the end while the node stops ends it at once; while it begins anew, it is the first.
+  /// Waits for one of `signals`, which all threads block, and acts on it. A further stop signal
+  /// exits immediately during a stop, and turns a restart into a stop.
   static func wait(_ node: NodeProcess, signals: sigset_t, log: Logger) -> Never {
     hasStarted.store(true, ordering: .relaxed)
     var signals = signals
@@ -78,12 +78,12 @@ enum NodeEnd {
       }
     }
     if wanted == .anew { Restart.now() }
-    // Nothing may be taken apart under a thread that still runs.
+    // Skip exit handlers, which would free state that a running thread still uses.
     if !isDone.load(ordering: .relaxed) { _exit(0) }
     exit(0)
   }
 
-  /// One that has come, or comes within so many nanoseconds.
+  /// Returns a pending signal, waiting up to `limit` nanoseconds.
   private static func next(of signals: sigset_t, within limit: Int = 0) -> Int32? {
     var signals = signals
     var limit = timespec(tv_sec: 0, tv_nsec: limit)

@@ -1,6 +1,6 @@
-// NodeFiles: everything that a node keeps on disk, opened and checked against each other.
+// Opens a node's files and checks that they are consistent with each other.
 //
-// Not here: formats (Storage), what the contents mean (Replica).
+// Not here: file formats (Storage), interpreting the contents (Replica).
 
 import Gateway
 import Logging
@@ -10,13 +10,13 @@ import Replica
 import Schema
 import Storage
 
-/// The state store was replaced by an empty one: the node has to begin anew, and applies its log from the first entry.
+/// The state store was replaced by an empty one. The node must restart and replay its whole log.
 struct StoreRebuild: Error {
-  /// Why the old one cannot be used.
+  /// Why the old store is unusable.
   var damage: String
 }
 
-/// What a node begins with.
+/// The state loaded at start-up.
 struct LoadedState: ~Copyable {
   let coordinator: Coordinator
   let buffer: StoreBuffer
@@ -30,19 +30,19 @@ struct NodeFiles {
   var recovered: RecoveredLog
   var state: StateStore
   var marker: AppliedMarker
-  /// Why the stored rows cannot be used; then nothing in `state` counts.
+  /// Why the stored rows are unusable. If set, `state` must be ignored.
   var storeDamage: String?
-  /// The configuration that the distrusted rows held.
+  /// The configuration found in the discarded rows.
   private var oldConfiguration: Configuration?
   let reserve: SpaceReserve
   let boots: BootFile
 
-  /// Opens them, making what is missing in a new directory.
+  /// Opens the files, creating them in a new directory.
   ///
-  /// A damaged log is repaired: what is intact stays, and it remembers what it may have held. Damage in a part that the
-  /// state store covers goes with that part.
+  /// A corrupt log is repaired: intact entries are kept and the log records what it may have lost.
+  /// A corrupt prefix that the state store already covers is discarded.
   ///
-  /// - Throws: one clear line.
+  /// - Throws: an error with a one-line message for the operator.
   static func open(
     _ settings: NodeSettings, genesis: ClusterGenesis, log: Logger
   ) throws -> NodeFiles {
@@ -53,7 +53,7 @@ struct NodeFiles {
     let reserve = directory.spaceReserve(lowBytes: settings.lowSpaceMiB << 20)
     let boots = try BootFile.open(directory, nonce: Random.u64())
     if let note = boots.note { log.warning("\(note)") }
-    // What is not known to be there cannot be given back, should the log need it now.
+    // Check the reserve first, so that it can be released if the log needs the space.
     try reserve.check()
     var storeDamage: String?
     var state: StateStore
@@ -85,14 +85,14 @@ struct NodeFiles {
       storeDamage: storeDamage, oldConfiguration: nil, reserve: reserve, boots: boots)
   }
 
-  /// Refuses a state that needs a newer program.
+  /// Rejects a state that requires a newer binary.
   private static func checkProgram(_ behaviour: UInt32) throws(ProgramTooOld) {
     let newest = Drills.newestBehaviour()
     guard behaviour <= newest else { throw ProgramTooOld(behaviour: behaviour, newest: newest) }
   }
 
-  /// Opens the log, repairs it if it is damaged, and lets it follow an installed snapshot. The state store stands at
-  /// `marker`.
+  /// Opens the log, repairs any corruption, and aligns it with an installed snapshot. `marker` is
+  /// the state store's position.
   private static func openLog(
     _ directory: DataDirectory, _ settings: NodeSettings, _ reserve: SpaceReserve,
     _ marker: AppliedMarker, _ log: Logger
@@ -111,7 +111,7 @@ struct NodeFiles {
       do throws(StorageError) {
         recovered = try store.repair()
       } catch {
-        // Writing anew what follows the damage takes more room than going on before it.
+        // Rewriting the entries after the corruption needs more space than truncating there.
         guard error.isFull, let rest, try hasPeers(rest, marker.configuration, settings) else {
           throw error
         }
@@ -128,8 +128,8 @@ struct NodeFiles {
     return (store, recovered)
   }
 
-  /// Opens a state store. It gets the log's reserve where the disk has no room for the few files that it writes then:
-  /// without a state the log serves nobody.
+  /// Opens a state store, releasing the space reserve if the disk is too full for that. The log is
+  /// useless without a state store.
   private static func openStore(
     _ path: String, _ reserve: SpaceReserve
   ) throws(StorageError) -> StateStore {
@@ -141,7 +141,7 @@ struct NodeFiles {
     }
   }
 
-  /// An empty store in place of one that cannot be used, until a peer's is here. Nothing in it is kept.
+  /// Opens a temporary empty store, used until a peer's snapshot arrives.
   private static func scratch(
     _ directory: DataDirectory, _ reserve: SpaceReserve
   ) throws -> StateStore {
@@ -150,7 +150,7 @@ struct NodeFiles {
     return try openStore(path, reserve)
   }
 
-  /// Puts an empty store in the place of one whose rows cannot be used. A peer's takes its place later.
+  /// Replaces an unusable store with a temporary empty one.
   private mutating func distrust(_ damage: String) throws {
     state.close()
     state = try Self.scratch(directory, reserve)
@@ -159,10 +159,10 @@ struct NodeFiles {
     marker = .initial
   }
 
-  /// The replica and what customers read, as the files left them. Rows that cannot be read or do not add up are
-  /// distrusted: the node begins without them then, and fetches a peer's.
+  /// Loads the replica and the read model. If the rows are unreadable or inconsistent, the node
+  /// starts without them and fetches a snapshot from a peer.
   ///
-  /// - Throws: one clear line, also if there is no peer that could have them.
+  /// - Throws: an error with a one-line message, also if no peer could supply the state.
   mutating func load(
     _ settings: NodeSettings, genesis: ClusterGenesis, log: Logger
   ) throws -> LoadedState {
@@ -179,14 +179,15 @@ struct NodeFiles {
   ) throws -> LoadedState {
     let accounts = AccountRegister()
     let side = ReadSide(state, marker, eventDays: settings.eventDays, accounts: accounts)
-    // The store closes only when nobody reads it any more.
+    // The store must stay open until the reader thread has finished.
     defer { side.wait() }
     let coordinator = try makeCoordinator(settings, genesis, log, accounts)
     let (buffer, model) = try side.contents()
     return LoadedState(coordinator: coordinator, buffer: buffer, model: model)
   }
 
-  /// Whether the newest configuration names another node. The state store held `known`.
+  /// Returns whether the latest configuration has another member. `known` is the state store's
+  /// configuration.
   private static func hasPeers(
     _ recovered: RecoveredLog, _ known: Configuration?, _ settings: NodeSettings
   ) throws -> Bool {
@@ -197,8 +198,8 @@ struct NodeFiles {
     return members.contains { $0 != settings.id }
   }
 
-  /// A node that is the only member gets its state from nobody. If its log reaches back to the first entry, it begins
-  /// anew with an empty store, and applies all of it again.
+  /// Throws if no peer can supply the state. A single node whose log is complete restarts with an
+  /// empty store and replays the log.
   private func requirePeer(_ settings: NodeSettings, _ damage: String) throws {
     let known = oldConfiguration ?? marker.configuration
     guard try !Self.hasPeers(recovered, known, settings) else { return }
@@ -226,7 +227,7 @@ struct NodeFiles {
     if storeDamage == nil, marker.genesisHash.isEmpty {
       try genesis.checkBeginning(entries, directory.path, log)
     }
-    // Their headers are fixed by the replica; these are placeholders.
+    // The headers are placeholders, which the replica replaces.
     let requests = genesis.contents.commands.map {
       Request(
         header: CommandHeader(

@@ -1,6 +1,6 @@
-// NodePorts: the three listeners of a node, and the services behind them.
+// Opens the client, admin and peer ports and creates their services.
 //
-// Not here: what services do with requests, threads (NodeProcess).
+// Not here: request handling, threads (NodeProcess).
 
 import Admin
 import Gateway
@@ -15,7 +15,7 @@ import Wire
 
 /// The open ports.
 struct NodePorts {
-  /// The port of this node, and the one that it shares with others.
+  /// The node's own client port and, if configured, the shared one.
   let clientServers: [HTTPServer]
   let adminServer: HTTPServer
   let admin: AdminService
@@ -26,10 +26,10 @@ struct NodePorts {
   let letters: Letters?
   let secretCheck: SecretCheck
 
-  /// Binds client, admin and peer port.
+  /// Binds the client, admin and peer ports.
   ///
-  /// - Parameter connections: how many connections of clients the system has files for.
-  /// - Throws: one clear line that names the port.
+  /// - Parameter connections: the number of file descriptors available for client connections.
+  /// - Throws: an error with a one-line message that names the port.
   static func open(
     _ settings: NodeSettings, genesis: ClusterGenesis, files: NodeFiles, group: any EventLoopGroup,
     loops: [LoopState], shared: NodeShared, queues: NodeQueues, connections: Int,
@@ -49,7 +49,7 @@ struct NodePorts {
     let known = try clusterSecrets(settings, files.directory.genesisHash, shared)
     let secrets = SecretBox(known, for: "api secrets")
     let edge = edge(settings)
-    // Without a cluster secret anybody could read what is stored about persons: there are none.
+    // Logins are disabled without a cluster secret, because user data could not be encrypted.
     let flow = settings.clusterSecrets.isEmpty ? nil : LoginFlow(vault: Vault(known))
     let venue = genesis.contents.clusterID
     let letters = flow.flatMap { Self.letters(settings, $0.vault) }
@@ -69,7 +69,7 @@ struct NodePorts {
         genesisHash: files.directory.genesisHash,
         clientAddress: settings.clientListen.description), loops: loops, peers: peers,
       certificate: certificate)
-    // The admin port listens first: whoever reaches the port for clients can ask whether the node is ready for them.
+    // Bind the admin port first, so that readiness can be checked once the client port is open.
     let adminServer = try bind("admin", settings.adminListen) {
       try HTTPServer.bind(
         $0, group: group, loops: loops, connectionsMax: connections,
@@ -96,7 +96,7 @@ struct NodePorts {
       secretCheck: SecretCheck(Vault(known), secrets))
   }
 
-  /// Takes what can be changed while the ports are open. What was counted stays.
+  /// Applies reloaded settings without resetting the rate limit counters.
   func take(_ settings: NodeSettings) {
     client.take(Self.edge(settings))
     addresses.take(Self.shares(settings))
@@ -123,7 +123,7 @@ struct NodePorts {
     }
   }
 
-  /// Programs that do not know this behaviour version speak no TLS, and cannot be members once it is in force.
+  /// TLS becomes mandatory at `Behaviour.people`, when no member can be too old to support it.
   private static func peerTLS(_ settings: NodeSettings, _ shared: NodeShared) throws -> PeerTLS? {
     guard !settings.clusterSecrets.isEmpty else { return nil }
     return PeerTLS(certificate: try PeerCertificate()) {
@@ -164,8 +164,9 @@ struct NodePorts {
       lost: { node, connection in queues.core.post(.lost(node, connection: connection)) })
   }
 
-  /// What values are sealed under: the same on every node, and in no snapshot. Without a cluster secret (loopback only)
-  /// the keys are derived from the genesis and protect nothing.
+  /// Returns the secrets that encrypt stored values. They are equal on all nodes and never part of
+  /// a snapshot. Without a cluster secret (loopback only), the keys derive from the genesis and
+  /// offer no protection.
   private static func clusterSecrets(
     _ settings: NodeSettings, _ genesisHash: [UInt8], _ shared: NodeShared
   ) throws -> ClusterSecrets {
@@ -174,7 +175,7 @@ struct NodePorts {
       known.isEmpty ? [Array("castle: no cluster secret".utf8)] : known, next: settings.nextSecrets,
       genesisHash: genesisHash
     ) {
-      // Until then a node of the last release may have to open an API secret.
+      // Below this version, older nodes must still be able to decrypt API secrets.
       guard shared.status.withLock({ $0.behaviour }) >= Behaviour.people else { return nil }
       return shared.catalog.withLock { $0.directory.secret }
     }
@@ -183,7 +184,7 @@ struct NodePorts {
     return secrets
   }
 
-  /// The way in for operators; `nil` where others could read along.
+  /// Returns the operator authenticator; `nil` if the connection could be eavesdropped on.
   private static func door(
     _ settings: NodeSettings, _ flow: LoginFlow, _ venue: String
   ) -> OperatorDoor? {

@@ -1,9 +1,9 @@
-// NodeProcess: puts a node together, runs it, and takes it down in order.
+// Assembles a node, starts it and shuts it down gracefully.
 //
 //   start:  files -> replica -> ports -> threads -> peers
-//   stop:   hand leadership over -> stop accepting -> finish what is due -> core -> disk -> publisher -> flush
+//   stop:   transfer leadership -> stop accepting -> drain -> core -> disk -> publisher -> flush
 //
-// Not here: what the parts do.
+// Not here: the components themselves.
 
 import Gateway
 import Glibc
@@ -19,11 +19,11 @@ import Wire
 
 /// A running node.
 final class NodeProcess: Sendable {
-  /// As many event loops as cores: customers' connections are spread over them.
+  /// One event loop per core, within limits. Client connections are spread across them.
   private static let loopCount = min(max(2, System.coreCount), LoopState.loopsMax)
-  /// How long another node may take to become leader, in microseconds.
+  /// The timeout for the leadership transfer, in microseconds.
   private static let handingOver: Int64 = 2_000_000
-  /// How long clients may take to leave their idle connections with a last request, in microseconds.
+  /// How long idle connections stay open for a final request, in microseconds.
   private static let farewell: Int64 = 500_000
 
   let log: Logger
@@ -35,12 +35,12 @@ final class NodeProcess: Sendable {
   private let files: NodeFiles
   private let threads: NodeThreads
   let certificate: CertificateWatch?
-  /// What it was told last.
+  /// The most recently loaded settings.
   let settings: Mutex<NodeSettings>
 
-  /// Opens everything and starts serving.
+  /// Opens the files and ports and starts serving.
   ///
-  /// - Throws: one clear line.
+  /// - Throws: an error with a one-line message for the operator.
   init(_ settings: NodeSettings, log: Logger) throws {
     self.log = log
     self.settings = Mutex(settings)
@@ -85,7 +85,8 @@ final class NodeProcess: Sendable {
     ports = try NodePorts.open(
       settings, genesis: genesis, files: files, group: group, loops: loops, shared: shared,
       queues: queues, connections: connections, certificate: certificate)
-    // Nobody has heard this node yet, and whoever starts it again and again for want of a port makes no history.
+    // Record the boot only now, so that repeated failures to bind do not fill the boot history. No
+    // peer has heard from this node yet.
     try files.boots.begin()
     threads = NodeThreads.start(
       loaded, files: files, peers: ports.peers, queues: queues,
@@ -105,13 +106,14 @@ final class NodeProcess: Sendable {
 
   // MARK: Stop
 
-  /// Takes the node down within about five seconds, so that no client sees an error: leadership goes
-  /// first, while everything is still served (writes wait and are forwarded to the next leader); then
-  /// every answer closes its connection, and only after that writes are refused. A disk that hangs holds it up for as
-  /// long as it does (NodeEnd waits no longer than it must).
+  /// Stops the node within about five seconds without causing client errors.
   ///
-  /// - Returns: whether all threads have ended; else the process must end without another word. A snapshot on its way
-  ///   may take minutes, and is left as a crash would leave it; those of an archive are not waited for.
+  /// Leadership is transferred first, while writes wait and are forwarded to the new leader. Then
+  /// each response closes its connection, and only after that are writes rejected. A hung disk
+  /// blocks this method; NodeEnd enforces the timeout.
+  ///
+  /// - Returns: whether all threads have exited. If not, the caller must use `_exit`. A snapshot in
+  ///   progress can take minutes and is abandoned as in a crash; archive threads are not joined.
   func stop() -> Bool {
     let end = SystemClock.monotonic() + 4_500_000
     log.notice("stopping: handing over")
@@ -142,7 +144,7 @@ final class NodeProcess: Sendable {
     return isDone && settings.withLock { $0.history.archive == nil }
   }
 
-  /// Waits until another node leads; not at all if nobody could take over.
+  /// Waits until another node is leader. Returns immediately if no peer is connected.
   private func handOver() {
     let end = SystemClock.monotonic() + Self.handingOver
     while SystemClock.monotonic() < end {
@@ -214,10 +216,10 @@ struct NodeThreads {
       certificate: certificate.map { watch in (.start("certificate") { watch.run() }, watch) })
   }
 
-  /// Ends them in the order in which work flows, so that each finishes what the one before it produced. Nobody waits
-  /// for what the one for snapshots does.
+  /// Stops the threads in pipeline order, so that each finishes the previous one's output. The
+  /// snapshot thread gets only until `end`.
   ///
-  /// - Returns: whether that one has ended too.
+  /// - Returns: whether the snapshot thread has exited.
   func stop(_ queues: NodeQueues, snapshotsUntil end: Int64) -> Bool {
     queues.watch.post(.stop)
     watch.join()
@@ -241,7 +243,7 @@ struct NodeThreads {
     helper.join()
     queues.publisher.post(.stop)
     publisher.join()
-    // It may wait for a pipe that nobody reads.
+    // The log thread may be blocked on a pipe with no reader.
     requests.queue.post(.stop)
     _ = log.join(until: SystemClock.monotonic() + 500_000)
     return isDone

@@ -1,20 +1,20 @@
-// ReadSide: reads what customers read out of the stored rows, on a thread of its own, while the replica is read on
-// another: with a million accounts each takes seconds.
+// Loads the read model on its own thread, in parallel with the replica. With a million accounts
+// each takes seconds.
 //
-// Not here: what happens to rows that cannot be read (NodeFiles).
+// Not here: handling unreadable rows (NodeFiles).
 
 import Market
 import Replica
 import Schema
 import Storage
 
-/// What the publisher begins with, once it is read.
+/// Loads the publisher's initial state in the background.
 final class ReadSide: @unchecked Sendable {  // `result` is read after its writer has ended
   private var result: Result<(buffer: StoreBuffer, model: ReadModel), any Error>?
   private var thread: WorkerThread?
 
-  /// Begins to read the rows of `state`, which stands at `marker` and has to stay open until `wait` has returned.
-  /// `accounts`: the register that the replica fills.
+  /// Starts reading `state`, which is at `marker` and must stay open until `wait` returns. The
+  /// replica fills `accounts`.
   init(
     _ state: StateStore, _ marker: AppliedMarker, eventDays: Int, accounts: AccountRegister
   ) {
@@ -32,13 +32,13 @@ final class ReadSide: @unchecked Sendable {  // `result` is read after its write
     }
   }
 
-  /// Returns when all is read, or cannot be.
+  /// Blocks until loading has finished or failed.
   func wait() {
     thread?.join()
     thread = nil
   }
 
-  /// Waits for it.
+  /// Waits for the result and returns it.
   ///
   /// - Throws: `StateDamage` if the rows cannot be read.
   func contents() throws(StateDamage) -> (buffer: StoreBuffer, model: ReadModel) {

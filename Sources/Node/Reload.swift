@@ -1,12 +1,12 @@
-// Reload: a running node reads its settings again, on SIGHUP, and takes those that need no start.
+// Reloads the settings on SIGHUP and applies those that need no restart.
 //
-// Invariant: wrong settings change nothing but a line in the log.
-// Not here: which settings those are (SettingName), new certificates (CertificateWatch).
+// Invariant: invalid settings are logged and change nothing.
+// Not here: the list of reloadable settings (SettingName), certificates (CertificateWatch).
 
 import Logging
 
 extension NodeSettings {
-  /// Whether SIGHUP means something here.
+  /// Whether the node has anything to reload on SIGHUP.
   var takesHangUp: Bool { tls != nil || logs.accessLog != nil || sources[.config] != nil }
 }
 
@@ -19,7 +19,7 @@ extension NodeProcess {
     let accessFile: AccessFile?
     do {
       new = try ExnodeMain.readSettings()
-      // Opened anew, as whoever moves old files away expects.
+      // Reopen the file to support log rotation.
       accessFile = try new.logs.accessLog.map { try AccessFile($0) }
     } catch {
       log.error("\(error); the settings from before stay in force")

@@ -1,33 +1,33 @@
-// Restart: the process begins anew, as the same program with the same arguments. A node changes its
-// state store this way and no other, so that there is one path: that of a start.
+// Restarts the node by re-executing its binary with the same arguments. This is the only way to
+// switch state stores, so start-up is the only code path that opens one.
 //
-// Not here: what is changed before (Storage), taking the node down (NodeProcess).
+// Not here: preparing the new store (Storage), shutdown (NodeProcess).
 
 import Glibc
 import Synchronization
 
-/// Beginning anew.
+/// Restarts the process in place.
 enum Restart {
-  /// Sent to the own process when the node is to stop and begin anew.
+  /// The signal that the process sends itself to request a restart.
   static let signal = SIGUSR2
 
   private static let drainedVariable = "CASTLE_DRAINED"
-  /// An operator has taken the node away from its customers. Beginning anew does not bring them back; a start does.
+  /// Whether an operator has drained the node. Survives an in-place restart, but not a fresh start.
   static let isDrained = Atomic(getenv(drainedVariable) != nil)
 
-  /// Asks the main thread to stop the node in order, and to begin anew. Any thread.
+  /// Asks the main thread to stop the node gracefully and restart it. Thread-safe.
   static func request() {
     NodeEnd.ask(for: .anew)
     kill(getpid(), signal)
   }
 
-  /// Replaces the program that runs in this process. Files, sockets and locks are closed by it.
+  /// Re-executes the binary, which closes all files and sockets and releases locks.
   static func now() -> Never {
     forgetRequests()
     closeOnExec()
     var arguments = CommandLine.arguments.map { strdup($0) }
     arguments.append(nil)
-    // The main thread may have taken such a signal meanwhile, and the next program would never see it.
+    // The main thread may have consumed a stop signal, which the new process would never see.
     guard NodeEnd.wanted != .stop else { _exit(0) }
     if isDrained.load(ordering: .relaxed) {
       setenv(drainedVariable, "1", 1)
@@ -35,11 +35,11 @@ enum Restart {
       unsetenv(drainedVariable)
     }
     execve("/proc/self/exe", arguments, environ)
-    // Whoever supervises the process starts it again.
+    // The exec failed; leave the restart to the supervisor.
     _exit(75)
   }
 
-  /// A request that is not taken would outlive the program: the next one would stop as soon as it has started.
+  /// Discards pending restart signals, which would survive the exec and trigger another restart.
   private static func forgetRequests() {
     var signals = sigset_t()
     sigemptyset(&signals)
@@ -48,7 +48,7 @@ enum Restart {
     while sigtimedwait(&signals, nil, &now) > 0 {}
   }
 
-  /// Marks every file but the standard ones to be closed, whoever opened it.
+  /// Sets close-on-exec on all descriptors except the standard streams.
   private static func closeOnExec() {
     guard let directory = opendir("/proc/self/fd") else { return }
     var numbers: [Int32] = []

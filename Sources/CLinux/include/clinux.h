@@ -1,4 +1,4 @@
-// clinux: the few Linux calls that Swift's Glibc module does not show.
+// Wrappers for Linux calls that Swift's Glibc module does not expose.
 // Not here: any policy.
 #ifndef CLINUX_H
 #define CLINUX_H
@@ -11,18 +11,16 @@ int cl_eventfd(void);
 /// Names the calling thread (at most 15 bytes), for top and core files.
 void cl_name_thread(const char *name);
 
-/// Opens a file for writing past the cache (O_DIRECT). Returns -1 and sets errno where that is not possible.
+/// Opens a file for writing with O_DIRECT. Returns -1 and sets errno on failure.
 int cl_open_direct(const char *path);
 
-/// Opens the file of a descriptor once more, for reading past the cache (O_DIRECT). Returns -1 and sets errno where
-/// that is not possible.
+/// Reopens a descriptor's file for reading with O_DIRECT. Returns -1 and sets errno on failure.
 int cl_reopen_direct(int descriptor);
 
-/// Begins to write these bytes of a file to its device, and does not wait for them. Returns -1 and sets errno on
-/// failure.
+/// Starts writeback of a file range without waiting for it. Returns -1 and sets errno on failure.
 int cl_begin_write_out(int descriptor, int64_t offset, int64_t count);
 
-/// The number of the file system under a path (statfs(2)); 0 if there is none.
+/// Returns the type of the file system containing `path` (see statfs(2)), or 0 on failure.
 int64_t cl_file_system(const char *path);
 
 #endif

@@ -1,22 +1,22 @@
-// cwire: CRC32C by the processor's own instruction, which Swift cannot name, and a table of constants, which Swift
-// would make at the first use and ask for at each.
-// Not here: the value's conventions and what is done without the instruction (Wire/CRC32C.swift).
+// Hardware CRC32C, which Swift cannot access, and a constant table, which Swift would initialise
+// lazily and check on every use.
+// Not here: CRC conventions and the software fallback (Wire/CRC32C.swift).
 #ifndef CWIRE_H
 #define CWIRE_H
 
 #include <stddef.h>
 #include <stdint.h>
 
-/// The keys of row hashes (Wire/RowHash.swift): of the first 33 pairs of words, two for each pair.
+/// The row hash keys (Wire/RowHash.swift): two for each of the first 33 pairs of words.
 extern const uint64_t cw_row_key_table[66];
 
 static inline const void *cw_row_keys(void) { return cw_row_key_table; }
 
-/// Whether this processor has the instruction.
+/// Returns whether the processor has a CRC32C instruction.
 int cw_has_crc32c(void);
 
-/// Continues the register `crc` (not inverted, neither before nor after) over `count` bytes.
-/// Only if `cw_has_crc32c()`.
+/// Updates `crc` with `count` bytes, without inverting the input or the result. Requires
+/// `cw_has_crc32c()`.
 uint32_t cw_crc32c(uint32_t crc, const void *bytes, size_t count);
 
 #endif

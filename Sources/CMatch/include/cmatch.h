@@ -1,5 +1,5 @@
-// cmatch: the records of the public referee's C interface (flash1-dev/matching-engine-benchmark).
-// Not here: our nine functions (Sources/Match).
+// The C interface types of the public benchmark flash1-dev/matching-engine-benchmark.
+// Not here: Castle's implementation of that interface (Sources/Match).
 #ifndef CMATCH_H
 #define CMATCH_H
 
@@ -51,8 +51,8 @@ typedef struct {
   void (*destroy)(void *handle);
 } cm_transport;
 
-// What `exbench match` needs of a library with that interface, and the loop that it times: in C, so that the loop costs
-// each library little, and the same.
+// The timed loop of `exbench match` and its types. It is written in C so that its overhead is small
+// and equal for all libraries.
 
 typedef enum { CM_NEW = 0, CM_CANCEL = 1, CM_MODIFY = 2 } cm_kind;
 
@@ -74,12 +74,12 @@ typedef struct {
 } cm_library;
 
 typedef struct {
-  double cpu_seconds;  // of this thread, for the messages alone
+  double cpu_seconds;  // thread CPU time spent processing the messages
   uint64_t reports;
   uint64_t trades;
 } cm_figures;
 
-// Hands all messages to a new engine of the library. Not reentrant: reports go into one ring.
+// Replays the messages on a new engine. Not reentrant, because all reports share one ring buffer.
 cm_figures cm_replay(const cm_library *library, const cm_message *messages, uint64_t count);
 
 #endif

@@ -1,5 +1,5 @@
-// crockscheck: the few things that RocksDB does and its C interface does not show. `options` are a `rocksdb_options_t *`.
-// Not here: everything else of RocksDB (CRocksDB).
+// RocksDB features that its C API does not expose. Every `options` is a `rocksdb_options_t *`.
+// Not here: the rest of RocksDB (CRocksDB).
 #ifndef CROCKSCHECK_H
 #define CROCKSCHECK_H
 
@@ -9,35 +9,36 @@
 extern "C" {
 #endif
 
-/// Reads every block of a database that nobody writes, and compares its checksum. Changes no file. Returns NULL if all
-/// are whole, else what is wrong: free it.
+/// Verifies all block checksums of a database that has no writer, without changing any file.
+/// Returns NULL on success, or an error message that the caller must free.
 char *cr_check(const char *path);
 
-/// A database that is opened with these options writes no notes about itself (LOG).
+/// Disables RocksDB's info log (the LOG file).
 void cr_no_notes(void *options);
 
-/// Keeps compactions of one database from beginning without room.
+/// Delays a database's compactions while disk space is insufficient.
 typedef struct cr_room cr_room;
 
-/// A compaction of the database at `path` waits until the disk has room for as many bytes as it reads, and `spare` more.
+/// Makes compactions at `path` wait until the disk has space for their input size plus `spare`.
 cr_room *cr_room_create(void *options, const char *path, uint64_t spare);
 
-/// No compaction waits any more. Call it before the database is closed: closing waits for them.
+/// Releases waiting compactions. Call it before closing the database, which waits for them.
 void cr_room_end(cr_room *room);
 
-/// The database must be closed.
+/// Frees the object. The database must already be closed.
 void cr_room_destroy(cr_room *room);
 
-/// A table file that belongs to no database.
+/// A standalone SST file.
 typedef struct cr_file cr_file;
 
-/// Opens a table file. Returns NULL if that fails, and why in `failure`: free it. `options` are no longer needed then.
+/// Opens an SST file. On failure, returns NULL and sets `failure` to a message that the caller must
+/// free. `options` need not outlive the call.
 cr_file *cr_file_open(void *options, const char *path, char **failure);
 
-/// Its rows, as a `rocksdb_iterator_t *`: destroy it before the file is closed.
+/// Returns a `rocksdb_iterator_t *` over the file. Destroy it before closing the file.
 void *cr_file_rows(cr_file *file);
 
-/// As `cr_check`, of this file.
+/// Verifies the file's checksums, like `cr_check`.
 char *cr_file_check(cr_file *file);
 
 void cr_file_close(cr_file *file);

@@ -1,7 +1,6 @@
-// ClusterState: how a node comes to its cluster: it founds it with others, joins it where an operator says so, or comes
-// and goes by itself as a reader.
+// Whether a node bootstraps a cluster, joins one as a member, or joins one as a read replica.
 //
-// Not here: how it is let in (Replica's Membership).
+// Not here: admitting nodes (Replica's Membership).
 
 import Gateway
 import Raft
@@ -12,7 +11,8 @@ import Wire
 enum ClusterState: String {
   case new
   case existing
-  /// A learner that draws its own id, joins whatever cluster its peers are, and is forgotten when it falls silent.
+  /// A read replica: a learner that generates its own id, joins its peers' cluster, and is removed
+  /// when it stays unreachable.
   case reader
 
   init(_ sources: SettingSources) throws(SettingError) {
@@ -29,7 +29,7 @@ enum ClusterState: String {
 }
 
 extension NodeSettings {
-  /// The id that the directory was made with, or a new one.
+  /// Returns the id stored in the data directory, or generates one.
   static func readerID(
     _ directory: String, _ sources: SettingSources
   ) throws(SettingError) -> NodeID {
@@ -53,7 +53,7 @@ extension NodeSettings {
     return known
   }
 
-  /// A reader among its peers. Others have to reach it where it listens.
+  /// Returns a read replica's own peer entry. Its listen address must be reachable by other nodes.
   static func reader(_ id: NodeID, at own: NodeAddress) throws(SettingError) -> PeerAddress {
     guard !["0.0.0.0", "::"].contains(own.host) else {
       throw SettingError(

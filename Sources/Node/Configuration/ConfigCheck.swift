@@ -7,7 +7,7 @@ import ArgumentParser
 import Glibc
 import Wire
 
-/// What can be done with configuration files.
+/// The `exnode config` command.
 struct ConfigCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "config", abstract: "Look at a configuration file.",
@@ -82,7 +82,7 @@ struct ConfigCheck: ParsableCommand {
 }
 
 extension SettingError {
-  /// The same with the place in front, where it does not stand there.
+  /// Prefixes the message with the setting's origin, unless it already starts with it.
   fileprivate func placed(at value: SettingValue) -> SettingError {
     let isPlaced = description.hasPrefix(value.origin)
     return SettingError(

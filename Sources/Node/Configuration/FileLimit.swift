@@ -1,19 +1,19 @@
-// FileLimit: how many files the process may have open, and how many of them clients may have.
+// The process's open file limit, and the share of it that client connections may use.
 //
-// A log segment or a table that finds no free file number ends the node. So connections never get the last ones.
-// Not here: how many connections there may be at most (HTTPLimits, StreamLimits).
+// Failing to open a log segment or table is fatal, so some descriptors are reserved for the node.
+// Not here: connection limits (HTTPLimits, StreamLimits).
 
 import Glibc
 
-/// The system's limit of open files.
+/// Access to `RLIMIT_NOFILE`.
 enum FileLimit {
   private static let wanted: rlim_t = 65_536
-  /// For the log, the state store, snapshots and peers.
+  /// Descriptors reserved for the log, the state store, snapshots and peers.
   private static let own = 1024
 
-  /// Raises it as far as the system lets: every connection is a file, and the system's default of 1024 is too few.
+  /// Raises the limit as far as allowed, because the usual default of 1024 is too low.
   ///
-  /// - Returns: how many connections of clients leave the node enough for itself: half, or all but its own.
+  /// - Returns: the number of descriptors left for client connections, at least half of the limit.
   static func raise() -> Int {
     let files = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
     var limit = rlimit()
@@ -21,25 +21,25 @@ enum FileLimit {
     var raised = limit
     raised.rlim_cur = max(limit.rlim_cur, min(limit.rlim_max, wanted))
     let isRaised = setrlimit(files, &raised) == 0
-    // Without a limit there is one still, so that nobody's sums overflow.
+    // Cap an unlimited value so that later arithmetic cannot overflow.
     let open = min(Int(clamping: isRaised ? raised.rlim_cur : limit.rlim_cur), 1 << 30)
     return open - min(own, open / 2)
   }
 
-  /// How many files the process may have open now; 0 if the system does not say.
+  /// The current limit; 0 if it cannot be read.
   static var current: UInt64 {
     var limit = rlimit()
     let files = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
     return getrlimit(files, &limit) == 0 ? UInt64(limit.rlim_cur) : 0
   }
 
-  /// How many it has open, connections too, from /proc; 0 if that cannot be read. Takes a time with many.
+  /// The number of open descriptors; 0 if /proc cannot be read. Slow when there are many.
   static var open: Int {
     guard let folder = opendir("/proc/self/fd") else { return 0 }
     defer { closedir(folder) }
     var count = 0
     while readdir(folder) != nil { count += 1 }
-    // The folder itself is open, and "." and ".." are none.
+    // Exclude ".", ".." and the descriptor of the directory itself.
     return max(0, count - 3)
   }
 }

@@ -1,17 +1,17 @@
-// HistorySettings: what a node was told about old orders and trades.
+// Settings for the retention and archiving of old orders and trades.
 //
-// Not here: moving them (HistoryMover), the archive's requests (ArchiveThreads).
+// Not here: moving history (HistoryMover), archive requests (ArchiveThreads).
 
 import Remote
 import Wire
 
-/// The checked settings of old history.
+/// The validated history settings.
 struct HistorySettings {
-  /// After how many whole days closed orders, trades and candles leave the state store for files; 0: never.
+  /// Full days after which closed orders, trades and candles move to history files; 0: never.
   var days: Int
-  /// The bucket to which files go on, and with what the names of its objects begin; `nil`: files stay on the disk.
+  /// The archive's bucket and key prefix; `nil` keeps history files on the local disk.
   var archive: (bucket: String, prefix: String)?
-  /// A file goes there once it has so many bytes.
+  /// The size at which a history file is archived.
   var archivedBytesMin: Int
 
   init(_ sources: SettingSources) throws(SettingError) {

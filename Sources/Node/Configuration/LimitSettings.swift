@@ -1,8 +1,8 @@
-// LimitSettings: how much one client may ask of a node.
+// Per-client rate and connection limits.
 //
-// Not here: counting it (Gateway/Limits, AddressConnections).
+// Not here: enforcing them (Gateway/Limits, AddressConnections).
 
-/// The checked limits of clients.
+/// The validated client limits.
 struct LimitSettings {
   /// Request weight that one address may use in a minute.
   var requestWeightPerMinute: Int?

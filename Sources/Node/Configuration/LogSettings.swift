@@ -1,16 +1,16 @@
-// LogSettings: what a node writes down for its operator, and in which form.
+// Settings for the server log and the access log.
 //
-// Not here: writing the lines (Node/Logs).
+// Not here: writing logs (Node/Logs).
 
 import Logging
 
-/// The checked settings of the logs.
+/// The validated log settings.
 struct LogSettings {
   var level: Logger.Level
-  /// Where a line for each request of a customer goes; `-`: standard output.
+  /// The path of the access log; `-` is standard output.
   var accessLog: String?
   var isJSON: Bool
-  /// An order that takes longer leaves a line in the log; 0: none does.
+  /// Orders slower than this are logged; 0 disables the slow order log.
   var slowMilliseconds: Int
 
   init(_ sources: SettingSources) throws(SettingError) {

@@ -11,7 +11,7 @@ import Wire
 /// The mail server and the sender's address.
 struct MailSettings {
   var server: SMTPServer
-  /// The address that mails come from.
+  /// The sender's email address.
   var sender: String
 
   /// `nil` without `--mail-url`.

@@ -1,6 +1,7 @@
-// NodeFlags: the flags of a node, in the groups in which its help shows them.
+// The command-line flags of exnode, grouped as in its help.
 //
-// Not here: environment and file (SettingSources), what the values mean (NodeSettings).
+// Not here: environment variables and the configuration file (SettingSources), validation
+// (NodeSettings).
 
 import ArgumentParser
 

@@ -1,8 +1,8 @@
-// NodeSettings: everything a node was told, checked.
+// Parses and validates all settings of a node.
 //
-// Invariants: the node is one of its peers; the admin port always needs a token; without a cluster secret no peer is on
-// another machine.
-// Not here: where the texts come from (SettingSources).
+// Invariants: the node is listed among its peers; the admin port always requires a token; without a
+// cluster secret, all peers are on loopback.
+// Not here: reading the raw values (SettingSources).
 
 import Admin
 import Gateway
@@ -10,57 +10,58 @@ import Raft
 import Replica
 import Wire
 
-/// The checked settings of a node.
+/// The validated settings of a node.
 struct NodeSettings {
-  /// What all of it was made of.
+  /// The raw values.
   let sources: SettingSources
   var id: NodeID
   var dataDirectory: String
   var clientListen: NodeAddress
-  /// Another port for clients, which all nodes of this machine listen on together: the system gives each connection to
-  /// one that runs.
+  /// An additional client port shared by all nodes on this machine. The kernel assigns each
+  /// connection to a running node.
   var sharedListen: NodeAddress?
   var peerListen: NodeAddress
   var adminListen: NodeAddress
   /// All voters, this node included, sorted by id.
   var peers: [PeerAddress]
-  /// What a request to the admin port must carry.
+  /// The token that authenticates admin requests.
   var adminToken: [UInt8]
-  /// What nodes prove to each other that they know; none on loopback only. After the first one stands what an earlier
-  /// program makes of the same file, if that differs.
+  /// The secret that authenticates peers; may be empty only on loopback. If older versions parse
+  /// the file differently, their reading is the second element.
   var clusterSecrets: [[UInt8]]
-  /// The same of the secret that is to take its place; none as a rule.
+  /// The replacement secret during a rotation, in the same form; usually empty.
   var nextSecrets: [[UInt8]] = []
-  /// The genesis file, which is read only where it is needed (ClusterGenesis).
+  /// The path of the genesis file, which ClusterGenesis reads when needed.
   var genesisFile: String?
-  /// Outcomes of writes kept for repetitions, until 60 s after their deadline. The same on all nodes.
+  /// The maximum number of outcomes kept for duplicate detection, each until 60 s after its
+  /// deadline. Must be equal on all nodes.
   var outcomesMax: Int
-  /// Waited after each log sync, to imitate a slower disk in benchmarks.
+  /// A delay after each log sync, to simulate a slower disk in benchmarks.
   var addedSyncMicroseconds: Int
-  /// Who leads if all is well: the node with the highest.
+  /// The healthy node with the highest priority becomes leader.
   var priority: UInt8
-  /// What can fail as a whole with this node in it, as its operator calls it; empty if nobody said so.
+  /// The node's failure domain; empty if not set.
   var zone: String
-  /// Free disk space, in MiB, below which writes are refused; 0: never.
+  /// Free disk space in MiB below which writes are rejected; 0 disables the check.
   var lowSpaceMiB: Int
-  /// How fast this node sends snapshots, in MiB a second in all. Its customers go first: half as fast costs a newcomer
-  /// twice the time, and them less.
+  /// The total rate limit for sending snapshots. A lower rate slows a joining node but disturbs
+  /// clients less.
   var snapshotMiBPerSecond: Int
-  /// Whether the node, if its directory is empty, may found the cluster with the other peers.
+  /// Whether the node may bootstrap a cluster if its data directory is empty.
   var mayFound: Bool
-  /// For how many whole days events are kept; 0: not at all.
+  /// Event retention in full days; 0 stores no events.
   var eventDays: Int
   var history: HistorySettings
-  /// The balancers that may say for whom they speak.
+  /// Load balancers that may report a client's address.
   var trustedProxies: TrustedProxies
   var limits: LimitSettings
   var logs: LogSettings
   var web: WebSettings
-  /// With them the client and the admin port speak TLS.
+  /// If set, the client and admin ports use TLS.
   var tls: TLSFiles?
-  /// Where customers reach the exchange.
+  /// The URL at which customers reach the exchange.
   var publicURL: PublicURL?
-  /// `nil`: the exchange sends no mails.
+  /// `nil` disables email.
   var mail: MailSettings?
 
   init(_ sources: SettingSources) throws(SettingError) {
@@ -107,7 +108,7 @@ struct NodeSettings {
     try checkExposure()
   }
 
-  /// What the operator gave, for him to look at. Secrets stand in files.
+  /// The explicitly given settings, for display to operators. Secrets appear only as file names.
   var told: [NodeSetting] {
     SettingName.allCases.compactMap { name in
       sources[name].map { NodeSetting(name: name.rawValue, value: $0.text, origin: $0.origin) }
@@ -117,10 +118,10 @@ struct NodeSettings {
   /// The other voters.
   var others: [PeerAddress] { peers.filter { $0.id != id } }
 
-  /// Where the others reach this node.
+  /// The address at which peers reach this node.
   var ownPeerAddress: NodeAddress { peers.first { $0.id == id }?.address ?? peerListen }
 
-  /// Nobody on another machine is a peer, or can reach a port.
+  /// Whether all listen and peer addresses are loopback addresses.
   var isOnLoopback: Bool {
     let own = [clientListen, peerListen, adminListen] + (sharedListen.map { [$0] } ?? [])
     return (own + peers.map(\.address)).allSatisfy(\.isLoopback)
@@ -129,7 +130,7 @@ struct NodeSettings {
   /// Whether customers may log in at this node.
   var clientLogin: LoginAccess { login(at: [clientListen] + (sharedListen.map { [$0] } ?? [])) }
 
-  /// Whether operators may.
+  /// Whether operators may log in at this node.
   var adminLogin: LoginAccess { login(at: [adminListen]) }
 
   private func login(at ports: [NodeAddress]) -> LoginAccess {
@@ -158,7 +159,7 @@ struct NodeSettings {
     return token
   }
 
-  /// - Parameter standIn: what counts where only a file is looked at.
+  /// - Parameter standIn: the placeholder used when `config check` validates a partial file.
   private static func required(
     _ name: SettingName, _ sources: SettingSources, orElse standIn: String? = nil
   ) throws(SettingError) -> SettingValue {
@@ -170,7 +171,7 @@ struct NodeSettings {
   }
 
   private static func nodeID(_ sources: SettingSources) throws(SettingError) -> NodeID {
-    // One of those that the file names.
+    // A partial file is checked as its first peer.
     let first = sources[.peers]?.text.prefix { $0 != "=" }
     let value = try required(.id, sources, orElse: first.map { String($0) } ?? "1")
     guard let number = UInt64(value.text), number > 0 else {
@@ -189,7 +190,7 @@ struct NodeSettings {
     return address
   }
 
-  /// `1=127.0.0.1:9081,2=...`. Without it the node is alone.
+  /// Parses `1=127.0.0.1:9081,2=...`. The default is a single-node cluster.
   private static func peers(
     _ sources: SettingSources, id: NodeID, own: NodeAddress
   ) throws(SettingError) -> [PeerAddress] {

@@ -1,15 +1,16 @@
-// SettingSources: where settings come from, and which source wins: flag, environment, file, default.
+// Merges the sources of settings. In order of precedence: flag, environment, file, default.
 //
-// Invariant: a name means the same in all sources: `--data-dir`, `EXNODE_DATA_DIR`, `data-dir = ...`.
-// Not here: what the values mean (NodeSettings), the file's form (Wire's SettingLine).
+// Invariant: a setting has the same name everywhere: `--data-dir`, `EXNODE_DATA_DIR`, `data-dir =
+// ...`.
+// Not here: validation (NodeSettings), file syntax (Wire's SettingLine).
 
 import Glibc
 import Wire
 
-/// Why the node cannot start with these settings. The message is one line for the operator.
+/// An invalid setting, with a one-line message for the operator.
 struct SettingError: Error, CustomStringConvertible {
   var description: String
-  /// Of the configuration file, where one is at fault.
+  /// The offending line of the configuration file, if any.
   var line: Int?
 
   init(_ description: String, line: Int? = nil) {
@@ -70,14 +71,14 @@ enum SettingName: String, CaseIterable {
   case logFormat = "log-format"
   case slow = "slow-ms"
 
-  /// What a running node takes anew when it is told to. All else counts from its next start.
+  /// The settings that SIGHUP reloads. All others require a restart.
   static let reloaded: Set<SettingName> = [
     .adminTokenFile, .accessLog, .logFormat, .logLevel, .slow, .requestWeight, .rawRequests,
     .connectionAttempts, .connections,
     .streamConnections, .streamMessages, .trustedProxies,
   ]
 
-  /// `EXNODE_DATA_DIR`.
+  /// The environment variable, such as `EXNODE_DATA_DIR`.
   var variable: String {
     "EXNODE_"
       + String(
@@ -91,12 +92,12 @@ enum SettingName: String, CaseIterable {
   }
 }
 
-/// A value and the place it came from, for error messages.
+/// A raw value and its origin, for error messages.
 struct SettingValue: Equatable {
   var text: String
   /// "--id", "EXNODE_ID" or "node.conf line 3".
   var origin: String
-  /// Of the configuration file.
+  /// The line number in the configuration file.
   var line: Int?
 }
 
@@ -157,7 +158,7 @@ struct SettingSources {
 
   mutating func remove(_ name: SettingName) { values[name] = nil }
 
-  /// The setting that an error speaks of: by its place, its flag, or its value.
+  /// Finds the setting that an error refers to, by origin, flag or value.
   func setting(blamedBy error: SettingError) -> (name: SettingName, value: SettingValue)? {
     let text = error.description
     let signs: [(SettingName, SettingValue) -> String] = [
@@ -205,7 +206,7 @@ struct SettingSources {
 }
 
 extension SettingSources {
-  /// A setting as a whole number within `range`; `nil` if it is not given.
+  /// Parses an integer setting within `range`. Returns `nil` if it is not set.
   func number(_ name: SettingName, _ range: ClosedRange<Int>) throws(SettingError) -> Int? {
     guard let value = self[name] else { return nil }
     guard let number = Int(value.text), range.contains(number) else {

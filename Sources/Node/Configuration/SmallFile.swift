@@ -1,22 +1,22 @@
-// SmallFile: reads configuration files and secrets, with a size limit and, for secrets, a check of who may read them.
+// Reads configuration and secret files, enforcing a size limit and, for secrets, file permissions.
 //
-// Not here: how text is decoded (Wire's PlainText), the data directory (Storage).
+// Not here: text decoding (Wire's PlainText), the data directory (Storage).
 
 import Glibc
 import Wire
 
-/// Reads whole small files.
+/// Reads small files into memory.
 enum SmallFile {
   static let bytesMax = 1 << 20
 
-  /// The bytes of a file of at most 1 MiB.
+  /// Reads a file of at most 1 MiB.
   static func read(_ path: String, what: String) throws(SettingError) -> [UInt8] {
     let descriptor = try open(path, what: what)
     defer { close(descriptor) }
     return try contents(descriptor, path: path, what: what)
   }
 
-  /// The text of such a file.
+  /// Reads and decodes a text file of at most 1 MiB.
   static func readText(_ path: String, what: String) throws(SettingError) -> PlainText {
     let bytes = try read(path, what: what)
     do throws(PlainText.Failure) {
@@ -26,8 +26,8 @@ enum SmallFile {
     }
   }
 
-  /// The token in a file that only its owner can read: its first line of 16 to 1024 bytes, without the blanks around
-  /// it.
+  /// Reads a token of 16 to 1024 bytes: the trimmed first line of a file that only its owner can
+  /// read.
   static func readToken(_ path: String, what: String) throws(SettingError) -> [UInt8] {
     let bytes = try readOwn(path, what: what)
     let words: String
@@ -39,8 +39,8 @@ enum SmallFile {
     return try checked([Array(words.utf8)], path, what)[0]
   }
 
-  /// The secret in a file that only its owner can read, as `readToken` takes it. Earlier programs took the bytes of the
-  /// first line as they stand: where those differ, as after a byte-order mark, they follow as a second secret.
+  /// Reads a secret like `readToken`. Older versions used the raw bytes of the first line; if those
+  /// differ, for example because of a byte-order mark, they are returned as a second secret.
   static func readSecret(_ path: String, what: String) throws(SettingError) -> [[UInt8]] {
     let bytes = try readOwn(path, what: what)
     let line = bytes.prefix { $0 != 0x0A && $0 != 0x0D }.drop { $0 == 0x20 || $0 == 0x09 }
@@ -52,7 +52,7 @@ enum SmallFile {
     return try checked(words == raw ? [raw] : [words, raw], path, what)
   }
 
-  /// Those that are long enough.
+  /// Returns the secrets of valid length, or throws if there are none.
   private static func checked(
     _ secrets: [[UInt8]], _ path: String, _ what: String
   ) throws(SettingError) -> [[UInt8]] {
@@ -62,7 +62,7 @@ enum SmallFile {
       "the \(what) \(path) must hold 16 to 1024 bytes, it holds \(secrets[0].count)")
   }
 
-  /// The text of a file that only its owner can read.
+  /// Reads a text file that only its owner can read.
   static func readOwnText(_ path: String, what: String) throws(SettingError) -> PlainText {
     let bytes = try readOwn(path, what: what)
     do throws(PlainText.Failure) {

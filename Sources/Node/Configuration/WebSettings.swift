@@ -1,22 +1,22 @@
-// WebSettings: what a node was told about its web pages.
+// Settings of the web interface.
 //
-// Not here: the pages (CWeb), how they are served (Server/Web).
+// Not here: the pages (CWeb), serving them (Server/Web).
 
 import Wire
 
-/// The checked settings of the web pages.
+/// The validated web settings.
 struct WebSettings {
-  /// Whether there are any.
+  /// Whether the web interface is served.
   var isOn = true
-  /// A folder whose files take the place of those in the program.
+  /// A directory whose files override the embedded ones.
   var folder: String?
-  /// Where the chart library lies.
+  /// The directory of the chart library.
   var vendorFolder: String?
-  /// The venue's name, as people read it.
+  /// The exchange's display name.
   var name = "Castle"
-  /// The venue's own picture (SVG), where it has one.
+  /// A custom SVG logo.
   var logo: [UInt8]?
-  /// Where browsers reach each node by itself, for when the address that all nodes share does not answer.
+  /// The direct URL of each node, shown when the shared address does not respond.
   var nodeURLs: [String] = []
 
   init(_ sources: SettingSources) throws(SettingError) {

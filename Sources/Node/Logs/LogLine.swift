@@ -1,22 +1,22 @@
-// LogLine: the two forms of a line: text for people, JSON for programs; and the newest lines, for whoever asks.
+// Formats log lines as text or JSON, and keeps the most recent ones for the admin API.
 //
-// Invariant: a line cannot be forged: control characters are written as escapes.
-// Not here: where lines go (StderrLog, LogThread).
+// Invariant: control characters are escaped, so input cannot forge a line.
+// Not here: writing lines (StderrLog, LogThread).
 
 import Gateway
 import Synchronization
 
-/// Makes lines of what is told.
+/// The log line formatter.
 enum LogLine {
   /// `--log-format`.
   static let isJSON = Atomic(false)
   private static let newestMax = 1000
   private static let newest = Mutex<[String]>([])
 
-  /// The newest lines of the log, oldest first.
+  /// The most recent log lines, oldest first.
   static var recent: [String] { newest.withLock { $0 } }
 
-  /// A line of the log.
+  /// Formats a server log line and adds it to `recent`.
   static func message(
     time: Int64, level: String, label: String, _ text: String, _ marks: [(String, String)]
   ) -> [UInt8] {
@@ -40,7 +40,7 @@ enum LogLine {
     return line + [0x0A]
   }
 
-  /// A line of a request.
+  /// Formats an access log line.
   static func access(time: Int64, _ fields: [(String, String)]) -> [UInt8] {
     let stamp = StderrLog.timestamp(time)
     if isJSON.load(ordering: .relaxed) { return object([("time", stamp)] + fields) + [0x0A] }
@@ -48,13 +48,13 @@ enum LogLine {
     return Array("\(stamp) \(words)\n".utf8)
   }
 
-  /// A value that ends where it seems to.
+  /// Escapes a value, including spaces, so that it stays one field.
   private static func word(_ text: String) -> String {
     StderrLog.escaped(text).split(separator: " ", omittingEmptySubsequences: false)
       .joined(separator: "\\x20")
   }
 
-  /// Members that are numbers.
+  /// Fields written as JSON numbers.
   private static let numbers: Set<String> = ["status", "ms", "order", "index"]
 
   private static func object(_ fields: [(String, String)]) -> [UInt8] {

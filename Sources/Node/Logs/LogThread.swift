@@ -1,7 +1,7 @@
-// LogThread: writes lines of requests to their file or pipe, and slow orders to the log.
+// Writes the access log and logs slow orders.
 //
-// Invariant: the one thread that waits for a slow pipe or a hanging disk.
-// Not here: what is noted (RequestLog).
+// Invariant: only this thread blocks if the access log's pipe or disk is slow.
+// Not here: collecting the records (RequestLog).
 
 import Gateway
 import Glibc
@@ -10,15 +10,15 @@ import Market
 import Schema
 import Wire
 
-/// Where lines of requests go.
+/// The open access log.
 struct AccessFile: Sendable {
   let descriptor: Int32
   let path: String
 
-  /// Opens a file to be added to; `-` is standard output.
+  /// Opens a file for appending; `-` is standard output.
   init(_ path: String) throws(SettingError) {
     self.path = path
-    // A pipe that nobody reads would hold up the start; later only the log's thread waits for it.
+    // Open without blocking, because a pipe with no reader would stall start-up.
     let way = O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK
     descriptor = path == "-" ? 1 : open(path, way, 0o640)
     guard descriptor >= 0 else {
@@ -32,9 +32,9 @@ struct AccessFile: Sendable {
   }
 }
 
-/// The log's thread.
+/// The thread that writes the access log.
 final class LogThread: @unchecked Sendable {  // used by its own thread only, after `init`
-  /// So busy event loops wake it fifty times a second at most.
+  /// Microseconds between batches, which limits wake-ups to 50 per second.
   private static let pause: UInt32 = 20_000
 
   private let shared: NodeShared
@@ -110,7 +110,8 @@ final class LogThread: @unchecked Sendable {  // used by its own thread only, af
     count += 1
   }
 
-  /// Without words that open something, as listen keys do: those are long, and no names of streams or files.
+  /// Redacts path segments that may be credentials, such as listen keys: long ones that are not
+  /// stream or file names.
   private static func plain(_ path: String) -> String {
     let words = path.prefix(200).split(separator: "/", omittingEmptySubsequences: false)
     return words.map { word in
@@ -140,6 +141,6 @@ final class LogThread: @unchecked Sendable {  // used by its own thread only, af
 }
 
 extension RequestID {
-  /// Enough of it to tell requests apart.
+  /// A prefix long enough to distinguish requests.
   fileprivate var short: String { Hex.encode(words.0) }
 }

@@ -1,27 +1,27 @@
-// OrderStages: where the time of an order went, as the core of the node that took it saw it.
+// Measures the stages of an order on the core thread of the node that received it.
 //
-// Invariant: costs nothing while nobody asks for slow orders; bounded.
-// Not here: the time before and after the core (RequestLog).
+// Invariant: memory is bounded, and there is no cost while the slow order log is off.
+// Not here: time spent outside the core thread (RequestLog).
 
 import Replica
 import Schema
 
-/// When an order had come how far. Monotonic microseconds; none is before the one above it.
+/// The time at which an order reached each stage, in monotonic microseconds and in ascending order.
 struct OrderStages: Sendable {
   var request: RequestID
-  /// 0: it never came into the log, as far as this node knows.
+  /// The log index; 0 if the order is not known to have reached the log.
   var index: UInt64 = 0
-  /// The core had it.
+  /// Received by the core thread.
   var taken: Int64
-  /// It stood in this node's log: at a follower the leader has had it in between.
+  /// Appended to the local log. On a follower this includes the round trip to the leader.
   var logged: Int64
-  /// It was durable here, or a majority had it without that.
+  /// Durable locally, or committed if that happened first.
   var synced: Int64
   var committed: Int64
   var applied: Int64
 }
 
-/// What the log was like after the last turns of the core.
+/// Records the log's progress over recent iterations of the core thread.
 struct StageClock {
   private struct Turn {
     var at: Int64
@@ -32,14 +32,14 @@ struct StageClock {
 
   private static let turnsMax = 16_384
   private var turns: [Turn] = []
-  /// As many as writes may wait.
+  /// Bounded by the limit on pending writes.
   private var taken: [UInt64: (request: RequestID, at: Int64)] = [:]
 
   mutating func take(_ submission: Submission, at now: Int64) {
     taken[submission.ticket] = (submission.request.header.requestID, now)
   }
 
-  /// Notes how far the log is at the end of a turn.
+  /// Records the log's progress at the end of an iteration.
   mutating func note(last: UInt64, durable: UInt64, committed: UInt64) {
     let now = SystemClock.monotonic()
     if let before = turns.last, before.last == last, before.durable == durable,
@@ -51,7 +51,7 @@ struct StageClock {
     turns.append(Turn(at: now, last: last, durable: durable, committed: committed))
   }
 
-  /// A write was answered. `nil` if it came before anybody looked.
+  /// Returns the stages of a completed write; `nil` if it arrived before measuring began.
   mutating func end(_ answer: Answer) -> OrderStages? {
     guard let (request, at) = taken.removeValue(forKey: answer.ticket) else { return nil }
     let now = SystemClock.monotonic()
@@ -72,7 +72,7 @@ struct StageClock {
       synced: min(max(durable ?? agreed, logged), agreed), committed: agreed, applied: now)
   }
 
-  /// Since when the log has reached an index in each way.
+  /// Returns when `index` was appended, became durable and was committed.
   private func reached(_ index: UInt64) -> (last: Int64?, durable: Int64?, committed: Int64?) {
     var found: (last: Int64?, durable: Int64?, committed: Int64?) = (nil, nil, nil)
     for turn in turns.reversed() {

@@ -1,24 +1,24 @@
-// RequestLog: what is written down of single requests: a line for each that asks for it, and one for each slow order.
+// Collects access log records and slow orders from the event loops.
 //
-// Invariants: event loops hand values over and never wait: where file or pipe takes nothing, lines are counted as lost;
-// no line holds what a request was signed with, its query, or a listen key.
-// Not here: writing (LogThread), the stages of an order (OrderStages).
+// Invariants: event loops never block; if the file or pipe stalls, lines are dropped and counted.
+// No line contains a signature, query string or listen key.
+// Not here: writing (LogThread), order stages (OrderStages).
 
 import Gateway
 import Schema
 import Synchronization
 
-/// One request of the client port, by HTTP or as a message of the WebSocket API, from its last byte to its answer.
-/// Touched by its event loop, then by the log's thread.
-final class AccessNote: @unchecked Sendable {  // handed over once, and left alone then
-  /// `POST` or `order.place`; `-` if it could not be read.
+/// The access log record of an HTTP or WebSocket API request, timed from its last byte to its
+/// response. Owned by its event loop, then by the log thread.
+final class AccessNote: @unchecked Sendable {  // never modified after it is queued
+  /// `POST` or `order.place`; `-` if the request was malformed.
   let method: String
   let path: String
   let address: ClientAddress
-  /// Of whoever says so: the signature may be wrong.
+  /// The key that the client claims; its signature may be invalid.
   let apiKey: String?
   let start = SystemClock.monotonic()
-  /// Of a write.
+  /// Set for writes.
   var request: RequestID?
   var status = 0
   var end: Int64 = 0
@@ -32,46 +32,46 @@ final class AccessNote: @unchecked Sendable {  // handed over once, and left alo
   }
 }
 
-/// An order that took too long.
+/// An order that exceeded `--slow-ms`.
 struct SlowOrder: Sendable {
   var stages: OrderStages
-  /// `nil` for what placed none.
+  /// `nil` if the request placed no order.
   var order: OrderID?
-  /// When its last byte had come, and when it was answered; monotonic microseconds.
+  /// When the request was fully received, in monotonic microseconds.
   var start: Int64
   var end: Int64
 }
 
-/// For the thread that writes lines.
+/// Work for the log thread.
 enum RequestEvent: Sendable {
   case access(AccessNote)
   case slow(SlowOrder)
-  /// Where lines of requests go from now on; `nil`: nowhere.
+  /// Switches to another access log; `nil` disables it.
   case file(AccessFile?)
   case stop
 }
 
-/// What the threads of a node have written down. Any thread.
+/// The queue of request records. Thread-safe.
 final class RequestLog: Sendable {
   private let writes = Atomic(false)
   private let slowest = Atomic<Int64>(0)
-  /// Lines that nobody took.
+  /// The number of dropped lines.
   let lost = Counter()
   let queue = Inbox<RequestEvent>(capacity: 16_384)
 
-  /// Whether requests are written down.
+  /// Whether the access log is enabled.
   var isOn: Bool { writes.load(ordering: .relaxed) }
-  /// An order that takes longer is, microseconds; 0: none.
+  /// The slow order threshold; 0 disables it.
   var slowMicroseconds: Int64 { slowest.load(ordering: .relaxed) }
 
-  /// From now on lines go to `file`, and orders are slow that take as many milliseconds.
+  /// Sets the access log and the slow order threshold.
   func take(_ file: AccessFile?, slowMilliseconds: Int) {
     queue.post(.file(file))
     writes.store(file != nil, ordering: .relaxed)
     slowest.store(Int64(slowMilliseconds) * 1000, ordering: .relaxed)
   }
 
-  /// The request was answered.
+  /// Records a completed request.
   func end(_ note: AccessNote, _ status: Int) {
     note.status = status
     note.end = SystemClock.monotonic()
@@ -79,7 +79,7 @@ final class RequestLog: Sendable {
     if !queue.offer(.access(note)) { lost.add() }
   }
 
-  /// Writes an order down if it was slow.
+  /// Records an order if it was slow.
   func judge(_ stages: OrderStages, _ outcome: WriteOutcome, since start: Int64) {
     let end = SystemClock.monotonic()
     let limit = slowMicroseconds

@@ -1,6 +1,6 @@
-// StderrLog: the log handler: one line per message on standard error.
+// The log handler, which writes one line per message to standard error.
 //
-// Not here: a line's form (LogLine), what is logged. Secrets, signatures and API keys are never given to the log.
+// Not here: formatting (LogLine). Callers never log secrets, signatures or API keys.
 
 import Glibc
 import Logging
@@ -10,7 +10,7 @@ import Synchronization
 struct StderrLog: LogHandler {
   private static let shownLevel = Mutex(Logger.Level.info)
 
-  /// One for the whole process, since everybody has a logger of his own.
+  /// Process-wide, because each component holds its own copy of the logger.
   var logLevel: Logger.Level {
     get { Self.shownLevel.withLock { $0 } }
     set { Self.shownLevel.withLock { $0 = newValue } }

@@ -1,4 +1,4 @@
-// AdminService+Metrics: the gauges of `/metrics`: their names, and values from the node's status.
+// The gauges of `/metrics`, computed from the node's status.
 //
 // Not here: counters and histograms (Metrics).
 
@@ -79,7 +79,7 @@ extension AdminService {
       linesLost: shared.requests.lost)
   }
 
-  /// Without the names of the first release that have others beside them: those in microseconds.
+  /// Removes the legacy metrics in microseconds, which have equivalents in seconds.
   static func withoutAliases(_ text: [UInt8]) -> [UInt8] {
     let lines = String(decoding: text, as: UTF8.self).split(separator: "\n")
     return Array(lines.filter { !$0.contains("_microseconds") }.joined(separator: "\n").utf8) + [
@@ -87,7 +87,7 @@ extension AdminService {
     ]
   }
 
-  /// In seconds, as Prometheus has all times. Two of them have a name of the first release, too, in microseconds.
+  /// Returns the time gauges in seconds, following the Prometheus convention.
   private func timeGauges(
     _ status: ReplicaStatus
   ) -> [(name: String, help: String, value: String)] {
@@ -122,7 +122,7 @@ extension AdminService {
     ]
   }
 
-  /// None without a certificate, so that nobody is warned of the end of one that is not there.
+  /// Empty without a certificate, so that the expiry alert does not fire.
   private var certificateGauges: [(name: String, help: String, value: String)] {
     guard let certificate else { return [] }
     return [
@@ -141,7 +141,7 @@ extension AdminService {
     shared.money.withLock { $0 }.text(at: shared.clusterTime)
   }
 
-  /// What has labels. Only the leader knows how far the others are.
+  /// Returns the labelled gauges. Only the leader knows the peers' replication progress.
   private func peerLines(_ status: ReplicaStatus) -> String {
     let connected = peers.connected.withLock { $0 }
     var out = ""

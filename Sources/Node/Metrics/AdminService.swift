@@ -1,6 +1,6 @@
-// AdminService: the admin port's requests, and what only the node itself can answer: metrics and health.
+// Handles requests on the admin port, and serves metrics and health checks.
 //
-// Not here: administrative commands and their JSON (Admin).
+// Not here: admin commands and their JSON (Admin).
 
 import Admin
 import Gateway
@@ -10,14 +10,14 @@ import Replica
 import Schema
 import Synchronization
 
-/// Facts about the process that do not change.
+/// Immutable information about the process.
 struct NodeFacts: Sendable {
   var settings: NodeSettings
   var clusterID: String
   var genesisHash: [UInt8]
   var clientAddress: String
   var started = SystemClock.monotonic()
-  /// The same moment, since 1970.
+  /// The start time in microseconds since 1970.
   var startTime = SystemClock.wall()
 }
 
@@ -32,7 +32,7 @@ final class AdminService: HTTPService {
   let facts: NodeFacts
   let loops: [LoopState]
   let peers: PeerNetwork
-  /// Of the client and the admin port; `nil`: they speak plain HTTP.
+  /// The certificate of the client and admin ports; `nil` without TLS.
   let certificate: CertificateWatch?
   private let stopping = Atomic<Bool>(false)
   private let demo = Drills.demo()
@@ -53,7 +53,7 @@ final class AdminService: HTTPService {
     self.certificate = certificate
   }
 
-  /// What counts from now on: another token, and what operators are shown.
+  /// Applies reloaded settings: the admin token and the list shown to operators.
   func take(_ settings: NodeSettings) {
     told.withLock { $0 = settings.told }
     api.withLock { api in
@@ -63,7 +63,7 @@ final class AdminService: HTTPService {
     }
   }
 
-  /// From now on the node is not ready.
+  /// Makes the readiness check fail from now on.
   func beginStopping() { stopping.store(true, ordering: .relaxed) }
 
   func handle(_ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool) {
@@ -108,7 +108,7 @@ final class AdminService: HTTPService {
 
   // MARK: Status
 
-  /// What the node knows of itself now.
+  /// Returns the node's current status.
   func status() -> NodeStatus {
     let replica = replicaStatus()
     var status = NodeStatus(replica)
@@ -145,13 +145,13 @@ final class AdminService: HTTPService {
     return replica
   }
 
-  /// Whether this node serves clients, with the present market.
+  /// Returns whether the node can serve clients with current market data.
   func isReady(_ replica: ReplicaStatus) -> Bool {
     // In this order: the publisher sets a secret fault before it shows the market.
     replica.ready && shared.showsMarket.load(ordering: .acquiring) && obstacle == nil
   }
 
-  /// Why this node serves nobody, though its replica may be well.
+  /// The reason why the node is not ready even if its replica is healthy.
   private var obstacle: String? {
     if stopping.load(ordering: .relaxed) { return "this node is shutting down" }
     if shared.lacksSpace { return "the disk is full: free some space" }

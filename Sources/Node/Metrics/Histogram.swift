@@ -1,14 +1,14 @@
-// Histogram: how often something took how long, in Prometheus' buckets.
+// A Prometheus histogram.
 //
-// Invariant: any thread may add and read; a reading may be torn between its counters, and its total is
-// the sum of the buckets that it read.
-// Not here: the text form of other metrics (Metrics).
+// Invariant: thread-safe. A read is not atomic across buckets, but its total always equals the sum
+// of the buckets read.
+// Not here: formatting other metrics (Metrics).
 
 import Synchronization
 
-/// Counts of amounts at or below fixed bounds.
+/// Counts observations in buckets with fixed upper bounds.
 final class Histogram: Sendable {
-  /// Microseconds, from a quick sync to a hanging disk.
+  /// Bounds in microseconds, ranging from a fast sync to a hung disk.
   static let times: [UInt64] = [
     50, 100, 250, 500, 1000, 2500, 5000, 10_000, 25_000, 50_000, 100_000, 250_000, 500_000,
     1_000_000, 5_000_000,
@@ -18,7 +18,7 @@ final class Histogram: Sendable {
   private let bounds: [UInt64]
   private let buckets: [Counter]
   private let sum = Counter()
-  /// How many units make one of the text form.
+  /// The number of recorded units per exported unit.
   private let scale: Double
 
   init(bounds: [UInt64], scale: Double = 1) {
@@ -27,7 +27,7 @@ final class Histogram: Sendable {
     buckets = (0...bounds.count).map { _ in Counter() }
   }
 
-  /// Of microseconds, shown in seconds.
+  /// Returns a histogram that records microseconds and exports seconds.
   static func ofTimes() -> Histogram { Histogram(bounds: times, scale: 1e6) }
 
   func add(_ amount: UInt64) {
@@ -35,14 +35,14 @@ final class Histogram: Sendable {
     sum.add(amount)
   }
 
-  /// The microseconds since `start` on the monotonic clock.
+  /// Records the microseconds since `start` on the monotonic clock.
   func add(since start: Int64) { add(UInt64(max(0, SystemClock.monotonic() - start))) }
 
-  /// How many amounts each bucket has now.
+  /// The current count of each bucket.
   var counts: [UInt64] { buckets.map(\.current) }
 
-  /// The bound under which 99 of 100 amounts lie that came since `earlier`, a former reading of `counts`: even within
-  /// its bucket, as Prometheus has it. 0 if none came.
+  /// Returns the 99th percentile of the observations since `earlier`, a previous value of `counts`,
+  /// or 0 if there are none. Interpolates within the bucket, as Prometheus does.
   func most(since earlier: [UInt64]) -> UInt64 {
     let fresh = zip(counts, earlier).map { $0 - min($0, $1) }
     let total = fresh.reduce(0, +)
@@ -60,7 +60,7 @@ final class Histogram: Sendable {
     return 0
   }
 
-  /// The lines of the text form.
+  /// Formats the histogram in the Prometheus text format.
   func text(_ name: String, _ help: String) -> String {
     var out = "# HELP castle_\(name) \(help)\n# TYPE castle_\(name) histogram\n"
     var total: UInt64 = 0
@@ -75,7 +75,7 @@ final class Histogram: Sendable {
   }
 
   private func shown(_ amount: UInt64) -> String {
-    // Divided, as 0.1 has no product that is shown as "0.1", and others find a bucket by the text of its bound.
+    // Multiplying by 1e-6 would not print exactly "0.1", and queries match bounds by their text.
     scale == 1 ? "\(amount)" : "\(Double(amount) / scale)"
   }
 }

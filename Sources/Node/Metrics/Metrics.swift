@@ -1,20 +1,20 @@
-// Metrics: counters of the node, and their Prometheus text form.
+// The node's counters and their Prometheus text format.
 //
-// Invariant: no value here is a secret or names a customer.
-// Not here: what a counter means to an operator (docs), names of gauges (AdminService+Metrics).
+// Invariant: no metric contains a secret or identifies a customer.
+// Not here: interpreting metrics (docs), gauges (AdminService+Metrics).
 
 import Synchronization
 
-/// A number that only grows.
+/// A monotonically increasing counter.
 final class Counter: Sendable {
   private let value = Atomic<UInt64>(0)
   func add(_ amount: UInt64 = 1) { value.wrappingAdd(amount, ordering: .relaxed) }
   var current: UInt64 { value.load(ordering: .relaxed) }
 }
 
-/// All counters of a node. Any thread.
+/// All counters of a node. Thread-safe.
 final class Metrics: Sendable {
-  /// How commands ended.
+  /// Commands by outcome.
   struct Outcomes {
     let reply = Counter()
     let expired = Counter()
@@ -22,7 +22,7 @@ final class Metrics: Sendable {
     let overloaded = Counter()
   }
 
-  /// Snapshots that were made, sent and fetched.
+  /// Snapshots created, sent and received.
   struct Snapshots {
     let made = Counter()
     let bytes = Counter()
@@ -31,7 +31,7 @@ final class Metrics: Sendable {
     let bytesReceived = Counter()
   }
 
-  /// Requests to the archive of old history.
+  /// Requests to the history archive.
   struct Archive {
     let fetched = Counter()
     let bytesStored = Counter()
@@ -62,7 +62,7 @@ final class Metrics: Sendable {
   private let statuses = (2...5).map { _ in Counter() }
   let connectionsRefused = Counter()
   let submitted = Counter()
-  /// From a client's request until its answer was known.
+  /// Time from a client's request to its response.
   let requestTimes = Histogram.ofTimes()
   let reads = Counter()
   let readsFailed = Counter()
@@ -75,16 +75,16 @@ final class Metrics: Sendable {
   let groupEntries = Histogram(bounds: Histogram.sizes)
   /// From an entry's proposal at this leader to its commit.
   let commitTimes = Histogram.ofTimes()
-  /// Turns of the core in which entries were applied.
+  /// Duration of core thread iterations that applied entries.
   let applyTimes = Histogram.ofTimes()
-  /// From the turn that left something committed unapplied to the one that applied it.
+  /// Time that committed entries waited to be applied.
   let applyPauses = Histogram.ofTimes()
   let batches = Counter()
   let rowsStored = Counter()
   let flushes = Counter()
-  /// When the newest one for an operator was made, in microseconds since 1970; 0: none since the start.
+  /// When an operator last saved a snapshot, in microseconds since 1970; 0 if not since start-up.
   let snapshotSaved = Atomic<Int64>(0)
-  /// When a snapshot of this node had reached another place; 0: not since the start.
+  /// When a snapshot last reached a backup destination; 0 if not since start-up.
   let backupSaved = Atomic<Int64>(0)
   let scrubbedBytes = Counter()
   let roleChanges = Counter()
@@ -97,7 +97,7 @@ final class Metrics: Sendable {
     if (2...5).contains(hundred) { statuses[hundred - 2].add() }
   }
 
-  /// The counters in Prometheus' text format, followed by `gauges`, and by finished lines of labelled ones.
+  /// Formats the counters, `gauges` and the preformatted `labelled` lines for Prometheus.
   func text(
     gauges: [(name: String, help: String, value: String)], labelled: String, linesLost: Counter
   ) -> [UInt8] {

@@ -1,17 +1,17 @@
-// MoneyWatch: whether the wallets hold what is owed, and how long withdrawals wait: what alerts go by.
+// Metrics for alerts on reserve shortfalls and delayed withdrawals.
 //
-// Not here: who has to do something about it (docs), single withdrawals (Admin).
+// Not here: responding to alerts (docs), individual withdrawals (Admin).
 
 import Gateway
 import Market
 import Schema
 import Synchronization
 
-/// How the customers' money is, as this node knew it a few seconds ago.
+/// Reserve and withdrawal figures, refreshed every few seconds.
 struct MoneyFigures: Sendable {
-  /// By asset, as decimal numbers: what the wallets hold less than is owed.
+  /// The reserve shortfall per asset, as a decimal string.
   var missing: [(asset: String, amount: String)] = []
-  /// By state: how many withdrawals are there, and since when the first of them, in microseconds.
+  /// Per state, the number of withdrawals and when the oldest entered it, in microseconds.
   var waiting: [(state: String, count: Int, since: Int64)] = []
 
   /// The number of open deposit reversals; `nil` before the first read.
@@ -35,7 +35,7 @@ struct MoneyFigures: Sendable {
     waiting = Self.states.map { ($1, open[$0]?.count ?? 0, open[$0]?.since ?? 0) }
   }
 
-  /// The lines of `/metrics`; `time` is cluster time.
+  /// Formats the figures for `/metrics`. `time` is cluster time.
   func text(at time: Int64) -> String {
     var out = ""
     func add(_ name: String, _ help: String, _ values: [(label: String, value: String)]) {
@@ -64,7 +64,7 @@ struct MoneyFigures: Sendable {
 }
 
 extension AdminService {
-  /// Has the publisher look at the money. What it finds is kept in `shared`; no client waits for it.
+  /// Asks the publisher to refresh `shared.money` in the background.
   func lookAtMoney() {
     let look = Query(
       ticket: 0,

@@ -1,7 +1,8 @@
-// NodeWatch: what the members said of themselves last, and five figures over the last 15 minutes, in memory.
+// Keeps each member's latest status report and 15 minutes of cluster statistics in memory.
 //
-// Each node tells all others once a second how it is. So any of them can show all, also those that are gone.
-// Not here: JSON (Admin), and anything that is decided: consensus has its own signs of life.
+// Every node sends its report to all peers once a second, so any node can show the whole cluster,
+// including members that are down.
+// Not here: JSON (Admin), failure detection (Raft has its own heartbeats).
 
 import Admin
 import NIOCore
@@ -9,12 +10,12 @@ import Raft
 import Replica
 import Synchronization
 
-/// Any thread.
+/// The status reports and statistics. Thread-safe.
 final class NodeWatch: Sendable {
-  /// Seconds between two figures.
+  /// Seconds between samples.
   static let step = 5
   private static let figuresMax = 180
-  /// Somebody who was silent for longer counts for nothing in the figures, microseconds.
+  /// Reports older than this many microseconds are left out of samples.
   private static let silence: Int64 = 5_000_000
 
   private struct Memory {
@@ -32,7 +33,7 @@ final class NodeWatch: Sendable {
     memory.withLock { $0.news[node] = (news, now) }
   }
 
-  /// Adds what all members say now.
+  /// Adds a sample computed from the current reports.
   func note(commands: UInt64) {
     let now = SystemClock.wall()
     memory.withLock { memory in
@@ -50,7 +51,7 @@ final class NodeWatch: Sendable {
   }
 }
 
-/// What was counted up to the last figures. Used by one event loop.
+/// Counter values at the previous sample. Confined to one event loop.
 private final class Reading {
   var turns = 0
   var commands: UInt64 = 0
@@ -61,7 +62,7 @@ private final class Reading {
 }
 
 extension AdminService {
-  /// From now on the others hear each second how this node is.
+  /// Starts sending a status report to the peers every second.
   func startTelling() {
     let loop = loops[0].loop
     loop.execute { [self] in
@@ -118,7 +119,7 @@ extension AdminService {
     news.secrets = secretNames
     guard news.isLeader else { return news }
     news.commitTime = reading.commitTime
-    // A peer that has not answered this leader yet stands at 0, however much it holds.
+    // A peer's match index is 0 until it first responds to this leader, whatever its log holds.
     let slowest = replica.peers.compactMap(\.match).filter { $0 > 0 }.min() ?? replica.lastIndex
     news.slowestLag = replica.lastIndex - min(replica.lastIndex, slowest)
     return news

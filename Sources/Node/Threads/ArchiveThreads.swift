@@ -1,26 +1,26 @@
-// ArchiveThreads: write old history to its bucket, and fetch the blocks of it that queries have missed.
+// Uploads history to the archive bucket and fetches the blocks that queries need.
 //
-// Invariants: nobody waits for the bucket but these threads; a query goes back to the publisher once its block is
-// there, or is refused; an object counts as stored when it was read back.
-// Not here: what objects hold (Storage), when files are archived (HistoryMover).
+// Invariants: only these threads block on the bucket. A query is either returned to the publisher
+// once its block is cached, or rejected. An object counts as stored only after it is read back.
+// Not here: object formats (Storage), scheduling (HistoryMover).
 
 import Gateway
 import Remote
 import Storage
 import Synchronization
 
-/// The way to the archive. Used by any thread.
+/// Access to the history archive. Thread-safe.
 final class ArchiveThreads: Sendable {
   /// How many blocks are fetched at once.
   private static let fetchers = 4
-  /// For one query. The cache holds more, or the query would lose its first blocks while it waits for the last.
+  /// The limit per query. Smaller than the cache, so that a query cannot evict its own blocks.
   private static let blocksMax = 100
-  /// For a block, in seconds: two tries end before the client's patience.
+  /// The timeout per block in seconds. Two attempts fit within the request timeout.
   private static let fetchPatience = 4.0
-  /// Between two lines about failures, in microseconds.
+  /// The minimum interval between logged failures, in microseconds.
   private static let logPause: Int64 = 10_000_000
 
-  /// `nil`: this node was told of none.
+  /// `nil` if no archive is configured.
   private let place: (bucket: S3Bucket, prefix: String)?
   private let cache: ArchiveCache
   private let queues: NodeQueues
@@ -30,7 +30,7 @@ final class ArchiveThreads: Sendable {
     Inbox<(block: ArchiveBlock, query: Query)>(capacity: 256)
   }
   private let stores = Inbox<ArchiveObject>(capacity: 1)
-  /// When a failure is told again, on the monotonic clock.
+  /// The monotonic time from which the next failure is logged.
   private let nextLine = Atomic<Int64>(0)
 
   /// - Throws: if the region, endpoint or credentials of the bucket are missing or invalid.
@@ -42,15 +42,15 @@ final class ArchiveThreads: Sendable {
     place = try settings.archiveBucket()
   }
 
-  /// Starts the threads, if there is an archive. They touch no file, and end with the process: a stop does not wait
-  /// for a bucket.
+  /// Starts the threads if an archive is configured. They write no files, so shutdown does not wait
+  /// for them.
   func start() {
     guard place != nil else { return }
     for inbox in fetches { serve(inbox) { self.answer($0.query, with: $0.block) } }
     serve(stores) { self.queues.snapshots.post(.archived(isStored: self.write($0))) }
   }
 
-  /// Has a query asked again when the block is in the cache, or refuses it.
+  /// Fetches a block into the cache and retries the query, or rejects the query.
   func fetch(_ block: ArchiveBlock, for query: Query) {
     guard place != nil else {
       tell("a query needs old history from an archive, and this node has no --history-archive")
@@ -61,12 +61,12 @@ final class ArchiveThreads: Sendable {
     }
     var query = query
     query.blocksMissed += 1
-    // Who misses the same block finds it fetched when it is their turn.
+    // Queries for the same block share a thread, so it is fetched only once.
     let inbox = fetches[Int(block.hashValue.magnitude % UInt(fetches.count))]
     if !inbox.offer((block, query)) { refuse(query, ServiceReply.overloaded) }
   }
 
-  /// Writes an object, and tells the snapshot thread how that went.
+  /// Uploads an object and reports the result to the snapshot thread.
   func store(_ object: ArchiveObject) { stores.post(object) }
 
   private func serve<Job>(_ inbox: Inbox<Job>, _ work: @escaping @Sendable (Job) -> Void) {
@@ -82,7 +82,7 @@ final class ArchiveThreads: Sendable {
 
   private func answer(_ query: Query, with block: ArchiveBlock) {
     guard let place else { return }
-    // Its loop has told the client already.
+    // The event loop has already reported the timeout to the client.
     guard SystemClock.monotonic() < query.until else {
       return tell("a query for old history has ended while it waited for the archive")
     }
@@ -108,7 +108,7 @@ final class ArchiveThreads: Sendable {
     guard let (bucket, prefix) = place else { return false }
     let key = prefix + object.name
     do {
-      // The name is the hash, so what is there already is the same, or damaged and mended by this.
+      // Objects are named by their hash, so overwriting is harmless and repairs corruption.
       try bucket.put(key, object.bytes)
       guard try bucket.get(key) == object.bytes else {
         throw BucketFailure("the archive does not give back what it took as \(key)")
@@ -125,7 +125,7 @@ final class ArchiveThreads: Sendable {
     loops[LoopState.index(of: query.ticket)].deliver([.response(query.ticket, response)])
   }
 
-  /// Counts a failure. The log is told of some: anybody can ask for old trades.
+  /// Counts a failure. Logging is rate limited, because any client can query old trades.
   private func tell(_ failure: String) {
     shared.metrics.archive.failures.add()
     let now = SystemClock.monotonic()

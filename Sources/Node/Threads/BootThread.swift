@@ -1,22 +1,23 @@
-// BootThread: keeps how old this node's data directory is, and what its peers said of theirs.
+// Persists the boot history of this node's data directory and the boots reported by peers.
 //
-// Invariant: nobody is let in before what it said is durable; no age is told before it is.
-// Not here: what follows from an age (Replica), the file (Storage).
+// Invariant: a peer is admitted only after its boot is durable, and the node's own age is announced
+// only after it is durable.
+// Not here: rollback detection (Replica), the file format (Storage).
 
 import Raft
 import Storage
 
-/// For the thread that keeps boots.
+/// Work for the boot thread.
 enum BootEvent: Sendable {
   case keep([DirectoryBoot])
-  /// Goes on once everything before this is durable.
+  /// Runs once all earlier events are durable.
   case then(@Sendable () -> Void)
   case stop
 }
 
-/// The thread for DIR/lives. It waits for the disk, and nobody on the order path waits for it.
+/// The thread that writes the `lives` file, off the order path.
 final class BootThread: Sendable {
-  /// Between two counts of the time that the directory is in use. Microseconds.
+  /// The interval between updates of the directory's age, in microseconds.
   private static let pause: Int64 = 60_000_000
 
   private let file: BootFile

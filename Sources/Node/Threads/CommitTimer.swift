@@ -1,16 +1,16 @@
-// CommitTimer: how long this leader's entries take from proposal to commit.
+// Measures the leader's latency from proposal to commit.
 //
-// Invariant: bounded; entries beyond the bound are not measured.
-// Not here: who measures what else (Metrics).
+// Invariant: memory is bounded; entries over the limit are not measured.
+// Not here: other metrics (Metrics).
 
 import Raft
 
-/// The proposals under way, oldest first.
+/// Tracks uncommitted proposals, oldest first.
 struct CommitTimer {
   private static let watchedMax = 4096
   private var proposed: [(index: UInt64, at: Int64)] = []
 
-  /// Notes entries that a leader wrote to its log at `now`.
+  /// Records the entries that the leader appended at `now`.
   mutating func note(_ writes: [LogWrite], at now: Int64) {
     for write in writes {
       guard let last = write.entries.last, proposed.count < Self.watchedMax else { continue }
@@ -18,7 +18,7 @@ struct CommitTimer {
     }
   }
 
-  /// Measures what is committed by now.
+  /// Records the latency of proposals up to `committed`.
   mutating func measure(committed: UInt64, into times: Histogram) {
     let done = proposed.firstIndex { $0.index > committed } ?? proposed.count
     guard done > 0 else { return }
@@ -26,6 +26,6 @@ struct CommitTimer {
     proposed.removeFirst(done)
   }
 
-  /// Another node leads: what was under way is not ours to measure.
+  /// Discards the proposals after a loss of leadership.
   mutating func reset() { proposed.removeAll(keepingCapacity: true) }
 }

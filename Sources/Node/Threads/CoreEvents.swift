@@ -1,15 +1,15 @@
-// CoreEvents: what the threads of the node tell each other.
+// The messages exchanged between the node's threads.
 //
-//   event loops -> core        submissions, reads, peer messages, greetings
+//   event loops -> core        submissions, reads, peer messages, handshakes
 //   core        -> disk        log writes, compaction    disk -> core       persisted
 //   core        -> publisher   batches, queries          publisher -> core  stored
 //   core        -> helper      log fetches               helper -> core     fetched, flushed
 //                                                        watch -> core      space
-//   core        -> boots       what peers said           boots -> core      older
+//   core        -> boots       peers' boots              boots -> core      older
 //   event loops -> signatures  public key signatures     signatures -> event loops
 //   event loops -> vault       passwords                 vault -> event loops
 //   event loops -> mail        mails                     mail -> event loops
-//   event loops -> log         lines about requests
+//   event loops -> log         access log records
 //
 // Not here: the queues themselves (Inbox).
 
@@ -20,132 +20,132 @@ import Raft
 import Replica
 import Wire
 
-/// A question that the publisher answers.
+/// A read for the publisher to execute.
 struct Query: Sendable {
   enum Answer: Sendable {
     case response(@Sendable (ReadModel) -> Response)
-    /// What is to be done next for the request.
+    /// Yields the request's next action.
     case next(@Sendable (ReadModel) -> Action)
-    /// Nothing is asked but to have come this far.
+    /// A barrier: only waits for the publisher to reach the read index.
     case passage
   }
 
   var ticket: UInt64
   var answer: Answer
-  /// It is to show all that was committed when it was asked.
+  /// Whether the result must include everything committed before the query began.
   var isLinearizable: Bool
-  /// When nobody waits any more, on the monotonic clock.
+  /// The deadline on the monotonic clock.
   var until: Int64
-  /// How often it had to wait for the archive of old history.
+  /// The number of archive blocks that the query has had to fetch.
   var blocksMissed = 0
 }
 
-/// A peer introduces itself on a new connection.
+/// A peer's handshake on a new connection.
 struct Arrival: Sendable {
   var hello: PeerHello
   var peer: PeerAddress
-  /// `nil`: this node has dialled it.
+  /// `nil` on an outbound connection.
   var connection: UInt64?
-  /// What it said of its data directory is durable here.
+  /// Whether the peer's boot is durable on this node.
   var isRemembered = false
-  /// Takes why it is refused; `nil` if it is welcome.
+  /// Called with the reason for rejection, or `nil` to accept the peer.
   var verdict: @Sendable (String?) -> Void
 }
 
-/// For the core thread.
+/// Work for the core thread.
 enum CoreEvent: Sendable {
   case submit(Submission)
   /// A query that needs a read index first.
   case read(Query)
   case message(PeerMessage, from: NodeID, connection: UInt64)
   case greet(Arrival)
-  /// A peer that this node called has not let it in.
+  /// An outbound handshake failed or was rejected.
   case refused(by: NodeID, reason: String)
   case lost(NodeID, connection: UInt64)
   case persisted(UInt64)
   case fetched(LogFetched)
   case stored(UInt64)
   case flushed(UInt64)
-  /// The log's files begin after this entry now.
+  /// The log now starts after this entry.
   case compacted(EntryID)
   case snapshot(SnapshotResult)
-  /// The free space of the disk became low, or is no longer.
+  /// Disk space became low or recovered.
   case space(isLow: Bool)
-  /// The data directory is so old now.
+  /// The data directory's new age is durable.
   case older(UInt64)
-  /// An operator's request about the cluster itself.
+  /// An operator's cluster management request.
   case control(ControlRequest, ticket: UInt64)
-  /// Give leadership away, and campaign no more; the process is about to end. Writes are still taken.
+  /// Transfers leadership and stops campaigning before shutdown. Writes are still accepted.
   case drain
-  /// Refuse new writes; those that wait are still answered.
+  /// Rejects new writes. Pending writes still complete.
   case refuseWrites
   case stop
 }
 
-/// For the disk thread.
+/// Work for the disk thread.
 enum DiskEvent: Sendable {
   case write(LogWrite)
   case compact(LogIndex)
-  /// The damaged log holds again what it once held.
+  /// The suspect log has recovered all entries that it may have lost.
   case clearSuspect
   case stop
 }
 
-/// For the publisher thread.
+/// Work for the publisher thread.
 enum PublisherEvent: Sendable {
   case applied(AppliedBatch)
   case query(Query)
-  /// Begin or end to show clients the market as it stands after the batches before.
+  /// Starts or stops serving market data, after the preceding batches.
   case show(Bool)
-  /// Empty the buffer in front of the store, and tell the snapshot thread.
+  /// Writes the store's buffer out and notifies the snapshot thread.
   case writeOut
-  /// Delete rows that stand in a history file now, where they are still the same, and tell the snapshot thread.
+  /// Deletes unchanged rows that were copied to a history file, and notifies the snapshot thread.
   case forget([RowChange])
-  /// Space is getting low: give up what the node can do without.
+  /// Discards expendable data because disk space is running low.
   case makeSpace
   case stop
 }
 
-/// For the helper thread: slow things that nobody on the order path waits for.
+/// Work for the helper thread: slow tasks off the order path.
 enum HelperEvent: Sendable {
   case prepareSpare
   case fetch(LogFetch)
-  /// Entries for an operator; `LogPage.payloadBytes` at a time.
+  /// Reads up to `LogPage.payloadBytes` of log entries for an operator.
   case read(from: UInt64, upTo: UInt64, exchange: UInt64, ticket: UInt64)
   case flush
   case stop
 }
 
-/// For the thread that watches the disk.
+/// Work for the disk space monitor.
 enum WatchEvent: Sendable {
   case stop
 }
 
-/// For the thread that checks signatures.
+/// Work for the signature thread.
 enum SignatureEvent: Sendable {
   case check(PublicSignature, ticket: UInt64)
   case stop
 }
 
-/// For the thread that hashes passwords.
+/// Work for the password hashing thread.
 enum VaultEvent: Sendable {
   case hash(PasswordJob, ticket: UInt64)
   case stop
 }
 
-/// For the thread that sends mails.
+/// Work for the mail thread.
 enum MailEvent: Sendable {
   case send(Mail)
-  /// Now, and somebody waits to hear whether it was taken.
+  /// Sends immediately and reports the result to a waiting request.
   case sendNow(Mail, ticket: UInt64)
-  /// What the trail tells; `nil`: nobody could say.
+  /// Notifications from the audit log; `nil` if the read failed.
   case trail(TrailPage?)
   case stop
 }
 
 /// All queues of a node.
 final class NodeQueues: Sendable {
-  /// Bounded for clients and peers; what other threads of the node post is bounded by what the core gave them.
+  /// The capacity limits clients and peers. Other threads only reply to the core's own requests.
   let core = Inbox<CoreEvent>(capacity: 65_536)
   let disk = Inbox<DiskEvent>(capacity: 65_536)
   /// Bounded for public queries.
@@ -153,11 +153,11 @@ final class NodeQueues: Sendable {
   let helper = Inbox<HelperEvent>(capacity: 1024)
   let snapshots = Inbox<SnapshotEvent>(capacity: 1024)
   let watch = Inbox<WatchEvent>(capacity: 1)
-  /// Bounded by the greetings.
+  /// Bounded by the number of pending handshakes.
   let boots = Inbox<BootEvent>(capacity: 1)
   /// Half a second of work.
   let signatures = Inbox<SignatureEvent>(capacity: 4096)
-  /// Bounded by the places that each job holds (Gateway's VaultPlaces).
+  /// Bounded by the login concurrency limit (Gateway's VaultPlaces).
   let vault = Inbox<VaultEvent>(capacity: 1)
   let mail = Inbox<MailEvent>(capacity: Outbox.countMax)
 }

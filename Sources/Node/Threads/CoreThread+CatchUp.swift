@@ -1,43 +1,43 @@
-// CoreThread+CatchUp: when this node may show the market: not before it has caught up with the cluster.
+// Keeps a node from serving market data until it has caught up with the cluster.
 //
 // Invariants:
-//   * caught up: the leader confirmed a read index after the start, all up to it is applied, and the publisher has that
-//     and all but the last moment of what is committed
-//   * a node that has caught up shows what it has, also without a leader, until its state must not be used or it is no
-//     member any more; if it is again, it catches up anew
-//   * the publisher learns of it in the order of the batches, so that nothing older is shown as new
-// Not here: what a node answers before (ClientService, StreamConnection).
+//   * a node has caught up when it has applied a read index confirmed after its start, and the
+//     publisher has that index and is within `lagMax` of the commit index
+//   * it then keeps serving, even without a leader, until it is fenced or removed; after that it
+//     must catch up again
+//   * the publisher is notified in order with the batches, so stale data is never served as current
+// Not here: responses while catching up (ClientService, WebSocketUpgrade).
 
 import Raft
 import Replica
 
-/// How far a node is on its way to the present market.
+/// A node's progress in catching up.
 enum CatchUp {
   case isBehind, hasAsked, isDone
 
-  /// The ticket of the node's own question. Those of clients are higher.
+  /// The ticket of the node's own read. Client tickets are higher.
   static let ticket: UInt64 = 0
-  /// Entries that the publisher may lack: under load it always lacks some.
+  /// The number of entries by which the publisher may lag; under load it always lags a little.
   static let lagMax: UInt64 = 1000
 }
 
 extension CoreThread {
-  /// Asks for a read index once all that this node knows of is published. Every turn, before it ends.
+  /// Requests a read index once the publisher is up to date. Called in every iteration.
   func seekPresent(_ now: Moment) {
     guard catchUp == .isBehind, coordinator.ready, isPublished else { return }
     catchUp = .hasAsked
     coordinator.read(CatchUp.ticket, now, &effects)
   }
 
-  /// The read index of the node's own question is applied. After a long replay much has happened since it was asked:
-  /// then it is asked once more.
+  /// Called when that read index is applied. If the publisher has fallen behind again, as after a
+  /// long replay, the check is repeated.
   func reachPresent() {
     let isDone = isPublished && coordinator.isSound
     catchUp = isDone ? .isDone : .isBehind
     if isDone { queues.publisher.post(.show(true)) }
   }
 
-  /// Takes the market back from clients when the state behind it is no good any more.
+  /// Stops serving market data if the state is no longer usable.
   func leavePresent() {
     guard catchUp == .isDone, !coordinator.isSound else { return }
     catchUp = .isBehind

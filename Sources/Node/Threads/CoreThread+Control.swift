@@ -1,8 +1,7 @@
-// CoreThread+Control: operators' requests about the cluster itself, done by the leader or the node that they name,
-// whichever was asked.
+// Executes operators' cluster management requests on the leader or the node that they name.
 //
-// Invariant: every request is answered once; a refusal changed nothing.
-// Not here: the way to the leader and back (CoreThread+Errands), the rules (Raft), the JSON (Admin).
+// Invariant: every request gets exactly one response; a rejected request changes nothing.
+// Not here: forwarding (CoreThread+Errands), membership rules (Raft), JSON (Admin).
 
 import Admin
 import Gateway
@@ -74,7 +73,7 @@ extension CoreThread {
     coordinator.changeMembers(request, ticket, now, &effects)
   }
 
-  /// Lets readers come and go, once a second.
+  /// Adds new read replicas and removes unreachable ones, once a second.
   func tendReaders(_ now: Moment) {
     guard now.monotonic >= readersDue else { return }
     readersDue = now.monotonic + 1_000_000
@@ -82,10 +81,11 @@ extension CoreThread {
     if let news { shared.log.notice("\(news)") }
   }
 
-  /// Where a node that knocked says that it listens.
+  /// Returns the address that a node reported in its last handshake.
   private func address(of id: NodeID) -> String { guests[id]?.address.description ?? "" }
 
-  /// Why the newcomer's address is no good. The first configuration holds no addresses, so consensus cannot tell.
+  /// Rejects a new member whose address is already in use. Raft cannot check this, because the
+  /// initial configuration has no addresses.
   private func addressRefusal(_ request: ClusterRequest) -> MembershipRefusal? {
     let (newcomer, leaving): (NodeID, NodeID?) =
       switch request {
@@ -107,7 +107,7 @@ extension CoreThread {
 
   // MARK: Snapshots
 
-  /// What the snapshot thread did for the replica.
+  /// Passes a result from the snapshot thread to the replica.
   func note(_ result: SnapshotResult, _ now: Moment) {
     switch result {
     case .made(let id, let manifest): coordinator.snapshotMade(id, manifest: manifest)

@@ -1,39 +1,38 @@
-// CoreThread+Errands: operators' requests go to the leader or the node that they name, and outcomes back to the node
-// whose client asked.
+// Forwards admin requests to the leader or the node that they name, and returns their outcomes.
 //
-// Invariant: a request is sent once, and only to a node that takes it: no answer in time means that the outcome is
-// unknown.
-// Not here: doing them (CoreThread+Control).
+// Invariant: a request is sent once, and only to a node that supports forwarding. A timeout means
+// that the outcome is unknown.
+// Not here: executing requests (CoreThread+Control).
 
 import Admin
 import Gateway
 import Raft
 import Replica
 
-/// Requests that this node does for others.
+/// Tracks admin requests forwarded by other nodes.
 struct Errands {
-  /// Who waits for an outcome.
+  /// The origin of a forwarded request.
   private struct Asker {
     var node: NodeID
     var boot: UInt64
     var ticket: UInt64
   }
 
-  /// Names this process to the nodes that it asks.
+  /// Identifies this process in the requests that it forwards.
   let boot = UInt64.random(in: .min ... .max)
-  /// Event loops give out none that is as great.
+  /// Starts above any ticket that an event loop issues.
   private var nextTicket: UInt64 = 1 << 63
-  /// Bounded by the changes of members that wait for their commit; all else is answered at once.
+  /// Bounded by the uncommitted membership changes; other requests complete immediately.
   private var askers: [UInt64: Asker] = [:]
 
-  /// The ticket under which the request is done here.
+  /// Registers a forwarded request and returns its local ticket.
   mutating func begin(_ errand: PeerMessage.Errand<ClusterRequest>, for node: NodeID) -> UInt64 {
     nextTicket += 1
     askers[nextTicket] = Asker(node: node, boot: errand.boot, ticket: errand.ticket)
     return nextTicket
   }
 
-  /// The message to who asked; `nil` if that was a client of this node.
+  /// Returns the reply to the forwarding node, or `nil` if the request was local.
   mutating func end(_ ticket: UInt64, _ outcome: ClusterOutcome) -> Outgoing? {
     guard let asker = askers.removeValue(forKey: ticket) else { return nil }
     let errand = PeerMessage.Errand(boot: asker.boot, ticket: asker.ticket, content: outcome)
@@ -43,7 +42,8 @@ struct Errands {
 }
 
 extension CoreThread {
-  /// Hands a request to whoever does it. `false`: that is this node, or one that does not take it, or nobody.
+  /// Forwards a request. Returns `false` if the target is this node, unknown, or does not support
+  /// forwarding.
   func forward(_ request: ClusterRequest, _ ticket: UInt64, _ now: Moment) -> Bool {
     let doer: NodeID? =
       if case .drain(let node, _) = request { node == own ? nil : node } else {
@@ -55,12 +55,12 @@ extension CoreThread {
     return true
   }
 
-  /// Another node's client asks.
+  /// Executes a request forwarded by another node.
   func take(_ errand: PeerMessage.Errand<ClusterRequest>, from node: NodeID, _ now: Moment) {
     perform(errand.content, errands.begin(errand, for: node), now)
   }
 
-  /// The leader has answered.
+  /// Delivers the outcome of a request that this node forwarded.
   func take(_ errand: PeerMessage.Errand<ClusterOutcome>) {
     guard errand.boot == errands.boot,
       loops.indices.contains(LoopState.index(of: errand.ticket))
@@ -68,7 +68,7 @@ extension CoreThread {
     deliver(.control(errand.ticket, .ended(errand.content)))
   }
 
-  /// Tells whoever asked how it ended.
+  /// Sends an outcome to the local client or the forwarding node.
   func conclude(_ ticket: UInt64, _ outcome: ClusterOutcome) {
     if let message = errands.end(ticket, outcome) { return send([message]) }
     deliver(.control(ticket, .ended(outcome)))

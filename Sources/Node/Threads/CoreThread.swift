@@ -1,8 +1,9 @@
-// CoreThread: the one thread that drives the replica. It drains its inbox, steps, and hands out what that produced.
+// The thread that drives the replica: it drains its inbox, steps the replica and dispatches the
+// effects.
 //
-// Invariants: nothing else touches the Coordinator; batches go to the publisher before the reads that stand after them;
-// one wake-up of each other thread per turn.
-// Not here: consensus and state (Replica), disks and sockets.
+// Invariants: no other thread touches the Coordinator; batches reach the publisher before the reads
+// that depend on them; wake-ups of other threads are batched per iteration.
+// Not here: consensus and state (Replica), disk and network I/O.
 
 import Gateway
 import Logging
@@ -22,17 +23,17 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private let feed: StreamFeed
   let send: @Sendable ([Outgoing]) -> Void
   private let setContacts: @Sendable (Contacts) -> Void
-  /// Where nodes are believed to listen, this one among them.
+  /// Returns the last known address of each node, including this one.
   let addresses: @Sendable () -> [NodeID: NodeAddress]
   var effects = Effects()
   private var queries: [UInt64: Query] = [:]
   private var submissions: [Submission] = []
   private var deliveries: [[Delivery]]
-  /// The accepted connection that each node now speaks over.
+  /// Each peer's current inbound connection.
   private var inbound: [NodeID: UInt64] = [:]
-  /// Who introduced itself last as which node, also if it was refused: whom an operator may add.
+  /// The last handshake of each node, even if rejected. Operators can add these nodes as members.
   var guests: [NodeID: Guest] = [:]
-  /// When readers are looked at next; monotonic microseconds.
+  /// When read replicas are next checked, in monotonic microseconds.
   var readersDue: Int64 = 0
   var errands = Errands()
   private var nextTick: Int64
@@ -40,14 +41,14 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private var lastContacts: Contacts?
   private var isTimeAhead = false
   private var commits = CommitTimer()
-  /// Since when something committed has waited for apply.
+  /// When committed entries started waiting to be applied.
   private var applyWaits: Int64?
-  /// Only where slow orders are looked for.
+  /// Set only while the slow order log is enabled.
   private var stages: StageClock?
   var catchUp = CatchUp.isBehind
   private let wrongState = Drills.wrongState()
 
-  /// A node's last words about itself.
+  /// A node's most recent handshake.
   struct Guest {
     var hello: PeerHello
     var address: NodeAddress
@@ -78,7 +79,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   func run() {
     var batch: [CoreEvent] = []
     while true {
-      // What is committed and could not be applied in one turn, as in a long replay, waits for no tick.
+      // Do not wait for a tick while committed entries remain to be applied, as in a long replay.
       queues.core.take(into: &batch, until: coordinator.needsFlush ? 0 : nextTick)
       let now = moment()
       if (shared.requests.slowMicroseconds > 0) != (stages != nil) {
@@ -118,7 +119,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     }
   }
 
-  /// A pause: what is committed could not be applied in the turn that learnt of it.
+  /// Measures how long committed entries wait when one iteration cannot apply them all.
   private func timeApply() {
     if coordinator.appliedIndex < coordinator.commitIndex {
       applyWaits = applyWaits ?? SystemClock.monotonic()
@@ -177,8 +178,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     }
   }
 
-  /// A peer is let in when what it said of its data directory is durable here. It is greeted once more then, so that
-  /// what it is sent finds the connection open.
+  /// Admits a peer once its boot is durable. The handshake is evaluated a second time at that
+  /// point, so that messages for the peer find the connection open.
   private func greet(_ arrival: Arrival, _ now: Moment) {
     let (hello, peer) = (arrival.hello, arrival.peer)
     guard hello.node == peer.id else {
@@ -215,7 +216,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   // MARK: Effects
 
   private func dispatch() {
-    // An operator may be answered in a turn that changes nothing else.
+    // An admin request can complete in an iteration that has no other effects.
     guard !effects.isEmpty || deliveries.contains(where: { !$0.isEmpty }) else { return }
     if !effects.writes.isEmpty { queues.disk.post(contentsOf: effects.writes.map { .write($0) }) }
     send(effects.messages)
@@ -307,7 +308,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     }
   }
 
-  /// One line when it begins, one when it ends.
+  /// Logs when cluster time gets ahead of the clocks and when they catch up.
   private func note(timeAhead: Int64) {
     guard isTimeAhead != (timeAhead > 0) else { return }
     isTimeAhead = timeAhead > 0

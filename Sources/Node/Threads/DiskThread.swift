@@ -1,9 +1,9 @@
-// DiskThread: makes log writes durable. It takes everything that queued during the last sync as one group.
+// Makes log writes durable. Writes that queue during one sync are committed as the next group.
 //
-// Invariants: groups are written in order; a failed write or sync ends the process at once, because after it nobody can
-// know what the disk holds; a full disk is found before anything is written, and waited out; `afterDurable` messages
-// leave only after their group's sync.
-// Not here: the log's format (Storage).
+// Invariants: groups are written in order. A failed write or sync exits the process, because the
+// disk's contents are then unknown. A full disk is detected before writing, and the thread waits
+// for space. `afterDurable` messages are sent only after their group is synced.
+// Not here: the log format (Storage).
 
 import Admin
 import Logging
@@ -12,25 +12,25 @@ import Replica
 import Storage
 import Synchronization
 
-/// The thread that owns writing to the log.
+/// The only thread that appends to the log.
 struct DiskThread: Sendable {
   let store: LogStore
   let queues: NodeQueues
   let shared: NodeShared
   let send: @Sendable ([Outgoing]) -> Void
   let hang = Drills.diskHang()
-  /// Log bytes between two flushes of the state store; a flush lets the log be compacted and shortens the next start.
+  /// Log bytes between state store flushes. A flush allows compaction and shortens the next start.
   static let flushEveryBytes = Drills.flushBytes() ?? 64 << 20
   private static let spareEveryBytes = min(1 << 20, flushEveryBytes)
-  /// While segments wait to be removed, one goes this often: removing all that a follower's long absence has kept would
-  /// hold up writes for seconds, on all nodes at once. Microseconds.
+  /// The interval between segment removals, in microseconds. Removing a large backlog at once would
+  /// stall writes for seconds on all nodes.
   private static let compactPause: Int64 = 60_000
-  /// How often a full disk is tried again. Microseconds.
+  /// The retry interval while the disk is full, in microseconds.
   private static let fullPause: Int64 = 100_000
-  /// Payloads that are written with one call, or one write if that has more.
+  /// The payload limit of one group. A larger write forms its own group.
   private static let portionBytes = 4 << 20
 
-  /// Runs until `.stop`; everything queued before it is written first, if there is room.
+  /// Runs until `.stop`, first writing everything queued if there is space.
   func run() {
     var batch: [DiskEvent] = []
     var writes: [LogWrite] = []
@@ -38,7 +38,7 @@ struct DiskThread: Sendable {
     var sparedAt = 0
     var compactUpTo: LogIndex?
     var compactAt: Int64 = 0
-    // The end of the log's claim is due.
+    // Whether the log's suspect marker should be cleared.
     var isWhole = false
     while true {
       var wakeAt = compactUpTo == nil ? nil : compactAt
@@ -75,8 +75,8 @@ struct DiskThread: Sendable {
     }
   }
 
-  /// Writes what there is room for. How much waits for more is bounded, as behind a slow disk, by what the leader sends
-  /// without an acknowledgement; it is more than the one segment that the log makes sure of before it begins.
+  /// Writes groups until the disk is full. The backlog is bounded by the leader's replication
+  /// window, which exceeds the one segment that the log reserves before a write.
   private func persistAll(_ writes: inout [LogWrite]) {
     while !writes.isEmpty {
       var bytes = 0
@@ -90,7 +90,7 @@ struct DiskThread: Sendable {
     }
   }
 
-  /// Returns `false` if there is no room: nothing was begun then, and the same writes can be tried again.
+  /// Returns `false` if the disk is full. Nothing was written then, so the writes can be retried.
   private func persist(_ writes: [LogWrite]) -> Bool {
     let start = SystemClock.monotonic()
     hang?.wait()
@@ -122,7 +122,7 @@ struct DiskThread: Sendable {
     return true
   }
 
-  /// Removes a segment, if one is due. Returns whether more are.
+  /// Removes at most one segment. Returns whether more can be removed.
   private func compactSome(upTo index: LogIndex) -> Bool {
     do {
       let before = store.bounds.base
@@ -135,7 +135,7 @@ struct DiskThread: Sendable {
     }
   }
 
-  /// Returns `false` if there is no room: the claim stands until there is, and is asked about again by the next start.
+  /// Returns `false` if the disk is full. The marker then stays until a retry or the next start.
   private func clearSuspect() -> Bool {
     do throws(StorageError) {
       try store.clearSuspect()
@@ -148,10 +148,10 @@ struct DiskThread: Sendable {
   }
 }
 
-/// The thread for slow disk work that nobody on the order path waits for.
+/// The thread for slow disk work off the order path.
 ///
-/// A full disk does not end the node here: the log goes on in its present segment, and the next one
-/// is tried again every second. If the segment is full first, the disk thread waits for space.
+/// A full disk is not fatal here: the log continues in its current segment, and allocating the next
+/// is retried every second. If the segment fills up first, the disk thread waits for space.
 struct HelperThread: Sendable {
   let store: LogStore
   let state: StateStore
@@ -197,7 +197,8 @@ struct HelperThread: Sendable {
     }
   }
 
-  /// Returns whether the next segment is ready. One line when the disk is found full, one when it no longer is.
+  /// Returns whether the next segment is ready. Logs once when the disk fills and once when it
+  /// recovers.
   private func prepareSpare(isRetry: Bool) -> Bool {
     do throws(StorageError) {
       try store.prepareSpare()
@@ -213,7 +214,8 @@ struct HelperThread: Sendable {
     return true
   }
 
-  /// What the log no longer reaches is answered too: consensus then asks for a snapshot.
+  /// Reads entries for a follower. If they were compacted, reports that so that Raft sends a
+  /// snapshot.
   private func fetch(_ fetch: LogFetch) {
     do {
       let (after, entries) = try store.read(after: fetch.after, bytesMax: fetch.bytesMax)
@@ -222,7 +224,7 @@ struct HelperThread: Sendable {
     } catch {
       let base = store.bounds.base
       guard fetch.after < base.index else {
-        // Damage, in a segment that the scrub has not come to or never reads: the follower would wait for ever.
+        // The segment is corrupt. Without a repair the follower would wait forever.
         shared.log.error(
           "cannot read entries for node \(fetch.follower) (\(error)); this node begins anew to repair its log"
         )
@@ -234,7 +236,7 @@ struct HelperThread: Sendable {
     }
   }
 
-  /// A page for an operator; an empty one where nothing has followed yet.
+  /// Reads a page of entries for an operator; empty if there are no new ones.
   private func read(from: LogIndex, upTo: LogIndex, _ exchange: UInt64) -> ControlOutcome {
     let base = store.bounds.base
     guard from > base.index else { return .logCompacted(at: base.index.value) }
@@ -251,8 +253,8 @@ struct HelperThread: Sendable {
     }
   }
 
-  /// Notes the stored index first: the flush covers at least that. Returns `false` if the disk is full: it is tried
-  /// again.
+  /// Flushes the state store. The stored index is read first, so the flush covers at least that.
+  /// Returns `false` if the disk is full and the flush must be retried.
   private func flush() -> Bool {
     let index = shared.storedIndex.load(ordering: .acquiring)
     do throws(StorageError) {

@@ -1,54 +1,54 @@
-// HistoryMover: once a day moves closed orders, trades and candles that have become old out of the state store, into
-// files that queries go on to read, and those on into an archive.
+// Moves old closed orders, trades and candles from the state store to history files once a day, and
+// those files to the archive. Queries can still read them.
 //
-// Invariant: rows are deleted in the store, by the thread that writes it, only after their file is durable. What a
-// crash leaves in both places is moved again.
-// Not here: which rows are old (Market), the files (Storage).
+// Invariant: the store's writer deletes rows only after their file is durable. Rows that a crash
+// leaves in both places are moved again.
+// Not here: selecting old rows (Market), file formats (Storage).
 
 import Glibc
 import Market
 import Schema
 import Storage
 
-/// Used by the snapshot thread, which makes and serves snapshots between two steps.
+/// Runs in steps on the snapshot thread, interleaved with snapshot work.
 struct HistoryMover {
-  /// Rows that the store deletes at once.
+  /// Rows deleted per batch.
   private static let rowsMax = 256
   private static let day: Int64 = 86_400_000_000
-  /// Between two times that it deletes rows, in microseconds: it writes out its buffer first.
+  /// The pause between batches in microseconds, because each makes the store write out its buffer.
   private static let pause: UInt32 = 10_000
-  /// After so many deleted rows the room of those is given back.
+  /// The number of deleted rows that triggers a compaction.
   private static let compactedRows = 200_000
-  /// What stays free on the disk, in bytes.
+  /// Disk space to leave free, in bytes.
   private static let spareBytes = 1 << 30
 
   private enum Work {
     case move(HistoryCopy)
     case forget(HistoryCopy)
-    /// `nil`: it is not known yet whether there is anything to join.
+    /// Merging history files; `nil` until the next merge is chosen.
     case join(HistoryCopy?)
     case archive(ArchiveWriter)
   }
 
   private let state: StateStore
   private let archive: ArchiveThreads
-  /// From which size on files go there; `nil`: they stay.
+  /// The size at which files are archived; `nil` without an archive.
   private let archivedBytesMin: Int?
   private let queues: NodeQueues
   private let shared: NodeShared
-  /// How long rows stay in the store, in whole periods; 0: for ever.
+  /// The retention of rows in the store, in full periods; 0 keeps them forever.
   private let periods: Int64
-  /// Old rows move at the end of each one. Microseconds.
+  /// The length of a period in microseconds. Rows move at the end of each.
   private let period: Int64
-  /// `nil`: since its start the node has not looked.
+  /// `nil` until the first check after start-up.
   private var lastPeriod: Int64?
   private var past = PastRows(before: 0)
   private var work: Work?
-  /// Since when rows are moved.
+  /// When the current move began.
   private var since: Int64 = 0
-  /// The store is deleting rows, or the archive takes an object.
+  /// Whether a deletion or upload is in progress on another thread.
   private var waits = false
-  /// What it has deleted since its room was given back.
+  /// The rows deleted since the last compaction.
   private var deleted: (count: Int, from: [UInt8], upTo: [UInt8]) = (0, [], [])
 
   init(
@@ -65,32 +65,32 @@ struct HistoryMover {
   /// Whether `step` has something to do now.
   var isBusy: Bool { work != nil && !waits }
 
-  /// Begins to move what has become old, if another period has begun.
+  /// Starts moving old rows if a new period has begun.
   mutating func look() {
-    // One node after another: customers of the others notice nothing.
+    // Stagger the nodes, so that the others serve clients undisturbed.
     let (id, behaviour) = shared.status.withLock { ($0.id, $0.behaviour) }
     let now = (shared.clusterTime - period / 12 * Int64(id.value % 12)) / period
-    // Programs before these would not take the files along.
+    // Older versions do not include history files in snapshots.
     guard periods > 0, work == nil, now != lastPeriod,
       behaviour >= Behaviour.people
     else { return }
     defer { lastPeriod = now }
-    // Nodes that start together do not begin together.
+    // Skip the first period, so that nodes started together do not move rows together.
     if lastPeriod == nil { return }
     past = PastRows(before: (now - periods) * period)
     attempt { try $0.move() }
   }
 
-  /// Goes on for some milliseconds.
+  /// Does a few milliseconds of work.
   mutating func step() {
     guard isBusy, let work else { return }
     attempt { try $0.goOn(work) }
   }
 
-  /// The store has deleted the rows that it was given.
+  /// Called when the store has deleted a batch of rows.
   mutating func forgotten() { waits = false }
 
-  /// The archive has answered. A file that it did not take is tried again in the next period.
+  /// Called when an upload finishes. A failed file is retried in the next period.
   mutating func archived(_ isStored: Bool) {
     waits = false
     if !isStored { work = nil }
@@ -157,9 +157,9 @@ struct HistoryMover {
     deleted.count = 0
   }
 
-  /// Begins to move what is left of the past.
+  /// Starts moving the remaining old rows.
   private mutating func move() throws {
-    // Files that go to the archive need less room, and make some.
+    // Without space to move rows, still try archiving, which needs less space and frees some.
     work = .join(nil)
     let bytes = min(state.fileBytes, StateStoreOptions().historyFileBytes)
     guard shared.hasRoom(toFlush: bytes + Self.spareBytes) else {
@@ -170,7 +170,7 @@ struct HistoryMover {
     work = .move(try state.moveOut { try past.next(in: $0) })
   }
 
-  /// What fails is tried again in the next period.
+  /// Runs `body`. After a failure the work is retried in the next period.
   private mutating func attempt(_ body: (inout HistoryMover) throws -> Void) {
     do { try body(&self) } catch {
       work = nil

@@ -1,7 +1,8 @@
-// Inbox: a bounded queue between threads, with one wake-up per batch.
+// A bounded queue between threads, with one wake-up per batch.
 //
-// Invariants: a full inbox refuses, it never blocks the sender; the receiver takes everything at once, in order.
-// Not here: what travels.
+// Invariants: a full inbox rejects items rather than blocking the sender; the receiver takes all
+// items at once, in order.
+// Not here: the message types (CoreEvents).
 
 import Glibc
 
@@ -13,7 +14,7 @@ final class Inbox<Item: Sendable>: @unchecked Sendable {  // every member is gua
   private var waiting = false
   private let capacity: Int
 
-  /// `capacity`: how many items `offer` lets in; `post` is not bounded by it.
+  /// `capacity` limits `offer` but not `post`.
   init(capacity: Int) {
     self.capacity = capacity
     pthread_mutex_init(mutex, nil)
@@ -31,7 +32,7 @@ final class Inbox<Item: Sendable>: @unchecked Sendable {  // every member is gua
     mutex.deallocate()
   }
 
-  /// Adds an item unless the queue is full. For work that a client or a peer can repeat.
+  /// Adds an item unless the queue is full. Use for work that a client or peer can retry.
   func offer(_ item: Item) -> Bool {
     pthread_mutex_lock(mutex)
     let taken = items.count < capacity
@@ -40,7 +41,7 @@ final class Inbox<Item: Sendable>: @unchecked Sendable {  // every member is gua
     return taken
   }
 
-  /// Adds items as far as there is room, with one wake-up; answers how many.
+  /// Adds as many items as fit, with one wake-up, and returns their number.
   func offer(contentsOf more: [Item]) -> Int {
     pthread_mutex_lock(mutex)
     let taken = min(more.count, max(0, capacity - items.count))
@@ -49,14 +50,14 @@ final class Inbox<Item: Sendable>: @unchecked Sendable {  // every member is gua
     return taken
   }
 
-  /// Adds an item always. Only for items whose number is bounded elsewhere (replies of our own threads, closings).
+  /// Adds an item regardless of capacity. Use only where the number of items is bounded elsewhere.
   func post(_ item: Item) {
     pthread_mutex_lock(mutex)
     items.append(item)
     finishAdding()
   }
 
-  /// Adds items always, with one wake-up.
+  /// Adds items regardless of capacity, with one wake-up.
   func post(contentsOf more: [Item]) {
     guard !more.isEmpty else { return }
     pthread_mutex_lock(mutex)
@@ -64,7 +65,7 @@ final class Inbox<Item: Sendable>: @unchecked Sendable {  // every member is gua
     finishAdding()
   }
 
-  /// How many items wait.
+  /// The number of queued items.
   var count: Int {
     pthread_mutex_lock(mutex)
     defer { pthread_mutex_unlock(mutex) }

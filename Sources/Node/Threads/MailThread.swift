@@ -1,22 +1,22 @@
-// MailThread: sends the mails of this node, one after the other.
+// Sends the node's emails one at a time.
 //
-// Invariants: nobody waits for the mail server but this thread; a node without one sends nothing.
-// Not here: what the leader tells out of the trail (TrailMail), who is next and when one is tried again (Gateway's
-// Outbox), what mails say (Gateway's Letters).
+// Invariants: only this thread blocks on the mail server; without one, nothing is sent.
+// Not here: notifications from the audit log (TrailMail), queueing and retries (Gateway's Outbox),
+// email texts (Gateway's Letters).
 
 import Gateway
 import Glibc
 import Remote
 import Synchronization
 
-/// The thread for mails.
+/// The thread that sends email.
 final class MailThread: Sendable {
   private static let second: Int64 = 1_000_000
 
   private let smtp: (client: SMTPClient, sender: String)?
   /// Whether the previous accepted mail had a warning. Repeated warnings are not logged.
   private let hasWarned = Atomic(false)
-  /// `nil`: there are no persons who could be told something.
+  /// `nil` if email or user logins are disabled.
   private let letters: Letters?
   private let queues: NodeQueues
   private let shared: NodeShared
@@ -82,7 +82,7 @@ final class MailThread: Sendable {
     if newest > 0 { trail?.go(outbox, newest: newest, at: shared.clusterTime) }
   }
 
-  /// Returns whether the mail is given up.
+  /// Sends a queued email. Returns whether it was abandoned.
   private func send(_ mail: Mail, of outbox: inout Outbox) -> Bool {
     let (outcome, receipt) = send(mail)
     let reason = receipt.redactedFailure ?? ""

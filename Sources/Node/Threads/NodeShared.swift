@@ -1,6 +1,6 @@
-// NodeShared: the few values that threads of the node show each other, each behind its own lock or atomic.
+// Values shared between the node's threads, each behind its own lock or atomic.
 //
-// Invariant: no work is done under a lock here but copying or swapping a value.
+// Invariant: locks are held only to copy or swap a value.
 // Not here: queues between threads (Inbox).
 
 import Gateway
@@ -12,7 +12,7 @@ import Replica
 import Storage
 import Synchronization
 
-/// Snapshots that any thread may read.
+/// State that any thread may read.
 final class NodeShared: Sendable {
   /// Names and ids, replaced by the publisher when an applied batch changed them.
   let catalog: Mutex<Catalog>
@@ -24,29 +24,29 @@ final class NodeShared: Sendable {
   let logBytes = Atomic<Int>(0)
   /// The last index whose rows are in the state store.
   let storedIndex: Atomic<UInt64>
-  /// This node has caught up: it shows the market. The publisher's, set after what it publishes.
+  /// Whether the node has caught up and serves market data. The publisher sets it after publishing.
   let showsMarket = Atomic<Bool>(false)
   /// Set by the publisher while the state needs a cluster secret that this node lacks.
   let secretFault = Mutex<SecretCheck.Fault?>(nil)
   /// When this node last knew a leader, on the monotonic clock.
   let leaderKnownAt = Atomic<Int64>(SystemClock.monotonic())
-  /// What the disk can still take; all ones before the first look.
+  /// Free disk space; `UInt64.max` before the first check.
   let freeBytes = Atomic<UInt64>(.max)
   let spaceIsLow = Atomic<Bool>(false)
   /// Files and connections that the process has open, counted every ten seconds.
   let openFiles = Atomic<Int>(0)
-  /// The log waits for space: this node acknowledges nothing.
+  /// The log is waiting for disk space, so the node acknowledges no entries.
   let logWaits = Atomic<Bool>(false)
-  /// The store waits for space: this node answers only what it knows already.
+  /// The state store is waiting for disk space, so the node serves only data it already has.
   let storeWaits = Atomic<Bool>(false)
-  /// What old orders and trades take outside of the store.
+  /// The size of the local history files.
   let historyBytes = Atomic<Int>(0)
-  /// Mails of this node that are not sent yet.
+  /// The number of queued emails.
   let mailsWaiting = Atomic<Int>(0)
   let metrics = Metrics()
-  /// Lines about single requests.
+  /// The access log and slow order log.
   let requests = RequestLog()
-  /// How all members are.
+  /// The members' status reports.
   let watch = NodeWatch()
   /// Replaced by the publisher every few seconds.
   let money = Mutex(MoneyFigures())
@@ -61,13 +61,13 @@ final class NodeShared: Sendable {
     clusterOffset = Atomic(SystemClock.wall() - SystemClock.monotonic())
   }
 
-  /// Whether this node waits for space, and lacks what came since.
+  /// Whether the node has stalled because its disk is full.
   var lacksSpace: Bool {
     logWaits.load(ordering: .relaxed) || storeWaits.load(ordering: .relaxed)
   }
 
-  /// Whether the disk can take a flush of so many bytes of the state store, with a little to spare. After one that
-  /// finds it full RocksDB takes nothing more.
+  /// Returns whether a flush of `bytes` fits on the disk, with a margin. RocksDB rejects all writes
+  /// after a flush runs out of space.
   func hasRoom(toFlush bytes: Int) -> Bool {
     freeBytes.load(ordering: .relaxed) >= UInt64(bytes + (8 << 20))
   }
@@ -75,23 +75,23 @@ final class NodeShared: Sendable {
   /// The cluster's time, microseconds since 1970.
   var clusterTime: Int64 { SystemClock.monotonic() + clusterOffset.load(ordering: .relaxed) }
 
-  /// The core's last reading of cluster time.
+  /// Records the core thread's latest reading of cluster time.
   func setClusterTime(_ time: Int64, at monotonic: Int64) {
     clusterOffset.store(time - monotonic, ordering: .relaxed)
   }
 }
 
-/// The end of a node that must not go on.
+/// Handles fatal errors.
 enum Fatal {
-  /// A disk that failed once is not trusted again: one line, and the process ends (sysexits: EX_IOERR).
+  /// Logs a disk failure and exits with EX_IOERR. A disk that has failed once cannot be trusted.
   static func disk(_ log: Logger, _ what: String) -> Never {
     log.critical("\(what); this node stops")
     _exit(74)
   }
 
-  /// The state store failed. If damage was found in it, the next start knows that, and takes a peer's: nobody has to
-  /// wait for whoever supervises the process. What a full disk did not take is in the log: a node that was to begin
-  /// anew does. One that was asked to stop never begins anew.
+  /// Handles a state store failure. After corruption the node restarts itself and fetches a peer's
+  /// state, without waiting for a supervisor. A full disk does not cancel a requested restart,
+  /// because the log still has the data. A node that was asked to stop never restarts.
   static func store(_ log: Logger, _ error: any Error) -> Never {
     let error = error as? StorageError ?? StorageError("the state store", "\(error)")
     let wanted = NodeEnd.wanted
@@ -102,7 +102,7 @@ enum Fatal {
     Restart.now()
   }
 
-  /// The node found its own state broken (sysexits: EX_SOFTWARE).
+  /// Logs an inconsistent state and exits with EX_SOFTWARE.
   static func state(_ log: Logger, _ what: String) -> Never {
     log.critical("\(what); this node stops")
     _exit(70)

@@ -1,11 +1,13 @@
-// PublisherThread: stores batches, folds them into market data, answers all queries and feeds the streams.
+// Stores applied batches, updates market data, executes queries and feeds the streams.
 //
-// Invariants: batches go first: no query keeps them waiting for longer than it takes itself and `answering`; a query is
-// answered after every batch that was queued before it, and perhaps after later ones, from rows
-// that hold that batch (the buffer writes out before it is read); `storedIndex` is what the store
-// itself covers; while that has no space, batches wait, and queries for what they hold are refused; a query
-// that misses a block of the archive is put aside, and asked again from its start when that is fetched.
-// Not here: what a query asks (Gateway), what market data is (Market).
+// Invariants:
+//   * batches have priority: queries delay them by at most `answering` plus one query
+//   * a query sees every batch queued before it, and possibly later ones; the buffer is written out
+//     before it is read
+//   * `storedIndex` covers only rows in the store itself
+//   * while the store has no space, batches wait and queries that need them are rejected
+//   * a query that needs an archive block is rerun from the start once the block is fetched
+// Not here: query logic (Gateway), market data (Market).
 
 import Gateway
 import Glibc
@@ -27,18 +29,18 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private let archive: ArchiveThreads
   private var streams: StreamPublisher
   private var secretCheck: SecretCheck
-  /// What is to be done in this order, as soon as there is space.
+  /// Pending events, processed in order while there is disk space.
   private var due = CircularBuffer<PublisherEvent>()
-  /// The store has no space: nothing of `due` is done.
+  /// Whether processing is paused because the store has no space.
   private var standsStill = false
-  /// Queries that wait, oldest first.
+  /// Pending queries, oldest first.
   private var backlog = CircularBuffer<Query>()
   private let wrongRow = Drills.wrongRow()
 
-  /// How long queries are answered before new batches are looked for, in microseconds.
+  /// The time spent on queries before checking for new batches, in microseconds.
   private static let answering: Int64 = 5000
   private static let backlogMax = 16_384
-  /// How often a full disk is tried again, in microseconds.
+  /// The retry interval while the disk is full, in microseconds.
   private static let fullPause: Int64 = 100_000
 
   init(
@@ -60,7 +62,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     var batch: [PublisherEvent] = []
     var outgoing = Outgoing(loops: loops)
     while true {
-      // What is left to answer is not waited for, only looked past.
+      // Poll without blocking while queries are pending.
       let retryAt = standsStill ? SystemClock.monotonic() + Self.fullPause : nil
       queues.publisher.take(into: &batch, until: backlog.isEmpty ? retryAt : 0)
       var stopping = false
@@ -88,10 +90,10 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     }
   }
 
-  /// Does what is due, as far as there is space. A node that stops waits for none: what the store does not take then
-  /// ends it, and the log has it.
+  /// Processes pending events while there is space. During shutdown it does not wait for space: a
+  /// failed write exits the process, and the log still has the data.
   ///
-  /// - Returns: the last index that was stored.
+  /// - Returns: the last index stored.
   private func goOn(_ updates: inout [MarketUpdate], stopping: Bool) -> UInt64? {
     var stored: UInt64?
     lookForSpace()
@@ -122,7 +124,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     return stored
   }
 
-  /// Begins or ends to show the market. What happened before a beginning is no news.
+  /// Starts or stops serving market data. Updates from before the change are not published.
   private func show(_ isShown: Bool, _ updates: inout [MarketUpdate]) {
     updates.removeAll(keepingCapacity: true)
     if isShown { checkSecret() }
@@ -144,17 +146,17 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     if let fault { shared.log.error("\(fault.description)") }
   }
 
-  /// Remembers a query until the batches that came with it are stored. A full backlog refuses, as a full inbox does.
+  /// Queues a query until the preceding batches are stored, or rejects it if the backlog is full.
   private func queue(_ query: Query, _ outgoing: inout Outgoing) {
     guard backlog.count >= Self.backlogMax else { return backlog.append(query) }
     outgoing.add(.response(query.ticket, ServiceReply.overloaded))
   }
 
-  /// Answers the oldest queries until `end` on the monotonic clock, one at least.
+  /// Executes the oldest queries, at least one, until `end` on the monotonic clock.
   private func answer(until end: Int64, _ outgoing: inout Outgoing) {
     var now = SystemClock.monotonic()
     while let query = backlog.popFirst() {
-      // Its loop has told the client already that it takes too long.
+      // The event loop has already reported the timeout to the client.
       if query.until < now { continue }
       if let delivery = answer(query) { outgoing.add(delivery) }
       now = SystemClock.monotonic()
@@ -162,8 +164,8 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     }
   }
 
-  /// What leaves for the event loops, in the order in which it came about: streams never run ahead of an answer given
-  /// before them, and an answer never ahead of the streams that lead up to it.
+  /// Output for the event loops. Stream messages and responses are sent in the order in which they
+  /// were produced.
   private struct Outgoing {
     let loops: [LoopState]
     var updates: [MarketUpdate] = []
@@ -198,8 +200,8 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   // MARK: Space
 
-  /// Looks whether the store takes more: not while the disk refuses its rows, nor while it would soon begin a flush for
-  /// which there is no room.
+  /// Pauses or resumes processing. It pauses while writes fail for lack of space, or an imminent
+  /// flush would not fit.
   private func lookForSpace() {
     if state.isFull { writeOut() }
     let buffer = StateStoreOptions().writeBufferBytes
@@ -232,12 +234,12 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private func write(_ rows: RowBatch, upTo index: UInt64) {
     unlessFull { () throws(StorageError) in
       try state.write(rows, upTo: index)
-      // Where the disk is full they stay until the next day's are removed.
+      // If the disk is full, expired rows stay until the next day's are removed.
       for range in model.takeExpiredRows() { try state.remove(from: range.from, upTo: range.upTo) }
     }
   }
 
-  /// Gives up the oldest day of events. Its files go with the next flush.
+  /// Discards the oldest day of events. The next flush frees the space.
   private func makeSpace() {
     var rows = RowBatch()
     guard !state.isFull, model.forgetOldestEvents(into: &rows) else { return }
@@ -247,7 +249,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     _ = queues.helper.offer(.flush)
   }
 
-  /// Deletes rows that were moved out of the store. One that cannot be read stays, and is moved again.
+  /// Deletes rows that were copied to a history file. An unreadable row stays and is moved again.
   private func forget(_ moved: [RowChange]) {
     var rows = RowBatch()
     for row in moved {
@@ -259,7 +261,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   private func writeOut() { unlessFull { () throws(StorageError) in try state.writeOut() } }
 
-  /// What finds no space stays in the buffer.
+  /// Runs a write, tolerating a full disk. Unwritten rows stay in the buffer.
   private func unlessFull(_ write: () throws(StorageError) -> Void) {
     do throws(StorageError) {
       try write()
@@ -268,9 +270,9 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     }
   }
 
-  /// `nil`: it waits for the archive.
+  /// Executes a query. Returns `nil` if it must wait for the archive.
   private func answer(_ query: Query) -> Delivery? {
-    // What it is to read may stand in an applied batch that waits.
+    // The query may depend on a batch that is waiting for disk space.
     if query.isLinearizable, !due.isEmpty { return .response(query.ticket, ServiceReply.diskFull) }
     let delivery: Delivery
     state.missing = nil
@@ -284,7 +286,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       return nil
     }
     shared.metrics.reads.add()
-    // The rows that it wanted were to be stored first, and an answer only says that there is none.
+    // A query writes out the buffer first, and its response would hide a failure of that write.
     if let failure = state.failure { Fatal.store(shared.log, failure) }
     guard state.isFull, case .response(_, let response) = delivery, response.status >= 500 else {
       return delivery

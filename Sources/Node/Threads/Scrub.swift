@@ -1,15 +1,16 @@
-// Scrub: reads again, a little a second, what may lie unread for years: the log's cold segments, and the rows of the
-// state store. Damage is found while the other nodes can still help.
+// Slowly rereads old log segments and the state store, to find corruption while other nodes can
+// still repair it.
 //
-// Invariant: it asks for one new beginning at most; a start is what repairs the log, or takes a peer's state.
-// Not here: reading and checking (Storage), the files of snapshots (SnapshotThread).
+// Invariant: it requests at most one restart. Start-up then repairs the log or fetches a peer's
+// state.
+// Not here: checksums (Storage), snapshot files (SnapshotThread).
 
 import Raft
 import Storage
 
-/// Used by the helper thread.
+/// The background scrubber. Runs on the helper thread.
 struct Scrub {
-  /// Between two steps, in microseconds.
+  /// The interval between steps, in microseconds.
   static let pause: Int64 = 1_000_000
   private static let bytes = 256 << 10
 
@@ -18,7 +19,7 @@ struct Scrub {
   private let shared: NodeShared
   private var segments = ScrubCursor()
   private var rows = StoreCursor()
-  /// The damage was told, and what can be done was begun.
+  /// Whether corruption has been reported, which ends scrubbing.
   private var isOver = false
 
   init(log: LogStore, state: StateStore, shared: NodeShared) {
@@ -27,7 +28,7 @@ struct Scrub {
     self.shared = shared
   }
 
-  /// Reads on.
+  /// Checks the next portion of the log and the store.
   mutating func step() {
     guard !isOver else { return }
     shared.metrics.scrubbedBytes.add(UInt64(Self.bytes))
@@ -38,15 +39,15 @@ struct Scrub {
     do {
       try state.scrub(&rows, bytes: Self.bytes)
     } catch {
-      // What is more than a moment's trouble is met again in the next round.
+      // A persistent error recurs in the next pass.
       if state.damage == nil { shared.log.error("the state store cannot be read: \(error)") }
       rows = StoreCursor()
     }
-    // Found here or by anybody else who reads the store.
+    // Any reader of the store may have found the corruption.
     if let damage = state.damage { replaceState(damage) }
   }
 
-  /// A start with a damaged store takes the state from a peer, or applies the whole log again.
+  /// Restarts the node if it can recover by fetching a peer's state or replaying the whole log.
   private mutating func replaceState(_ damage: StorageError) {
     let status = shared.status.withLock { $0 }
     let hasPeers = status.configuration?.members.contains { $0.id != status.id } ?? false

@@ -1,11 +1,11 @@
-// SignatureThread: checks the signatures that cost too much for an event loop.
+// Verifies public key signatures, which are too slow for an event loop.
 //
-// Invariant: one thread, in the order of the requests, so two of one connection never change places.
-// Not here: HMAC, which the event loops check themselves (Gateway).
+// Invariant: one thread works in request order, so a connection's requests are never reordered.
+// Not here: HMAC, which the event loops verify themselves (Gateway).
 
 import Gateway
 
-/// The thread for signatures by public keys.
+/// The thread that verifies public key signatures.
 final class SignatureThread: Sendable {
   private let queues: NodeQueues
   private let loops: [LoopState]

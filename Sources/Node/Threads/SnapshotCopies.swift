@@ -1,30 +1,30 @@
-// SnapshotCopies: snapshots of this node that operators carry to another place, piece by piece.
+// Serves snapshots in chunks to operators who copy them to a backup destination.
 //
-// Invariant: one that is being copied stays, as long as somebody goes on reading it.
-// Not here: making and removing them (SnapshotThread), who may read them (Admin).
+// Invariant: a snapshot is kept while its copy makes progress.
+// Not here: creating and removing snapshots (SnapshotThread), authorisation (Admin).
 
 import Admin
 import Raft
 import Storage
 
-/// Why a step was not taken.
+/// The reason why a copy step was rejected.
 struct CopyRefusal: Error {
   var reason: String
 }
 
-/// What is being copied. Used by the snapshot thread.
+/// The copies in progress. Confined to the snapshot thread.
 struct SnapshotCopies {
-  /// For how long nobody may go on, in microseconds.
+  /// The idle timeout of a copy, in microseconds.
   private static let pauseMax: Int64 = 600_000_000
 
   private var begun: [(snapshot: Snapshot, readAt: Int64)] = []
 
-  /// Those that must not be removed.
+  /// Returns the snapshots that must not be removed.
   func inUse(at time: Int64) -> [EntryID] {
     begun.filter { time - $0.readAt < Self.pauseMax }.map { $0.snapshot.applied }
   }
 
-  /// The bytes that a step asks for.
+  /// Executes a copy step and returns the requested bytes.
   mutating func take(
     _ step: SnapshotCopyStep, of store: SnapshotStore?, at time: Int64
   ) throws(CopyRefusal) -> [UInt8] {

@@ -1,9 +1,9 @@
-// SnapshotThread: makes snapshots of the state store, for operators and for nodes that lag too far behind.
+// Creates, serves and installs state store snapshots, for operators and lagging nodes.
 //
-// Invariants: what a snapshot says of itself is read from its finished files; a snapshot that is being sent stays
-// until a newer one was sent; none is made of a state that must not be used, and those of one that was found wrong go
-// before it is replaced.
-// Not here: files (Storage), who needs one (Replica).
+// Invariants: a snapshot's metadata is read from its finished files. A snapshot being sent is kept
+// until a newer one has been sent. A fenced state is never snapshotted, and the snapshots of a
+// diverged state are removed before it is replaced.
+// Not here: file formats (Storage), deciding who needs a snapshot (Replica).
 
 import Admin
 import Gateway
@@ -14,24 +14,24 @@ import Replica
 import Storage
 import Wire
 
-/// For the snapshot thread.
+/// Work for the snapshot thread.
 enum SnapshotEvent: Sendable {
-  /// An operator wants one; snapshots in use must stay.
+  /// An operator requests a snapshot. Those in `inUse` must be kept.
   case save(ticket: UInt64, inUse: [EntryID])
-  /// An operator carries one away.
+  /// An operator copies a snapshot.
   case copy(SnapshotCopyStep, ticket: UInt64)
-  /// The store holds everything that was applied when it was asked for.
+  /// The store now holds everything applied before the snapshot was requested.
   case writtenOut
   /// The store has deleted rows that were moved out of it.
   case forgotten
-  /// The archive has an object of old history, or did not take it.
+  /// An upload to the history archive succeeded or failed.
   case archived(isStored: Bool)
-  /// The replica wants something; snapshots in use must stay.
+  /// A request from the replica. Snapshots in `inUse` must be kept.
   case effect(SnapshotEffect, inUse: [EntryID])
   case stop
 }
 
-/// What came of it, for the replica.
+/// A result for the replica.
 enum SnapshotResult: Sendable {
   case made(EntryID, manifest: [UInt8])
   case makeFailed
@@ -41,11 +41,11 @@ enum SnapshotResult: Sendable {
   case installFailed
 }
 
-/// The thread for everything about snapshots. Slow, and nobody on the order path waits for it.
+/// The thread for slow snapshot work, off the order path.
 final class SnapshotThread: @unchecked Sendable {  // used by its own thread only, after `init`
   private static let kept = 2
   private static let newestBehaviour = Drills.newestBehaviour()
-  /// Between two files of finished snapshots that are read again, in microseconds.
+  /// The interval between scrubs of snapshot files, in microseconds.
   private static let scrubPause: Int64 = 10_000_000
 
   private let files: NodeFiles
@@ -55,19 +55,20 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private var store: SnapshotStore?
   private var incoming: IncomingState?
   private var wanted: [Wanted] = []
-  /// What the replica knows of. While nothing is applied an operator's are of the same entry, and may have other files.
+  /// The snapshots reported to the replica. An operator's snapshot can have the same index but
+  /// different files.
   private var offered: [Snapshot] = []
-  /// The operator's newest: it is copied elsewhere, which takes its time.
+  /// The latest operator snapshot, kept because copying it elsewhere takes time.
   private var saved: [EntryID] = []
   private var copies = SnapshotCopies()
-  /// `nil` once another state has taken the place of this one.
+  /// `nil` once the state store has been replaced.
   private var history: HistoryMover?
 
-  /// Who waits for the next snapshot.
+  /// A pending request for a snapshot.
   private struct Wanted {
-    /// The operator's; `nil`: it is the replica.
+    /// The operator's ticket; `nil` for the replica.
     var ticket: UInt64?
-    /// What peers were fetching then.
+    /// The snapshots that peers were fetching at the time of the request.
     var inUse: [EntryID]
   }
 
@@ -88,7 +89,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
 
   /// Runs until `.stop`.
   func run() {
-    // This thread alone: checking and counting may take seconds, and customers go first.
+    // Lower this thread's priority: verification can take seconds and must not delay clients.
     setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 10)
     var batch: [SnapshotEvent] = []
     var scrubAt = SystemClock.monotonic() + Self.scrubPause
@@ -115,7 +116,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     }
   }
 
-  /// Reads a file of a finished snapshot again. A backup that is damaged is none.
+  /// Verifies one snapshot file, and removes the snapshot if it is corrupt.
   private func scrub() {
     do {
       let snapshots = try opened()
@@ -123,7 +124,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       try snapshots.removeOld(keeping: snapshots.snapshots.count)
       shared.log.error("a snapshot was damaged (\(damage)), and is removed")
     } catch {
-      // It may pass. What was read of them before is as good as it was.
+      // The error may be transient, so keep the snapshots.
       shared.log.error("a snapshot cannot be read again: \(error)")
     }
   }
@@ -148,13 +149,13 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
 
   // MARK: Making and serving
 
-  /// Rows wait in a buffer in front of the store: they must be in it first.
+  /// Queues a request and has the publisher write its buffered rows to the store first.
   private func ask(_ who: Wanted) {
     wanted.append(who)
     queues.publisher.post(.writeOut)
   }
 
-  /// One snapshot for all who wait.
+  /// Creates one snapshot for all pending requests.
   private func makeForAll() {
     guard !wanted.isEmpty else { return }
     let made: Result<Snapshot, any Error> = Result { try make(wanted.flatMap(\.inUse)) }
@@ -206,8 +207,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       else { return nil }
       let bytes = try snapshots.read(
         found, file: Int(piece.file), at: Int(piece.offset), count: Int(piece.count))
-      // A file that was damaged since it was made would be fetched for ever: it arrives wrong, and starts over. Whoever
-      // waits for a piece of a large one would leave meanwhile.
+      // Verify the file, because the receiver would refetch a corrupt one forever. Skip large
+      // files, for which the receiver would time out.
       if piece.offset == 0, !snapshots.isLarge(found, file: Int(piece.file)),
         let damage = snapshots.damage(found, file: Int(piece.file))
       {
@@ -220,10 +221,10 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     }
   }
 
-  /// A snapshot of now.
+  /// Creates a snapshot of the current state.
   private func make(_ inUse: [EntryID]) throws -> Snapshot {
     if let distrust { throw SettingError("the state of this node must not be used: \(distrust)") }
-    // A copy begins with a flush.
+    // A snapshot starts with a flush.
     guard shared.hasRoom(toFlush: files.state.memory.memtables) else {
       throw SettingError("the disk is full")
     }
@@ -249,10 +250,10 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
 
   // MARK: Installing
 
-  /// A snapshot on its way in.
+  /// A snapshot being received.
   private struct IncomingState {
     var install: SnapshotInstall
-    /// Pieces that came before their turn. Few: the replica asks for a few at a time.
+    /// Chunks that arrived out of order. The replica requests only a few at a time.
     var early: [SnapshotPiece: [UInt8]] = [:]
     var since = SystemClock.monotonic()
   }
@@ -270,7 +271,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       }
       incoming = nil
       let install = try SnapshotInstall(files.directory, manifest: manifest)
-      // Empty files have no pieces to wait for.
+      // Empty files have no chunks to wait for.
       for piece in try install.wanted(pieces: .max) where piece.count == 0 {
         _ = try install.receive(file: piece.file, offset: 0, bytes: [])
       }
@@ -300,7 +301,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     }
   }
 
-  /// Writes the piece whose turn it is, if it is here.
+  /// Writes the next chunk if it has arrived.
   private func writeNext() throws -> SnapshotResult? {
     guard let state = incoming else { return nil }
     for (piece, bytes) in state.early.sorted(by: { $0.key.offset < $1.key.offset }) {
@@ -322,7 +323,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     return nil
   }
 
-  /// Checks everything and swaps; then the node begins anew with it.
+  /// Verifies the snapshot, makes it the current state, and restarts the node.
   private func finish() {
     guard let state = incoming else { return report(.installFailed) }
     do {
@@ -340,8 +341,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     Restart.request()
   }
 
-  /// A state in memory was wrong before the voters found it: its snapshots are whole, and hold wrong balances. Those of
-  /// a damaged store are told by their checksums.
+  /// Removes the snapshots of a diverged state, which have valid checksums but may hold wrong
+  /// balances. Snapshots of a corrupt store are detected by their checksums instead.
   private func removeWrong() throws {
     guard files.storeDamage == nil, let distrust else { return }
     let snapshots = try opened()
@@ -358,9 +359,9 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     report(.installFailed)
   }
 
-  // MARK: Parts
+  // MARK: Helpers
 
-  /// Why this node's state must not be used, as the replica said last.
+  /// The reason why the state is fenced, from the replica's latest status.
   private var distrust: String? { shared.status.withLock { $0.fence } }
 
   private func opened() throws -> SnapshotStore {
@@ -373,7 +374,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
 }
 
 extension SnapshotContents {
-  /// What a snapshot's rows say about themselves.
+  /// Creates the metadata from a summary of the snapshot's rows.
   fileprivate init(_ summary: StateSummary) {
     let marker = summary.marker
     self.init(

@@ -1,8 +1,8 @@
-// SpaceWatch: looks at the free space of the data directory's file system, and tells when it becomes low. Counts the
-// open files, too, as with many clients that takes longer than an event loop has.
+// Monitors free space on the data directory's file system. Also counts open files, which is too
+// slow for an event loop when there are many clients.
 //
-// Invariant: what the node can do without is given up before space is low and writes are refused.
-// Not here: what low space leads to (Replica), when it counts as low, and the log's reserve (Storage).
+// Invariant: expendable data is discarded before space is low enough to reject writes.
+// Not here: reacting to low space (Replica), the threshold and the log's reserve (Storage).
 
 import Glibc
 import Logging
@@ -13,11 +13,11 @@ struct SpaceWatch: Sendable {
   let reserve: SpaceReserve
   let queues: NodeQueues
   let shared: NodeShared
-  /// Microseconds between two looks.
+  /// The polling interval in microseconds.
   private static let pause: Int64 = 250_000
-  /// What is given up shows on the disk within this time, in microseconds.
+  /// The time allowed for discarded data to free its space, in microseconds.
   private static let patience: Int64 = 2_000_000
-  /// Between two counts of the open files, in microseconds.
+  /// The interval between counts of open files, in microseconds.
   private static let countPause: Int64 = 10_000_000
 
   /// Runs until `.stop`.

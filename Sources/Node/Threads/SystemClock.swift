@@ -1,4 +1,4 @@
-// SystemClock: the only place that reads the machine's clocks.
+// The only code that reads the system clocks.
 //
 // Not here: cluster time (Replica computes it from these readings).
 
@@ -6,10 +6,10 @@ import Glibc
 
 /// The machine's clocks, in microseconds.
 enum SystemClock {
-  /// Since an arbitrary start, never backwards.
+  /// Returns the time since an arbitrary origin. Never decreases.
   static func monotonic() -> Int64 { read(CLOCK_MONOTONIC) }
 
-  /// Since 1970.
+  /// Returns the time since 1970.
   static func wall() -> Int64 { read(CLOCK_REALTIME) + (drill?.offset ?? 0) }
 
   private static let drill = Drills.wrongClock()

@@ -1,30 +1,30 @@
-// TrailMail: what the leader has mailed of the trail, and what comes next.
+// Follows the audit log on the leader and produces notification emails.
 //
-// Invariants: only the leader sends what the trail tells; it notes in the log how far it came, after `notedEach`
-// records at most, so that after a change of leader no more than those come twice, with the same Message-ID.
-// Not here: what the mails say (Gateway's Notices), sending them (MailThread).
+// Invariants: only the leader sends notifications. It records its progress in the log every
+// `notedEach` records, so a leader change repeats at most that many, with the same Message-ID.
+// Not here: email texts (Gateway's Notices), sending (MailThread).
 
 import Gateway
 import Glibc
 import Market
 import Schema
 
-/// The mails of a page of the trail.
+/// The emails for one page of the audit log.
 struct TrailPage: Sendable {
   var mails: [Mail]
-  /// The last record that was looked at.
+  /// The last record read.
   var upTo: UInt64
-  /// All records up to this one were mailed before.
+  /// The recorded progress: all records up to this one have been mailed.
   var noted: UInt64
 }
 
-/// Follows the trail on the leader. For the mail thread alone.
+/// Follows the audit log. Confined to the mail thread.
 struct TrailMail {
   private static let notedEach: UInt64 = 20
   private static let pageLength = 50
-  /// Nobody has use for older news: as after days without a mail server.
+  /// Older records are skipped, for example after a long mail server outage.
   private static let ageMax: Int64 = 72 * 3_600_000_000
-  /// Nor for what happened before the first mail server.
+  /// The age limit when email is first enabled.
   private static let ageMaxAtFirst: Int64 = 60_000_000
   private static let patience: Int64 = 10_000_000
   private static let pause: Int64 = 1_000_000
@@ -33,13 +33,13 @@ struct TrailMail {
   private let runner: ActionRunner
   private let loop: LoopState
   private let queues: NodeQueues
-  /// The last record that was looked at; `nil`: the log has to say where to go on.
+  /// The last record read; `nil` until the recorded progress has been loaded.
   private var seen: UInt64?
   private var noted: UInt64 = 0
   private var isAsking = false
-  /// After a question that nobody could answer, on the monotonic clock.
+  /// The monotonic time at which a failed read may be retried.
   private var pausesUntil: Int64 = 0
-  /// What was asked for is of a leadership that is over.
+  /// Whether the pending read began before this node lost leadership.
   private var isStale = false
 
   init(_ letters: Letters, queues: NodeQueues, shared: NodeShared, loop: LoopState) {
@@ -49,7 +49,7 @@ struct TrailMail {
     runner = ActionRunner(queues: queues, metrics: shared.metrics)
   }
 
-  /// Looks for what is new, and notes what was sent. `newest`: number of the trail's last record.
+  /// Records progress and requests the next page. `newest` is the number of the last audit record.
   mutating func go(_ outbox: Outbox, newest: UInt64, at time: Int64) {
     guard !isAsking, SystemClock.monotonic() >= pausesUntil else { return }
     if let seen {
@@ -58,14 +58,15 @@ struct TrailMail {
         noted = done
         submit(.people(.noteMailed(done)), at: time)
       }
-      // The last ones have to be on their way first.
+      // Wait until the outbox has capacity for another page.
       guard seen < newest, outbox.recordCount < Self.pageLength else { return }
     }
     isAsking = true
     ask(after: seen, at: time)
   }
 
-  /// Takes what `go` has asked for, and returns what is to be sent; `nil`: nobody could say.
+  /// Accepts the page that `go` requested and returns its emails. `page` is `nil` if the read
+  /// failed.
   mutating func take(_ page: TrailPage?) -> [Mail] {
     defer { (isAsking, isStale) = (false, false) }
     if page == nil { pausesUntil = SystemClock.monotonic() + Self.pause }
@@ -75,13 +76,13 @@ struct TrailMail {
     return page.mails
   }
 
-  /// Another node leads.
+  /// Resets the progress after a loss of leadership.
   mutating func leave() {
     (seen, noted) = (nil, 0)
     isStale = isAsking
   }
 
-  /// Records that a customer could not be told something.
+  /// Writes an audit record for a notification that could not be delivered.
   func tellGivenUp(_ mail: Mail, at time: Int64) {
     let note = AuditNote(
       subject: mail.person, action: "mail.refused", details: "record=\(mail.record ?? 0)")
@@ -120,7 +121,7 @@ struct TrailMail {
     let header = CommandHeader(
       requestID: RequestID(bytes: Random.bytes(32)), key: .edge, timestamp: 0,
       deadline: time + Self.patience)
-    // What is not noted now is noted with the next one.
+    // If this write fails, the next one records the progress.
     run(
       .submit(Request(header: header, command: command)) { _ in .respond(Response(body: [])) },
       orElse: {})
@@ -133,7 +134,7 @@ struct TrailMail {
   }
 }
 
-/// Takes the answer of an action that no client has asked for.
+/// Receives the response to an internal action that has no client.
 private final class Nobody: AnsweredConnection {
   private let failed: @Sendable () -> Void
 

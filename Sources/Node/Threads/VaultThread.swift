@@ -1,12 +1,12 @@
-// VaultThread: hashes passwords, which takes a core for some 40 ms and 19 MiB of memory each.
+// Hashes passwords. Each hash takes about 40 ms of CPU time and 19 MiB of memory.
 //
-// Invariant: one thread, of lower priority than all others: whoever logs in does not hold up who trades.
-// Not here: what is hashed and compared (Gateway's Password), how many may wait (Gateway's VaultPlaces).
+// Invariant: a single low-priority thread does the work, so logins cannot delay trading.
+// Not here: the hashing itself (Gateway's Password), the concurrency limit (Gateway's VaultPlaces).
 
 import Gateway
 import Glibc
 
-/// The thread for passwords.
+/// The thread that hashes passwords.
 final class VaultThread: Sendable {
   private static let niceness: Int32 = 10
 
@@ -22,7 +22,7 @@ final class VaultThread: Sendable {
 
   /// Runs until `.stop`.
   func run() {
-    // On Linux it holds for the calling thread alone. Where it is refused the thread is only less modest.
+    // On Linux this affects only the calling thread. A failure is harmless.
     _ = setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, Self.niceness)
     var batch: [VaultEvent] = []
     while true {

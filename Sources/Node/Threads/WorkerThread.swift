@@ -1,6 +1,6 @@
-// WorkerThread: a named operating-system thread that runs one closure.
+// A named operating system thread that runs one closure.
 //
-// Not here: what it runs.
+// Not here: the work itself.
 
 import CLinux
 import Glibc
@@ -37,8 +37,8 @@ struct WorkerThread: @unchecked Sendable {  // a pthread_t is a plain handle
   /// Waits until the closure has returned.
   func join() { pthread_join(handle, nil) }
 
-  /// Waits until the closure has returned, or the monotonic clock passes `end` (microseconds). Returns whether it has;
-  /// not to be called again then.
+  /// Waits for the closure until `end` (monotonic microseconds) and returns whether it finished. Do
+  /// not call again after it returns `true`.
   func join(until end: Int64) -> Bool {
     while !progress.hasReturned.load(ordering: .relaxed) {
       guard SystemClock.monotonic() < end else { return false }

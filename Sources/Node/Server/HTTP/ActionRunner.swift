@@ -1,6 +1,7 @@
-// ActionRunner: does what the Gateway asks for: submits writes, routes reads, issues barriers.
+// Executes the Gateway's actions: submits writes, routes reads and issues barriers.
 //
-// Not here: how requests become actions (services), who answers (core and publisher).
+// Not here: turning requests into actions (services), producing results (core and publisher
+// threads).
 
 import Admin
 import Gateway
@@ -8,13 +9,12 @@ import Market
 import Replica
 import Schema
 
-/// Carries actions from an event loop to the threads that can answer them.
+/// Dispatches actions from an event loop to the worker threads.
 struct ActionRunner: Sendable {
   let queues: NodeQueues
   let metrics: Metrics
 
-  /// Answers through `reply`, at once or when the answer comes. `again` handles the request once more, after a
-  /// barrier.
+  /// Runs `action` and responds through `reply`. After a barrier, `again` retries the request.
   func run(
     _ action: Action, _ reply: ReplySlot, on loop: LoopState, again: @escaping () -> Void
   ) {
@@ -45,7 +45,7 @@ struct ActionRunner: Sendable {
     }
   }
 
-  /// Takes one step of several, and runs the action that follows from it.
+  /// Runs one step of a multi-step action, then the action that it yields.
   private func take(
     _ step: Action, _ reply: ReplySlot, on loop: LoopState, again: @escaping () -> Void
   ) {
@@ -84,7 +84,7 @@ struct ActionRunner: Sendable {
     }
   }
 
-  /// Asks the node's own machinery.
+  /// Sends a control request to the core thread.
   func run(_ control: ControlRequest, _ reply: ReplySlot, on loop: LoopState) {
     var patience = LoopState.patience
     switch control {
@@ -99,7 +99,7 @@ struct ActionRunner: Sendable {
       orElse: .response(ticket, ServiceReply.overloaded))
   }
 
-  /// The same, once the outcome of a write is known.
+  /// Submits the audit record `note`, then runs `control` once its outcome is known.
   func run(
     _ control: ControlRequest, after note: Request, _ reply: ReplySlot, on loop: LoopState
   ) {

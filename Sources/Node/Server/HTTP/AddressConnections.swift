@@ -1,24 +1,25 @@
-// AddressConnections: how many connections each address has open on the client port.
+// Counts the open connections of each address on the client port.
 //
-// Invariant: a connection counts once, as HTTP until it becomes a WebSocket, from its permit until its release. Those
-// of a trusted balancer carry requests of many clients and do not count, until it says that one has a client's own.
-// Not here: limits of requests (LimiterShards) and of all connections together (HTTPServer).
+// Invariant: a connection is counted once, first as HTTP and after an upgrade as a WebSocket, until
+// its permit is released. A trusted proxy's connection is not counted until it is attributed to a
+// single client.
+// Not here: request limits (LimiterShards), the total connection limit (HTTPServer).
 
 import Gateway
 import Synchronization
 
-/// The counts, shared by all event loops. As long as the list of open connections.
+/// Connection counts shared by all event loops. Addresses without connections have no entry.
 final class AddressConnections: Sendable {
   fileprivate struct Open {
     var http = 0
     var streams = 0
   }
 
-  /// What an address may have.
+  /// The per-address limits.
   struct Shares: Sendable {
     var http: Int
     var streams: Int
-    /// The balancers in front of the port.
+    /// The load balancers in front of the port.
     var proxies: TrustedProxies
   }
 
@@ -27,13 +28,13 @@ final class AddressConnections: Sendable {
 
   init(_ shares: Shares) { self.shares = Mutex(shares) }
 
-  /// For new connections. Open ones are nobody's too many.
+  /// Sets the limits for new connections. Open connections are unaffected.
   func take(_ shares: Shares) { self.shares.withLock { $0 = shares } }
 
   fileprivate var streamsMax: Int { shares.withLock { $0.streams } }
   var proxies: TrustedProxies { shares.withLock { $0.proxies } }
 
-  /// Counts a new connection; `nil` if the group of its address has too many.
+  /// Counts a new connection. Returns `nil` if its address group is at the limit.
   func admit(_ address: ClientAddress) -> ConnectionPermit? {
     let permit = ConnectionPermit(address, self)
     return permit.belong(to: address) ? permit : nil
@@ -49,7 +50,7 @@ final class AddressConnections: Sendable {
   }
 }
 
-/// One connection's place among those of its address. Any thread.
+/// A connection's share of its address's limit. Thread-safe.
 final class ConnectionPermit: Sendable {
   private enum Kind {
     case uncounted, http, stream, released
@@ -68,23 +69,23 @@ final class ConnectionPermit: Sendable {
     self.all = all
   }
 
-  /// Whose connection it is, as far as that is known.
+  /// The client's address, as far as it is known.
   var client: ClientAddress { state.withLock { $0.address } }
-  /// The group of addresses under which it counts.
+  /// The address group that the connection is counted under.
   var address: String { client.group }
 
-  /// Whether a balancer speaks for those whose requests it carries.
+  /// Whether the connection comes from a trusted proxy.
   var isOfProxy: Bool {
     let proxies = all.proxies
     return !proxies.isEmpty && proxies.contains(client)
   }
 
-  /// Who sends a request on it: the client that the balancers name, else whose connection it is.
+  /// Returns a request's client address, honouring X-Forwarded-For from trusted proxies.
   func sender(forwarded: [String]) -> ClientAddress {
     all.proxies.sender(behind: client, forwarded: forwarded)
   }
 
-  /// Counts a connection that did not count yet for its client; `false` if that has too many.
+  /// Attributes an uncounted connection to `address`. Returns `false` if that is at the limit.
   func belong(to address: ClientAddress) -> Bool {
     state.withLock { state in
       guard state.kind == .uncounted else { return true }
@@ -96,7 +97,7 @@ final class ConnectionPermit: Sendable {
     }
   }
 
-  /// Counts the connection as a WebSocket from now on; `false` if its address has too many of them.
+  /// Counts the connection as a WebSocket. Returns `false` if its address is at the limit.
   func becomeStream() -> Bool {
     state.withLock { state in
       guard state.kind == .http || state.kind == .uncounted else { return false }
@@ -114,7 +115,7 @@ final class ConnectionPermit: Sendable {
     }
   }
 
-  /// The connection is closed.
+  /// Releases the permit when the connection closes.
   func release() {
     state.withLock { state in
       let (was, group) = (state.kind, state.address.group)

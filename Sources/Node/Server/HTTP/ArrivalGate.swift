@@ -1,8 +1,8 @@
-// ArrivalGate: lets bytes through to the decoder, a slice at a time and only while its connection has room.
+// Feeds the HTTP decoder in slices, and only while the connection can accept more requests.
 //
-// Requests are small and their decoded form is not: a read of 64 KiB may hold thousands. Waiting bytes are cheap, and
-// their number is bounded, because nothing is read from the socket while some wait.
-// Not here: what is decoded (HTTPConnection).
+// A 64 KiB read can hold thousands of requests, which are much larger once decoded. Buffering raw
+// bytes is cheap, and bounded because the socket is not read while any are buffered.
+// Not here: handling decoded requests (HTTPConnection).
 
 import NIOCore
 
@@ -16,7 +16,7 @@ final class ArrivalGate: ChannelInboundHandler, RemovableChannelHandler {
   private let connection: HTTPConnection
   private var context: ChannelHandlerContext?
   private var waiting = CircularBuffer<ByteBuffer>()
-  /// The client has ended its side; the decoder hears of it after the last byte.
+  /// The client has half-closed. The event is forwarded after the last buffered byte.
   private var endWaits = false
 
   init(_ connection: HTTPConnection) { self.connection = connection }
@@ -28,7 +28,7 @@ final class ArrivalGate: ChannelInboundHandler, RemovableChannelHandler {
     waiting.removeAll()
   }
 
-  /// True if no bytes wait.
+  /// Whether no bytes are buffered.
   var isEmpty: Bool { waiting.isEmpty }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
@@ -53,7 +53,7 @@ final class ArrivalGate: ChannelInboundHandler, RemovableChannelHandler {
     context.fireUserInboundEventTriggered(ChannelEvent.inputClosed)
   }
 
-  /// Lets one slice through as a read of its own; `false` if none waits.
+  /// Forwards one slice as a separate read. Returns `false` if nothing is buffered.
   func forward() -> Bool {
     guard let context, let slice = next() else { return false }
     context.fireChannelRead(Self.wrapInboundOut(slice))
@@ -76,7 +76,7 @@ final class ArrivalGate: ChannelInboundHandler, RemovableChannelHandler {
     return nil
   }
 
-  /// Whoever takes the connection over gets what waits.
+  /// Passes the buffered bytes to the handler that takes over the connection.
   func removeHandler(
     context: ChannelHandlerContext, removalToken: ChannelHandlerContext.RemovalToken
   ) {
@@ -86,7 +86,8 @@ final class ArrivalGate: ChannelInboundHandler, RemovableChannelHandler {
   }
 }
 
-/// Closes so that the last answer arrives: a close with unread input would make the kernel send a reset over it.
+/// Closes a connection after a delay. Closing with unread input would send a TCP reset, which can
+/// discard the last response.
 enum LingeringClose {
   static func close(_ channel: any Channel) {
     channel.close(mode: .output).whenComplete { _ in

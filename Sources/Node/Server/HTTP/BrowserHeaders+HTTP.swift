@@ -1,12 +1,13 @@
-// BrowserHeaders+HTTP: the headers that count for persons, out of a request's head.
-// Not here: what they mean (Gateway).
+// Extracts the headers used for browser sessions from a request.
+// Not here: interpreting them (Gateway).
 
 import Admin
 import Gateway
 import NIOHTTP1
 
 extension BrowserHeaders {
-  /// `nil` for requests that no browser with a login sends: most are programs', and pay for one look only.
+  /// Returns `nil` early for requests that cannot belong to a browser session, which keeps API
+  /// requests cheap.
   init?(_ headers: HTTPHeaders, path: String) {
     guard
       headers.contains(name: "cookie") || path.hasPrefix(PeopleAPI.prefix)

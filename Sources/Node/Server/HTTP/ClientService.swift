@@ -1,6 +1,6 @@
-// ClientService: the client port's requests.
+// Handles requests on the client port.
 //
-// Not here: what they mean (Gateway's RESTAPI and WebSocketAPI).
+// Not here: API semantics (Gateway's RESTAPI and WebSocketAPI).
 
 import Gateway
 import Replica
@@ -9,7 +9,7 @@ import Synchronization
 
 /// Serves `/api/v3`, `/sapi` and the WebSocket API.
 final class ClientService: HTTPService {
-  /// What the settings decide.
+  /// The parts that are replaced when the settings are reloaded.
   private final class Rules: Sendable {
     let api: RESTAPI
     let webSocketAPI: WebSocketAPI
@@ -29,9 +29,9 @@ final class ClientService: HTTPService {
   private let limiters: LimiterShards
   private let shared: NodeShared
   private let runner: ActionRunner
-  /// `nil` where nobody can log in.
+  /// `nil` if login is disabled.
   private let people: PeopleAPI?
-  /// Of what could be guessed.
+  /// Limits attempts to guess passwords and codes.
   private let tries: LimiterShards
 
   init(
@@ -47,7 +47,7 @@ final class ClientService: HTTPService {
     runner = ActionRunner(queues: queues, metrics: shared.metrics)
   }
 
-  /// Other limits from now on.
+  /// Applies new limits.
   func take(_ settings: EdgeSettings) {
     let rules = Rules(settings)
     present.withLock { $0 = rules }
@@ -57,7 +57,7 @@ final class ClientService: HTTPService {
 
   var messagesPerSecond: Int { rules.settings.messagesPerSecond }
 
-  /// Counts a WebSocket that an address wants to open; `false` if it had its share.
+  /// Counts a WebSocket connection attempt. Returns `false` if the address is over its limit.
   func admitSocket(of address: String) -> Bool {
     sockets.admit(
       address, at: SystemClock.monotonic(), limit: rules.settings.socketsPer5Minutes)
@@ -67,7 +67,7 @@ final class ClientService: HTTPService {
     if PeopleAPI.serves(request.path) {
       return handlePerson(request, reply, on: loop, isRetry: isRetry)
     }
-    // Looked at first, so that the catalog is not older.
+    // Read before the catalog, so that the catalog is at least as recent.
     let showsMarket = shared.showsMarket.load(ordering: .acquiring)
     let catalog = shared.catalog.withLock { $0 }
     let time = shared.clusterTime
@@ -105,16 +105,16 @@ final class ClientService: HTTPService {
 
   // MARK: User data
 
-  /// The accounts that a new connection listens to: none yet.
+  /// Returns an empty set of user data subscriptions for a new connection.
   func userData() -> UserDataStreams { UserDataStreams(runner: runner, shared: shared) }
 
-  /// The key, or the session, with which somebody listens, if it can still be used.
+  /// Returns the listener's API key or session if it is still valid.
   func key(of listener: UserDataListener) -> KeyInfo? {
     let key = shared.catalog.withLock { $0 }.directory.credential(of: listener)
     return key.flatMap { $0.isLiving(at: shared.clusterTime) ? $0 : nil }
   }
 
-  /// The account that a listen key leads to; `nil` if that is none, has ended, or is not for this address.
+  /// Resolves a listen key. Returns `nil` if it is invalid, expired or not allowed from `address`.
   func permit(
     _ listenKey: String, from address: ClientAddress
   ) -> (account: AccountID, permit: UserDataPermit)? {
@@ -128,9 +128,9 @@ final class ClientService: HTTPService {
 
   // MARK: WebSocket API
 
-  /// Opens a session. Connecting costs weight too.
+  /// Opens a session and charges the connection's request weight.
   ///
-  /// - Throws: what the client did wrong, or 429 and 418 for an address that used too much.
+  /// - Throws: a client error, or 429 or 418 if the address is rate limited.
   func open(
     query: [UInt8], address: ClientAddress, browser: BrowserHeaders?
   ) throws(APIError) -> WebSocketAPISession {
@@ -152,7 +152,7 @@ final class ClientService: HTTPService {
     return session
   }
 
-  /// Answers a message of a session through `reply`, at once or later.
+  /// Handles a WebSocket API request and responds through `reply`, possibly later.
   func handle(
     _ request: WebSocketRequest, of sender: WebSocketSender, _ reply: ReplySlot, on loop: LoopState,
     isRetry: Bool = false
@@ -171,7 +171,7 @@ final class ClientService: HTTPService {
     }
   }
 
-  /// The message that tells an answer; `nil` if its request was answered before.
+  /// Formats a response message. Returns `nil` if the request already has a response.
   func finish(
     _ answer: Response, _ number: UInt64, of session: inout WebSocketAPISession
   ) -> [UInt8]? {
@@ -182,8 +182,8 @@ final class ClientService: HTTPService {
       number, answer, at: time, used: used, weightMax: rules.settings.weightPerMinute)
   }
 
-  /// What a node does that has not caught up: it answers nothing out of its own knowledge, refusals of unknown symbols
-  /// included. What waits for a read index or for the log goes on, and so do the limits.
+  /// Adapts an action for a node that has not caught up. Responses based on local state, including
+  /// unknown symbol errors, become 503. Writes, linearizable reads and rate limits are unaffected.
   private static func withoutMarket(_ action: Action) -> Action {
     var weight = 0
     switch action {

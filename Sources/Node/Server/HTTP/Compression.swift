@@ -1,8 +1,8 @@
-// Compression: large answers to queries leave as gzip where the client takes it.
+// Compresses large query responses with gzip if the client accepts it.
 //
-// Invariants: one thread of its own compresses, so that no order waits for it; few answers wait for that thread, and
-// all others leave as they are.
-// Not here: the order of answers (HTTPConnection).
+// Invariants: compression runs on its own thread, so it never delays an order. The queue is short;
+// when it is full, responses are sent uncompressed.
+// Not here: response ordering (HTTPConnection).
 
 import Gateway
 import NIOCore
@@ -11,9 +11,9 @@ import NIOPosix
 import Synchronization
 import Wire
 
-/// The thread that compresses.
+/// Response compression and its thread.
 enum Compression {
-  /// Smaller answers arrive as soon without it.
+  /// Smaller responses gain nothing from compression.
   private static let bytesMin = 8 << 10
   private static let answersMax = 16
   private static let waiting = Atomic<Int>(0)
@@ -23,7 +23,7 @@ enum Compression {
     return pool
   }()
 
-  /// True if the client of a request takes gzip (RFC 9110, 12.5.3).
+  /// Returns whether the client accepts gzip (RFC 9110, 12.5.3).
   static func isTaken(_ headers: HTTPHeaders) -> Bool {
     headers[canonicalForm: "accept-encoding"].contains {
       let parts = $0.lowercased().split { $0 == ";" || $0 == " " }
@@ -34,9 +34,9 @@ enum Compression {
     }
   }
 
-  /// The compressed response; `nil` if it is to leave as it is.
+  /// Compresses a response. Returns `nil` if it should be sent uncompressed.
   ///
-  /// - Parameter headers: of the request.
+  /// - Parameter headers: the request's headers.
   static func compress(
     _ response: HTTPResponse, for headers: HTTPHeaders, on loop: any EventLoop
   ) -> EventLoopFuture<HTTPResponse>? {
@@ -51,7 +51,8 @@ enum Compression {
     }
   }
 
-  /// The bytes as gzip, with an effort from 1 (fast) to 9 (small); none if that does not make them fewer.
+  /// Compresses at a level from 1 (fastest) to 9 (smallest). Returns no bytes if the result is not
+  /// smaller.
   static func compress(_ plain: [UInt8], effort: Int32) -> [UInt8] {
     let made = Gzip.compress(plain, effort: effort)
     return made.count < plain.count ? made : []

@@ -1,24 +1,24 @@
-// CrowdedPort: what a client hears when there are too many connections: 429, when to come back, and the end.
+// Rejects connections over the limit with 429 and Retry-After, then closes them.
 //
-// Invariants: the answer follows the first bytes of a request, as HTTP has it; few such clients are heard at a time,
-// and the others are closed at once.
-// Not here: who is one too many (AddressConnections, HTTPServer).
+// Invariants: the response follows the first bytes of the request, as HTTP requires. Only a few
+// connections are rejected this way at a time; the rest are closed immediately.
+// Not here: enforcing the limits (AddressConnections, HTTPServer).
 
 import Gateway
 import NIOCore
 import Synchronization
 
-/// The clients that are being refused on one port.
+/// Tracks the connections being rejected on one port.
 final class CrowdedPort: Sendable {
   private let clientsMax: Int
   private let clients = Atomic<Int>(0)
 
-  /// - Parameter connections: how many the port takes. Those that are refused need files, too.
+  /// - Parameter connections: the port's limit. Rejected connections also use file descriptors.
   init(connections: Int) { clientsMax = min(256, connections / 16) }
 
-  /// Answers whatever comes first on the channel with 429.
+  /// Responds to the channel's first bytes with 429.
   ///
-  /// - Throws: where too many are being refused already: the channel closes.
+  /// - Throws: if too many rejections are in progress, which closes the channel.
   func refuse(_ channel: any Channel) throws {
     guard clients.add(1, ordering: .relaxed).newValue <= clientsMax else {
       clients.subtract(1, ordering: .relaxed)

@@ -1,21 +1,21 @@
-// HTTPConnection: one HTTP/1.1 connection: puts requests together, and sends answers in the order of the requests.
+// One HTTP/1.1 connection. Assembles requests and sends the responses in request order.
 //
-// Invariants: `slots` holds the unanswered requests, oldest first, at most `HTTPLimits.pipelined` (and a refusal); an
-// answer leaves when all before it have left; what is decoded while there is no room waits in
-// `parked` in its order, and the gate then lets no more bytes through; after a refusal nothing more
-// of the connection is read.
-// Not here: what a request means (services), and which connections are too slow (LoopState).
+// Invariants: `slots` holds the pending requests, oldest first, at most `HTTPLimits.pipelined` plus
+// one rejection. A response is sent only after all earlier ones. Parts decoded while the connection
+// is full wait in `parked`, and the gate then forwards no more bytes. Input after a rejection is
+// ignored.
+// Not here: request handling (services), timeouts (LoopState).
 
 import Gateway
 import NIOCore
 import NIOHTTP1
 import Schema
 
-/// Something that answers the requests of a port.
+/// Handles the requests of a port.
 protocol HTTPService: AnyObject, Sendable {
-  /// Answers through `reply`, at once or later. Runs on the connection's event loop.
+  /// Responds through `reply`, possibly later. Runs on the connection's event loop.
   func handle(_ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool)
-  /// The response that is sent for an answer, just before it is sent.
+  /// Converts a result to its HTTP response just before it is sent.
   func finish(_ answer: Response, address: ClientAddress) -> HTTPResponse
 }
 
@@ -28,11 +28,11 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
   private enum Reading {
     case idle
     case body(HTTPRequestHead, [UInt8])
-    /// A refusal is on its way; the rest is ignored.
+    /// The connection is closing; further input is ignored.
     case refused
   }
 
-  /// What the decoder said.
+  /// The decoder's output.
   private enum Arrival {
     case part(HTTPServerRequestPart)
     case refusal(Int)
@@ -41,12 +41,12 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
   private struct Slot {
     var keepAlive: Bool
     var omitBody: Bool
-    /// Of a query: they say what its client takes.
+    /// The headers of a GET request, used to negotiate compression.
     var headers: HTTPHeaders?
-    /// Who asked.
+    /// The client's address.
     var sender: ClientAddress
     var response: HTTPResponse?
-    /// Where requests are written down.
+    /// Set if the access log is enabled.
     var note: AccessNote?
   }
 
@@ -54,36 +54,36 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
   /// The web pages of the port.
   private let site: WebSite?
   private unowned let loop: LoopState
-  /// What lets bytes through to the decoder.
+  /// Controls the flow of bytes to the decoder.
   var gate: ArrivalGate?
-  /// What may turn this connection into a WebSocket; `nil`: plain HTTP only.
+  /// Enables WebSocket upgrades; `nil` allows only HTTP.
   var door: HTTPServer.Door?
-  /// The request that is being decoded offers another protocol: the decoder stops at its end.
+  /// The current request offers an upgrade, so the decoder will stop after it.
   private var isOffer = false
   private var hasStopped = false
-  /// The client asks for nothing more.
+  /// The client has half-closed the connection.
   private var isLast = false
   private var context: ChannelHandlerContext?
   private var reading = Reading.idle
   private var slots = CircularBuffer<Slot>()
   private var firstSlot: UInt64 = 0
   private var parked = CircularBuffer<Arrival>()
-  /// Of the port for everybody only.
+  /// Set on the client port only.
   private let permit: ConnectionPermit?
-  /// Whose connection it is.
+  /// The client's address.
   var address = ClientAddress("")
   private var needsFlush = false
   private var readHeld = false
   private var isReading = false
   private var isResuming = false
-  /// Bytes were held back since the clock of the request that is arriving was set.
+  /// Whether back-pressure has paused the current request since its timer started.
   private var wasHolding = false
 
-  /// When the first byte of the request that is now arriving came; `nil` between requests.
+  /// When the first byte of the current request arrived; `nil` between requests.
   private(set) var requestStart: Int64?
-  /// The last time that something happened.
+  /// The time of the last read or write.
   private(set) var lastActive: Int64
-  /// Since when the client takes nothing.
+  /// When the client stopped reading responses.
   private(set) var blockedSince: Int64?
 
   init(service: any HTTPService, site: WebSite?, loop: LoopState, permit: ConnectionPermit?) {
@@ -94,7 +94,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     lastActive = SystemClock.monotonic()
   }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
   func handlerAdded(context: ChannelHandlerContext) {
     self.context = context
@@ -104,7 +104,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
 
   func handlerRemoved(context: ChannelHandlerContext) {
     self.context = nil
-    // Both hold this object.
+    // Break the reference cycles.
     gate = nil
     door = nil
     loop.remove(self)
@@ -115,33 +115,33 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     context.fireChannelInactive()
   }
 
-  /// Closes without another word.
+  /// Closes the connection without a response.
   func close() { context?.close(promise: nil) }
 
-  /// True if a request waits for its answer.
+  /// Whether any request is pending.
   var isBusy: Bool { !slots.isEmpty || !parked.isEmpty }
 
-  /// True while there is no room for another request: too many are unanswered, or the client does not take its answers.
+  /// Whether too many requests are pending or the client is not reading its responses.
   private var isFull: Bool {
     slots.count >= HTTPLimits.pipelined || context?.channel.isWritable == false
   }
 
-  /// True if no more bytes are to be decoded now.
+  /// Whether decoding is paused.
   var isHolding: Bool { !parked.isEmpty || isFull }
 
-  /// True if nothing that still comes in matters.
+  /// Whether further input is ignored.
   var isRefused: Bool {
     if case .refused = reading { true } else { false }
   }
 
-  /// Nothing more of this connection is looked at.
+  /// Ignores all further input.
   private func stopReading() {
     reading = .refused
     requestStart = nil
     parked.removeAll()
   }
 
-  /// Bytes came in, of whatever kind.
+  /// Updates the timers when bytes arrive.
   func bytesArrived() {
     lastActive = SystemClock.monotonic()
     if requestStart == nil { requestStart = lastActive }
@@ -160,7 +160,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     arrive(.part(part))
   }
 
-  /// True, once, if the decoder has stopped and this connection goes on in HTTP.
+  /// Returns `true` once after the decoder has stopped at an upgrade offer that was not accepted.
   func takeStop() -> Bool {
     defer { hasStopped = false }
     return hasStopped && context != nil
@@ -204,7 +204,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     reading = .body(head, [])
   }
 
-  /// Who sends a request: whoever the balancers in front of this node name, else the owner of the connection.
+  /// Returns a request's client address, honouring X-Forwarded-For from trusted proxies.
   private func sender(_ headers: HTTPHeaders) -> ClientAddress {
     guard let permit, permit.isOfProxy else { return address }
     return permit.sender(forwarded: headers["x-forwarded-for"])
@@ -228,7 +228,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     let query = question.map { Array(head.uri.utf8[$0...].dropFirst()) } ?? []
     let sender = sender(headers)
     var refusal: Response?
-    // Any request of a connection may ask for a WebSocket: clients reuse an idle connection for it.
+    // Any request may be an upgrade, because clients reuse idle connections for WebSockets.
     if headers.contains(name: "upgrade"), slots.isEmpty, let door, let permit {
       switch door.upgrade.judge(
         head, path: path, query: query, from: sender, permit, on: loop)
@@ -240,10 +240,10 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
       case nil: break
       }
     }
-    // Whether the decoder has stopped is certain only where the offer is in plain form.
+    // After a non-standard upgrade offer the decoder's state is unknown, so close the connection.
     let isClear = !headers.contains(name: "upgrade") || HTTPHeadCheck.stopsDecoder(head)
     let page = refusal == nil ? site?.answer(head, path: path) : nil
-    // What this node has not, another one may have: the next connection can lead there.
+    // Close after a missing page, so that a retry can reach another node that may have it.
     let keepAlive = head.isKeepAlive && refusal == nil && isClear && page?.status != 404
     let number = firstSlot + UInt64(slots.count)
     slots.append(
@@ -260,13 +260,14 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
       timeUnit: headers.first(name: "x-mbx-time-unit"),
       authorization: headers.first(name: "authorization"), address: sender)
     request.browser = BrowserHeaders(headers, path: path)
-    // Operators ask for things that take minutes, and nobody waits behind them.
+    // Admin requests can take minutes and are left out of the latency histogram.
     let times = permit == nil ? nil : loop.metrics.requestTimes
     let reply = ReplySlot(connection: self, number: number, times: times)
     service.handle(request, reply, on: loop, isRetry: false)
   }
 
-  /// What is written down of a request; `nil` where nothing is, as on the port for operators, who leave a trail.
+  /// Creates an access log record. Returns `nil` if the log is off, and on the admin port, which
+  /// has the audit log.
   private func note(
     _ head: HTTPRequestHead, _ path: String, _ sender: ClientAddress
   ) -> AccessNote? {
@@ -281,7 +282,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     slots[offset: Int(number - firstSlot)].note?.request = request
   }
 
-  /// Answers 101 and makes room for the WebSocket. What the decoder has not read comes to that.
+  /// Responds with 101 and switches the pipeline to WebSocket, passing on any undecoded bytes.
   private func becomeWebSocket(
     _ session: any WebSocketSession, _ accept: String, _ door: HTTPServer.Door,
     of address: String
@@ -321,13 +322,13 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     if !isBusy, !isRefused { context.close(promise: nil) }
   }
 
-  /// Answers with an error, after what is due before it, and closes.
+  /// Sends an error after the pending responses, then closes the connection.
   private func refuse(_ status: Int) {
     if isRefused { return }
     stopReading()
     loop.metrics.refusedRequests.add()
     let number = firstSlot + UInt64(slots.count)
-    // What could not be read has no path.
+    // A malformed request has no method or path.
     let note =
       loop.requests.isOn && permit != nil
       ? AccessNote(method: "-", path: "-", address: address, apiKey: nil) : nil
@@ -336,9 +337,9 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     flushIfNeeded()
   }
 
-  // MARK: Answers
+  // MARK: Responses
 
-  /// Takes the service's answer of a request.
+  /// Accepts the service's response to request `number`.
   func answer(_ number: UInt64, _ answer: Response) {
     guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return }
     let slot = slots[offset: Int(number - firstSlot)]
@@ -351,7 +352,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     }
   }
 
-  /// Takes an answer; it leaves as soon as all earlier ones have.
+  /// Stores a response and sends it once all earlier ones have been sent.
   private func complete(_ number: UInt64, _ response: HTTPResponse) {
     guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return }
     slots[offset: Int(number - firstSlot)].response = response
@@ -370,7 +371,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     lastActive = SystemClock.monotonic()
     loop.metrics.count(status: response.status)
     if let note = slot.note { loop.requests.end(note, response.status) }
-    // At shutdown a connection ends with the last answer that is due on it, and so does one whose client has ended.
+    // During shutdown or after a half-close, close the connection with its last response.
     let keepAlive = slot.keepAlive && (isBusy || !loop.isDraining && !isLast)
     var head = HTTPResponseHead(
       version: .http1_1, status: HTTPResponseStatus(statusCode: response.status))
@@ -415,7 +416,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
 
   // MARK: Back-pressure
 
-  /// Asks the socket for more only while there is room for it.
+  /// Reads from the socket only while more requests can be accepted.
   func read(context: ChannelHandlerContext) {
     if isHolding || gate?.isEmpty == false {
       readHeld = true
@@ -424,7 +425,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     }
   }
 
-  /// Goes on with what waits, oldest first, as far as there is room.
+  /// Processes buffered input in order until the connection is full again.
   private func resume() {
     guard !isReading, !isResuming, context != nil else { return }
     isResuming = true
@@ -434,7 +435,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
       moved = !isHolding && gate?.forward() == true
     }
     isResuming = false
-    // What this side held back does not count against the client; nothing else sets its clock anew.
+    // Restart the request timer only after back-pressure, which is not the client's fault.
     if isHolding {
       wasHolding = true
     } else if wasHolding {

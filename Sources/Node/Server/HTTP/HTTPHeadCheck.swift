@@ -1,28 +1,28 @@
-// HTTPHeadCheck: refuses request heads that two readers could read differently, before anything acts on them.
+// Rejects ambiguous request heads before they are processed.
 //
-// The decoder (llhttp) is strict already; this repeats the rules that protect against request smuggling, so that a
-// change of its defaults cannot open them (RFC 9112, sections 3.2, 6.1 and 6.3).
-// Not here: which paths exist (Gateway).
+// The decoder (llhttp) is already strict. These checks repeat the rules against request smuggling,
+// in case its defaults change (RFC 9112, sections 3.2, 6.1 and 6.3).
+// Not here: routing (Gateway).
 
 import NIOCore
 import NIOHTTP1
 
-/// Limits of the HTTP side.
+/// HTTP size limits and timeouts.
 enum HTTPLimits {
   static let headerFieldBytes = 8 << 10
   static let headerBlockBytes = 32 << 10
   static let headerFields = 100
   static let bodyBytes = 64 << 10
-  /// Unanswered requests of one connection; beyond it nothing more is read.
+  /// Pending requests per connection, at which reading pauses.
   static let pipelined = 64
   static let connections = 20_000
-  /// What the admin port takes beyond these.
+  /// Additional connections reserved for the admin port.
   static let operatorConnections = 128
-  /// From the first byte of a request to its last.
+  /// The timeout for receiving a complete request.
   static let requestMicroseconds: Int64 = 15_000_000
-  /// Without a request.
+  /// The timeout for an idle connection.
   static let idleMicroseconds: Int64 = 75_000_000
-  /// While the client takes nothing of its answers.
+  /// The timeout for a client that does not read its responses.
   static let writeMicroseconds: Int64 = 15_000_000
 
   static var decoder: NIOHTTPDecoderLimitConfiguration {
@@ -34,9 +34,10 @@ enum HTTPLimits {
   }
 }
 
-/// The checks.
+/// Validates request heads.
 enum HTTPHeadCheck {
-  /// The path and query of a target in absolute form, `http://host/path` (RFC 9112, 3.2.2); others as they are.
+  /// Reduces an absolute-form target (RFC 9112, 3.2.2) to its path and query. Returns other targets
+  /// unchanged.
   static func originForm(of target: String) -> String {
     let lower = target.prefix(8).lowercased()
     guard let scheme = ["http://", "https://"].first(where: lower.hasPrefix) else { return target }
@@ -46,7 +47,7 @@ enum HTTPHeadCheck {
     return (rest[end...].hasPrefix("/") ? "" : "/") + rest[end...]
   }
 
-  /// True if NIO's decoder surely takes this for the last request before another protocol.
+  /// Returns whether NIO's decoder is certain to treat the request as an upgrade and stop.
   static func stopsDecoder(_ head: HTTPRequestHead) -> Bool {
     guard head.headers["upgrade"].contains(where: { $0.contains { $0 != " " && $0 != "\t" } })
     else { return false }
@@ -57,12 +58,12 @@ enum HTTPHeadCheck {
     }
   }
 
-  /// The status with which to refuse this head and close, or `nil` if it is sound.
+  /// Returns the status to reject the request with, or `nil` if it is valid.
   static func refusal(of head: HTTPRequestHead) -> HTTPResponseStatus? {
     guard head.version == .http1_1 || head.version == .http1_0 else {
       return .httpVersionNotSupported
     }
-    // After it the decoder stops, as what follows would be a tunnel. Which others a path takes, its service says.
+    // The decoder would stop and expect a tunnel. Services check all other methods.
     if head.method == .CONNECT { return .notImplemented }
     for (name, value) in head.headers {
       guard !name.isEmpty, !value.utf8.contains(where: { ($0 < 0x20 && $0 != 0x09) || $0 == 0x7F })

@@ -1,10 +1,11 @@
-// HTTPServer: a listening port and the pipelines of its connections.
+// A listening HTTP port and the pipelines of its connections.
 //
-//   bytes -> (ProxyGate, of a balancer) -> (TLS) -> ArrivalGate -> RequestDecoder -> HTTPConnection
+//   bytes -> (ProxyGate) -> (TLS) -> ArrivalGate -> RequestDecoder -> HTTPConnection
 //
-// Where a request asks for a WebSocket, a WebSocketConnection takes the place of all behind TLS.
+// After a WebSocket upgrade, a WebSocketConnection replaces all handlers after TLS.
 //
-// Not here: requests (services), which requests become WebSockets (WebSocketUpgrade), certificates (CertificateWatch).
+// Not here: requests (services), upgrade checks (WebSocketUpgrade), certificates
+// (CertificateWatch).
 
 import Gateway
 import Glibc
@@ -13,15 +14,15 @@ import NIOHTTP1
 import NIOPosix
 import Wire
 
-/// A port that speaks HTTP/1.1.
+/// An HTTP/1.1 listener.
 struct HTTPServer {
   private let channel: any Channel
 
-  /// What a port answers with.
+  /// The service and options of a port.
   struct Offer: Sendable {
     var service: any HTTPService
     var site: WebSite?
-    /// `nil`: it speaks plain HTTP.
+    /// `nil` disables TLS.
     var certificate: CertificateWatch?
     /// Returns the load balancers that may send a PROXY header. A reload can change them.
     var proxies: @Sendable () -> TrustedProxies
@@ -31,7 +32,7 @@ struct HTTPServer {
     }
   }
 
-  /// What a port for everybody has beside HTTP.
+  /// The features that only the client port has.
   struct Public: Sendable {
     var connections: AddressConnections
     var upgrade: WebSocketUpgrade
@@ -47,15 +48,15 @@ struct HTTPServer {
   /// Binds the port. Blocking.
   ///
   /// - Parameters:
-  ///   - connectionsMax: how many connections of clients the system has files for, WebSockets included.
-  ///   - open: `nil` for a port that only operators reach.
+  ///   - connectionsMax: the file descriptors available for clients, including WebSockets.
+  ///   - open: `nil` for the admin port.
   ///   - isShared: whether other processes listen on the same port.
   static func bind(
     _ address: NodeAddress, group: any EventLoopGroup, loops: [LoopState], connectionsMax: Int,
     offer: Offer, open: Public? = nil, isShared: Bool = false
   ) throws -> HTTPServer {
     let byLoop = Dictionary(uniqueKeysWithValues: loops.map { (ObjectIdentifier($0.loop), $0) })
-    // Operators have some of their own: who fills the port for everybody does not lock them out.
+    // Reserve connections for operators, so that a flood on the client port cannot lock them out.
     let reserved = open == nil ? HTTPLimits.operatorConnections : 0
     let httpMax = (min(HTTPLimits.connections, connectionsMax) + reserved) / loops.count
     let allMax = (connectionsMax + reserved) / loops.count
@@ -67,7 +68,7 @@ struct HTTPServer {
       .serverChannelOption(.socketOption(reusePort), value: isShared ? 1 : 0)
       .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
       .childChannelOption(.maxMessagesPerRead, value: 4)
-      // A client may say that it has nothing more to ask, and wait for its answers. Behind TLS none does.
+      // Without TLS, a client may half-close the connection and still wait for its responses.
       .childChannelOption(.allowRemoteHalfClosure, value: offer.certificate == nil)
       .childChannelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
@@ -102,7 +103,7 @@ struct HTTPServer {
     return permit
   }
 
-  /// Tells one client too many to come back later.
+  /// Rejects a connection over the limit with 429.
   private static func refuse(_ channel: any Channel, _ crowd: CrowdedPort, _ offer: Offer) throws {
     if let certificate = offer.certificate {
       let pipeline = channel.pipeline.syncOperations
@@ -142,10 +143,10 @@ struct HTTPServer {
     try pipeline.addHandlers([gate, encoder, decoder, connection])
   }
 
-  /// The bound address; its port is the chosen one if 0 was asked for.
+  /// The bound address, with the actual port if 0 was requested.
   var localAddress: String { channel.localAddress?.description ?? "" }
 
-  /// Stops accepting. Open connections go on. Blocking: once it returns, clients that look for another connection
-  /// are refused at once, where one that was accepted too late would be reset.
+  /// Stops accepting and leaves open connections alone. Blocks until the listener is closed, so
+  /// that new connections are refused rather than accepted and then reset.
   func stop() { try? channel.close().wait() }
 }

@@ -1,5 +1,5 @@
-// HeaderClock: the text of the header `Date`, made once a second.
-// Not here: the calendar (Gateway's CivilTime).
+// Caches the value of the `Date` header for one second.
+// Not here: date formatting (Gateway's CivilTime).
 
 import Gateway
 
@@ -8,7 +8,7 @@ final class HeaderClock {
   private var second: Int64 = -1
   private var text = ""
 
-  /// The present time as HTTP prints it.
+  /// The current time in HTTP date format.
   var header: String {
     let now = SystemClock.wall()
     if now / 1_000_000 != second {

@@ -1,14 +1,13 @@
-// LimiterShards: the address limits, shared by all event loops.
+// Per-address rate limiters, shared by all event loops.
 //
-// Limits count per address, and an address may have connections on several loops, so the counts
-// cannot belong to a loop. Sharding by address keeps two loops from meeting at a lock unless the
-// same address keeps both busy.
-// Not here: what is counted (Gateway's RateLimiter).
+// An address may have connections on several loops, so the counters cannot be per loop. Sharding by
+// address keeps lock contention low.
+// Not here: the counting (Gateway's RateLimiter).
 
 import Gateway
 import Synchronization
 
-/// Rate limiters, one per group of addresses.
+/// Rate limiters, sharded by address.
 final class LimiterShards: Sendable {
   private final class Shard: Sendable {
     let limiter: Mutex<RateLimiter>
@@ -22,7 +21,7 @@ final class LimiterShards: Sendable {
     shards = (0..<Self.count).map { _ in Shard(Self.share(of: settings)) }
   }
 
-  /// Other limits from now on; what was used stays used.
+  /// Applies new limits without resetting the counters.
   func take(_ settings: EdgeSettings) {
     for shard in shards { shard.limiter.withLock { $0.settings = Self.share(of: settings) } }
   }
@@ -42,7 +41,7 @@ final class LimiterShards: Sendable {
   }
 }
 
-/// How many WebSocket connections an address may open in five minutes.
+/// Limits WebSocket connection attempts per address in five-minute windows.
 final class AttemptLimiter: Sendable {
   private struct State {
     var window: Int64 = 0

@@ -1,27 +1,27 @@
-// LoopState: what belongs to one event loop: its connections, and the requests whose answers come from another thread.
+// The state of one event loop: its connections and the requests waiting for other threads.
 //
-// Invariants: touched on its own event loop only; a ticket is answered once and then forgotten; the lowest bits of a
-// ticket name its loop.
-// Not here: what requests mean (services), how answers come about (core and publisher).
+// Invariants: confined to its event loop; each ticket completes exactly once; a ticket's low bits
+// identify its loop.
+// Not here: request handling (services), producing results (core and publisher threads).
 
 import Admin
 import Gateway
 import NIOCore
 import Synchronization
 
-/// An answer on its way back to the loop that holds its ticket.
+/// A result for the event loop that issued its ticket.
 enum Delivery: Sendable {
   case outcome(UInt64, WriteOutcome)
-  /// Stands before the outcome of the same ticket.
+  /// Delivered just before the outcome with the same ticket.
   case stages(UInt64, OrderStages)
   case response(UInt64, Response)
-  /// The publisher has passed the read index; the request is handled again.
+  /// The publisher has reached the read index, so the request can be retried.
   case barrier(UInt64)
   case readFailed(UInt64)
-  /// Whether a signature holds.
+  /// Whether a signature is valid.
   case checked(UInt64, Bool)
   case control(UInt64, ControlOutcome)
-  /// What is to be done next for the request.
+  /// The request's next action.
   case next(UInt64, Action)
   /// The hash of a password.
   case hashed(UInt64, [UInt8])
@@ -38,31 +38,32 @@ enum Delivery: Sendable {
   }
 }
 
-/// One event loop's share of the node.
+/// The connections and pending requests of one event loop.
 final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver` and `isDraining`
-  /// Bits of a ticket that name its loop.
+  /// The number of ticket bits that identify the loop.
   static let indexBits: UInt64 = 6
   static let loopsMax = 1 << Int(indexBits)
-  /// A little longer than the replica's own patience, so that its answer normally comes first.
+  /// The request timeout in microseconds. Slightly longer than the replica's, so that its result
+  /// normally arrives first.
   static let patience: Int64 = 10_500_000
-  /// For a snapshot: all of the state is read.
+  /// The timeout for snapshots, which read the whole state.
   static let snapshotPatience: Int64 = 3_600_000_000
-  /// For a mail that is sent at once: longer than a server may take for it.
+  /// The timeout for an email that a client waits for; longer than the SMTP timeout.
   static let mailPatience: Int64 = 75_000_000
   private static let ticketsMax = 16_384
 
-  /// What an answer needs when it comes.
+  /// The continuation of a pending request.
   enum Waiting {
     case write(ReplySlot, @Sendable (WriteOutcome) -> Response)
     case read(ReplySlot)
-    /// What to do again once the barrier is passed.
+    /// Retries the request after the barrier.
     case barrier(ReplySlot, () -> Void)
-    /// What to do once it is known whether the signature holds.
+    /// Continues with the result of a signature check.
     case check(ReplySlot, (Bool) -> Void)
     case control(ReplySlot)
-    /// What to do with the outcome of a write that is one step of several.
+    /// Continues with the outcome of a write in a multi-step action.
     case submit((WriteOutcome) -> Void)
-    /// What to do with the next action; `failure` if the state could not be read.
+    /// Continues with the next action, or sends `failure` if the read fails.
     case look(ReplySlot, (Action) -> Void, failure: Response)
     case hash(ReplySlot, ([UInt8]) -> Void, failure: Response)
     case mail((MailReceipt) -> Void)
@@ -71,7 +72,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   let loop: any EventLoop
   let metrics: Metrics
   let requests: RequestLog
-  /// Of the write whose outcome comes next, where slow orders are looked for.
+  /// The stages of the write whose outcome is delivered next, if the slow order log is on.
   private var stages: OrderStages?
   private let index: UInt64
   private var nextTicket: UInt64 = 1
@@ -79,14 +80,14 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   private var connections: [ObjectIdentifier: HTTPConnection] = [:]
   private var dirty: [any AnsweredConnection] = []
   private var flushScheduled = false
-  /// What the clients of this turn want of the core, each with the answer if it takes no more.
+  /// This iteration's events for the core thread, each with its result if the queue is full.
   private var offers: [(event: CoreEvent, refusal: Delivery)] = []
   private let draining = Atomic<Bool>(false)
   private let openCount = Atomic<Int>(0)
   private let waitingCount = Atomic<Int>(0)
   let streams: StreamHub
   private let published = StreamQueue()
-  /// Payloads of user data on their way to this loop.
+  /// Bytes of user data queued for this loop.
   private let userDataBytes = Atomic<Int>(0)
   let clock = HeaderClock()
 
@@ -101,16 +102,16 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     streams = StreamHub(feed: feed, metrics: metrics)
   }
 
-  /// Which loop a ticket belongs to.
+  /// Returns the index of the loop that issued a ticket.
   static func index(of ticket: UInt64) -> Int { Int(ticket & (1 << indexBits - 1)) }
 
-  /// Set at shutdown: from now on a connection closes with the last answer that is due on it. Any thread.
+  /// Set during shutdown, when each connection closes after its last response. Thread-safe.
   var isDraining: Bool {
     get { draining.load(ordering: .relaxed) }
     set { draining.store(newValue, ordering: .relaxed) }
   }
 
-  /// Requests that wait for an answer. Any thread.
+  /// The number of pending requests. Thread-safe.
   var pendingRequests: Int { waitingCount.load(ordering: .relaxed) }
 
   /// Open client connections. Any thread.
@@ -128,7 +129,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     openCount.store(connections.count, ordering: .relaxed)
   }
 
-  /// Flushes a connection once at the end of this loop turn, however many answers it gets.
+  /// Flushes a connection once at the end of this iteration, however many responses it gets.
   func flushLater(_ connection: any AnsweredConnection) {
     dirty.append(connection)
     guard !flushScheduled else { return }
@@ -145,7 +146,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
 
   // MARK: Tickets
 
-  /// Remembers who waits, and names it. `nil`: too many wait already.
+  /// Registers a pending request and returns its ticket, or `nil` if too many are pending.
   func issue(_ what: Waiting, patience: Int64 = patience) -> UInt64? {
     guard waiting.count < Self.ticketsMax else { return nil }
     let ticket = nextTicket << Self.indexBits | index
@@ -155,8 +156,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     return ticket
   }
 
-  /// Hands an event to the core at the end of this loop turn, together with all others: pipelined orders then stand in
-  /// one log entry, and the core is woken once.
+  /// Batches events for the core thread until the end of this iteration, so that pipelined orders
+  /// share a log entry and a wake-up.
   func offer(_ event: CoreEvent, to core: Inbox<CoreEvent>, orElse refusal: Delivery) {
     offers.append((event, refusal))
     guard offers.count == 1 else { return }
@@ -168,10 +169,10 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
   }
 
-  /// Answers a ticket that nobody else took.
+  /// Completes a ticket whose work could not be queued.
   func withdraw(_ delivery: Delivery) { take(delivery) }
 
-  /// Answers a request for which there was no ticket.
+  /// Rejects a request for which no ticket was available.
   func overload(_ what: Waiting) {
     switch what {
     case .write(let slot, let render): slot.send(render(.overloaded))
@@ -183,7 +184,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
   }
 
-  /// Hands answers to their connections, in one loop turn. Any thread.
+  /// Delivers results to their connections in one iteration. Thread-safe.
   func deliver(_ deliveries: [Delivery]) {
     guard !deliveries.isEmpty else { return }
     loop.execute { [self] in
@@ -192,7 +193,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
   }
 
-  /// Hands messages of market streams to their subscribers on this loop. Any thread.
+  /// Delivers market stream messages to this loop's subscribers. Thread-safe.
   func publish(_ messages: [StreamMessage]) {
     guard published.add(messages) else { return }
     loop.execute { [self] in
@@ -203,8 +204,9 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
   }
 
-  /// Hands user data to its subscribers on this loop, in one order with the answers: pages of the past tell what is
-  /// left out before them. Where too much waits for the loop already, their connections end. Any thread.
+  /// Delivers user data to this loop's subscribers, in order with responses, because replay pages
+  /// must cover the live events skipped before them. If too much is queued, the subscribers are
+  /// disconnected. Thread-safe.
   func deliver(_ batch: UserDataBatch) {
     let bytes = batch.messages.reduce(0) { $0 + $1.payload.count }
     let waiting = userDataBytes.wrappingAdd(bytes, ordering: .relaxed).newValue
@@ -223,13 +225,13 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
   }
 
-  /// Tells the clients of WebSockets that this server is about to end. Any thread.
+  /// Notifies WebSocket clients that the server is about to shut down. Thread-safe.
   func announceShutdown() {
     let time = SystemClock.wall()
     loop.execute { [self] in self.streams.announceShutdown(at: time) }
   }
 
-  /// Ends all streams: this node has nothing more to say on them. Any thread.
+  /// Closes all streams because this node no longer has current data. Thread-safe.
   func endStreams() {
     loop.execute { [self] in
       self.streams.closeAll(reason: "This server no longer follows the market")
@@ -279,7 +281,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
 
   // MARK: Sweep
 
-  /// Starts looking, once a second, for connections and requests that take too long.
+  /// Starts checking for timed-out connections and requests once a second.
   func startSweeping() {
     loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { [self] _ in
       self.sweep(now: SystemClock.monotonic())
@@ -308,7 +310,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     flushDirty()
   }
 
-  /// Answers everything that still waits: its outcome is unknown. For the end of a shutdown.
+  /// Fails all pending requests with an unknown outcome, at the end of a shutdown.
   func giveUp() {
     loop.execute { [self] in
       for ticket in self.waiting.keys.sorted() {
@@ -319,7 +321,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
   }
 
-  /// Closes connections on which nothing is due. For the end of a shutdown.
+  /// Closes idle connections and all WebSockets, at the end of a shutdown.
   func closeIdle() {
     loop.execute { [self] in
       let idle = self.connections.values.filter { !$0.isBusy }

@@ -1,19 +1,19 @@
-// ProxyGate: takes the PROXY header off a connection that a trusted balancer has opened, and tells whose it is.
+// Strips the PROXY header from a trusted load balancer's connection and reports the client address.
 //
-// Invariant: stands only in front of balancers; what does not begin with such a header passes as it came.
-// Not here: the header's form and who is trusted (Gateway's TrustedProxies).
+// Invariant: installed only for trusted proxies; input without a header passes through unchanged.
+// Not here: parsing the header and deciding trust (Gateway's TrustedProxies).
 
 import Gateway
 import NIOCore
 
-/// The first handler of such a connection.
+/// The first handler of a proxy's connection.
 final class ProxyGate: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
   typealias InboundOut = ByteBuffer
 
-  /// Takes the client that the header names; `false` closes the connection.
+  /// Receives the client address; returning `false` closes the connection.
   private let found: (ClientAddress) -> Bool
-  /// What came before it was certain whether there is a header.
+  /// Bytes buffered until it is clear whether they start with a header.
   private var first = ByteBuffer()
   private var isPassed = false
 

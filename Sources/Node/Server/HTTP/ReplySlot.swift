@@ -1,17 +1,17 @@
-// ReplySlot: where the answer of a request goes, whichever kind of connection it came through.
+// Routes a response back to its request, over HTTP or WebSocket.
 //
-// Not here: the connections (HTTPConnection, WebSocketConnection), who waits for which answer (LoopState).
+// Not here: connections (HTTPConnection, WebSocketConnection), pending requests (LoopState).
 
 import Gateway
 import Schema
 
-/// A connection whose requests may be answered later. Touched on its own event loop only.
+/// A connection that accepts asynchronous responses. Confined to its event loop.
 protocol AnsweredConnection: AnyObject {
-  /// Takes the answer of the request that it numbered so.
+  /// Accepts the response to request `number`.
   func answer(_ number: UInt64, _ answer: Response)
   /// Sends what was written since the last flush.
   func flushIfNeeded()
-  /// Tells which write a request became, where requests are written down.
+  /// Records the id of the write that request `number` became, for the access log.
   func name(_ number: UInt64, _ request: RequestID)
 }
 
@@ -19,11 +19,11 @@ extension AnsweredConnection {
   func name(_ number: UInt64, _ request: RequestID) {}
 }
 
-/// One request that is not answered yet.
+/// A pending request.
 struct ReplySlot {
   let connection: any AnsweredConnection
   let number: UInt64
-  /// Where it counts how long the request took; `nil`: nowhere.
+  /// The histogram that records the request's latency, if any.
   var times: Histogram?
   let start = SystemClock.monotonic()
 
@@ -33,7 +33,7 @@ struct ReplySlot {
     self.times = times
   }
 
-  /// Answers the request. Must be called once, on the connection's event loop.
+  /// Sends the response. Must be called once, on the connection's event loop.
   func send(_ answer: Response) {
     times?.add(since: start)
     connection.answer(number, answer)

@@ -1,8 +1,8 @@
-// RequestDecoder: NIO's decoder of requests, which goes on after a request that offered another protocol in vain.
+// Wraps NIO's request decoder so that decoding continues after an ignored upgrade offer.
 //
-// NIO's stops for good at the end of such a request, since what follows may be another protocol. Clients offer HTTP/2
-// (`Upgrade: h2c`) with their first request and go on in HTTP/1.1 where they hear nothing of it.
-// Not here: WebSockets, whose upgrader takes the connection over (HTTPServer).
+// NIO's decoder stops permanently after such a request. Some clients offer HTTP/2 (`Upgrade: h2c`)
+// in their first request and continue with HTTP/1.1 if the server ignores it.
+// Not here: WebSocket upgrades (HTTPServer).
 
 import NIOCore
 import NIOHTTP1
@@ -12,7 +12,7 @@ final class RequestDecoder: ByteToMessageDecoder {
   typealias InboundOut = HTTPServerRequestPart
 
   private var inner = RequestDecoder.make()
-  /// Tells, once, that the request just read offered another protocol and is nothing but HTTP all the same.
+  /// Returns `true` once after a request whose upgrade offer was ignored.
   private let hasStopped: () -> Bool
 
   init(hasStopped: @escaping () -> Bool) { self.hasStopped = hasStopped }

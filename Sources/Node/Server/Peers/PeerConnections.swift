@@ -1,11 +1,12 @@
-// PeerConnections: the two ends of a peer connection as NIO handlers. The dialling end sends, the
-// accepting end receives.
+// The NIO handlers for both ends of a peer connection. The dialling end sends and the accepting end
+// receives.
 //
-// One connection per direction, because then a closed connection says one thing: the node that sent its heartbeats over
-// it is gone (fast failover counts only that), and no rule is needed for which of two crossing connections survives.
+// Each direction has its own connection. A closed inbound connection then means that its sender is
+// gone, which fast failover relies on, and simultaneous dials need no tie-break.
 //
-// Invariant: nothing of a connection reaches the core before the handshake and the core's own verdict.
-// Not here: who is dialled when (PeerNetwork).
+// Invariant: no message reaches the core thread before the handshake succeeds and the core accepts
+// the peer.
+// Not here: choosing whom to dial (PeerNetwork).
 
 import Gateway
 import Logging
@@ -15,19 +16,19 @@ import NIOTLS
 import Raft
 import Wire
 
-/// What the transport needs of the rest of the node. All are callable from the peers' event loop.
+/// Callbacks from the transport to the rest of the node, called on the peer event loop.
 struct PeerHooks: Sendable {
-  /// This node's encoded `PeerHello`, as of now.
+  /// Returns this node's current encoded `PeerHello`.
   var hello: @Sendable () -> [UInt8]
-  /// A node introduced itself, and said where it listens, with a proven hello; `connection` is
-  /// `nil` on the dialling end.
-  /// `verdict` may be called on any thread, with `nil` for yes or the reason for no.
+  /// Reports an authenticated handshake. `connection` is `nil` on the dialling end. Call `verdict`
+  /// from any thread, with `nil` to accept the peer or a reason to reject it.
   var greet:
     @Sendable (
       _ from: PeerAddress, _ hello: [UInt8], _ connection: UInt64?,
       _ verdict: @escaping @Sendable (String?) -> Void
     ) -> Void
-  /// A call of this node failed for this reason: the other side's, if it refused. Then its proven hello may be there.
+  /// Reports a failed outbound handshake. If the peer rejected this node, `hello` may hold its
+  /// authenticated handshake.
   var refused: @Sendable (_ by: NodeID, _ reason: String, _ hello: [UInt8]?) -> Void
   var receive: @Sendable (_ from: NodeID, _ connection: UInt64, _ payload: [UInt8]) -> Void
   /// The other side closed an accepted connection.
@@ -37,7 +38,7 @@ struct PeerHooks: Sendable {
 /// Values that all peer connections share.
 struct PeerContext: Sendable {
   let id: NodeID
-  /// A peer has to know one of them. This node's calls begin with the first.
+  /// A peer must know one of these. Outbound connections try the first one first.
   let secrets: [PeerSecret]
   let tls: PeerTLS?
   let hooks: PeerHooks
@@ -88,7 +89,7 @@ final class AcceptedPeer: ChannelInboundHandler {
     case .challenged: judge(payload, context)
     case .open(let node, .consensus): peers.hooks.receive(node, connection, payload)
     case .open(let node, .bulk):
-      // What belongs to no connection of the other lane any more is not read.
+      // Drop bulk messages once the peer's consensus connection is gone.
       if let connection = network?.connection(of: node) {
         peers.hooks.receive(node, connection, payload)
       }
@@ -132,7 +133,7 @@ final class AcceptedPeer: ChannelInboundHandler {
     }
   }
 
-  /// What the caller has to have seen; empty if it calls in plain.
+  /// Returns the certificate fingerprint that the caller's MAC must cover; empty without TLS.
   private func fingerprint(_ context: ChannelHandlerContext) -> [UInt8] {
     guard let tls = peers.tls,
       (try? context.pipeline.syncOperations.handler(type: NIOSSLServerHandler.self)) != nil
@@ -145,7 +146,7 @@ final class AcceptedPeer: ChannelInboundHandler {
     _ context: ChannelHandlerContext
   ) {
     guard case .judged = state, let network else {
-      // It was welcome, and is gone already.
+      // The peer was accepted but has already disconnected.
       if reason == nil, said.lane == .consensus { peers.hooks.lost(call.from, connection) }
       return
     }
@@ -200,8 +201,7 @@ final class AcceptedPeer: ChannelInboundHandler {
   }
 }
 
-/// The dialling end: begins TLS if it is offered, answers the challenge, then is told `ready`, and from there on only
-/// sends.
+/// The dialling end: starts TLS if offered, responds to the challenge, and then only sends.
 final class DialledPeer: ChannelInboundHandler {
   typealias InboundIn = [UInt8]
   typealias OutboundOut = ByteBuffer
@@ -275,7 +275,7 @@ final class DialledPeer: ChannelInboundHandler {
     }
   }
 
-  /// Begins TLS; the call follows once its handshake is done.
+  /// Starts TLS. The peer handshake continues once TLS is established.
   private func secure(
     _ challenge: [UInt8], _ tls: PeerTLS, _ context: ChannelHandlerContext
   ) throws {

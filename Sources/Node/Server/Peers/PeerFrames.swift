@@ -1,12 +1,12 @@
-// PeerFrames: how bytes between nodes are cut into messages: length u32, CRC32C u32, payload.
+// Framing of peer messages: length u32, CRC32C u32, payload.
 //
-// Invariants: a frame above the limit, or with a wrong checksum, ends the connection; nothing is skipped over.
-// Not here: what payloads mean (PeerHandshake before the connection is trusted, Replica's PeerCodec after).
+// Invariant: an oversized or corrupt frame closes the connection; frames are never skipped.
+// Not here: payloads (PeerHandshake before authentication, Replica's PeerCodec after).
 
 import NIOCore
 import Wire
 
-/// Why a peer connection ended. One line for the log.
+/// A peer protocol error, with a one-line message for the log.
 struct PeerError: Error, CustomStringConvertible {
   var description: String
   init(_ description: String) { self.description = description }
@@ -15,7 +15,7 @@ struct PeerError: Error, CustomStringConvertible {
 /// The frame format.
 enum PeerFrame {
   static let payloadBytesMax = 4 << 20
-  /// Before the other side proved who it is.
+  /// The limit before the peer is authenticated.
   static let handshakeBytesMax = 72 << 10
   static let headerBytes = 8
 
@@ -28,7 +28,7 @@ enum PeerFrame {
   }
 }
 
-/// Cuts frames. `limit` grows once the other side is trusted.
+/// Splits the byte stream into frames. `limit` is raised once the peer is authenticated.
 final class PeerFrameDecoder: ByteToMessageDecoder {
   typealias InboundOut = [UInt8]
 

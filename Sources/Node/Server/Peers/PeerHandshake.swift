@@ -1,45 +1,45 @@
-// PeerHandshake: both ends of a new peer connection prove that they know the cluster secret, and say who they are.
+// The peer handshake: both ends identify themselves and prove they know the cluster secret.
 //
 //   acceptor -> dialler   challenge: magic, version, nonce A
 //   dialler -> acceptor   magic, version, nonce D, from, to, hello, HMAC("dial", A, D, from, to, hello)
 //   acceptor -> dialler   welcome: hello, HMAC("accept", A, D, from, to, hello)
-//                         or refusal: one line of text, hello, HMAC("refuse", A, D, from, to, hello)
+//                         or rejection: reason, hello, HMAC("refuse", A, D, from, to, hello)
 //
-// Earlier programs send no hello with a refusal, and do not read it.
+// Older versions neither send nor read the hello in a rejection.
 //
-// The end of nonce A says whether the acceptor speaks TLS. If so, and if the dialler does, TLS 1.3 begins after the
-// challenge, and D is followed in all codes by the fingerprint of the acceptor's certificate. Whoever stands in between
-// has another certificate, or has to change the nonce: either way no code holds. Earlier programs go on in plain.
+// The suffix of nonce A signals TLS support. If both ends support it, TLS 1.3 starts after the
+// challenge, and every MAC covers the fingerprint of the acceptor's certificate after D. A man in
+// the middle must replace the certificate or the nonce, and either invalidates the MACs. Older
+// versions continue unencrypted.
 //
-// Fresh nonces from both sides: nothing can be replayed. The two labels keep one side's proof from
-// being sent back to it. Without a secret (loopback only, NodeSettings) the code is keyed with a
-// constant and proves nothing.
+// Fresh nonces from both ends prevent replay, and distinct labels prevent reflection. Without a
+// cluster secret (loopback only, see NodeSettings) the key is a constant and proves nothing.
 //
-// A hello is here what PeerIntroduction encodes.
+// The hello is an encoded PeerIntroduction.
 //
-// Invariant: the hello is handed out only after its code was verified.
-// Not here: sockets (PeerConnections), and whether the hello is welcome (Replica).
+// Invariant: a hello is returned only after its MAC is verified.
+// Not here: sockets (PeerConnections), admitting the peer (Replica).
 
 import Gateway
 import Raft
 import Wire
 
-/// The other side does not want this node.
+/// The peer rejected this node.
 struct PeerRefusal: Error, CustomStringConvertible {
   var reason: String
-  /// The other side's words, proven; `nil` from an earlier program, which proves nothing then.
+  /// The peer's authenticated introduction; `nil` from older versions, which send none.
   var said: PeerIntroduction?
 
   var description: String { "it refuses us: \(reason)" }
 }
 
-/// Codes over handshake fields.
+/// Computes MACs over handshake fields.
 struct PeerSecret: Sendable {
   private let key: HMACKey
 
   private init(_ secret: [UInt8]) { key = HMACKey(secret: secret) }
 
-  /// One for each secret, and always one: without any it proves nothing.
+  /// Returns one key per secret, or a constant key if there are no secrets.
   static func all(_ secrets: [[UInt8]]) -> [PeerSecret] {
     (secrets.isEmpty ? [Array("castle: no cluster secret".utf8)] : secrets).map { PeerSecret($0) }
   }
@@ -50,23 +50,24 @@ struct PeerSecret: Sendable {
   }
 }
 
-/// The wire forms of the handshake.
+/// Encodes and decodes handshake messages.
 enum PeerHandshake {
   static let magic: UInt32 = 0x4353_544C  // "CSTL"
   static let version: UInt16 = 2
   static let nonceBytes = 32
-  /// Stands at the end of a nonce, as TLS marks its own (RFC 8446, 4.1.3). By chance it does once in 2^64 times.
+  /// The nonce suffix that offers TLS, like the marker in RFC 8446, 4.1.3. A random match has
+  /// probability 2^-64.
   private static let offer = Array("TLS 1.3?".utf8)
   private static let codeBytes = 32
   private static let helloBytesMax = 64 << 10
 
-  /// Who called whom, and what it said of itself.
+  /// The dialler's verified handshake message.
   struct Call {
     var from: NodeID
     var to: NodeID
     var nonces: [UInt8]
     var hello: [UInt8]
-    /// The one that the caller has proven to know.
+    /// The secret that the dialler proved it knows.
     var secret: PeerSecret
   }
 
@@ -75,7 +76,7 @@ enum PeerHandshake {
     offersTLS ? Random.bytes(nonceBytes - offer.count) + offer : Random.bytes(nonceBytes)
   }
 
-  /// Whether whoever sent this challenge speaks TLS.
+  /// Returns whether the challenge offers TLS.
   static func offersTLS(_ challenge: [UInt8]) -> Bool {
     challenge.suffix(offer.count) == offer[...]
   }
@@ -88,8 +89,8 @@ enum PeerHandshake {
     return writer.bytes
   }
 
-  /// The dialler's answer to a challenge, and the nonces that the welcome must cover. `fingerprint`: of the acceptor's
-  /// certificate, as the dialler sees it; empty in plain.
+  /// Returns the dialler's response to a challenge and the nonces that the welcome must cover.
+  /// `fingerprint` is that of the certificate the dialler received; empty without TLS.
   static func call(
     answering challenge: [UInt8], nonce: [UInt8], fingerprint: [UInt8], from: NodeID, to: NodeID,
     hello: [UInt8], secret: PeerSecret
@@ -108,8 +109,8 @@ enum PeerHandshake {
     return (writer.bytes, nonces)
   }
 
-  /// Reads and verifies the dialler's answer to the challenge with `nonce`. `fingerprint`: of the own certificate;
-  /// empty in plain.
+  /// Decodes and verifies the dialler's response. `fingerprint` is that of this node's certificate;
+  /// empty without TLS.
   static func read(
     call bytes: [UInt8], nonce: [UInt8], fingerprint: [UInt8], secrets: [PeerSecret]
   ) throws -> Call {
@@ -127,7 +128,7 @@ enum PeerHandshake {
     return Call(from: from, to: to, nonces: nonces, hello: hello, secret: known)
   }
 
-  /// The acceptor's yes, with its own hello.
+  /// Encodes an acceptance with the acceptor's hello.
   static func welcome(_ call: Call, hello: [UInt8]) -> [UInt8] {
     let fields = fields(from: call.from, to: call.to, hello: hello)
     var writer = ByteWriter(capacity: 64 + hello.count)
@@ -137,8 +138,8 @@ enum PeerHandshake {
     return writer.bytes
   }
 
-  /// The acceptor's no. Sent only to callers that know the secret. The hello names the nodes that the acceptor dials:
-  /// one of them may lead, and has to hear of the caller before an operator can add it.
+  /// Encodes a rejection, sent only to authenticated callers. The hello lists the acceptor's peers
+  /// so that the caller can reach the leader, which must see it before an operator can add it.
   static func refusal(_ reason: String, _ call: Call, hello: [UInt8]) -> [UInt8] {
     let fields = fields(from: call.from, to: call.to, hello: hello)
     var writer = ByteWriter(capacity: 600 + hello.count)
@@ -149,7 +150,7 @@ enum PeerHandshake {
     return writer.bytes
   }
 
-  /// The acceptor's hello, verified. Throws its refusal as a `PeerRefusal`.
+  /// Returns the acceptor's verified hello, or throws its rejection as a `PeerRefusal`.
   static func read(
     welcome bytes: [UInt8], nonces: [UInt8], from: NodeID, to: NodeID, secret: PeerSecret
   ) throws -> [UInt8] {

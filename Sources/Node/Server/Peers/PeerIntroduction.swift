@@ -1,9 +1,10 @@
-// PeerIntroduction: what both ends of a peer connection say of themselves, as the handshake's proven part.
+// The authenticated payload that each end sends in the peer handshake.
 //
-// Format (big-endian): lane u8, own address, count u16 of (node u64, address), hello (Replica's, opaque here).
+// Format (big-endian): lane u8, own address, count u16 of (node u64, address), hello (Replica's,
+// opaque here).
 //
-// Invariant: everything is bounded; an address that cannot be read refuses the whole.
-// Not here: the proof (PeerHandshake), who may be a peer (Replica).
+// Invariant: all fields are bounded; one invalid address rejects the whole message.
+// Not here: authentication (PeerHandshake), admitting peers (Replica).
 
 import Raft
 import Replica
@@ -12,18 +13,18 @@ import Wire
 /// A node of `--peers`.
 typealias PeerAddress = PeerBook<NodeAddress>.Entry
 
-/// What a connection is for. Bulk bytes have one of their own, so that no heartbeat waits behind them.
+/// The purpose of a connection. Bulk data has its own, so that it never delays heartbeats.
 enum PeerLane: UInt8 {
   case consensus = 0
   case bulk = 1
 }
 
-/// A node's words on a new connection.
+/// A node's description of itself on a new connection.
 struct PeerIntroduction {
   var lane: PeerLane
-  /// Where the speaker listens for peers.
+  /// The sender's peer address.
   var address: NodeAddress
-  /// Whom it dials, and where: how nodes that were added later find each other.
+  /// The peers that the sender dials. Nodes added later discover each other through this list.
   var book: [PeerAddress]
   var hello: [UInt8]
 

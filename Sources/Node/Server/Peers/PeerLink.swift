@@ -1,7 +1,7 @@
-// PeerLink: the dialled connection to one other node, for one purpose.
+// The outbound connection to one peer on one lane.
 //
-// Invariant: what cannot be sent now is dropped, so no buffer grows without bound.
-// Not here: which nodes there are (PeerNetwork), the handshake (PeerConnections).
+// Invariant: messages that cannot be sent are dropped, so buffers stay bounded.
+// Not here: the set of peers (PeerNetwork), the handshake (PeerConnections).
 
 import Gateway
 import Glibc
@@ -14,13 +14,13 @@ import Replica
 import Wire
 
 extension PeerMessage {
-  /// The connection that it belongs on.
+  /// The lane that carries this message.
   var lane: PeerLane { isBulk ? .bulk : .consensus }
 }
 
 /// The dialled connection to one other node.
 final class PeerLink {
-  /// What may wait for the socket; beyond it messages are dropped.
+  /// The send buffer limit, above which messages are dropped.
   private var bufferedBytesMax: Int { lane == .bulk ? 4 << 20 : 16 << 20 }
   private static let backoffMin = 20
   private static let backoffMax = 200
@@ -39,7 +39,7 @@ final class PeerLink {
   private var stopped = false
   private var isDialling = false
   private var lastFailure = ""
-  /// Attempts that led to nothing: the next one is made with the next secret, if there are several.
+  /// The number of failed handshakes, which selects the secret to try next.
   private var failures = 0
 
   init(_ peer: PeerAddress, lane: PeerLane, context: PeerContext, network: PeerNetwork) {
@@ -49,13 +49,13 @@ final class PeerLink {
     self.network = network
   }
 
-  /// What this node says on the connection.
+  /// This node's handshake payload.
   var introduction: PeerIntroduction { network.introduction(lane) }
 
-  /// The node refuses this one, and names others.
+  /// Records the peers listed in a rejection.
   func learn(of others: [PeerAddress]) { network.learn(of: others) }
 
-  /// The node listens elsewhere now.
+  /// Reconnects to the peer at a new address.
   func move(to address: NodeAddress) {
     guard address != peer.address else { return }
     context.log.notice("node \(peer.id) is at \(address) now, no longer at \(peer.address)")
@@ -72,7 +72,7 @@ final class PeerLink {
     let peer = peer
     let lane = lane
     let secret = peers.secrets[failures % peers.secrets.count]
-    // TCP_USER_TIMEOUT (18): a connection whose packets go unanswered dies in seconds, not after the kernel's minutes.
+    // TCP_USER_TIMEOUT (18) detects a dead connection in seconds instead of minutes.
     ClientBootstrap(group: network.loop)
       .channelOption(.tcpOption(.tcp_nodelay), value: 1)
       .channelOption(.tcpOption(.init(rawValue: 18)), value: 3000)
@@ -103,7 +103,7 @@ final class PeerLink {
   private func redial() {
     isDialling = false
     held = []
-    // A connection for bulk is made again when there is something to send.
+    // Bulk connections are reopened on demand.
     guard !stopped, lane == .consensus else { return }
     let bound = NIOLoopBound(self, eventLoop: network.loop)
     network.loop.scheduleTask(in: .milliseconds(Int64(backoff))) { bound.value.dial() }
@@ -151,12 +151,12 @@ final class PeerLink {
     context.log.warning("node \(peer.id) at \(peer.address): \(reason)")
   }
 
-  /// Sends those of `messages` that are for this node.
+  /// Sends the messages addressed to this peer and lane.
   func send(_ messages: [Outgoing]) {
     guard messages.contains(where: { $0.to == peer.id && $0.message.lane == lane }) else { return }
     guard let channel else {
       guard lane == .bulk else { return }
-      // The first ones wait for the connection; the sender bounds how many are under way.
+      // Hold a few messages until connected. The sender limits how many are in flight.
       let mine = messages.filter { $0.to == peer.id && $0.message.lane == lane }
       held.append(contentsOf: mine.prefix(Self.heldMax - min(held.count, Self.heldMax)))
       if !isDialling { dial() }
@@ -183,7 +183,7 @@ final class PeerLink {
 
   private func drop() {
     dropped += 1
-    // The sender of bulk bytes waits for answers, and sends again.
+    // Bulk senders retry on their own.
     guard lane == .consensus else { return }
     if dropped == 1 || dropped.isMultiple(of: 10_000) {
       context.log.warning("node \(peer.id) reads too slowly, \(dropped) messages dropped so far")

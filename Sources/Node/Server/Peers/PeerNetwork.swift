@@ -1,8 +1,9 @@
-// PeerNetwork: every connection to and from the other nodes, on one event loop.
+// Manages all peer connections on one event loop.
 //
-// Invariant: one dialled connection to each node that the book says, redialled 20 to 200 ms after it ends, and one for
-// bulk while there is some.
-// Not here: who is dialled (Replica's PeerBook), the bytes (PeerFrames, PeerHandshake), what messages mean (Replica).
+// Invariant: each peer that the address book selects has one outbound connection, redialled 20 to
+// 200 ms after it closes, plus a bulk connection on demand.
+// Not here: selecting peers (Replica's PeerBook), wire formats (PeerFrames, PeerHandshake),
+// handling messages (Replica).
 
 import Gateway
 import Glibc
@@ -14,9 +15,9 @@ import Replica
 import Synchronization
 import Wire
 
-/// The peers' transport. Its members are touched on its event loop only, except where said.
+/// The peer transport. Confined to its event loop unless noted otherwise.
 final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
-  /// Connections that may be without a proof at a time.
+  /// The limit on unauthenticated connections.
   private static let pendingMax = 256
 
   let loop: any EventLoop
@@ -24,12 +25,12 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   private let own: PeerAddress
   private var links: [NodeID: PeerLink] = [:]
   private var bulkLinks: [NodeID: PeerLink] = [:]
-  /// From the settings, the configuration and what nodes said.
+  /// Addresses from the settings, the cluster configuration and handshakes.
   private var book: PeerBook<NodeAddress>
   private var started = false
   private var inbound: [NodeID: (channel: any Channel, connection: UInt64)] = [:]
   private var inboundBulk: [NodeID: any Channel] = [:]
-  /// Accepted connections that have proven nothing yet, oldest first.
+  /// Unauthenticated inbound connections, oldest first.
   private var pending: [any Channel] = []
   private var nextConnection: UInt64 = 1
   private var server: (any Channel)?
@@ -37,7 +38,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   private var unprovenLog = UnprovenPeerLog()
   /// Which nodes this one can send to; readable from any thread.
   let connected = Mutex<Set<NodeID>>([])
-  /// Where nodes are believed to be; readable from any thread.
+  /// The last known address of each node; readable from any thread.
   let addresses = Mutex<[NodeID: NodeAddress]>([:])
 
   init(loop: any EventLoop, context: PeerContext, own: NodeAddress, others: [PeerAddress]) {
@@ -60,8 +61,8 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     server = try bootstrap.bind(host: address.host, port: address.port).wait()
   }
 
-  /// The oldest of too many makes room: a member proves itself at once, and strangers who say nothing would otherwise
-  /// keep all members out.
+  /// Accepts a connection, evicting the oldest unauthenticated one at the limit. Members
+  /// authenticate immediately, so idle strangers cannot lock them out.
   private func accept(_ channel: any Channel) throws {
     if pending.count >= Self.pendingMax { pending.removeFirst().close(promise: nil) }
     pending.append(channel)
@@ -84,25 +85,25 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     }
   }
 
-  // MARK: Who and where
+  // MARK: Addresses
 
-  /// What this node says of itself on a new connection.
+  /// Returns this node's handshake payload.
   func introduction(_ lane: PeerLane) -> PeerIntroduction {
     PeerIntroduction(
       lane: lane, address: own.address, book: book.dialled, hello: context.hooks.hello())
   }
 
-  /// A proven node says where it listens, and whom it dials.
+  /// Records an authenticated peer's address and the peers that it dials.
   func learn(_ speaker: PeerAddress, book others: [PeerAddress]) {
     change { $0.hear(from: speaker, of: others) }
     links[speaker.id]?.move(to: speaker.address)
     bulkLinks[speaker.id]?.move(to: speaker.address)
   }
 
-  /// A node that refuses this one says whom it dials.
+  /// Records the peers listed in a rejection.
   func learn(of others: [PeerAddress]) { change { $0.hear(of: others) } }
 
-  /// Whom the log names. Any thread.
+  /// Updates the address book from the cluster configuration. Thread-safe.
   func setContacts(_ contacts: Contacts) {
     loop.execute { [self] in
       self.change { book in book.follow(contacts) { NodeAddress($0.address) } }
@@ -115,8 +116,8 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     if book != before { follow() }
   }
 
-  /// Dials whom the book says, and nobody else. Who is dialled no more has to knock anew, and hears then why it is not
-  /// let in.
+  /// Matches the links to the address book. A dropped peer's inbound connection is closed too, so
+  /// that it reconnects and learns why it is rejected.
   private func follow() {
     for (id, link) in links where !book.isDialled(id) {
       link.stop()
@@ -137,7 +138,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     if started { link.dial() }
   }
 
-  /// Where nodes are believed to be, this one included. Any thread.
+  /// The last known address of each node, including this one. Thread-safe.
   var everyone: [NodeID: NodeAddress] {
     addresses.withLock { $0 }.merging([own.id: own.address]) { _, own in own }
   }
@@ -167,7 +168,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
 
   // MARK: Accepted connections
 
-  /// The connection over which a node's consensus messages come.
+  /// Returns the inbound connection that carries a node's consensus messages.
   func connection(of node: NodeID) -> UInt64? { inbound[node]?.connection }
 
   func accepted(_ node: NodeID, _ channel: any Channel, _ connection: UInt64) {
@@ -186,16 +187,16 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     if let current = inboundBulk[node], current === channel { inboundBulk[node] = nil }
   }
 
-  /// It has proven that it knows the cluster secret, or is closed.
+  /// Stops tracking a connection that has authenticated or closed.
   func forgetPending(_ channel: any Channel) { pending.removeAll { $0 === channel } }
 
-  /// One line per reason, not one per attempt.
+  /// Logs a rejection unless it repeats the previous reason.
   func logRefusal(of node: NodeID, _ reason: String) {
     guard lastRefusal.updateValue(reason, forKey: node) != reason else { return }
     context.log.warning("refused node \(node): \(reason)")
   }
 
-  /// Why an accepted connection ends that broke the protocol. Seldom: it need not be a node's.
+  /// Logs a protocol violation. Rate limited, because anyone can connect.
   func logUnproven(_ address: SocketAddress?, _ error: any Error) {
     guard unprovenLog.mayName(address?.ipAddress ?? "", SystemClock.monotonic()) else { return }
     let place = address?.description ?? "unknown"

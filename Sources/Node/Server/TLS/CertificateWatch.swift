@@ -1,20 +1,20 @@
-// CertificateWatch: the certificate in use, and the thread that reads its files again when they have changed.
+// Holds the current TLS certificate and reloads it when its files change.
 //
-// Invariants: new connections take the newest pair that is whole, open ones keep theirs; a pair that cannot be used
-// changes nothing but a line in the log and a metric.
-// Not here: reading and checking the pair (ServerCertificate).
+// Invariants: new connections use the latest valid certificate and open ones keep theirs. An
+// unusable certificate or key only produces a log line and a metric.
+// Not here: loading and validation (ServerCertificate).
 
 import Glibc
 import Logging
 import NIOSSL
 import Synchronization
 
-/// The pair that new connections take. Any thread, except where said.
+/// The certificate for new connections. Thread-safe.
 final class CertificateWatch: Sendable {
-  /// Microseconds between two looks at the files.
+  /// The polling interval in microseconds.
   private static let pause: Int64 = 1_000_000
 
-  /// What `stat` says of both files; another one means that somebody has written them.
+  /// The `stat` results of both files, used to detect changes.
   private struct Stamp: Equatable {
     private var numbers: [Int] = []
 
@@ -44,13 +44,13 @@ final class CertificateWatch: Sendable {
   private let failed = Atomic<Bool>(false)
   private let first: Stamp
 
-  /// Reads the files. Blocking.
+  /// Loads the certificate and key. Blocking.
   ///
-  /// - Throws: one clear line if they cannot be used.
+  /// - Throws: if they are unusable.
   init(_ files: TLSFiles, log: Logger) throws(SettingError) {
     self.files = files
     self.log = log
-    // Before the files are read: what changes meanwhile is read once more.
+    // Taken before loading, so that a concurrent change triggers a reload.
     first = Stamp(files)
     let certificate = try ServerCertificate(files)
     current = Mutex(certificate)
@@ -59,11 +59,11 @@ final class CertificateWatch: Sendable {
     }
   }
 
-  /// What a new connection speaks TLS with.
+  /// The TLS context for new connections.
   var context: NIOSSLContext { current.withLock { $0.context } }
-  /// When the certificate in use ends, in seconds since 1970.
+  /// When the current certificate expires, in seconds since 1970.
   var end: Int64 { current.withLock { $0.end } }
-  /// The files hold something else than what is in use, and that cannot be used.
+  /// Whether the last reload failed.
   var hasFailed: Bool { failed.load(ordering: .relaxed) }
 
   private static var now: Int64 { SystemClock.wall() / 1_000_000 }
@@ -78,7 +78,8 @@ final class CertificateWatch: Sendable {
       let isAsked = !calls.isEmpty
       calls.removeAll()
       let seen = Stamp(files)
-      // Certificate and key are seldom written in one step: both have to rest between two looks.
+      // The two files are rarely replaced atomically, so wait until both are stable for one
+      // interval.
       if isAsked || seen == last && seen != loaded {
         loaded = seen
         load()
@@ -87,7 +88,7 @@ final class CertificateWatch: Sendable {
     }
   }
 
-  /// Has the files read now, whether they have changed or not.
+  /// Requests a reload even if the files have not changed.
   func look() { _ = queue.offer(.look) }
 
   /// Ends `run`.

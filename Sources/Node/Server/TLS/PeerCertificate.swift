@@ -1,25 +1,24 @@
-// PeerCertificate: what a node speaks TLS 1.3 with to the other nodes: a key and a certificate that it makes at each
-// start.
+// The self-signed certificate for TLS 1.3 between nodes, generated at each start.
 //
-// Nobody issues or renews it, and nobody looks at its names and dates. It counts because the proof by cluster secret
-// covers its fingerprint (PeerHandshake): whoever stands in between has another one.
-// Not here: the proof, and certificates for clients (ServerCertificate).
+// It needs no CA or renewal, and its names and dates are not checked. The handshake authenticates
+// its fingerprint with the cluster secret, which defeats a man in the middle.
+// Not here: the handshake (PeerHandshake), the client port's certificate (ServerCertificate).
 
 import COpenSSL
 import Gateway
 import NIOSSL
 import Wire
 
-/// The two sides of TLS between nodes.
+/// The server and client TLS contexts for peer connections.
 struct PeerCertificate: Sendable {
   /// For connections that this node accepts.
   let accepting: NIOSSLContext
-  /// For those that it dials.
+  /// For connections that this node dials.
   let dialling: NIOSSLContext
   /// SHA-256 of this node's certificate.
   let fingerprint: [UInt8]
 
-  /// Makes a new one. Takes less than a millisecond.
+  /// Generates a key and certificate, in under a millisecond.
   init() throws {
     let pair = Self.pair()
     let certificate = try NIOSSLCertificate(bytes: pair.certificate, format: .der)
@@ -40,7 +39,7 @@ struct PeerCertificate: Sendable {
     SHA256.of(try certificate.toDERBytes())
   }
 
-  /// A key on P-256 and a certificate that it signs itself, both as DER.
+  /// Generates a P-256 key and a self-signed certificate, both in DER.
   private static func pair() -> (certificate: [UInt8], key: [UInt8]) {
     let context = EVP_PKEY_CTX_new_from_name(nil, "EC", nil)
     defer { EVP_PKEY_CTX_free(context) }
@@ -74,9 +73,9 @@ struct PeerCertificate: Sendable {
   }
 }
 
-/// How a node's connections to the others are encrypted; `nil` where there is no cluster secret.
+/// The TLS configuration for peer connections. Absent without a cluster secret.
 struct PeerTLS: Sendable {
   let certificate: PeerCertificate
-  /// Every member's program speaks TLS by now: one that does not is none.
+  /// Returns whether all members support TLS, so that unencrypted peers must be rejected.
   let isRequired: @Sendable () -> Bool
 }

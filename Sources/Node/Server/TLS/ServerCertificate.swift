@@ -1,7 +1,8 @@
-// ServerCertificate: the certificate and key of the client and admin port, read from their files and checked together.
+// Loads and validates the certificate and key of the client and admin ports.
 //
-// Invariant: whoever holds one can serve with it; everything that is wrong with the files is one sentence.
-// Not here: when they are read again (CertificateWatch), the peers' certificates (PeerCertificate).
+// Invariant: every instance is usable for serving; each problem with the files is reported in one
+// sentence.
+// Not here: reloading (CertificateWatch), peer certificates (PeerCertificate).
 
 import Gateway
 import Glibc
@@ -14,10 +15,10 @@ struct TLSFiles: Sendable {
   var key: String
 }
 
-/// A pair that belongs together, ready for connections.
+/// A certificate chain with its matching key.
 struct ServerCertificate: Sendable {
   let context: NIOSSLContext
-  /// From when to when clients take it, in seconds since 1970.
+  /// The validity period, in seconds since 1970.
   let begin: Int64
   let end: Int64
 
@@ -40,7 +41,7 @@ struct ServerCertificate: Sendable {
     end = Int64(chain[0].notValidAfter)
   }
 
-  /// Why clients refuse it at a time (seconds since 1970), though the node can serve with it.
+  /// Returns why clients would reject the certificate at `now` (seconds since 1970), if they would.
   func flaw(at now: Int64) -> String? {
     if now >= end { return "ended on \(Self.day(end))" }
     return now < begin ? "begins on \(Self.day(begin)) only" : nil

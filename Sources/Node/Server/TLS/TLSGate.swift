@@ -1,19 +1,19 @@
-// TLSGate: the handler in front of a connection that may begin TLS. What begins otherwise gets a plain answer, or
-// passes.
+// Detects whether a connection starts with TLS. Other connections are rejected with a plain HTTP
+// error or passed through.
 //
-// Invariant: where plain is not taken, nothing behind it ever sees a byte that was not encrypted.
-// Not here: certificates (CertificateWatch), the PROXY header before the first byte (ProxyGate).
+// Invariant: unless `takesPlain` is set, later handlers never see unencrypted input.
+// Not here: certificates (CertificateWatch), the preceding PROXY header (ProxyGate).
 
 import NIOCore
 import NIOSSL
 
-/// Waits for the first byte, and puts TLS in its place.
+/// Waits for the first byte and replaces itself with a TLS handler.
 final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
   typealias InboundOut = ByteBuffer
   typealias OutboundOut = ByteBuffer
 
-  /// The first byte of a TLS connection: a record of the handshake.
+  /// The first byte of a TLS connection: the handshake record type.
   static let handshake: UInt8 = 22
 
   private let takesPlain: Bool
@@ -21,8 +21,8 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
   private var isRefused = false
 
   /// - Parameters:
-  ///   - takesPlain: whoever does not begin TLS goes on without.
-  ///   - context: asked for when the other side begins, which may be long after it has connected.
+  ///   - takesPlain: whether connections without TLS are allowed.
+  ///   - context: called when the client starts TLS, which may be long after it connects.
   init(takesPlain: Bool = false, _ context: @escaping () -> NIOSSLContext) {
     self.takesPlain = takesPlain
     self.context = context
@@ -45,7 +45,7 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
     pipeline.removeHandler(self, promise: nil)
   }
 
-  /// Whoever speaks HTTP here can read the answer; anybody else sees the end.
+  /// Sends an unencrypted HTTP error and closes the connection.
   private func refuse(_ context: ChannelHandlerContext) {
     isRefused = true
     let body = #"{"code":-1000,"msg":"This port speaks TLS: use https:// or wss://."}"#
@@ -59,8 +59,8 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
   }
 }
 
-/// Stands behind TLS, and keeps from the others that a connection ended without TLS's own farewell. They know by
-/// themselves what is whole: HTTP by its lengths, WebSockets and peers by their frames.
+/// Suppresses the error for a missing TLS close_notify. HTTP, WebSocket and peer framing detect
+/// truncation themselves.
 final class RaggedEnd: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 

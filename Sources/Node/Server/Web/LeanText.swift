@@ -1,12 +1,11 @@
-// LeanText: a script or a style sheet without its comments and indentation, which are a quarter of what a browser would
-// fetch.
+// Strips comments and indentation from scripts and style sheets, saving a quarter of their size.
 //
-// Invariant: only whole lines go. The files keep to that: no comment begins after code and goes on in the next line,
-// and no text in quotes spans lines (Tests/Web/unit).
+// Invariant: only whole-line comments are removed. This requires that no multi-line comment starts
+// after code and no string spans lines (checked in Tests/Web/unit).
 // Not here: compression (WebFile).
 
 enum LeanText {
-  /// The lines that say something to a browser.
+  /// Returns the source without comment lines, blank lines and indentation.
   static func of(_ source: [UInt8]) -> [UInt8] {
     var lean: [UInt8] = []
     lean.reserveCapacity(source.count)

@@ -1,6 +1,6 @@
-// WebFile: one file of the web pages, with the headers that it is sent with.
+// One static file of the web interface, with its response headers.
 //
-// Not here: which files there are (WebSite).
+// Not here: the set of files (WebSite).
 
 import Gateway
 import NIOHTTP1
@@ -8,7 +8,7 @@ import Wire
 
 /// A file, ready to be sent.
 struct WebFile {
-  /// Scripts and styles come from this port alone, nothing is framed, and no text can become markup.
+  /// Allows only same-origin scripts and styles, forbids framing, and blocks HTML injection.
   private static let policy = """
     default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; \
     manifest-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; \
@@ -33,17 +33,16 @@ struct WebFile {
       "\"" + SHA256.of(bytes).prefix(8).map { String($0, radix: 36) }.joined(separator: "-") + "\""
   }
 
-  /// For a file that there is not: perhaps another node has it, so nobody may remember that.
+  /// The 404 response. It must not be cached, because another node may have the file.
   static let missing = HTTPResponse(
     status: 404,
     headers: [("Content-Type", "text/plain; charset=utf-8"), ("Cache-Control", "no-store")],
     body: Array("Not found.\n".utf8))
 
-  /// The answer to a request with these headers.
+  /// Returns the response to a request with the given headers.
   ///
-  /// - Parameters:
-  ///   - isSecure: the exchange is reached by TLS alone, and browsers are told to keep to that.
-  ///   - mayBeKept: the name changes with the contents, so that a browser need never ask again.
+  /// - Parameter isSecure: whether the exchange is served only over TLS, which enables HSTS.
+  /// - Parameter mayBeKept: whether the URL includes a content hash and can be cached forever.
   func answer(_ request: HTTPHeaders, _ isSecure: Bool, mayBeKept: Bool) -> HTTPResponse {
     var headers = [
       ("Content-Type", type), ("ETag", tag),

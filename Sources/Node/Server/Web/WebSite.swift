@@ -1,13 +1,13 @@
-// WebSite: the web pages of a port, as answers.
+// Serves the web interface on one port.
 //
-//   GET /                    the page; it names the other files with BUILD, a hash over all of them
-//   GET /web/BUILD/NAME      any other file; a browser keeps it
-//   GET /web/boot.js         what starts the page, the same for every BUILD: it copes with nodes of two versions
-//   GET /castle/v1/web       what the page has to know of the venue before anybody logs in
+//   GET /                    the page, which refers to other files by BUILD, a hash of them all
+//   GET /web/BUILD/NAME      any other file; cacheable forever
+//   GET /web/boot.js         the loader, shared by all builds so it works in mixed clusters
+//   GET /castle/v1/web       the exchange details that the page needs before login
 //
-// Invariants: answers come out of memory, cost no weight, and ask no other thread; customers' ports have no file of the
-// operators' console.
-// Not here: the files themselves (CWeb), one of them (WebFile).
+// Invariants: responses come from memory, cost no request weight and involve no other thread. The
+// client port never serves the operator console's files.
+// Not here: the contents (CWeb), response headers (WebFile).
 
 import Admin
 import CWeb
@@ -17,17 +17,17 @@ import Wire
 
 /// The files of one port.
 final class WebSite: Sendable {
-  /// Whose port it is.
+  /// The users that a port serves.
   enum Audience {
     case customers
     case operators
 
-    /// What `GET /` answers.
+    /// The file served at `/`.
     var entry: String { self == .customers ? "index.html" : "operator.html" }
 
     func mayHave(_ name: String) -> Bool { self == .operators || !name.contains("operator") }
 
-    /// The script that puts the page together.
+    /// The page's entry script.
     var main: String { self == .customers ? "js/main.js" : "js/operator/main.js" }
   }
 
@@ -36,16 +36,16 @@ final class WebSite: Sendable {
 
   private let audience: Audience
   private let files: [String: WebFile]
-  /// Its files take the place of the others, as they are at each request.
+  /// A directory that overrides the embedded files and is read on every request.
   private let folder: String?
   private let build: String
   private let about: WebFile
-  /// Whether everybody comes by TLS.
+  /// Whether all clients connect over TLS.
   private let isSecure: Bool
 
-  /// `nil` where there are to be no pages.
+  /// Returns `nil` if the web interface is disabled.
   ///
-  /// - Parameter login: whether persons can log in at this port; else there are API keys alone.
+  /// - Parameter login: whether users can log in on this port; otherwise only API keys work.
   init?(_ settings: WebSettings, for audience: Audience, _ login: LoginAccess) {
     guard settings.isOn else { return nil }
     var contents = Self.builtIn()
@@ -77,7 +77,7 @@ final class WebSite: Sendable {
     about = WebFile("about.json", Self.about(settings, login))
   }
 
-  /// The answer to a request of a browser; `nil` if it is not for the pages.
+  /// Returns the response, or `nil` if the request is not for the web interface.
   func answer(_ head: HTTPRequestHead, path: String) -> HTTPResponse? {
     guard path == "/" || path.hasPrefix("/web/") || path == "/castle/v1/web",
       head.method == .GET || head.method == .HEAD
@@ -119,21 +119,21 @@ final class WebSite: Sendable {
     return found
   }
 
-  /// The file by which phones install the page, with the venue's name.
+  /// Returns the web app manifest with the exchange's name filled in.
   private static func manifest(_ file: [UInt8], _ name: String) -> [UInt8] {
     let name = String(decoding: Response.json { $0.string(name) }.body, as: UTF8.self)
     return Array(String(decoding: file, as: UTF8.self).replacing("\"Castle\"", with: name).utf8)
   }
 
-  /// The page with the names that its files have in this build. Its scripts stand in it, so that a browser fetches all
-  /// of them at once, and not one layer of imports after another.
+  /// Fills in the build hash and adds preload links, so that the browser fetches all scripts in
+  /// parallel.
   private static func complete(_ page: [UInt8], _ build: String, _ scripts: [String]) -> [UInt8] {
     let links = scripts.map { "<link rel=\"modulepreload\" href=\"/web/\(build)/\($0)\">" }
     let text = String(decoding: page, as: UTF8.self).replacing("BUILD", with: build)
     return Array(text.replacing("<!-- scripts -->", with: links.joined(separator: "\n")).utf8)
   }
 
-  /// The scripts that a page needs at once: its first one, and whatever those import.
+  /// Returns the entry script and its transitive static imports.
   private static func imported(by first: String, in files: [String: [UInt8]]) -> [String] {
     var found = [first]
     var next = 0

@@ -1,16 +1,17 @@
-// StreamHub: which WebSocket connections of one event loop wait for which streams.
+// Tracks the stream subscriptions of one event loop's WebSocket connections.
 //
-// Invariants: touched on its own event loop only; what is subscribed here is counted in the node's `StreamFeed`.
+// Invariants: confined to its event loop; every subscription is also counted in the node's
+// `StreamFeed`.
 // Not here: frames (WebSocketConnection), payloads (Gateway).
 
 import Gateway
 import Synchronization
 
-/// What the publisher has to render: the sum over all loops. The publisher owns the sum; here wait its changes.
+/// Collects subscription changes from all loops for the publisher, which keeps the totals.
 final class StreamFeed: Sendable {
   private struct State {
-    /// Since the publisher last looked. Opposite changes cancel out, so this is never longer than what is subscribed
-    /// now and what was then.
+    /// Changes since the publisher last took them. Opposite changes cancel out, which bounds the
+    /// size by the old and new subscriptions.
     var changes: [StreamKey: Int] = [:]
     var byAddress: [String: Int] = [:]
     var total = 0
@@ -20,7 +21,7 @@ final class StreamFeed: Sendable {
   private let subscriptions = Atomic<Int>(0)
   private let timed = Atomic<Int>(0)
 
-  /// Counts a subscription of a group of addresses; `false` if it or the node has too many.
+  /// Counts a subscription. Returns `false` if the address group or the node is at its limit.
   func add(_ key: StreamKey, for address: String) -> Bool {
     let added = state.withLock { state in
       let own = state.byAddress[address] ?? 0
@@ -56,10 +57,10 @@ final class StreamFeed: Sendable {
   /// How many subscriptions there are.
   var count: Int { subscriptions.load(ordering: .relaxed) }
 
-  /// Whether somebody waits for what happens by time alone.
+  /// Whether any subscribed stream is driven by a timer.
   var isTimed: Bool { timed.load(ordering: .relaxed) > 0 }
 
-  /// What changed since the last call.
+  /// Returns and clears the changes since the last call.
   func takeChanges() -> [StreamKey: Int] {
     state.withLock { state in
       let changes = state.changes
@@ -84,7 +85,7 @@ final class StreamHub {
 
   var count: Int { connections.count }
 
-  /// The phase of another connection (`StreamKey`): each of them gets as many.
+  /// Returns the phase (see `StreamKey`) for a new connection, in round-robin order.
   func nextPhase() -> Int {
     lastPhase += 1
     return lastPhase
@@ -147,7 +148,7 @@ final class StreamHub {
     }
   }
 
-  /// Ends the connections that would miss something of these streams.
+  /// Closes the connections subscribed to streams that lost messages.
   func cut(_ lost: Set<StreamKey>) {
     for key in lost {
       guard let all = subscribers[key] else { continue }
@@ -159,14 +160,14 @@ final class StreamHub {
     for connection in Array(connections.values) { connection.sweep(now: now) }
   }
 
-  /// Tells every client that this server is about to end. `time`: microseconds since 1970.
+  /// Notifies every client of the shutdown. `time` is in microseconds since 1970.
   func announceShutdown(at time: Int64) {
     for connection in connections.values {
       connection.send(connection.session.shutdownNotice(at: time))
     }
   }
 
-  /// Ends every connection once its requests are answered.
+  /// Closes every connection after its pending requests complete.
   func closeAll(reason: String) {
     for connection in Array(connections.values) { connection.leave(reason: reason) }
   }

@@ -1,6 +1,6 @@
-// StreamPublisher: renders what streams are to be told, once, and hands it to every event loop with WebSocket clients.
+// Renders each stream message once and hands it to the event loops.
 //
-// Not here: who gets it (StreamHub), what it looks like (Gateway).
+// Not here: subscribers (StreamHub), message formats (Gateway).
 
 import Gateway
 import Market
@@ -26,7 +26,7 @@ struct StreamPublisher {
     self.loops = loops
   }
 
-  /// Publishes the updates of one or more batches; `model` holds them already.
+  /// Publishes market updates that `model` already reflects.
   mutating func publish(_ updates: [MarketUpdate], model: ReadModel) {
     guard !updates.isEmpty, feed.count > 0 else { return }
     takeChanges()
@@ -36,7 +36,7 @@ struct StreamPublisher {
     for loop in loops { loop.publish(messages) }
   }
 
-  /// Tells accounts what happened to them in an applied batch. It leaves before any answer that reflects the batch.
+  /// Publishes a batch's user data, ahead of any response that reflects the batch.
   mutating func publish(_ events: EventBatch, _ catalog: Catalog) {
     guard feed.count > 0 else { return }
     takeChanges()

@@ -1,26 +1,26 @@
-// StreamQueue: messages on their way from the publisher to the connections of one event loop.
+// Queues stream messages from the publisher to one event loop.
 //
-// Invariants: a loop that is late takes all that waits in one turn, so that each connection is written to once, however
-// much it gets; what waits is bounded, and whoever misses something is told.
-// Not here: who gets a message (StreamHub).
+// Invariants: the loop takes the whole queue at once, so each connection is flushed once. The queue
+// is bounded, and subscribers that would miss a message are disconnected.
+// Not here: subscribers (StreamHub).
 
 import Gateway
 import Synchronization
 
 final class StreamQueue: Sendable {
-  /// What waits for the loop.
+  /// The queue's contents.
   struct Waiting {
     var messages: [StreamMessage] = []
-    /// Streams of which there was more than fits.
+    /// Streams whose messages were dropped because the queue was full.
     var lost: Set<StreamKey> = []
     fileprivate var bytes = 0
   }
 
-  /// Payload bytes: some seconds of everything that a busy exchange has to tell.
+  /// The payload limit: several seconds of a busy exchange's output.
   static let bytesMax = 32 << 20
   private let waiting = Mutex(Waiting())
 
-  /// Adds messages. True if nothing waited before: the loop has to be woken.
+  /// Adds messages. Returns `true` if the queue was empty, so the loop must be woken.
   func add(_ messages: [StreamMessage]) -> Bool {
     waiting.withLock { waiting in
       let isFirst = waiting.messages.isEmpty && waiting.lost.isEmpty
@@ -36,7 +36,7 @@ final class StreamQueue: Sendable {
     }
   }
 
-  /// Takes all that waits.
+  /// Returns and clears the queue's contents.
   func take() -> Waiting {
     waiting.withLock { waiting in
       defer { waiting = Waiting() }

@@ -1,16 +1,16 @@
-// UserDataStreams+API: subscriptions of the WebSocket API: `userDataStream.*` and `session.subscriptions`.
+// The WebSocket API's `userDataStream.*` and `session.subscriptions` methods.
 //
-// Not here: signatures and the form of answers (Gateway), pages and live events (UserDataStreams).
+// Not here: signatures and response formats (Gateway), event delivery (UserDataStreams).
 
 import Gateway
 import Schema
 
 extension ClientService {
-  /// Subscriptions of one connection, those that ended included.
+  /// The limit on subscriptions over a connection's lifetime.
   private static var numbersMax: Int { 65_535 }
   private static var activeMax: Int { 1_000 }
 
-  /// Does what a request wants, and answers it.
+  /// Executes a subscription request and returns its response.
   func answer(
     _ request: UserDataRequest, _ users: UserDataStreams, unit: TimeUnit,
     on connection: WebSocketConnection

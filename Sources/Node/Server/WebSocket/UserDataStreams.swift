@@ -1,21 +1,21 @@
-// UserDataStreams: the accounts whose events one WebSocket connection gets.
+// The user data subscriptions of one WebSocket connection.
 //
-// Invariants: an account is listened to once; who asks for what is past gets it page by page, and what happens only
-// when those have caught up; a stream ends with a notice when its last permit does, and gets no event that follows the
-// revocation in the log.
-// Not here: what is told (Gateway's UserDataRenderer), who may listen (the sessions).
+// Invariants: an account is subscribed at most once. Missed events are replayed in pages, and live
+// events resume only after the replay catches up. A stream ends with a notice when its last permit
+// ends, and gets no event that follows the revocation in the log.
+// Not here: event formats (Gateway's UserDataRenderer), authorisation (the sessions).
 
 import Gateway
 import NIOCore
 import Schema
 
-/// Belongs to one connection; touched on its event loop only.
+/// A connection's user data subscriptions. Confined to its event loop.
 final class UserDataStreams {
   private struct Listener {
     var subscription: UserDataSubscription
-    /// An event as this surface sends it, under a permit of this origin.
+    /// Wraps an event in this API's message format.
     let form: (UserDataPermit.Origin, [UInt8]) -> [UInt8]
-    /// A page was asked for.
+    /// Whether a page request is pending.
     var waits = false
 
     func text(_ event: [UInt8]) -> [UInt8] {
@@ -23,7 +23,7 @@ final class UserDataStreams {
     }
   }
 
-  /// Numbers of pages, among those of the session's own requests.
+  /// The first request number used for pages, far above those of the session's own requests.
   static let firstPage: UInt64 = 1 << 63
 
   /// How long subscriptions outlast the leader, in microseconds. With the election timeout and the sweep interval, a
@@ -33,7 +33,7 @@ final class UserDataStreams {
   private let runner: ActionRunner
   private let shared: NodeShared
   private var listeners: [Int: Listener] = [:]
-  /// The number of the next stream; none is used twice.
+  /// The next subscription id. Ids are never reused.
   private(set) var next = 0
 
   init(runner: ActionRunner, shared: NodeShared) {
@@ -41,14 +41,14 @@ final class UserDataStreams {
     self.shared = shared
   }
 
-  /// What the connection waits for.
+  /// The subscribed streams.
   var keys: [StreamKey] { listeners.values.map(\.subscription.streamKey) }
 
-  /// The numbers under which accounts are listened to, ascending.
+  /// The active subscription ids in ascending order.
   var numbers: [Int] { listeners.keys.sorted() }
 
-  /// Begins to listen; `false` if the account is listened to already, or the connection ended over it. `form` puts an
-  /// event into the form of the surface.
+  /// Starts a subscription. Returns `false` if the account is already subscribed or a limit closed
+  /// the connection. `form` wraps each event for sending.
   func begin(
     _ number: Int, _ subscription: UserDataSubscription, on connection: WebSocketConnection,
     form: @escaping (UserDataPermit.Origin, [UInt8]) -> [UInt8]
@@ -57,7 +57,7 @@ final class UserDataStreams {
     else { return false }
     listeners[number] = Listener(subscription: subscription, form: form)
     next = number + 1
-    // Before the first page is read, so that nothing falls between them.
+    // Subscribe before reading the first page, so that no event is missed in between.
     guard connection.subscribe(subscription.streamKey) else { return false }
     // Revocations are published only for subscribed accounts, so one may have been missed since the caller's check.
     revokeEnded([number], on: connection)
@@ -65,7 +65,7 @@ final class UserDataStreams {
     return true
   }
 
-  /// Lets another permit carry the stream of an account too; `false` if that is not listened to.
+  /// Adds a permit to an account's subscription. Returns `false` if there is none.
   func add(_ permit: UserDataPermit, to account: AccountID) -> Bool {
     guard
       let number = listeners.first(where: { $0.value.subscription.account == account })?.key
@@ -82,8 +82,8 @@ final class UserDataStreams {
     return true
   }
 
-  /// Takes back the permits that `isOver` names, and ends the streams that have no other. `isTold`: the client reads
-  /// so.
+  /// Revokes the permits that match `isOver` and ends streams that have none left. Notifies the
+  /// client if `isTold`.
   func revoke(
     _ some: [Int]? = nil, isTold: Bool = true, on connection: WebSocketConnection,
     _ isOver: (UserDataPermit) -> Bool
@@ -103,7 +103,7 @@ final class UserDataStreams {
     }
   }
 
-  /// Takes back the permits that a revocation ends.
+  /// Revokes the permits affected by `revocation`.
   func revoke(_ revocation: Revocation, on connection: WebSocketConnection) {
     if !listeners.isEmpty { revoke(on: connection) { $0.isEnded(by: revocation) } }
   }
@@ -114,7 +114,7 @@ final class UserDataStreams {
     revoke(some, on: connection) { !$0.holds(catalog, at: time) }
   }
 
-  /// The text of a live message; `nil` if it is not to be sent: pages tell it, or have told it.
+  /// Returns the text of a live event, or `nil` if a replay page covers it.
   func text(of message: StreamMessage, on connection: WebSocketConnection) -> [UInt8]? {
     guard let event = message.number,
       let number = listeners.first(where: { $0.value.subscription.streamKey == message.key })?.key,
@@ -123,7 +123,7 @@ final class UserDataStreams {
     return listeners[number]?.text(message.payload)
   }
 
-  /// Ends what is no longer allowed, and asks for pages that a slow client kept waiting.
+  /// Ends expired subscriptions and resumes replays that a slow client had paused.
   func sweep(on connection: WebSocketConnection) {
     if listeners.isEmpty { return }
     // Without a leader this node cannot learn of revocations.
@@ -147,19 +147,20 @@ final class UserDataStreams {
     runner.run(page, slot, on: connection.loop) {}
   }
 
-  /// Takes a page in. Where there is none after what the client named, the stream ends and the client reads why; where
-  /// it was only too slow, nothing may be left out, so the connection ends.
+  /// Handles a replay page. If the position that the client requested is unavailable, the stream
+  /// ends with an error. If the client merely fell behind, the connection is closed, because events
+  /// must not be skipped.
   func take(_ page: Response, _ request: UInt64, on connection: WebSocketConnection) {
     let number = Int(request - Self.firstPage)
     guard var listener = listeners[number] else { return }
     listeners[number]?.waits = false
     listener.waits = false
-    // What passes is asked for again by `sweep`.
+    // `sweep` retries after a transient error.
     if page.status >= 500 { return }
     do throws(UserDataSubscription.PageFailure) {
       let events = try listener.subscription.take(page)
       listeners[number] = listener
-      // A page is bounded, and the next one waits until the client has taken this one.
+      // Pages are bounded, and the next one is requested only while the client keeps reading.
       for event in events { connection.send(listener.text(Array(event))) }
       ask(number, on: connection)
     } catch {

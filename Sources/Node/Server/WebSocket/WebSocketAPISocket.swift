@@ -1,7 +1,8 @@
-// WebSocketAPISocket: a connection to the WebSocket API: hands its messages to the client service, and sends the
-// answers as they come.
+// A WebSocket API connection. Passes requests to the client service and sends responses as they
+// complete.
 //
-// Not here: ids, logon and the form of answers (Gateway's WebSocketAPISession), frames (WebSocketConnection).
+// Not here: ids, logon and response formats (Gateway's WebSocketAPISession), frames
+// (WebSocketConnection).
 
 import Gateway
 import NIOCore
@@ -12,7 +13,7 @@ final class WebSocketAPISocket: WebSocketSession {
   private var session: WebSocketAPISession
   private let client: ClientService
   let users: UserDataStreams
-  /// Where requests are written down: of those that are not answered, by number.
+  /// The access log records of pending requests, by request number.
   private var notes: [UInt64: AccessNote] = [:]
 
   init(_ session: WebSocketAPISession, client: ClientService) {
@@ -46,7 +47,7 @@ final class WebSocketAPISocket: WebSocketSession {
     connection.send(session.revokeLogon())
   }
 
-  /// A line like those of HTTP: the method is the message's, the path that of the connection.
+  /// Creates an access log record with the request's method and the connection's path.
   private func note(_ request: WebSocketRequest) -> AccessNote {
     AccessNote(
       method: request.method.isEmpty ? "-" : String(request.method.prefix(100)), path: "/ws-api/v3",
@@ -55,7 +56,7 @@ final class WebSocketAPISocket: WebSocketSession {
 
   func name(_ number: UInt64, _ request: RequestID) { notes[number]?.request = request }
 
-  /// Any number of them is welcome: pings are answered, and cost nothing.
+  /// Control frames are not rate limited on this API.
   func receivedControlFrame(on connection: WebSocketConnection) {}
 
   func answer(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection) {

@@ -1,9 +1,10 @@
-// WebSocketConnection: one WebSocket client: frames, pings, back-pressure, closing and life.
+// One WebSocket connection: framing, pings, back-pressure and closing.
 //
-// Invariants: streams that the client does not take wait up to `WebSocketLimits.bufferedBytes`, then it is cut, never
-// left out (user data waits in the store instead); while it takes no answers, or its session is full, nothing more is
-// read of it; TCP ends right after the closing handshake.
-// Not here: how frames are read (Gateway's FrameReader), what messages mean (sessions).
+// Invariants: stream data is buffered up to `WebSocketLimits.bufferedBytes`; a slower client is
+// disconnected rather than sent a gap (user data is replayed from the store instead). Reading
+// pauses while the client is not reading or its session is full. TCP closes right after the closing
+// handshake.
+// Not here: frame parsing (Gateway's FrameReader), message handling (sessions).
 
 import Gateway
 import NIOCore
@@ -16,12 +17,12 @@ enum WebSocketLimits {
   static let pongWithin: Int64 = 60_000_000
   static let life: Int64 = 24 * 3_600_000_000
   static let connectionsPerLoop = 8192
-  /// Subscriptions of all clients of the node, and of one address.
+  /// Subscription limits per node and per address.
   static let subscriptions = 200_000
   static let subscriptionsPerAddress = 50_000
 }
 
-/// Codes of close frames that this side gives (RFC 6455, section 7.4, and IANA's registry).
+/// The close codes that the server sends (RFC 6455, section 7.4, and the IANA registry).
 enum CloseCode {
   static let normal: UInt16 = 1000
   static let goingAway: UInt16 = 1001
@@ -31,23 +32,23 @@ enum CloseCode {
 
 /// The only handler of a WebSocket pipeline.
 final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
-  /// Bytes. A decoder that took the handshake for a plain request sends parts of HTTP too: whatever a client can bring
-  /// about here must not trap.
+  /// Normally bytes. `Any` avoids a trap if the HTTP decoder did not recognise the upgrade and
+  /// still emits request parts.
   typealias InboundIn = Any
   typealias OutboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer
 
   private enum State {
     case open
-    /// Closes as soon as all that was asked is answered.
+    /// Closing once all pending requests complete.
     case leaving(reason: String)
-    /// The close frame is sent; nothing but the client's own matters.
+    /// The close frame has been sent; only the client's close frame is processed.
     case closing
   }
 
   let session: any WebSocketSession
   unowned let loop: LoopState
-  /// The group of addresses that the client counts under.
+  /// The address group used for the client's limits.
   let address: String
   private var context: ChannelHandlerContext?
   private var state = State.open
@@ -58,7 +59,7 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
   private var lastPing: Int64
   private var lastPong: Int64
   private var pingPayload: [UInt8] = []
-  /// Frames of this turn of the loop.
+  /// Frames written in this event loop iteration.
   private var outgoing = ByteBuffer()
   private var needsFlush = false
 
@@ -78,7 +79,7 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
     if case .closing = state { true } else { false }
   }
 
-  // MARK: Life
+  // MARK: Lifecycle
 
   func handlerAdded(context: ChannelHandlerContext) {
     self.context = context
@@ -95,14 +96,15 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
     self.context = nil
   }
 
-  /// What was read with the last bytes may still follow, and must not subscribe to anything: nobody would end it.
+  /// Marks the connection closed, so that buffered messages cannot create subscriptions that would
+  /// leak.
   func channelInactive(context: ChannelHandlerContext) {
     end()
     context.fireChannelInactive()
   }
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-    // Without a close frame there is nobody left to speak to.
+    // The client half-closed without a close frame.
     if case ChannelEvent.inputClosed? = event as? ChannelEvent { context.close(promise: nil) }
     context.fireUserInboundEventTriggered(event)
   }
@@ -118,7 +120,7 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
     loop.streams.remove(self, keys: session.keys)
   }
 
-  /// Pings, and cuts who does not answer or has lived a day.
+  /// Sends pings, and closes the connection after a pong timeout or 24 hours.
   func sweep(now: Int64) {
     guard !isClosing else { return }
     if now - opened > WebSocketLimits.life { return leave(reason: "24 hours are over") }
@@ -133,7 +135,7 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
     }
   }
 
-  // MARK: In
+  // MARK: Inbound
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     guard case .byteBuffer(let bytes)? = Self.unwrapInboundIn(data) as? IOData else {
@@ -143,7 +145,7 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
     takeMessages()
   }
 
-  /// True while nothing more of the client is to be read.
+  /// Whether reading is paused.
   private var isHolding: Bool {
     switch state {
     case .open: session.isFull || context?.channel.isWritable == false
@@ -180,12 +182,12 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
     case .failure(let code, let reason):
       loop.metrics.streams.cutPolicy.add()
       end()
-      // More may come in, and must not turn the last frame into a reset.
+      // Linger, so that further input does not cause a reset that discards the close frame.
       finish(ServerFrame.closing(code, reason), LingeringClose.close)
     }
   }
 
-  /// Takes what follows this side's close frame: the client's ends the handshake.
+  /// Handles a message received after the server's close frame.
   private func closed(_ message: FrameReader.Message) {
     switch message {
     case .close, .failure: context?.close(promise: nil)
@@ -193,7 +195,7 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
     }
   }
 
-  /// Asks the socket for more only while there is room for it.
+  /// Reads from the socket only while reading is not paused.
   func read(context: ChannelHandlerContext) {
     if isHolding { readHeld = true } else { context.read() }
   }
@@ -204,9 +206,9 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
     context.fireChannelWritabilityChanged()
   }
 
-  // MARK: Out
+  // MARK: Outbound
 
-  /// Takes the answer of a request of the session.
+  /// Passes a response to the session.
   func answer(_ number: UInt64, _ answer: Response) {
     guard !isClosing else { return }
     session.answer(number, answer, on: self)
@@ -221,10 +223,10 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
   /// Sends a text message.
   func send(_ text: [UInt8]) { write(.text, text) }
 
-  /// Sends a frame that other connections may get too. Cuts the client if too much waits for it already.
+  /// Sends a frame shared with other connections. Disconnects the client if its buffer is full.
   func deliver(_ frame: ByteBuffer) {
     guard !isClosing, let context else { return }
-    // What was written in this turn alone says nothing about the client.
+    // Flush first: unflushed data does not show that the client is slow.
     if !hasRoom { flushIfNeeded() }
     guard hasRoom else { return cutSlow() }
     passOn(context)
@@ -232,10 +234,10 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
     flushLater()
   }
 
-  /// True while the client takes what it is sent.
+  /// Whether the client keeps up with the data sent to it.
   var isWritable: Bool { context?.channel.isWritable ?? false }
 
-  /// True while more of a stream may be added to what waits for the client.
+  /// Whether more stream data may be buffered for the client.
   var hasRoom: Bool { isWritable || waitingBytes <= WebSocketLimits.bufferedBytes }
 
   private var waitingBytes: Int {
@@ -270,7 +272,7 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
 
   // MARK: Streams
 
-  /// Begins to wait for a stream; `false`, and the end of the connection, if there are too many.
+  /// Subscribes to a stream. At the subscription limit, closes the connection and returns `false`.
   @discardableResult func subscribe(_ key: StreamKey) -> Bool {
     if loop.streams.subscribe(self, key) { return true }
     cut(CloseCode.tryAgainLater, "Too many subscriptions")
@@ -281,32 +283,32 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
 
   // MARK: Closing
 
-  /// Ends the connection of a client that broke a rule.
+  /// Closes the connection after a policy violation.
   func cut(_ code: UInt16, _ reason: String) {
     loop.metrics.streams.cutPolicy.add()
     close(code, reason)
   }
 
-  /// Ends the connection of a client that does not keep up, where what it missed is not kept for it.
+  /// Closes the connection of a slow client whose missed messages cannot be replayed.
   func cutSlow() {
     loop.metrics.streams.cutSlow.add()
     close(CloseCode.policy, "Too slow")
   }
 
-  /// Ends the connection of a client that would miss something, because this node has more to tell than it can.
+  /// Closes the connection because the node is overloaded and dropped messages for it.
   func cutForLoad() {
     loop.metrics.streams.cutSlow.add()
     close(CloseCode.tryAgainLater, "This server is overloaded")
   }
 
-  /// Takes no more requests, and ends the connection when all are answered.
+  /// Stops accepting requests and closes the connection once the pending ones complete.
   func leave(reason: String) {
     guard isOpen else { return }
     guard session.isBusy else { return close(CloseCode.goingAway, reason) }
     state = .leaving(reason: reason)
   }
 
-  /// Ends the connection with a close frame, and TCP when the client has answered it.
+  /// Sends a close frame, and closes TCP when the client responds.
   func close(_ code: UInt16, _ reason: String) {
     guard !isClosing else { return }
     end()
@@ -321,7 +323,7 @@ final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
     let channel = context.channel
     context.writeAndFlush(Self.wrapOutboundOut(outgoing)).whenComplete { _ in next(channel) }
     outgoing = ByteBuffer()
-    // A client that takes nothing, or does not answer, does not get more than this.
+    // Close anyway if the client does not read or respond.
     context.eventLoop.scheduleTask(in: .seconds(1)) { channel.close(promise: nil) }
   }
 }

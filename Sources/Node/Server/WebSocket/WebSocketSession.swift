@@ -1,36 +1,37 @@
-// WebSocketSession: what a WebSocket connection is for, and the session of the market streams.
+// The protocol for WebSocket sessions, and the session for market streams.
 //
-// Not here: frames and life (WebSocketConnection), who waits for what (StreamHub), the API's session (APISession).
+// Not here: framing (WebSocketConnection), subscribers (StreamHub), the WebSocket API's session
+// (WebSocketAPISocket).
 
 import Gateway
 import NIOCore
 import Schema
 
-/// The meaning of a connection's messages. Touched on its event loop only.
+/// Handles the messages of a connection. Confined to its event loop.
 protocol WebSocketSession: AnyObject {
-  /// The streams that the connection waits for now.
+  /// The currently subscribed streams.
   var keys: [StreamKey] { get }
   /// The connection's user data subscriptions.
   var users: UserDataStreams { get }
-  /// True while no further message can be taken.
+  /// Whether the session cannot accept another message.
   var isFull: Bool { get }
-  /// True while a request waits for its answer.
+  /// Whether any request is pending.
   var isBusy: Bool { get }
 
-  /// The connection is open; what its address asked for begins.
+  /// Starts the subscriptions requested in the URL.
   func begin(on connection: WebSocketConnection)
   func receive(_ text: [UInt8], on connection: WebSocketConnection)
-  /// A PING or PONG came.
+  /// Called for each ping or pong frame.
   func receivedControlFrame(on connection: WebSocketConnection)
-  /// Takes the answer of the request that the session numbered so.
+  /// Accepts the response to request `number`.
   func answer(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection)
-  /// The request that the session numbered so became this write. Only where requests are written down.
+  /// Records the id of the write that request `number` became, for the access log.
   func name(_ number: UInt64, _ request: RequestID)
-  /// The frame that tells this client a message of one of its streams; `nil` if it is not to be told.
+  /// Returns the frame to send for a stream message, or `nil` to skip it.
   func frame(of message: StreamFrames, on connection: WebSocketConnection) -> ByteBuffer?
-  /// Looks, once a second, for what has ended by time.
+  /// Checks for expired subscriptions. Called once a second.
   func sweep(on connection: WebSocketConnection)
-  /// The text that announces the end of this server. `time`: microseconds since 1970.
+  /// Returns the shutdown notice. `time` is in microseconds since 1970.
   func shutdownNotice(at time: Int64) -> [UInt8]
 }
 
@@ -38,7 +39,7 @@ extension WebSocketSession {
   func name(_ number: UInt64, _ request: RequestID) {}
 }
 
-/// A message of a stream as frames, each form made once for all who get it.
+/// The frames of a stream message, each encoded once for all subscribers.
 final class StreamFrames {
   let message: StreamMessage
   private(set) lazy var plain = Self.frame(message.payload)
@@ -99,13 +100,13 @@ final class MarketStreams: WebSocketSession {
     }
   }
 
-  /// Listens to the account that a listen key leads to. `after`: the last event that the client has; only the address
-  /// names one, as what follows a later SUBSCRIBE was not missed.
+  /// Subscribes to a listen key's account. `after` is the client's last event, which only the URL
+  /// can specify: a later SUBSCRIBE starts with live events.
   private func listen(
     _ name: String, after: EventMark? = nil, on connection: WebSocketConnection
   ) {
     guard let (account, permit) = client.permit(name, from: address) else {
-      // Under a key that leads nowhere nothing would ever come.
+      // Report an invalid key as expired, so that the client does not wait forever.
       let origin = UserDataPermit.Origin.listenKey(name)
       return connection.send(form(origin, origin.ending(at: SystemClock.wall(), session.unit)))
     }
@@ -120,7 +121,7 @@ final class MarketStreams: WebSocketSession {
     return StreamMessage(key: StreamKey(name: name, unit: session.unit), payload: event).combined()
   }
 
-  /// Only pages of user data are answered later.
+  /// Replay pages are the only asynchronous responses in this session.
   func answer(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection) {
     users.take(answer, number, on: connection)
   }

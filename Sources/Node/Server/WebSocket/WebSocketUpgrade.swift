@@ -1,14 +1,13 @@
-// WebSocketUpgrade: which requests of the client port become WebSockets (RFC 6455, section 4.2), and what the others
-// are told.
+// Validates WebSocket upgrade requests on the client port (RFC 6455, section 4.2).
 //
-// Not here: changing the pipeline (HTTPConnection), the connection afterwards (WebSocketConnection).
+// Not here: changing the pipeline (HTTPConnection), the upgraded connection (WebSocketConnection).
 
 import Gateway
 import NIOHTTP1
 
-/// The door to the WebSockets of the client port.
+/// Accepts or rejects WebSocket upgrades.
 struct WebSocketUpgrade: Sendable {
-  /// How a request that asks for a WebSocket fares.
+  /// The result of an upgrade request.
   enum Verdict {
     /// `accept`: the value of `Sec-WebSocket-Accept`.
     case accepted(any WebSocketSession, accept: String)
@@ -18,7 +17,7 @@ struct WebSocketUpgrade: Sendable {
   let client: ClientService
   let shared: NodeShared
 
-  /// `nil` for a request that asks for none, or at a path where there is none.
+  /// Evaluates a request. Returns `nil` if it is not an upgrade to a WebSocket endpoint.
   func judge(
     _ head: HTTPRequestHead, path: String, query: [UInt8], from address: ClientAddress,
     _ permit: ConnectionPermit, on loop: LoopState
@@ -43,7 +42,7 @@ struct WebSocketUpgrade: Sendable {
       return .refused(.error(APIError(400, -1000, "Sec-WebSocket-Key is 16 bytes in base64.")))
     }
     guard shared.showsMarket.load(ordering: .relaxed) else { return .refused(ServiceReply.behind) }
-    // A WebSocket has one client, also where a balancer opened the connection.
+    // A WebSocket belongs to a single client even if a proxy opened the connection.
     guard loop.streams.count < WebSocketLimits.connectionsPerLoop, permit.belong(to: address),
       client.admitSocket(of: permit.address), permit.becomeStream()
     else {
@@ -72,7 +71,7 @@ struct WebSocketUpgrade: Sendable {
     guard head.method == .GET else {
       return .error(APIError(405, -1020, "A WebSocket is asked for by GET."))
     }
-    // Else the decoder reads on, and takes what follows for another request.
+    // Otherwise the decoder would parse the following frames as HTTP.
     guard HTTPHeadCheck.stopsDecoder(head) else {
       return .error(APIError(400, -1000, "A WebSocket is asked for with 'Connection: Upgrade'."))
     }
