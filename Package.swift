@@ -34,20 +34,20 @@ let arguments = Target.Dependency.product(name: "ArgumentParser", package: "swif
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let histogram = Target.Dependency.product(name: "Histogram", package: "hdrhistogram-swift")
 
-func room(
+func module(
   _ name: String, _ dependencies: [Target.Dependency], _ settings: [SwiftSetting] = []
 ) -> Target {
   .target(name: name, dependencies: dependencies, swiftSettings: strict + settings)
 }
 
-func program(_ name: String, _ folder: String, _ dependencies: [Target.Dependency]) -> Target {
+func executable(_ name: String, _ folder: String, _ dependencies: [Target.Dependency]) -> Target {
   .executableTarget(
     name: name, dependencies: dependencies, path: "Sources/\(folder)", swiftSettings: strict)
 }
 
-func tests(_ room: String, _ dependencies: [Target.Dependency]) -> Target {
+func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
   .testTarget(
-    name: "\(room)Tests", dependencies: dependencies, exclude: fixtures[room] ?? [],
+    name: "\(name)Tests", dependencies: dependencies, exclude: fixtures[name] ?? [],
     swiftSettings: strict)
 }
 
@@ -83,33 +83,34 @@ let package = Package(
     .target(name: "CLinux"),
     .target(name: "CWeb", exclude: ["site"]),
 
-    room("Wire", ["CLinux", "COpenSSL"]),
-    room("Raft", ["Wire"]),
-    room("Schema", ["Wire"]),
-    room("Engine", ["Schema", "Wire"]),
-    room("Market", ["Schema", "Wire"]),
-    room("CastleEngine", ["Engine", "Schema"]),
-    room("Match", ["Engine", "CMatch"]),
-    room("Replica", ["Raft", "Engine", "Schema", "Wire"]),
-    room("Storage", ["Raft", "Wire", "CRocksDB", "CRocksCheck", "CLinux"]),
-    room("Remote", ["Gateway", "Wire", "CCurl"]),
-    room("Gateway", ["Market", "Schema", "Wire", "COpenSSL", "CArgon2", "CQR"]),
-    room("Admin", ["Gateway", "Replica", "Raft", "Market", "Schema", "Wire"]),
-    room("Simulator", ["Replica", "Storage", "Raft", "Engine", "Schema", "Wire"], singleThreaded),
-    program("exsim", "exsim", ["Simulator"]),
-    program(
+    module("Wire", ["CLinux", "COpenSSL"]),
+    module("Raft", ["Wire"]),
+    module("Schema", ["Wire"]),
+    module("Engine", ["Schema", "Wire"]),
+    module("Market", ["Schema", "Wire"]),
+    module("CastleEngine", ["Engine", "Schema"]),
+    module("Match", ["Engine", "CMatch"]),
+    module("Replica", ["Raft", "Engine", "Schema", "Wire"]),
+    module("Storage", ["Raft", "Wire", "CRocksDB", "CRocksCheck", "CLinux"]),
+    module("Remote", ["Gateway", "Wire", "CCurl"]),
+    module("Gateway", ["Market", "Schema", "Wire", "COpenSSL", "CArgon2", "CQR"]),
+    module("Admin", ["Gateway", "Replica", "Raft", "Market", "Schema", "Wire"]),
+    module(
+      "Simulator", ["Replica", "Storage", "Raft", "Engine", "Schema", "Wire"], singleThreaded),
+    executable("exsim", "exsim", ["Simulator"]),
+    executable(
       "exnode", "Node",
       [
         "Replica", "Raft", "Schema", "Market", "Storage", "Gateway", "Admin", "Wire", "CLinux",
         "CWeb", "COpenSSL", "Remote",
       ] + nio + [arguments, logging]),
-    program(
+    executable(
       "exctl", "ctl",
       [
         "Storage", "Gateway", "Admin", "Market", "Replica", "Raft", "Schema", "Wire", "Remote",
         arguments,
       ]),
-    program(
+    executable(
       "exbench", "Bench",
       ["Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Wire", "CMatch"] + nio
         + [arguments, histogram]),
@@ -145,8 +146,10 @@ let package = Package(
 // Dependents get only the engine, which avoids extra downloads and module name collisions.
 if isDependency {
   let products = ["CastleEngine", "castle-match"]
-  let rooms = ["CastleEngine", "Match", "CMatch", "Engine", "Schema", "Wire", "CLinux", "COpenSSL"]
+  let modules = [
+    "CastleEngine", "Match", "CMatch", "Engine", "Schema", "Wire", "CLinux", "COpenSSL",
+  ]
   package.products.removeAll { !products.contains($0.name) }
-  package.targets.removeAll { !rooms.contains($0.name) }
+  package.targets.removeAll { !modules.contains($0.name) }
   package.dependencies = []
 }
