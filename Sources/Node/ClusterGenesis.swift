@@ -47,7 +47,7 @@ struct ClusterGenesis {
       return ClusterGenesis(
         contents: file.contents, mayFound: true, kept: file.contents.text, file: file)
     } catch  where !settings.mayFound {
-      warn("\(error): this node joins a cluster, and needs no genesis")
+      warn("\(error); ignored, because a joining node needs no genesis file")
       return joining(cluster: noHash)
     }
   }
@@ -70,8 +70,8 @@ struct ClusterGenesis {
     guard settings.mayFound else { return joining(cluster: noHash) }
     guard settings.isOnLoopback else {
       throw SettingError(
-        "\(settings.dataDirectory) is new, and a new cluster needs a genesis: change what `exctl genesis` prints, and start"
-          + " all nodes with --genesis FILE (a node that joins a cluster needs none, but --cluster-state existing)"
+        "\(settings.dataDirectory) is empty, and a new cluster needs a genesis: edit the output of `exctl genesis` and start"
+          + " all nodes with --genesis FILE (to join a running cluster instead, use --cluster-state existing)"
       )
     }
     let contents = try Genesis.read(Genesis.standard)
@@ -103,7 +103,9 @@ struct ClusterGenesis {
         found.begin(with: file.contents)
       }
     } catch {
-      log.info("\(error); it is not used any more: \(settings.dataDirectory) knows its cluster")
+      log.info(
+        "\(error); the file is no longer used: \(settings.dataDirectory) already identifies its cluster"
+      )
     }
     return found
   }
@@ -117,18 +119,20 @@ struct ClusterGenesis {
   /// but never logged its genesis, the operator must supply the file.
   func checkBeginning(_ entries: [Entry], _ directory: String, _ log: Logger) throws(SettingError) {
     guard !mayFound, kept == nil, !entries.contains(where: { $0.kind == .command }) else { return }
-    let way = "start it with the --genesis file that it was made with"
+    let way = "start the node with its original --genesis file"
     guard entries.isEmpty else {
-      throw SettingError("the cluster in \(directory) has begun without its genesis: \(way)")
+      throw SettingError(
+        "the cluster in \(directory) was started but never logged its genesis: \(way)")
     }
-    log.warning("\(directory) holds nothing yet, and this node can only join others: else \(way)")
+    log.warning(
+      "\(directory) is still empty, so this node can only join a cluster; to bootstrap one, \(way)")
   }
 
   /// Logs that the genesis file is ignored, with a warning if it differs from the cluster's
   /// genesis.
   func judgeFile(_ files: NodeFiles, _ log: Logger) {
     guard let file, !files.directory.isNew else { return }
-    let place = "\(files.directory.path) knows its cluster"
+    let place = "\(files.directory.path) already identifies its cluster"
     let isSame = [file.contents.hash, file.hash].contains(files.directory.genesisHash)
     let founded = mayFound ? contents.commands : Self.firstCommands(files.log)
     let name = files.marker.clusterID
@@ -136,10 +140,10 @@ struct ClusterGenesis {
       founded.map { Self.terms($0) != Self.terms(file.contents.commands) }
       ?? (!name.isEmpty && name != file.contents.clusterID)
     guard isOther, !isSame else {
-      return log.info("the genesis file \(file.path) is not used any more: \(place)")
+      return log.info("the genesis file \(file.path) is no longer used: \(place)")
     }
     log.warning(
-      "the genesis file \(file.path) differs from what the cluster was founded with; it is not used: \(place)"
+      "the genesis file \(file.path) differs from the cluster's genesis and is ignored: \(place)"
     )
   }
 

@@ -54,8 +54,8 @@ final class ClusterSearch: Sendable {
     }
     shared.log.warning(
       """
-      node \(peer) runs an earlier program, which names its cluster by the bytes of the genesis file: to join that \
-      cluster, start this node with the very file; to found one together, give node \(peer) the file \
+      node \(peer) runs an older version, which identifies its cluster by the bytes of the genesis file: to join that \
+      cluster, start this node with an identical file; to bootstrap a new one, give node \(peer) the file \
       \(directory.path)/genesis
       """)
   }
@@ -66,10 +66,10 @@ final class ClusterSearch: Sendable {
     do throws(StorageError) {
       try directory.join(genesisHash: hash, genesis: genesis)
     } catch {
-      return log.error("cannot change over to the cluster of node \(peer): \(error)")
+      return log.error("cannot switch to the cluster of node \(peer): \(error)")
     }
     log.notice(
-      "node \(peer) belongs to the cluster with genesis \(Genesis.digits(hash)): this node, which holds nothing yet, begins anew to join it"
+      "node \(peer) belongs to the cluster with genesis \(Genesis.digits(hash)): this node has no data yet and is restarting to join it"
     )
     Restart.request()
   }

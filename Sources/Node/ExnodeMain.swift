@@ -11,11 +11,11 @@ import Logging
 /// The root command, which provides the help text.
 struct ExnodeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "exnode", abstract: "One node of a Castle exchange.",
+    commandName: "exnode", abstract: "Run one node of a Castle exchange.",
     discussion: """
-      Every flag can be given as an environment variable too (EXNODE_DATA_DIR=...) and as a line of the
-      --config file (data-dir = ...). A flag wins over the environment, which wins over the file. On SIGHUP a node \
-      with such a file reads it again.
+      Every setting can also be given as an environment variable (EXNODE_DATA_DIR=...) or in the \
+      --config file (data-dir = ...). Flags override the environment, which overrides the file. \
+      SIGHUP reloads the file and applies client limits, logging settings and the admin token.
       """, subcommands: [ConfigCommand.self])
   @OptionGroup var flags: NodeFlags
 }
@@ -48,7 +48,7 @@ struct ExnodeMain {
       node = try NodeProcess(settings, log: log)
     } catch let rebuild as StoreRebuild {
       log.error(
-        "the state store cannot be used (\(rebuild.damage)): everything in the log is applied again"
+        "the state store cannot be used (\(rebuild.damage)): restarting to replay the whole log"
       )
       Restart.now()
     } catch {
@@ -90,7 +90,8 @@ struct ExnodeMain {
       exit(0)
     } catch {
       if ExnodeCommand.exitCode(for: error) == .success { ExnodeCommand.exit(withError: error) }
-      let reason = ExnodeCommand.message(for: error).split(separator: "\n").first ?? "wrong usage"
+      let reason =
+        ExnodeCommand.message(for: error).split(separator: "\n").first ?? "invalid arguments"
       fail("\(reason) (see exnode --help)", code: 64)
     }
   }

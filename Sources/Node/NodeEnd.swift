@@ -73,7 +73,8 @@ enum NodeEnd {
         ask(for: .stop)
       }
       if SystemClock.monotonic() >= end {
-        log.error("the disk does not answer; the next start makes up for what it did not take")
+        log.error(
+          "shutdown timed out waiting for the disk; the next start will recover as after a crash")
         break
       }
     }

@@ -106,8 +106,9 @@ struct NodeFiles {
       let rest = try store.forgive(below: marker.applied)
       log.error(
         rest != nil
-          ? "the log is damaged (\(place)) where the state store covers it; it begins after that part now"
-          : "the log is damaged (\(place)); what is intact stays, the rest comes from the peers")
+          ? "the log is damaged (\(place)) in a part that the state store covers; discarding that part"
+          : "the log is damaged (\(place)); keeping the intact entries and fetching the rest from peers"
+      )
       do throws(StorageError) {
         recovered = try store.repair()
       } catch {
@@ -115,11 +116,11 @@ struct NodeFiles {
         guard error.isFull, let rest, try hasPeers(rest, marker.configuration, settings) else {
           throw error
         }
-        log.error("\(error): what follows the damage comes from the peers")
+        log.error("\(error): fetching the entries after the damage from peers")
         (store, recovered) = try directory.openLog(options: options)
         recovered = try store.repair()
       }
-    case .torn: log.notice("the last group of the log was never finished; it was dropped")
+    case .torn: log.notice("discarded an incomplete write at the end of the log")
     case .empty, .clean: break
     }
     if directory.installed.index > recovered.base.index {
@@ -205,8 +206,8 @@ struct NodeFiles {
     guard try !Self.hasPeers(recovered, known, settings) else { return }
     guard recovered.base == .zero, recovered.suspect == nil else {
       throw SettingError(
-        "the state store cannot be used, no other node has its contents, and the log does not hold all of them"
-          + " (\(damage)): begin with a snapshot, by `exctl snapshot restore`")
+        "the state store cannot be used, no other node has a copy, and the log is incomplete"
+          + " (\(damage)): restore a snapshot with `exctl snapshot restore`")
     }
     try directory.startFreshState()
     throw StoreRebuild(damage: damage)
@@ -219,8 +220,8 @@ struct NodeFiles {
     if let storeDamage { try requirePeer(settings, storeDamage) }
     if storeDamage == nil, recovered.last.index < marker.applied.index {
       throw SettingError(
-        "the state store stands at index \(marker.applied.index), after the end of the log at "
-          + "\(recovered.last.index): the log is not this node's")
+        "the state store is at index \(marker.applied.index), after the end of the log at "
+          + "\(recovered.last.index): the log does not belong to this state store")
     }
     let base = storeDamage == nil ? marker.applied.index : recovered.base.index
     let entries = try recovered.entries(after: base)

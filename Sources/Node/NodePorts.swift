@@ -139,7 +139,7 @@ struct NodePorts {
       hello: { shared.hello.withLock { $0 } },
       greet: { peer, bytes, connection, verdict in
         guard let hello = try? PeerHello(decoding: bytes) else {
-          return verdict("its hello cannot be read")
+          return verdict("its handshake is malformed")
         }
         let arrival = Arrival(hello: hello, peer: peer, connection: connection, verdict: verdict)
         queues.core.post(.greet(arrival))

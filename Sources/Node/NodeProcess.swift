@@ -56,7 +56,7 @@ final class NodeProcess: Sendable {
     var files = try NodeFiles.open(settings, genesis: genesis, log: log)
     if let name = CopyOnWrite.name(at: settings.dataDirectory) {
       log.warning(
-        "the data directory is on \(name), which overwrites nothing: once it is full this node ends; use ext4 or XFS"
+        "the data directory is on \(name), a copy-on-write file system: this node will exit if it fills up; use ext4 or XFS"
       )
     }
     let queues = NodeQueues()
@@ -100,7 +100,7 @@ final class NodeProcess: Sendable {
     ports.peers.start()
     let name =
       [files.marker.clusterID, genesis.contents.clusterID].first { !$0.isEmpty }
-      ?? "a cluster that it is to join"
+      ?? "a cluster not yet joined"
     log.notice("node \(settings.id) of \(name) serves clients at \(settings.clientListen)")
   }
 
@@ -116,7 +116,7 @@ final class NodeProcess: Sendable {
   ///   progress can take minutes and is abandoned as in a crash; archive threads are not joined.
   func stop() -> Bool {
     let end = SystemClock.monotonic() + 4_500_000
-    log.notice("stopping: handing over")
+    log.notice("stopping: transferring leadership")
     ports.admin.beginStopping()
     for loop in loops { loop.announceShutdown() }
     queues.core.post(.drain)
@@ -140,7 +140,7 @@ final class NodeProcess: Sendable {
       Fatal.store(log, error)
     }
     if isDone { files.state.close() }
-    log.notice(isDone ? "stopped" : "stopped; a snapshot that was on its way is left behind")
+    log.notice(isDone ? "stopped" : "stopped; an unfinished snapshot was abandoned")
     return isDone && settings.withLock { $0.history.archive == nil }
   }
 
@@ -153,7 +153,7 @@ final class NodeProcess: Sendable {
       if isAlone || (role != .leader && leader != nil) { return }
       usleep(2000)
     }
-    log.warning("no other node took over in time")
+    log.warning("the leadership transfer timed out")
   }
 
   private func wait(until end: Int64, _ done: () -> Bool) {

@@ -46,7 +46,7 @@ final class ReadSide: @unchecked Sendable {  // `result` is read after its write
     switch result {
     case .success(let contents): return contents
     case .failure(let error): throw StateDamage("\(error)")
-    case nil: preconditionFailure("a thread has ended without a result")
+    case nil: preconditionFailure("the loader thread exited without a result")
     }
   }
 }

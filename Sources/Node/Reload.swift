@@ -22,7 +22,7 @@ extension NodeProcess {
       // Reopen the file to support log rotation.
       accessFile = try new.logs.accessLog.map { try AccessFile($0) }
     } catch {
-      log.error("\(error); the settings from before stay in force")
+      log.error("\(error); keeping the previous settings")
       return
     }
     func changed(since earlier: NodeSettings, isReloaded: Bool) -> [String] {
@@ -41,10 +41,10 @@ extension NodeProcess {
     logger.logLevel = new.logs.level
     settings.withLock { $0 = new }
     log.notice(
-      "settings read again: \(taken.isEmpty ? "nothing new" : taken.joined(separator: ", "))")
+      "settings reloaded: \(taken.isEmpty ? "no changes" : taken.joined(separator: ", "))")
     if !waiting.isEmpty {
       log.warning(
-        "changed, but in force from the next start only: \(waiting.joined(separator: ", "))")
+        "these changes require a restart: \(waiting.joined(separator: ", "))")
     }
   }
 }

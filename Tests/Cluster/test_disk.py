@@ -21,7 +21,7 @@ SIZE = 96 << 20
 THREADS = 8
 ROUNDS = 20
 FUNDS = {"BTC": 1000, "USDT": 50_000_000}
-STILL = "this node takes part in nothing until there is space"
+STILL = "this node is paused until disk space is freed"
 
 
 class Disks:
@@ -461,7 +461,7 @@ def test_a_damaged_log_that_has_no_room_to_be_written_anew_gets_its_end_from_the
         disks.fill(node, leaving=5 << 20)
         cluster.start(node)
         until(30, f"it does not start: {cluster.log(node)[-500:]}", lambda: cluster.status(node))
-        assert "what follows the damage comes from the peers" in cluster.log(node)
+        assert "fetching the entries after the damage from peers" in cluster.log(node)
         disks.filler(node).unlink()
         cluster.wait_ready()
         cluster.check_hashes()

@@ -20,10 +20,10 @@ def genesis(tmp_path):
 def test_a_cluster_starts_again_whatever_became_of_its_genesis_file(genesis):
     text = genesis.read_text()
     changes = [
-        (None, "is not used any more"),
-        (text.replace("\t", " ").replace("\n", "\r\n"), "is not used any more"),
+        (None, "is no longer used"),
+        (text.replace("\t", " ").replace("\n", "\r\n"), "is no longer used"),
         (text.replace('"takerFee": "0.001"', '"takerFee": "0.002"', 1),
-         "differs from what the cluster was founded with"),
+         "differs from the cluster's genesis"),
         ("{", "line 1: not JSON"),
     ]
     with Cluster(nodes=1, genesis=genesis) as single:

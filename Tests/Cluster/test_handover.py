@@ -114,7 +114,7 @@ def test_a_node_stops_though_a_snapshot_takes_for_ever():
         with pytest.raises(Unanswered):
             single.admin("POST", "/admin/v1/snapshots", {}, timeout=2)
         assert single.kill(0, signal.SIGTERM) == 0
-        assert "a snapshot that was on its way is left behind" in single.log(0)
+        assert "an unfinished snapshot was abandoned" in single.log(0)
         shutil.rmtree(hang)
         single.serve(0)
 

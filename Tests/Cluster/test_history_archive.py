@@ -124,7 +124,7 @@ def before(cluster, traders, scattered, store):
     cluster.variables = lambda node: {"EXNODE_DRILL_HISTORY_MS": "1000", **store.variables}
     restart(cluster, 0, 1, 2)
     for node in range(3):
-        cluster.wait_log(node, "old history stays on the disk", seconds=90)
+        cluster.wait_log(node, "cannot archive old history", seconds=90)
         assert files(cluster, node) and not indexes(cluster, node)
     store.write_keys(store.secret)
     for node in range(3):
@@ -168,7 +168,7 @@ def test_a_damaged_or_missing_object_is_refused_and_named(cluster, traders, stor
     assert cluster.metrics(1)["castle_history_failures_total"] == 1
     store.put(objects)
     assert answers(cluster, traders, 1) == before
-    assert "begins anew" not in cluster.log(1)
+    assert "restarting" not in cluster.log(1)
 
 
 def test_a_snapshot_leads_to_the_bucket_and_is_restored_without_it(cluster, traders, store, before):

@@ -187,8 +187,8 @@ def test_a_notice_of_an_operator_reaches_the_page_and_programs(cluster):
 
 @pytest.mark.parametrize(("more", "words"), [
     (["--mail-url", "smtp://127.0.0.1:PORT"], "needs --mail-from"),
-    (["--mail-url", "mail.example", "--mail-from", "a@b.example"], "is no server"),
-    (["--mail-url", "smtp://127.0.0.1:PORT", "--mail-from", "a@b.example\r\nc@d.example"], "is no e-mail address"),
+    (["--mail-url", "mail.example", "--mail-from", "a@b.example"], "is not an SMTP URL"),
+    (["--mail-url", "smtp://127.0.0.1:PORT", "--mail-from", "a@b.example\r\nc@d.example"], "is not an email address"),
     (["--mail-url", "smtp://127.0.0.1:PORT", "--mail-from", "a@b.example"], "needs --public-url"),
     (["--mail-from", "a@b.example"], "needs --mail-url"),
     ([*flags("PORT"), "--mail-ca-file", __file__], "contains no PEM certificate"),

@@ -57,13 +57,13 @@ def refuses_to_start(cluster):
 
 def rebuilds(cluster, customer, orders):
     cluster.serve(0)
-    assert "applied again" in cluster.log(0)
+    assert "replay the whole log" in cluster.log(0)
     assert {o["orderId"] for o in customer.orders("BTCUSDT")} == set(orders)
     assert place(customer, 1)[0] > max(orders)
     # The damaged store is gone for good.
     assert cluster.kill(0, signal.SIGTERM) == 0
     cluster.serve(0)
-    assert cluster.log(0).count("applied again") == 1
+    assert cluster.log(0).count("replay the whole log") == 1
 
 
 def test_a_node_alone_with_a_wrong_row_applies_its_log_again(single):
@@ -95,7 +95,7 @@ def test_a_node_alone_with_a_store_that_was_only_misread_keeps_it(single):
     note = single.folder / "node1" / "state" / "damaged"
     note.write_text("Corruption: block checksum mismatch")
     alone(single)
-    assert not note.exists() and "applied again" not in single.log(0)
+    assert not note.exists() and "replay the whole log" not in single.log(0)
     assert {o["orderId"] for o in customer.orders("BTCUSDT")} == set(orders)
 
 
@@ -188,7 +188,7 @@ def test_damage_that_the_state_covers_takes_nothing_from_the_end_of_the_log(segm
             "recover", "force-new-cluster", "--data-dir", cluster.folder / "node1", "--confirm", "no")
         assert code == FAILED and "Kept" in out and "Lost" not in out, out
         alone(cluster)
-        assert "it begins after that part now" in cluster.log(0)
+        assert "discarding that part" in cluster.log(0)
         assert {o["orderId"] for o in customer.orders("BTCUSDT")} == set(orders)
         assert place(customer, 1)[0] > max(orders)
 

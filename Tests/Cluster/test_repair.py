@@ -70,7 +70,7 @@ def stop_and_leave_behind(cluster, crowd, node):
         wait_cut(cluster, other, name)
 
 
-def wait_anew(cluster, node, text="begins anew", seconds=60):
+def wait_anew(cluster, node, text="restarting", seconds=60):
     """Until the node has begun anew by itself."""
     until(seconds, lambda: f"node {node + 1} does not begin anew: {cluster.log(node)[-3000:]}",
           lambda: "serves clients" in cluster.log(node).partition(text)[2])
@@ -214,7 +214,7 @@ def test_damage_in_history_that_nobody_reads_is_found_and_the_store_replaced(clu
         assert cluster.kill(node, signal.SIGTERM) == 0
         flip_history(cluster, node)
         cluster.start(node)
-        wait_anew(cluster, node, "begins anew without it")
+        wait_anew(cluster, node, "restarting without it")
         cluster.wait_ready(60)
     finish(cluster, crowd)
 
@@ -241,7 +241,7 @@ def test_damage_in_an_old_part_of_the_log_is_found_while_the_node_runs(cluster):
     time.sleep(1)
     old = segments(cluster, node)[0]
     flip(old, len(old.read_bytes().rstrip(b"\0")) // 2)
-    wait_anew(cluster, node, "begins anew to repair")
+    wait_anew(cluster, node, "restarting to repair")
     cluster.wait_ready(60)
     finish(cluster, crowd)
 

@@ -51,7 +51,7 @@ tls-key = {tmp_path}/no.key
     # What a file leaves to flags is no mistake of it.
     file.write_text("peers = 3=127.0.0.1:9081\n")
     code, lines = check(file)
-    assert (code, lines[-1]) == (0, "is in order")
+    assert (code, lines[-1]) == (0, "is valid")
     assert "# data-dir is not set: pass it when starting the node" in lines
     # A region alone selects the default S3 endpoint.
     file.write_text("history-archive = s3://bucket/folder\n")
@@ -105,7 +105,7 @@ def test_the_check_prints_the_settings_of_a_running_node_whose_genesis_has_a_hig
         cluster.kill(0, signal.SIGTERM)
         cluster.serve(0)
         code, lines = check(file, *cluster.arguments(0)[1:], EXNODE_ZONE="variable")
-        assert (code, lines[-1]) == (0, "is in order"), lines
+        assert (code, lines[-1]) == (0, "is valid"), lines
         assert {"id = 1  # --id", "priority = 7  # line 1", "zone = variable  # EXNODE_ZONE",
                 "events-days = 7  # default", "# mail-url is not set"} <= set(lines)
         assert not any(secret in line for line in lines
@@ -137,15 +137,15 @@ def test_a_running_node_takes_what_needs_no_start(single):
 
     # One wrong line, and all stays as it was.
     reload("request-weight-per-minute = 40\npriority = no\n", "castle.conf line 2: 'no' is not a number from 0 to 255; "
-           "the settings from before stay in force")
+           "keeping the previous settings")
     assert info()[1]["rateLimits"][0]["limit"] == 6000
 
     # A limit, another token, and what has to wait for the next start.
     old = single.token
     single.token = "another-token-of-the-operators"
     (single.folder / "admin.token").write_text(single.token)
-    reload("request-weight-per-minute = 61\npriority = 9\n", "in force from the next start only: priority")
-    assert "settings read again: request-weight-per-minute, the admin token" in single.log(0)
+    reload("request-weight-per-minute = 61\npriority = 9\n", "these changes require a restart: priority")
+    assert "settings reloaded: request-weight-per-minute, the admin token" in single.log(0)
     assert single.told(0)["priority"] == 7
     status, answer = info()
     assert status == 200 and answer["rateLimits"][0]["limit"] == 61
@@ -218,5 +218,5 @@ def test_nobody_waits_for_a_pipe_that_nobody_reads(tmp_path):
     os.close(reader)
     with Cluster(nodes=1, extra=["--access-log", "/dev/full"]) as cluster:
         assert exchange(cluster.client_ports[0], "GET", "/api/v3/ping")[0] == 200
-        cluster.wait_log(0, "the access log /dev/full takes nothing: No space left on device; requests go on")
+        cluster.wait_log(0, "cannot write the access log /dev/full: No space left on device; requests are still served")
         assert cluster.metrics(0)["castle_request_lines_lost_total"] >= 1

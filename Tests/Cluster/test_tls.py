@@ -281,7 +281,7 @@ def test_a_new_certificate_is_taken_under_load_and_nobody_notices(issuer):
         for write, words in [
             (lambda: issuer.issue(cluster.certificate, cluster.folder / "elsewhere.key"), "does not belong"),
             (lambda: cluster.key.write_text("nonsense"), "no private key"),
-            (lambda: issuer.issue(cluster.certificate, cluster.key, days=-1), "ended on"),
+            (lambda: issuer.issue(cluster.certificate, cluster.key, days=-1), "expired on"),
         ]:
             write()
             until(30, "nobody complains", lambda words=words: words in cluster.log(0))

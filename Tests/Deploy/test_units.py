@@ -73,7 +73,7 @@ def test_a_node_runs_confined(nodes: Nodes) -> None:
 def test_reload_changes_settings_without_a_restart(nodes: Nodes) -> None:
     before = shown(nodes[1], "MainPID")
     nodes[1].shell("echo 'request-weight-per-minute = 7000' >>/etc/castle/castle.conf; systemctl reload castle")
-    nodes[1].wait("journalctl -u castle | grep 'settings read again: request-weight-per-minute'")
+    nodes[1].wait("journalctl -u castle | grep 'settings reloaded: request-weight-per-minute'")
     assert shown(nodes[1], "MainPID") == before
 
 

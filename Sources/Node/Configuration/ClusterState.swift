@@ -34,7 +34,8 @@ extension NodeSettings {
     _ directory: String, _ sources: SettingSources
   ) throws(SettingError) -> NodeID {
     if let value = sources[.id] {
-      throw SettingError("\(value.origin): a reader draws its id itself; leave it out")
+      throw SettingError(
+        "\(value.origin): a read replica generates its own id; remove this setting")
     }
     let known: NodeID?
     do throws(StorageError) {
@@ -48,7 +49,8 @@ extension NodeSettings {
     }
     guard known.isReader else {
       throw SettingError(
-        "\(directory) belongs to node \(known), which is no reader: start that with --id \(known)")
+        "\(directory) belongs to node \(known), which is not a read replica: start it with --id \(known)"
+      )
     }
     return known
   }
@@ -57,7 +59,8 @@ extension NodeSettings {
   static func reader(_ id: NodeID, at own: NodeAddress) throws(SettingError) -> PeerAddress {
     guard !["0.0.0.0", "::"].contains(own.host) else {
       throw SettingError(
-        "--peer-listen \(own): a reader tells the others this address, so it has to name the host")
+        "--peer-listen \(own): a read replica advertises this address to its peers, so it cannot be a wildcard"
+      )
     }
     return PeerAddress(id: id, address: own)
   }

@@ -10,7 +10,7 @@ import Wire
 /// The `exnode config` command.
 struct ConfigCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
-    commandName: "config", abstract: "Look at a configuration file.",
+    commandName: "config", abstract: "Work with configuration files.",
     subcommands: [ConfigCheck.self])
 }
 
@@ -22,7 +22,7 @@ struct ConfigCheck: ParsableCommand {
       Run it as the node's user, with the node's working directory and environment. Flags of the node may follow the \
       file. It changes nothing and works while the node runs. Exits with 0 if the settings are valid, with 1 if not.
       """)
-  @Argument(help: "The file that --config is to name.") var file: String
+  @Argument(help: "The configuration file to validate.") var file: String
   @OptionGroup(visibility: .private) var flags: NodeFlags
 
   func run() throws {
@@ -44,7 +44,7 @@ struct ConfigCheck: ParsableCommand {
     }
     for line in settings.effectiveLines { Self.say(line) }
     for warning in StartupCheck(settings).warnings { Self.say("warning: \(warning)") }
-    Self.say("\(file) is in order")
+    Self.say("\(file) is valid")
   }
 
   private static func say(_ line: String) {

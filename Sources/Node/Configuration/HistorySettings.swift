@@ -27,7 +27,7 @@ struct HistorySettings {
     guard address.lowercased().hasPrefix("s3://"), let parts = try? S3Bucket.parts(of: address)
     else {
       throw SettingError(
-        "\(value.origin): '\(value.text)' is not s3://BUCKET/FOLDER of letters, digits, '-', '.' and '_'"
+        "\(value.origin): '\(value.text)' is not s3://BUCKET/FOLDER (use only letters, digits, '-', '.' and '_')"
       )
     }
     archive = (parts.bucket, parts.folder.isEmpty ? "" : parts.folder + "/")

@@ -29,17 +29,18 @@ struct MailSettings {
     guard let scheme, let address = NodeAddress(String(place)), address.port > 0,
       address.host.utf8.allSatisfy({ !"/?#@\\\"<>'%".utf8.contains($0) })
     else {
-      throw SettingError("\(value.origin): '\(value.text)' is no server such as smtp://host:587")
+      throw SettingError(
+        "\(value.origin): '\(value.text)' is not an SMTP URL such as smtp://host:587")
     }
     guard let from = sources[.mailFrom] else {
-      throw SettingError("\(value.origin) needs --mail-from, the address that mails come from")
+      throw SettingError("\(value.origin) needs --mail-from, the sender address")
     }
     sender = PlainText.trimmed(from.text)
     guard SMTPClient.isAddress(sender) else {
-      throw SettingError("\(from.origin): '\(from.text)' is no e-mail address")
+      throw SettingError("\(from.origin): '\(from.text)' is not an email address")
     }
     guard let publicURL else {
-      throw SettingError("\(value.origin) needs --public-url: links in mails begin with it")
+      throw SettingError("\(value.origin) needs --public-url for the links in emails")
     }
     let certificates = try Self.trustedCertificates(sources)
     // A local relay usually has no certificate, or a self-signed one.

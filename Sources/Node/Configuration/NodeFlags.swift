@@ -7,79 +7,142 @@ import ArgumentParser
 
 /// The flags, all optional here because each may come from the environment or a file.
 struct NodeFlags: ParsableArguments {
-  @Option(help: "This node's number, above 0 and unique in the cluster.") var id: String?
-  @Option(help: "The directory of this node's data; made if it is missing.") var dataDir: String?
-  @Option(help: "host:port for clients (default 127.0.0.1:8081).") var clientListen: String?
-  @Option(help: "host:port for other nodes (default 127.0.0.1:9081).") var peerListen: String?
-  @Option(help: "host:port for administration (default 127.0.0.1:7081).") var adminListen: String?
-  @Option(help: "All nodes: 1=host:port,2=host:port,...") var peers: String?
-  @Option(help: "A file (mode 0600) with the token for the admin port.") var adminTokenFile: String?
-  @Option(help: "A file (mode 0600) with the secret that nodes share.")
+  @Option(
+    help: """
+      This node's id: a positive integer, unique in the cluster. Required, except for a read \
+      replica.
+      """)
+  var id: String?
+  @Option(
+    help: "The directory for this node's data, created if it does not exist. Required.")
+  var dataDir: String?
+  @Option(
+    help: """
+      The host:port for the REST API, WebSockets and the trading page (default: 127.0.0.1:8081).
+      """)
+  var clientListen: String?
+  @Option(
+    help: "The host:port for connections from other nodes (default: 127.0.0.1:9081).")
+  var peerListen: String?
+  @Option(
+    help: """
+      The host:port for the admin API, operator console, metrics and health checks (default: \
+      127.0.0.1:7081).
+      """)
+  var adminListen: String?
+  @Option(
+    help: """
+      The peer addresses of the cluster's nodes, as 1=host:port,2=host:port,... Must include this \
+      node, unless it is a read replica (default: this node only).
+      """)
+  var peers: String?
+  @Option(
+    help: """
+      A file (mode 0600) containing the admin API token: 16 to 1024 printable ASCII characters. \
+      Required.
+      """)
+  var adminTokenFile: String?
+  @Option(
+    help: """
+      A file (mode 0600) containing the cluster secret: 16 to 1024 bytes, the same on all nodes. \
+      It authenticates peers and encrypts API secrets and login data. Required for user logins and \
+      for peers on other machines (default: none).
+      """)
   var clusterSecretFile: String?
-  @Option(help: "A file (mode 0600) with the secret that is to take its place (exctl key reseal).")
+  @Option(
+    help: """
+      A file (mode 0600) containing the new cluster secret during a rotation with 'exctl key \
+      reseal' (default: none).
+      """)
   var nextSecretFile: String?
   @Option(
     help: """
-      The genesis (JSON) that a new cluster begins with, the same on all its nodes; not needed afterwards (default on
-      loopback: a demonstration venue).
+      A JSON file with the assets and symbols of a new cluster, the same on all initial members. \
+      Not needed after bootstrapping (default: a demo exchange if all addresses are on loopback).
       """)
   var genesis: String?
-  @Option(help: "A file of 'key = value' lines; keys are these flags without dashes in front.")
+  @Option(
+    help: """
+      A configuration file of 'key = value' lines, where each key is a flag name without the \
+      leading dashes (default: none).
+      """)
   var config: String?
   @Option(
-    help: "Outcomes of writes kept for repetitions; beyond it writes are shed (default 400000).")
+    help: """
+      The maximum number of write outcomes kept for duplicate detection. New writes are rejected \
+      at the limit. Use the same value on all nodes (default: 400000).
+      """)
   var outcomesMax: String?
-  @Option(help: "Wait after each log sync, in microseconds; imitates a slower disk.")
+  @Option(
+    help: """
+      A delay in microseconds added to each log sync, to simulate a slower disk in benchmarks \
+      (default: 0).
+      """)
   var addedSyncDelayUs: String?
-  @Option(help: "0 to 255; the running node with the highest leads (default 100).")
+  @Option(
+    help: """
+      Leader election priority, from 0 to 255. The healthy node with the highest priority becomes \
+      leader (default: 100).
+      """)
   var priority: String?
   @Option(
     help: """
-      Where this node stands, such as eu-central-1a: what can fail as a whole. Operators are told if too many nodes \
-      stand together (default: not said).
+      This node's failure domain, such as eu-central-1a. Operators are warned if too many nodes \
+      share a zone (default: none).
       """)
   var zone: String?
-  @Option(help: "Free disk space in MiB below which writes are refused (default 256; 0: never).")
+  @Option(
+    help: """
+      Reject writes while free disk space is below this many MiB; 0 disables the check (default: \
+      256).
+      """)
   var lowSpaceMib: String?
-  @Option(help: "MiB a second, at most, that this node sends of snapshots (default 64).")
+  @Option(
+    help: "The rate limit for sending snapshots to other nodes, in MiB per second (default: 64).")
   var snapshotMibPerSecond: String?
   @Option(
     help: """
-      new: nodes with empty directories, all of --peers, found the cluster together. existing: this node only joins \
-      one; to be set once the cluster lives. reader: it joins by itself, without --id, never votes, and is forgotten \
-      an hour after it fell silent (default new).
+      How a node with an empty data directory enters the cluster. 'new' bootstraps a cluster with \
+      the other --peers. 'existing' only joins one; set it once the cluster is running. 'reader' \
+      joins automatically as a non-voting read replica, takes no --id, and is removed after an \
+      hour without contact (default: new).
       """)
   var clusterState: String?
   @Option(
-    help:
-      "Whole days for which events are kept, for streams that go on and for exports (default 7).")
+    help: """
+      Event retention in full days, for resuming streams and for exports; 0 stores no events \
+      (default: 7).
+      """)
   var eventsDays: String?
   @Option(
     help: """
-      host:port for clients beside the first, the same for all nodes of a machine: each connection goes to one that \
-      runs.
+      An additional client host:port that all nodes on one machine can share. Each connection goes \
+      to a running node (default: none).
       """)
   var sharedListen: String?
   @Option(
     help: """
-      The certificate (PEM, with its chain) of the client and admin port, which speak TLS then. It is read again when \
-      it changes.
+      A PEM certificate chain that enables TLS on the client and admin ports. Reloaded when the \
+      file changes (default: none).
       """)
   var tlsCertificate: String?
-  @Option(help: "The key of --tls-certificate (PEM, mode 0600).") var tlsKey: String?
+  @Option(
+    help: "The PEM private key (mode 0600) for --tls-certificate (default: none).")
+  var tlsKey: String?
   @Option(
     name: .customLong("public-url"),
     help: """
-      Where customers reach the exchange, such as https://castle.example; https also says that whatever stands in \
-      front of the client port speaks TLS with them.
+      The URL at which customers reach the exchange, such as https://castle.example. Used in \
+      links. An https URL also declares that customers connect over TLS, for example to a load \
+      balancer (default: none).
       """)
   var publicURL: String?
   @Flag(help: "Print the version.") var version = false
-  @OptionGroup(title: "Limits of clients") var limits: LimitFlags
-  @OptionGroup(title: "Old orders and trades") var history: HistoryFlags
-  @OptionGroup(title: "Web pages") var pages: WebFlags
-  @OptionGroup(title: "Mail") var mail: MailFlags
-  @OptionGroup(title: "Logs") var logs: LogFlags
+  @OptionGroup(title: "Client limits") var limits: LimitFlags
+  @OptionGroup(title: "Order and trade history") var history: HistoryFlags
+  @OptionGroup(title: "Web interface") var pages: WebFlags
+  @OptionGroup(title: "Email") var mail: MailFlags
+  @OptionGroup(title: "Logging") var logs: LogFlags
 
   var values: [SettingName: String] {
     let own: [(SettingName, String?)] = [
@@ -101,17 +164,19 @@ struct NodeFlags: ParsableArguments {
 struct HistoryFlags: ParsableArguments {
   @Option(
     help: """
-      Whole days after which closed orders, trades and candles leave the state store for smaller files, which queries \
-      go on to read (default 0: never).
+      Move closed orders, trades and candles from the state store to compact history files after \
+      this many full days. They can still be queried. 0 never moves them (default: 0).
       """)
   var historyDays: String?
   @Option(
     help: """
-      s3://BUCKET/FOLDER, the same for all nodes, to which those files go on. Region, endpoint and credentials \
-      come from the standard AWS settings: AWS_REGION, AWS_ENDPOINT_URL, access keys, a profile or a role.
+      Archive history files at s3://BUCKET/FOLDER, the same on all nodes. Region, endpoint and \
+      credentials come from the standard AWS settings: AWS_REGION, AWS_ENDPOINT_URL, access keys, \
+      a profile or a role (default: none).
       """)
   var historyArchive: String?
-  @Option(help: "The size in MiB from which a file goes to --history-archive (default 1024).")
+  @Option(
+    help: "The size in MiB at which a history file moves to --history-archive (default: 1024).")
   var historyArchiveMib: String?
 
   var given: [(SettingName, String?)] {
@@ -123,28 +188,38 @@ struct HistoryFlags: ParsableArguments {
 }
 
 struct LimitFlags: ParsableArguments {
-  @Option(help: "Request weight of an address in a minute (default 6000).")
+  @Option(
+    help: "The maximum request weight per IP address per minute (default: 6000).")
   var requestWeightPerMinute: String?
   @Option(
     name: .customLong("raw-requests-per-5-minutes"),
-    help: "Requests of an address (default 300000).")
+    help: "The maximum number of requests per IP address in 5 minutes (default: 300000).")
   var rawRequests: String?
   @Option(
     name: .customLong("websocket-attempts-per-5-minutes"),
-    help: "WebSocket connections of an address (default 300).")
+    help: """
+      The maximum number of WebSocket connection attempts per IP address in 5 minutes (default: \
+      300).
+      """)
   var connectionAttempts: String?
-  @Option(help: "HTTP connections that an address may have open (default 1024).")
+  @Option(
+    help: "The maximum number of open HTTP connections per IP address (default: 1024).")
   var connectionsPerAddress: String?
   @Option(
     name: .customLong("websocket-connections-per-address"),
-    help: "WebSocket connections that an address may have open (default 300).")
+    help: "The maximum number of open WebSocket connections per IP address (default: 300).")
   var streamConnections: String?
-  @Option(help: "Messages that a WebSocket client may send in a second (default 5).")
+  @Option(
+    help: """
+      The maximum number of messages per second that a client may send on a stream connection \
+      (default: 5).
+      """)
   var streamMessagesPerSecond: String?
   @Option(
     help: """
-      Load balancers that may pass on a client's address, such as 10.0.0.0/8,192.168.1.7: by the PROXY protocol on the \
-      client and admin ports, or by X-Forwarded-For on the client port (default: none).
+      Addresses or CIDR ranges of load balancers, such as 10.0.0.0/8,192.168.1.7. They may report \
+      a client's address with the PROXY protocol on the client and admin ports, or with \
+      X-Forwarded-For on the client port (default: none).
       """)
   var trustedProxies: String?
 
@@ -159,16 +234,32 @@ struct LimitFlags: ParsableArguments {
 }
 
 struct WebFlags: ParsableArguments {
-  @Option(help: "on or off: whether there are web pages (default on).") var web: String?
-  @Option(help: "A folder whose files take the place of the web pages in the program.")
+  @Option(
+    help: "Whether to serve the trading page and the operator console: on or off (default: on).")
+  var web: String?
+  @Option(
+    help: "Serve the web interface from this directory (default: the embedded files).")
   var webDir: String?
-  @Option(help: "The folder of the chart library, as scripts/web-assets.sh makes it.")
+  @Option(
+    help: """
+      The directory containing the chart library, as created by scripts/web-assets.sh (default: \
+      none).
+      """)
   var webVendorDir: String?
-  @Option(help: "The venue's name on the web pages (default Castle).") var webName: String?
-  @Option(help: "An SVG picture that stands beside the name in place of Castle's tower.")
+  @Option(
+    help: """
+      The exchange's name in the web interface and in emails, 1 to 40 characters (default: \
+      Castle).
+      """)
+  var webName: String?
+  @Option(
+    help: "An SVG file to show as the exchange's logo (default: the Castle logo).")
   var webLogo: String?
   @Option(
-    help: "Where browsers reach each node by itself, comma separated; shown when nobody answers.")
+    help: """
+      A comma-separated list of the nodes' direct URLs, which the page shows when it cannot reach \
+      the exchange (default: none).
+      """)
   var nodeUrls: String?
 
   var given: [(SettingName, String?)] {
@@ -182,16 +273,32 @@ struct WebFlags: ParsableArguments {
 struct MailFlags: ParsableArguments {
   @Option(
     name: .customLong("mail-url"),
-    help: "The server that takes mails, such as smtp://mail.example:587 (default: no mails).")
+    help: """
+      The SMTP server, as smtp://HOST:PORT or smtps://HOST:PORT. Requires --mail-from and \
+      --public-url (default: none, which disables email).
+      """)
   var mailURL: String?
-  @Option(help: "The address that mails come from.") var mailFrom: String?
-  @Option(help: "The name to log in with at the mail server.") var mailUser: String?
-  @Option(help: "A file (mode 0600) with the password for it.") var mailPasswordFile: String?
+  @Option(
+    help: "The sender address of emails. Required with --mail-url.")
+  var mailFrom: String?
+  @Option(
+    help: "The user name for SMTP authentication (default: no authentication).")
+  var mailUser: String?
+  @Option(
+    help: "A file (mode 0600) containing the SMTP password. Required with --mail-user.")
+  var mailPasswordFile: String?
   @Option(
     name: .customLong("mail-ca-file"),
-    help: "CA certificates (PEM) that verify the mail server (default: the system's).")
+    help: """
+      A PEM file of CA certificates for verifying the mail server (default: the system's trust \
+      store).
+      """)
   var mailCAFile: String?
-  @Option(help: "The host name sent with EHLO (default: the host of --public-url).")
+  @Option(
+    help: """
+      The host name sent with EHLO (default: the host of --public-url if it is a domain name, \
+      otherwise the domain of --mail-from).
+      """)
   var mailHeloName: String?
 
   var given: [(SettingName, String?)] {
@@ -204,15 +311,24 @@ struct MailFlags: ParsableArguments {
 }
 
 struct LogFlags: ParsableArguments {
-  @Option(help: "trace, debug, info, notice, warning or error (default info).")
-  var logLevel: String?
-  @Option(help: "text or json (default text): the form of all lines.") var logFormat: String?
   @Option(
-    help: "A file for a line about each request of customers; - is standard output (default: none)."
-  )
+    help: """
+      The minimum severity to log: trace, debug, info, notice, warning or error (default: info).
+      """)
+  var logLevel: String?
+  @Option(
+    help: "The format of the server log and the access log: text or json (default: text).")
+  var logFormat: String?
+  @Option(
+    help: """
+      Log each client request to this file, or to standard output if it is '-' (default: none).
+      """)
   var accessLog: String?
   @Option(
-    help: "An order that takes longer leaves a line with the time of each stage (default 0: none).")
+    help: """
+      Log orders that take longer than this many milliseconds, with the time spent in each stage; \
+      0 disables this (default: 0).
+      """)
   var slowMs: String?
 
   var given: [(SettingName, String?)] {

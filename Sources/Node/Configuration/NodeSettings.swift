@@ -141,11 +141,11 @@ struct NodeSettings {
     guard clusterSecrets.isEmpty else { return }
     if !peerListen.isLoopback {
       throw SettingError(
-        "--peer-listen \(peerListen) is reachable from other machines: give --cluster-secret-file")
+        "--peer-listen \(peerListen) is reachable from other machines: set --cluster-secret-file")
     }
     if let far = peers.first(where: { !$0.address.isLoopback }) {
       throw SettingError(
-        "peer \(far.id) at \(far.address) is on another machine: give --cluster-secret-file")
+        "peer \(far.id) at \(far.address) is on another machine: set --cluster-secret-file")
     }
   }
 
@@ -195,7 +195,10 @@ struct NodeSettings {
     _ sources: SettingSources, id: NodeID, own: NodeAddress
   ) throws(SettingError) -> [PeerAddress] {
     guard let value = sources[.peers] else {
-      if id.isReader { throw SettingError("--peers is missing: a reader needs a member to join") }
+      if id.isReader {
+        throw SettingError(
+          "--peers is missing: a read replica needs the address of at least one member")
+      }
       return [PeerAddress(id: id, address: own)]
     }
     var found: [PeerAddress] = []
@@ -213,7 +216,7 @@ struct NodeSettings {
       throw SettingError("\(value.origin): an address is given twice")
     }
     guard found.count <= Configuration.votersMax else {
-      throw SettingError("\(value.origin): at most \(Configuration.votersMax) nodes")
+      throw SettingError("\(value.origin): at most \(Configuration.votersMax) nodes are allowed")
     }
     if id.isReader { found.append(try reader(id, at: own)) }
     guard found.contains(where: { $0.id == id }) else {
@@ -226,7 +229,7 @@ struct NodeSettings {
     guard let value = sources[.zone] else { return "" }
     let name = PlainText.trimmed(value.text)
     guard name.utf8.count <= 63, name.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-      throw SettingError("\(value.origin): a zone has a name of at most 63 bytes on one line")
+      throw SettingError("\(value.origin): a zone name must be a single line of at most 63 bytes")
     }
     return name
   }
@@ -237,7 +240,7 @@ struct NodeSettings {
     guard let value = sources[.trustedProxies] else { return TrustedProxies() }
     guard let proxies = TrustedProxies(value.text) else {
       throw SettingError(
-        "\(value.origin): '\(value.text)' is no list of addresses or ranges such as 10.0.0.0/8")
+        "\(value.origin): '\(value.text)' is not a list of addresses or ranges such as 10.0.0.0/8")
     }
     return proxies
   }
@@ -253,7 +256,8 @@ struct NodeSettings {
     guard let value = sources[.publicURL] else { return nil }
     guard let url = PublicURL(value.text) else {
       throw SettingError(
-        "\(value.origin): '\(value.text)' is no URL such as https://castle.example, without a path")
+        "\(value.origin): '\(value.text)' is not a URL such as https://castle.example, without a path"
+      )
     }
     return url
   }

@@ -59,7 +59,7 @@ enum SmallFile {
     let good = secrets.filter { (16...1024).contains($0.count) }
     guard good.isEmpty else { return good }
     throw SettingError(
-      "the \(what) \(path) must hold 16 to 1024 bytes, it holds \(secrets[0].count)")
+      "the \(what) \(path) must contain 16 to 1024 bytes, but contains \(secrets[0].count)")
   }
 
   /// Reads a text file that only its owner can read.

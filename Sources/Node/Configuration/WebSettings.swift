@@ -31,13 +31,13 @@ struct WebSettings {
     if let value = sources[.webName] {
       name = PlainText.trimmed(value.text)
       guard (1...40).contains(name.count) else {
-        throw SettingError("\(value.origin): '\(value.text)' is no name of 1 to 40 characters")
+        throw SettingError("\(value.origin): '\(value.text)' must be 1 to 40 characters long")
       }
     }
     if let value = sources[.webLogo] {
       let bytes = try SmallFile.read(value.text, what: "logo")
       guard String(decoding: bytes, as: UTF8.self).contains("<svg") else {
-        throw SettingError("\(value.origin): '\(value.text)' is no SVG picture")
+        throw SettingError("\(value.origin): '\(value.text)' is not an SVG image")
       }
       logo = bytes
     }
@@ -46,7 +46,7 @@ struct WebSettings {
         let url = PlainText.trimmed(part)
         let isPlain = url.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
         guard isPlain, url.hasPrefix("http://") || url.hasPrefix("https://") else {
-          throw SettingError("\(value.origin): '\(part)' is no address such as https://host:port")
+          throw SettingError("\(value.origin): '\(part)' is not a URL such as https://host:port")
         }
         return url
       }

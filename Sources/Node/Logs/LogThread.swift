@@ -91,7 +91,8 @@ final class LogThread: @unchecked Sendable {  // used by its own thread only, af
     guard !isFailing else { return }
     isFailing = true
     let reason = String(cString: strerror(errno))
-    shared.log.error("the access log \(file.path) takes nothing: \(reason); requests go on")
+    shared.log.error(
+      "cannot write the access log \(file.path): \(reason); requests are still served")
   }
 
   private func add(_ note: AccessNote) {

@@ -18,8 +18,8 @@ extension AdminService {
     let spaceIsLow = shared.spaceIsLow.load(ordering: .relaxed)
     return shared.metrics.text(
       gauges: [
-        ("ready", "1 if the node serves clients.", isReady(status) ? "1" : "0"),
-        ("is_leader", "1 if the node leads.", status.role == .leader ? "1" : "0"),
+        ("ready", "1 if the node is ready to serve clients.", isReady(status) ? "1" : "0"),
+        ("is_leader", "1 if the node is the leader.", status.role == .leader ? "1" : "0"),
         ("term", "Raft term.", "\(status.term)"),
         ("last_index", "Last log index.", "\(status.lastIndex)"),
         ("durable_index", "Last durable log index.", "\(status.durableIndex)"),
@@ -30,47 +30,56 @@ extension AdminService {
         ("entries_applied", "Entries applied since start.", "\(status.load.entriesApplied)"),
         ("commands_applied", "Commands applied since start.", "\(status.load.commandsApplied)"),
         (
-          "duplicates_answered", "Repeated requests since start.",
+          "duplicates_answered", "Duplicate requests answered since start.",
           "\(status.load.duplicatesAnswered)"
         ),
         ("duplicates", "Outcomes in the duplicate table.", "\(status.load.duplicates)"),
-        ("movements", "Movements of money whose ids are kept.", "\(status.load.movements)"),
-        ("movements_max", "How many of them the policy allows.", "\(status.load.movementsMax)"),
-        ("pending_writes", "Writes that wait here.", "\(status.load.pendingWrites)"),
-        ("pending_reads", "Reads that wait here.", "\(status.load.pendingReads)"),
-        ("read_rounds", "Rounds for a read index since start.", "\(status.load.readRounds)"),
-        ("queued_commands", "Commands held by the leader.", "\(status.load.queuedCommands)"),
+        (
+          "movements", "Funds movements whose ids are retained for duplicate detection.",
+          "\(status.load.movements)"
+        ),
+        ("movements_max", "Limit on retained funds movement ids.", "\(status.load.movementsMax)"),
+        ("pending_writes", "Writes pending on this node.", "\(status.load.pendingWrites)"),
+        ("pending_reads", "Reads pending on this node.", "\(status.load.pendingReads)"),
+        ("read_rounds", "Read index rounds since start.", "\(status.load.readRounds)"),
+        ("queued_commands", "Commands queued on the leader.", "\(status.load.queuedCommands)"),
         ("faults", "Faults that need an operator.", "\(status.faults.count)"),
         (
-          "clock_offset_microseconds", "Own clock minus the quorum's.",
+          "clock_offset_microseconds", "Offset of this node's clock from the quorum's.",
           "\(status.clock.offset ?? 0)"
         ),
         (
-          "time_ahead_microseconds", "The cluster's time minus the nodes' clocks; 0 if they agree.",
+          "time_ahead_microseconds", "How far cluster time is ahead of the nodes' clocks.",
           "\(status.clock.ahead)"
         ),
         ("http_connections", "Open HTTP connections.", "\(connections)"),
-        ("http_waiting", "Requests that wait for an answer.", "\(waiting)"),
-        ("stream_subscriptions", "Subscriptions of market streams.", "\(subscriptions)"),
-        ("peers_connected", "Nodes that this one can send to.", "\(peersConnected)"),
+        ("http_waiting", "Requests waiting for a response.", "\(waiting)"),
+        ("stream_subscriptions", "Active stream subscriptions.", "\(subscriptions)"),
+        ("peers_connected", "Peers that this node is connected to.", "\(peersConnected)"),
         ("suspect_log", "1 while a damaged log is being repaired.", status.isSuspect ? "1" : "0"),
         (
-          "history_bytes", "Old orders and trades on the disk, outside of the state store.",
+          "history_bytes", "Size of the local history files.",
           "\(shared.historyBytes.load(ordering: .relaxed))"
         ),
         ("fenced", "1 while this node's state must not be used.", status.fence == nil ? "0" : "1"),
         (
-          "hash_mismatches", "Reports of state hashes that differ from the majority's, lately.",
+          "hash_mismatches", "Recent state hash reports that differ from the majority.",
           "\(status.agreement.reduce(0) { $0 + $1.dissenters.count })"
         ),
         (
           "agreed_index", "Last log index with an agreed state.", "\(status.lastAgreed?.index ?? 0)"
         ),
-        ("priority", "Who leads if all is well: the highest.", "\(facts.settings.priority)"),
-        ("free_bytes", "Free space of the data directory's disk.", "\(freeBytes)"),
-        ("low_space", "1 while writes are refused for want of disk space.", spaceIsLow ? "1" : "0"),
         (
-          "mail_waiting", "Mails that wait for the mail server.",
+          "priority", "Leader election priority; the highest is preferred.",
+          "\(facts.settings.priority)"
+        ),
+        ("free_bytes", "Free space on the data directory's disk.", "\(freeBytes)"),
+        (
+          "low_space", "1 while writes are rejected because disk space is low.",
+          spaceIsLow ? "1" : "0"
+        ),
+        (
+          "mail_waiting", "Emails waiting to be sent.",
           "\(shared.mailsWaiting.load(ordering: .relaxed))"
         ),
         ("resident_bytes", "Resident memory.", "\(AdminService.residentBytes())"),
@@ -93,20 +102,23 @@ extension AdminService {
   ) -> [(name: String, help: String, value: String)] {
     func seconds(_ time: Int64) -> String { "\(Double(time) / 1e6)" }
     return [
-      ("clock_offset_seconds", "Own clock minus the quorum's.", seconds(status.clock.offset ?? 0)),
       (
-        "time_ahead_seconds", "The cluster's time minus the nodes' clocks; 0 if they agree.",
+        "clock_offset_seconds", "Offset of this node's clock from the quorum's.",
+        seconds(status.clock.offset ?? 0)
+      ),
+      (
+        "time_ahead_seconds", "How far cluster time is ahead of the nodes' clocks.",
         seconds(status.clock.ahead)
       ),
-      ("start_time_seconds", "When the process started, since 1970.", seconds(facts.startTime)),
+      ("start_time_seconds", "Unix time at which the process started.", seconds(facts.startTime)),
       (
         "snapshot_saved_time_seconds",
-        "When an operator last saved a snapshot here, since 1970; 0: not since the start.",
+        "Unix time of the last snapshot saved by an operator; 0 if none since start.",
         seconds(shared.metrics.snapshotSaved.load(ordering: .relaxed))
       ),
       (
         "backup_time_seconds",
-        "When a snapshot of this node was whole in another place, since 1970; 0: not since the start.",
+        "Unix time of the last completed backup of this node; 0 if none since start.",
         seconds(shared.metrics.backupSaved.load(ordering: .relaxed))
       ),
     ]
@@ -118,7 +130,7 @@ extension AdminService {
         "open_files", "Open files and connections.",
         "\(shared.openFiles.load(ordering: .relaxed))"
       ),
-      ("open_files_max", "How many there may be.", "\(FileLimit.current)"),
+      ("open_files_max", "Limit on open files and connections.", "\(FileLimit.current)"),
     ]
   }
 
@@ -127,11 +139,11 @@ extension AdminService {
     guard let certificate else { return [] }
     return [
       (
-        "tls_certificate_end_seconds", "When the certificate in use ends, in seconds since 1970.",
+        "tls_certificate_end_seconds", "Unix time at which the current TLS certificate expires.",
         "\(certificate.end)"
       ),
       (
-        "tls_certificate_refused", "1 while the files hold a newer one that cannot be used.",
+        "tls_certificate_refused", "1 if the last TLS certificate reload failed.",
         certificate.hasFailed ? "1" : "0"
       ),
     ]
@@ -148,9 +160,9 @@ extension AdminService {
     func head(_ name: String, _ help: String) {
       out += "# HELP castle_\(name) \(help)\n# TYPE castle_\(name) gauge\n"
     }
-    head("build_info", "1 for the program's version.")
+    head("build_info", "Always 1; the label is the binary's version.")
     out += "castle_build_info{version=\"\(ProductVersion.current)\"} 1\n"
-    head("role", "1 for the role that the node has.")
+    head("role", "Always 1; the label is the node's Raft role.")
     out += "castle_role{role=\"\(status.role.rawValue)\"} 1\n"
     head("peer_connected", "1 if this node can send to the peer.")
     for peer in status.peers {
@@ -160,13 +172,15 @@ extension AdminService {
     let sending = status.members.compactMap { member in
       member.replication.map { (member.member.id, $0.rawValue) }
     }
-    if !sending.isEmpty { head("peer_state", "1 for the way in which the leader serves the peer.") }
+    if !sending.isEmpty {
+      head("peer_state", "Always 1; the label is the peer's replication state.")
+    }
     for (id, state) in sending {
       out += "castle_peer_state{peer=\"\(id)\",state=\"\(state)\"} 1\n"
     }
     let matches = status.peers.compactMap { peer in peer.match.map { (peer.id, $0) } }
     guard !matches.isEmpty else { return out }
-    head("peer_match_lag", "Entries that the peer's log lacks.")
+    head("peer_match_lag", "Entries by which the peer's log lags the leader's.")
     for (id, match) in matches {
       let lag = status.lastIndex > match ? status.lastIndex - match : 0
       out += "castle_peer_match_lag{peer=\"\(id)\"} \(lag)\n"

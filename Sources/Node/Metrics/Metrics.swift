@@ -109,16 +109,16 @@ final class Metrics: Sendable {
       head(name, help, "counter")
       out += "castle_\(name) \(counter.current)\n"
     }
-    head("http_responses_total", "HTTP answers by class of status.", "counter")
+    head("http_responses_total", "HTTP responses by status class.", "counter")
     for (offset, counter) in statuses.enumerated() {
       out += "castle_http_responses_total{class=\"\(offset + 2)xx\"} \(counter.current)\n"
     }
-    counter("http_refused_total", "Requests refused while being read.", refusedRequests)
+    counter("http_refused_total", "Malformed or oversized HTTP requests rejected.", refusedRequests)
     counter(
-      "connections_refused_total", "Connections above the share of an address.",
+      "connections_refused_total", "Connections rejected by the per-address limit.",
       connectionsRefused)
     counter("writes_total", "Commands submitted by clients of this node.", submitted)
-    head("write_outcomes_total", "How commands ended.", "counter")
+    head("write_outcomes_total", "Commands by outcome.", "counter")
     for (name, counter) in [
       ("reply", outcomes.reply), ("expired", outcomes.expired), ("unknown", outcomes.unknown),
       ("overloaded", outcomes.overloaded),
@@ -127,35 +127,46 @@ final class Metrics: Sendable {
     }
     counter("reads_total", "Queries answered.", reads)
     counter("reads_failed_total", "Queries that found no leader in time.", readsFailed)
-    counter("log_syncs_total", "Log groups made durable.", syncs)
-    counter("log_sync_microseconds_total", "Time spent in them.", syncMicroseconds)
+    counter("log_syncs_total", "Groups of log writes synced to disk.", syncs)
+    counter("log_sync_microseconds_total", "Time spent syncing the log.", syncMicroseconds)
     counter("log_entries_total", "Log entries written.", logEntries)
     counter("runs_total", "Applied batches stored.", batches)
     counter("rows_total", "Rows stored.", rowsStored)
     counter("flushes_total", "Finished flushes of the state store.", flushes)
-    counter("snapshots_total", "Snapshots made.", snapshots.made)
-    counter("snapshot_bytes_total", "Bytes of them.", snapshots.bytes)
-    counter("snapshot_microseconds_total", "Time spent making them.", snapshots.microseconds)
-    head("snapshot_seconds_total", "Time spent making them.", "counter")
+    counter("snapshots_total", "Snapshots created.", snapshots.made)
+    counter("snapshot_bytes_total", "Total size of the snapshots created.", snapshots.bytes)
+    counter("snapshot_microseconds_total", "Time spent creating snapshots.", snapshots.microseconds)
+    head("snapshot_seconds_total", "Time spent creating snapshots.", "counter")
     out += "castle_snapshot_seconds_total \(Double(snapshots.microseconds.current) / 1e6)\n"
     counter("snapshot_bytes_sent_total", "Bytes of snapshots sent.", snapshots.bytesSent)
     counter("snapshot_bytes_received_total", "Bytes of snapshots fetched.", snapshots.bytesReceived)
-    counter("scrubbed_bytes_total", "Log bytes read again to find damage, at most.", scrubbedBytes)
+    counter(
+      "scrubbed_bytes_total", "Upper bound on log bytes scrubbed for corruption.", scrubbedBytes)
     counter("role_changes_total", "Changes of role, term or leader.", roleChanges)
     counter("peer_messages_in_total", "Messages from other nodes.", peerMessages.received)
     counter("peer_messages_out_total", "Messages to other nodes.", peerMessages.sent)
-    counter("peer_messages_refused_total", "Messages that could not be read.", peerMessages.refused)
+    counter(
+      "peer_messages_refused_total", "Peer messages dropped as malformed or because of overload.",
+      peerMessages.refused)
     counter("stream_connections_total", "WebSocket connections accepted.", streams.connections)
     counter("stream_messages_total", "Messages to WebSocket clients.", streams.messages)
-    counter("streams_cut_slow_total", "WebSocket clients cut for slowness.", streams.cutSlow)
-    counter("streams_cut_policy_total", "WebSocket clients cut by a rule.", streams.cutPolicy)
-    counter("passwords_hashed_total", "Passwords hashed, to compare or to keep.", passwordsHashed)
-    counter("request_lines_lost_total", "Lines about requests that nobody took.", linesLost)
-    counter("mails_sent_total", "Mails that the mail server took.", mailsSent)
-    counter("mails_lost_total", "Mails given up: turned down, or too many at once.", mailsLost)
-    counter("history_fetches_total", "Blocks that came from the archive.", archive.fetched)
-    counter("history_archived_bytes_total", "What the archive took.", archive.bytesStored)
-    counter("history_failures_total", "What the archive did not take or give.", archive.failures)
+    counter(
+      "streams_cut_slow_total", "WebSocket clients disconnected for falling behind.",
+      streams.cutSlow)
+    counter(
+      "streams_cut_policy_total",
+      "WebSocket clients rejected or disconnected by a limit or protocol rule.", streams.cutPolicy)
+    counter("passwords_hashed_total", "Password hashes computed.", passwordsHashed)
+    counter("request_lines_lost_total", "Access log and slow order lines dropped.", linesLost)
+    counter("mails_sent_total", "Emails accepted by the mail server.", mailsSent)
+    counter(
+      "mails_lost_total", "Emails dropped after rejection or because the queue was full.", mailsLost
+    )
+    counter("history_fetches_total", "Blocks fetched from the history archive.", archive.fetched)
+    counter(
+      "history_archived_bytes_total", "Bytes uploaded to the history archive.", archive.bytesStored)
+    counter(
+      "history_failures_total", "Failed history archive uploads and fetches.", archive.failures)
     out += histograms
     for gauge in gauges {
       head(gauge.name, gauge.help, "gauge")
@@ -167,12 +178,12 @@ final class Metrics: Sendable {
 
   private var histograms: String {
     [
-      requestTimes.text("request_seconds", "From a client's request until its answer was known."),
+      requestTimes.text("request_seconds", "Time from a client's request to its response."),
       syncTimes.text("log_sync_seconds", "Time until a group of log writes was durable."),
       groupEntries.text("log_group_entries", "Entries that shared one sync."),
-      commitTimes.text("commit_seconds", "From proposal at this leader to commit."),
-      applyTimes.text("apply_seconds", "Turns in which entries were applied."),
-      applyPauses.text("apply_pause_seconds", "How long committed entries waited for apply."),
+      commitTimes.text("commit_seconds", "Time from proposal to commit on the leader."),
+      applyTimes.text("apply_seconds", "Duration of core thread iterations that applied entries."),
+      applyPauses.text("apply_pause_seconds", "Time that committed entries waited to be applied."),
     ].joined()
   }
 }

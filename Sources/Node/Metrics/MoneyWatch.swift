@@ -55,7 +55,7 @@ struct MoneyFigures: Sendable {
       "withdrawals_open", "Withdrawals in this state.",
       waiting.map { ("state=\"\($0.state)\"", "\($0.count)") })
     add(
-      "withdrawals_oldest_seconds", "For how long the first of them has been in this state.",
+      "withdrawals_oldest_seconds", "Longest time that a withdrawal has been in this state.",
       waiting.map {
         ("state=\"\($0.state)\"", "\($0.count == 0 ? 0 : max(0, time - $0.since) / 1_000_000)")
       })

@@ -84,7 +84,7 @@ final class ArchiveThreads: Sendable {
     guard let place else { return }
     // The event loop has already reported the timeout to the client.
     guard SystemClock.monotonic() < query.until else {
-      return tell("a query for old history has ended while it waited for the archive")
+      return tell("a query for old history timed out waiting for the archive")
     }
     var bucket = place.bucket
     bucket.timeoutSeconds = Self.fetchPatience
@@ -111,12 +111,12 @@ final class ArchiveThreads: Sendable {
       // Objects are named by their hash, so overwriting is harmless and repairs corruption.
       try bucket.put(key, object.bytes)
       guard try bucket.get(key) == object.bytes else {
-        throw BucketFailure("the archive does not give back what it took as \(key)")
+        throw BucketFailure("the archived object \(key) differs from the uploaded data")
       }
       shared.metrics.archive.bytesStored.add(UInt64(object.bytes.count))
       return true
     } catch {
-      tell("old history stays on the disk: \(error)")
+      tell("cannot archive old history: \(error)")
       return false
     }
   }

@@ -39,7 +39,7 @@ extension CoreThread {
     case .removeMember(let id): change(.remove(id), ticket, now)
     case .replaceMember(let id, let with):
       change(.replace(id, with: with, address: address(of: with)), ticket, now)
-    case .drain: preconditionFailure("it is done above")
+    case .drain: preconditionFailure("drain requests are handled above")
     case .verify:
       let index = coordinator.compareStates(now, &effects)
       conclude(ticket, index.map { .done(index: $0) } ?? .refused("try again"))
@@ -52,7 +52,7 @@ extension CoreThread {
       return .accepted
     }
     coordinator.rest(isDrained)
-    shared.log.notice("an operator \(isDrained ? "drains" : "undrains") this node")
+    shared.log.notice("an operator \(isDrained ? "drained" : "undrained") this node")
     if isDrained { for loop in loops { loop.announceShutdown() } }
     return .accepted
   }
@@ -66,7 +66,7 @@ extension CoreThread {
     }
     guard to != coordinator.leader else { return .refused("node \(to) leads already") }
     return coordinator.transferLeadership(to: to, now, &effects)
-      ? .accepted : .refused("node \(to) cannot take over: it is no voter that answers")
+      ? .accepted : .refused("node \(to) cannot take over: it is not a reachable voter")
   }
 
   private func change(_ request: MemberRequest, _ ticket: UInt64, _ now: Moment) {

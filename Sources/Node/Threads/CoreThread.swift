@@ -302,9 +302,9 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     let free = shared.freeBytes.load(ordering: .relaxed) >> 20
     if isLow {
       shared.log.error(
-        "low disk space: \(free) MiB are free; writes are refused until there is more")
+        "low disk space: \(free) MiB are free; rejecting writes until space is freed")
     } else {
-      shared.log.notice("disk space: \(free) MiB are free again; writes are taken")
+      shared.log.notice("disk space: \(free) MiB are free again; accepting writes")
     }
   }
 
@@ -316,7 +316,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       shared.log.warning(
         """
         the exchange's time is \(timeAhead / 1_000_000) s ahead of the nodes' clocks, which were wrong before or are \
-        now: it goes on a little slower than they do until they catch up, and clients have to take it from /api/v3/time
+        now: it runs slightly slower until they catch up, and clients must read the time from /api/v3/time
         """)
     } else {
       shared.log.notice("the nodes' clocks have caught up with the exchange's time")

@@ -99,12 +99,12 @@ struct DiskThread: Sendable {
     } catch {
       guard error.isFull, !store.hasFailed else { Fatal.disk(shared.log, "\(error)") }
       if !shared.logWaits.exchange(true, ordering: .relaxed) {
-        shared.log.error("\(error); this node takes part in nothing until there is space")
+        shared.log.error("\(error); this node is paused until disk space is freed")
       }
       return false
     }
     if shared.logWaits.exchange(false, ordering: .relaxed) {
-      shared.log.notice("there is space for the log again; this node goes on")
+      shared.log.notice("there is space for the log again; resuming")
     }
     shared.metrics.syncs.add()
     let took = UInt64(max(0, SystemClock.monotonic() - start))
@@ -143,7 +143,7 @@ struct DiskThread: Sendable {
       guard error.isFull, !store.hasFailed else { Fatal.disk(shared.log, "\(error)") }
       return false
     }
-    shared.log.notice("the log is whole again")
+    shared.log.notice("the log is fully repaired")
     return true
   }
 }
@@ -206,11 +206,11 @@ struct HelperThread: Sendable {
       guard error.isFull else { Fatal.disk(shared.log, "\(error)") }
       if !isRetry {
         shared.log.error(
-          "\(error); this node stands still when its present log segment is full: free some space")
+          "\(error); this node will pause when its current log segment is full: free some space")
       }
       return false
     }
-    if isRetry { shared.log.notice("there is room for the next log segment again") }
+    if isRetry { shared.log.notice("there is space for the next log segment again") }
     return true
   }
 
@@ -226,7 +226,7 @@ struct HelperThread: Sendable {
       guard fetch.after < base.index else {
         // The segment is corrupt. Without a repair the follower would wait forever.
         shared.log.error(
-          "cannot read entries for node \(fetch.follower) (\(error)); this node begins anew to repair its log"
+          "cannot read entries for node \(fetch.follower) (\(error)); restarting to repair its log"
         )
         return Restart.request()
       }

@@ -103,7 +103,7 @@ struct HistoryMover {
       let took = (SystemClock.monotonic() - since) / 1000
       if copy.count > 0 {
         shared.log.notice(
-          "\(copy.count) rows of old history leave the state store, after \(took) ms")
+          "\(copy.count) rows of old history were copied out of the state store in \(took) ms")
       }
       work = .forget(copy)
     case .forget(let copy):
@@ -139,7 +139,7 @@ struct HistoryMover {
     guard shared.hasRoom(toFlush: Self.spareBytes) else {
       work = nil
       return shared.log.warning(
-        "the disk has no room for the index of a file that is to be archived")
+        "not enough disk space to index a history file for archiving")
     }
     switch try writer.step() {
     case .goOn: break
@@ -147,7 +147,7 @@ struct HistoryMover {
       waits = true
       archive.store(object)
     case .done:
-      shared.log.notice("a history file of \(writer.fileBytes) bytes is in the archive")
+      shared.log.notice("a history file of \(writer.fileBytes) bytes was archived")
       work = .join(nil)
     }
   }
@@ -163,7 +163,7 @@ struct HistoryMover {
     work = .join(nil)
     let bytes = min(state.fileBytes, StateStoreOptions().historyFileBytes)
     guard shared.hasRoom(toFlush: bytes + Self.spareBytes) else {
-      return shared.log.warning("the disk has no room to move old history out of the state store")
+      return shared.log.warning("not enough disk space to move old history out of the state store")
     }
     since = SystemClock.monotonic()
     let past = past
@@ -174,7 +174,7 @@ struct HistoryMover {
   private mutating func attempt(_ body: (inout HistoryMover) throws -> Void) {
     do { try body(&self) } catch {
       work = nil
-      shared.log.error("old history stays where it is: \(error)")
+      shared.log.error("cannot move old history: \(error)")
     }
   }
 }

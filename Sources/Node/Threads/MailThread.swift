@@ -89,10 +89,10 @@ final class MailThread: Sendable {
     let isGivenUp = outbox.note(outcome, of: mail, at: shared.clusterTime)
     switch outcome {
     case .taken: shared.metrics.mailsSent.add()
-    case .away: shared.log.warning("mails wait: \(reason)")
+    case .away: shared.log.warning("email delivery is delayed: \(reason)")
     case .refused:
       if isGivenUp { shared.metrics.mailsLost.add() }
-      shared.log.notice("the mail server has turned a mail down: \(reason)")
+      shared.log.notice("the mail server rejected an email: \(reason)")
     }
     return isGivenUp
   }

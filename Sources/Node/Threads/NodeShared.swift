@@ -98,7 +98,7 @@ enum Fatal {
     guard wanted != .stop, error.isDamage || error.isFull && wanted == .anew else {
       disk(log, "\(error)")
     }
-    log.critical("\(error); this node begins anew\(error.isDamage ? " without it" : "")")
+    log.critical("\(error); restarting\(error.isDamage ? " without it" : "")")
     Restart.now()
   }
 

@@ -111,7 +111,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
           queues.snapshots.post(.writtenOut)
         }
       case .forget(let rows): forget(rows)
-      case .query, .makeSpace, .stop: preconditionFailure("it is not kept")
+      case .query, .makeSpace, .stop: preconditionFailure("this event is never queued")
       }
       lookForSpace()
     }
@@ -212,9 +212,9 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     standsStill = isFull
     shared.storeWaits.store(isFull, ordering: .relaxed)
     if isFull {
-      shared.log.error("no space for the state store; this node stands still until there is")
+      shared.log.error("no space for the state store; this node is paused until space is freed")
     } else {
-      shared.log.notice("there is space for the state store again; this node goes on")
+      shared.log.notice("there is space for the state store again; resuming")
     }
   }
 

@@ -33,7 +33,7 @@ struct Scrub {
     guard !isOver else { return }
     shared.metrics.scrubbedBytes.add(UInt64(Self.bytes))
     if let damage = log.scrub(&segments, bytes: Self.bytes).first {
-      shared.log.error("the log is damaged (\(damage)); this node begins anew to repair it")
+      shared.log.error("the log is damaged (\(damage)); restarting to repair it")
       return beginAnew()
     }
     do {
@@ -52,14 +52,14 @@ struct Scrub {
     let status = shared.status.withLock { $0 }
     let hasPeers = status.configuration?.members.contains { $0.id != status.id } ?? false
     if hasPeers || log.bounds.base == .zero {
-      shared.log.error("the state store is damaged (\(damage)); this node begins anew without it")
+      shared.log.error("the state store is damaged (\(damage)); restarting without it")
       return beginAnew()
     }
     isOver = true
     shared.log.error(
       """
-      the state store is damaged (\(damage)), and no other node has its contents: stopped, this node needs \
-      `exctl snapshot restore` to start again, unless reading everything then finds it whole
+      the state store is damaged (\(damage)), and no other node has a copy: after a stop, this node needs \
+      `exctl snapshot restore` to start again, unless the start-up check finds the store intact
       """)
   }
 

@@ -39,7 +39,7 @@ struct SnapshotCopies {
       return snapshot.manifest.encoded
     case .piece(let number, let file, let offset):
       guard let store, let place = begun.firstIndex(where: { $0.snapshot.number == number }) else {
-        throw CopyRefusal(reason: "begin with the manifest of snapshot \(number)")
+        throw CopyRefusal(reason: "request the manifest of snapshot \(number) first")
       }
       begun[place].readAt = time
       do throws(StorageError) {
@@ -50,7 +50,7 @@ struct SnapshotCopies {
       }
     case .done(let number):
       guard begun.contains(where: { $0.snapshot.number == number }) else {
-        throw CopyRefusal(reason: "nobody has read snapshot \(number) lately")
+        throw CopyRefusal(reason: "no copy of snapshot \(number) is in progress")
       }
       begun.removeAll { $0.snapshot.number == number }
       return []

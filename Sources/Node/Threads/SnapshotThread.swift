@@ -122,10 +122,10 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       let snapshots = try opened()
       guard let damage = try snapshots.scrub() else { return }
       try snapshots.removeOld(keeping: snapshots.snapshots.count)
-      shared.log.error("a snapshot was damaged (\(damage)), and is removed")
+      shared.log.error("a snapshot was damaged (\(damage)) and has been removed")
     } catch {
       // The error may be transient, so keep the snapshots.
-      shared.log.error("a snapshot cannot be read again: \(error)")
+      shared.log.error("cannot verify a snapshot: \(error)")
     }
   }
 
@@ -159,7 +159,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private func makeForAll() {
     guard !wanted.isEmpty else { return }
     let made: Result<Snapshot, any Error> = Result { try make(wanted.flatMap(\.inUse)) }
-    if case .failure(let error) = made { shared.log.error("no snapshot was made: \(error)") }
+    if case .failure(let error) = made { shared.log.error("cannot create a snapshot: \(error)") }
     for who in wanted {
       switch (who.ticket, made) {
       case (let ticket?, .success(let snapshot)):
@@ -172,7 +172,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
               directory: snapshot.directory, number: snapshot.number, node: files.directory.node,
               index: snapshot.applied.index.value, bytes: UInt64(snapshot.manifest.bytes))))
       case (let ticket?, .failure(let error)):
-        answer(ticket, .ended(.refused("no snapshot was made: \(error)")))
+        answer(ticket, .ended(.refused("cannot create a snapshot: \(error)")))
       case (nil, .success(let snapshot)):
         offered.removeAll { !(store?.snapshots.contains($0) ?? false) }
         offered.append(snapshot)
@@ -262,12 +262,12 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     do {
       let manifest = try SnapshotManifest(decoding: bytes)
       guard manifest.contents.applied == snapshot else {
-        throw SettingError("node \(source) announced another snapshot than its manifest names")
+        throw SettingError("node \(source) announced a snapshot that does not match its manifest")
       }
       guard manifest.contents.behaviour <= Self.newestBehaviour else {
         throw SettingError(
-          "the snapshot of node \(source) has behaviour version \(manifest.contents.behaviour), and this program"
-            + " applies those up to \(Self.newestBehaviour): it is too old")
+          "the snapshot of node \(source) has behaviour version \(manifest.contents.behaviour), but this binary"
+            + " supports only versions up to \(Self.newestBehaviour): upgrade this node")
       }
       incoming = nil
       let install = try SnapshotInstall(files.directory, manifest: manifest)
@@ -335,7 +335,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       return giveUp("\(error)")
     }
     let took = (SystemClock.monotonic() - state.since) / 1000
-    shared.log.notice("the snapshot is installed after \(took) ms; this node begins anew with it")
+    shared.log.notice("the snapshot is installed after \(took) ms; restarting to load it")
     incoming = nil
     history = nil
     Restart.request()
@@ -350,7 +350,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     guard count > 0 else { return }
     try snapshots.removeOld(keeping: 0)
     shared.log.warning(
-      "\(count) snapshots of this node are removed, for they may hold what is wrong: \(distrust)")
+      "removed \(count) snapshots that may contain the diverged state: \(distrust)")
   }
 
   private func giveUp(_ reason: String) {

@@ -30,7 +30,7 @@ struct WorkerThread: @unchecked Sendable {  // a pthread_t is a plain handle
         return nil
       }, box.toOpaque())
     pthread_attr_destroy(&attributes)
-    precondition(code == 0, "the system refuses another thread")
+    precondition(code == 0, "pthread_create failed")
     return WorkerThread(handle: handle, progress: progress)
   }
 

@@ -74,13 +74,13 @@ struct ActionRunner: Sendable {
       guard let ticket = loop.issue(.mail { goOn(then($0)) }, patience: LoopState.mailPatience)
       else { return goOn(then(MailReceipt(failure: "this node is busy"))) }
       if !queues.mail.offer(.sendNow(mail, ticket: ticket)) {
-        loop.withdraw(.mailed(ticket, MailReceipt(failure: "too many mails wait")))
+        loop.withdraw(.mailed(ticket, MailReceipt(failure: "the email queue is full")))
       }
     case .hash(let job, let then, let failure):
       let waiting = LoopState.Waiting.hash(reply, { goOn(then($0)) }, failure: failure)
       guard let ticket = loop.issue(waiting) else { return reply.send(failure) }
       queues.vault.post(.hash(job, ticket: ticket))
-    default: preconditionFailure("it is no step")
+    default: preconditionFailure("not a step of a multi-step action")
     }
   }
 

@@ -272,7 +272,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case .write(let slot, let render): slot.send(render(.unknown))
     case .control(let slot): slot.send(AdminAPI.response(.ended(.unknown)))
     case .submit(let goOn): goOn(.unknown)
-    case .mail(let goOn): goOn(MailReceipt(failure: "the mail server takes too long"))
+    case .mail(let goOn): goOn(MailReceipt(failure: "the mail server timed out"))
     case .look(let slot, _, let failure), .hash(let slot, _, let failure): slot.send(failure)
     case .read(let slot), .barrier(let slot, _), .check(let slot, _):
       slot.send(ServiceReply.readFailed)

@@ -42,7 +42,7 @@ enum ServiceReply {
   static let lowSpace = Response.error(
     APIError(
       503, -1008,
-      "Server is low on disk space: new requests that change something are refused until there is more. Queries go on."
+      "Server is low on disk space: write requests are rejected until space is freed. Queries are still served."
     ))
 
   /// The query needs recent data that this node could not store because its disk is full.

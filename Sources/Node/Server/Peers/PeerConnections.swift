@@ -93,7 +93,7 @@ final class AcceptedPeer: ChannelInboundHandler {
       if let connection = network?.connection(of: node) {
         peers.hooks.receive(node, connection, payload)
       }
-    case .judged: fail(PeerError("it sends before it is welcome"), context)
+    case .judged: fail(PeerError("it sent data before the handshake completed"), context)
     case .closed: break
     }
   }
@@ -107,7 +107,7 @@ final class AcceptedPeer: ChannelInboundHandler {
         call: payload, nonce: nonce, fingerprint: fingerprint, secrets: peers.secrets)
       network?.forgetPending(context.channel)
       if let tls = peers.tls, fingerprint.isEmpty, tls.isRequired() {
-        return refuse("it calls without TLS: its program is too old", call, context)
+        return refuse("it calls without TLS: its version is too old", call, context)
       }
       guard call.to == peers.id else {
         return refuse("this is node \(peers.id), you called node \(call.to)", call, context)
@@ -120,7 +120,8 @@ final class AcceptedPeer: ChannelInboundHandler {
     if said.lane == .bulk {
       let isWelcome = network?.connection(of: call.from) != nil
       return finish(
-        call, said, isWelcome ? nil : "a connection for bulk comes after the other", context)
+        call, said, isWelcome ? nil : "a bulk connection requires an open consensus connection",
+        context)
     }
     let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
     let loop = context.eventLoop
@@ -253,9 +254,11 @@ final class DialledPeer: ChannelInboundHandler {
     case .waiting:
       guard let tls = peers.tls else { return try call(payload, [], context) }
       if PeerHandshake.offersTLS(payload) { return try secure(payload, tls, context) }
-      guard !tls.isRequired() else { throw PeerError("it speaks no TLS: its program is too old") }
+      guard !tls.isRequired() else {
+        throw PeerError("it does not support TLS: its version is too old")
+      }
       try call(payload, [], context)
-    case .securing: throw PeerError("it goes on in plain where TLS begins")
+    case .securing: throw PeerError("it sent unencrypted data during the TLS handshake")
     case .called(let nonces):
       let hello = try PeerHandshake.read(
         welcome: payload, nonces: nonces, from: peers.id, to: to.id, secret: secret)
@@ -270,7 +273,7 @@ final class DialledPeer: ChannelInboundHandler {
           handler.finish(said, reason, context)
         }
       }
-    case .judged, .open: throw PeerError("it sends on a connection that is ours to send on")
+    case .judged, .open: throw PeerError("it sent data on a send-only connection")
     case .closed: break
     }
   }
@@ -288,7 +291,7 @@ final class DialledPeer: ChannelInboundHandler {
     if case .securing(let challenge) = state, case TLSUserEvent.handshakeCompleted = event {
       do {
         guard let seen = try context.pipeline.syncOperations.nioSSL_peerCertificate() else {
-          throw PeerError("it shows no certificate")
+          throw PeerError("it presented no certificate")
         }
         try call(challenge, try PeerCertificate.fingerprint(of: seen), context)
       } catch {
@@ -301,7 +304,7 @@ final class DialledPeer: ChannelInboundHandler {
   private func call(
     _ challenge: [UInt8], _ fingerprint: [UInt8], _ context: ChannelHandlerContext
   ) throws {
-    guard let link else { throw PeerError("this node stops") }
+    guard let link else { throw PeerError("this node is shutting down") }
     let call = try PeerHandshake.call(
       answering: challenge, nonce: Random.bytes(PeerHandshake.nonceBytes),
       fingerprint: fingerprint, from: peers.id, to: to.id, hello: link.introduction.encoded,
@@ -338,7 +341,7 @@ final class DialledPeer: ChannelInboundHandler {
       if let said { link?.learn(of: said.book) }
       peers.hooks.refused(to.id, "\(error)", said?.hello)
     } else if error is NIOSSLError {
-      link?.logFailure("no TLS with it: \(error)")
+      link?.logFailure("TLS failed: \(error)")
     }
     context.close(promise: nil)
   }

@@ -41,11 +41,13 @@ final class PeerFrameDecoder: ByteToMessageDecoder {
       let length = buffer.getInteger(at: buffer.readerIndex, as: UInt32.self),
       let checksum = buffer.getInteger(at: buffer.readerIndex + 4, as: UInt32.self)
     else { return .needMoreData }
-    guard length <= limit else { throw PeerError("a frame of \(length) bytes, limit \(limit)") }
+    guard length <= limit else {
+      throw PeerError("a frame of \(length) bytes exceeds the limit of \(limit)")
+    }
     guard buffer.readableBytes >= PeerFrame.headerBytes + Int(length) else { return .needMoreData }
     buffer.moveReaderIndex(forwardBy: PeerFrame.headerBytes)
     guard let payload = buffer.readBytes(length: Int(length)) else { return .needMoreData }
-    guard CRC32C.of(payload) == checksum else { throw PeerError("a frame with a wrong checksum") }
+    guard CRC32C.of(payload) == checksum else { throw PeerError("frame checksum mismatch") }
     context.fireChannelRead(Self.wrapInboundOut(payload))
     return .continue
   }

@@ -55,12 +55,12 @@ struct PeerIntroduction {
   init(decoding bytes: [UInt8]) throws {
     var reader = ByteReader(bytes)
     guard let lane = PeerLane(rawValue: try reader.u8()) else {
-      throw PeerError("it opens a connection for a purpose that this node does not know")
+      throw PeerError("it requested an unknown connection type")
     }
     self.lane = lane
     address = try Self.address(&reader)
     let count = Int(try reader.u16())
-    guard count <= Self.bookMax else { throw PeerError("it names \(count) nodes") }
+    guard count <= Self.bookMax else { throw PeerError("it lists too many nodes (\(count))") }
     book = []
     for _ in 0..<count {
       let id = NodeID(try reader.u64())

@@ -58,7 +58,7 @@ final class PeerLink {
   /// Reconnects to the peer at a new address.
   func move(to address: NodeAddress) {
     guard address != peer.address else { return }
-    context.log.notice("node \(peer.id) is at \(address) now, no longer at \(peer.address)")
+    context.log.notice("node \(peer.id) moved from \(peer.address) to \(address)")
     peer.address = address
     channel?.close(promise: nil)
     attempt?.close(promise: nil)

@@ -55,7 +55,7 @@ final class CertificateWatch: Sendable {
     let certificate = try ServerCertificate(files)
     current = Mutex(certificate)
     if let flaw = certificate.flaw(at: Self.now) {
-      log.warning("the TLS certificate \(files.certificate) \(flaw): clients refuse it")
+      log.warning("the TLS certificate \(files.certificate) \(flaw): clients will reject it")
     }
   }
 
@@ -104,10 +104,10 @@ final class CertificateWatch: Sendable {
       current.withLock { $0 = new }
       failed.store(false, ordering: .relaxed)
       let end = StderrLog.timestamp(new.end * 1_000_000).prefix(10)
-      log.notice("new connections get the new TLS certificate, which ends on \(end)")
+      log.notice("new connections use the reloaded TLS certificate, which expires on \(end)")
     } catch {
       failed.store(true, ordering: .relaxed)
-      log.error("\(error); the TLS certificate from before stays in use")
+      log.error("\(error); the previous TLS certificate stays in use")
     }
   }
 }

@@ -47,7 +47,7 @@ struct PeerCertificate: Sendable {
     let isMade =
       EVP_PKEY_keygen_init(context) == 1 && EVP_PKEY_CTX_set_group_name(context, "prime256v1") == 1
       && EVP_PKEY_generate(context, &key) == 1
-    precondition(isMade, "libcrypto makes no key")
+    precondition(isMade, "libcrypto failed to generate a key")
     defer { EVP_PKEY_free(key) }
     let certificate = X509_new()
     defer { X509_free(certificate) }
@@ -59,7 +59,8 @@ struct PeerCertificate: Sendable {
     ASN1_TIME_set_string(X509_getm_notBefore(certificate), "20200101000000Z")
     ASN1_TIME_set_string(X509_getm_notAfter(certificate), "99991231235959Z")
     X509_set_pubkey(certificate, key)
-    precondition(X509_sign(certificate, key, EVP_sha256()) > 0, "libcrypto signs no certificate")
+    precondition(
+      X509_sign(certificate, key, EVP_sha256()) > 0, "libcrypto failed to sign the certificate")
     return (der { i2d_X509(certificate, $0) }, der { i2d_PrivateKey(key, $0) })
   }
 

@@ -43,8 +43,8 @@ struct ServerCertificate: Sendable {
 
   /// Returns why clients would reject the certificate at `now` (seconds since 1970), if they would.
   func flaw(at now: Int64) -> String? {
-    if now >= end { return "ended on \(Self.day(end))" }
-    return now < begin ? "begins on \(Self.day(begin)) only" : nil
+    if now >= end { return "expired on \(Self.day(end))" }
+    return now < begin ? "is not valid until \(Self.day(begin))" : nil
   }
 
   private static func day(_ seconds: Int64) -> String {
@@ -55,7 +55,7 @@ struct ServerCertificate: Sendable {
     let text = try SmallFile.readText(path, what: "TLS certificate")
     let chain = (try? NIOSSLCertificate.fromPEMBytes(text.bytes)) ?? []
     guard !chain.isEmpty else {
-      throw SettingError("the TLS certificate \(path) holds no certificate in PEM form")
+      throw SettingError("the TLS certificate \(path) contains no certificate in PEM format")
     }
     return chain
   }
@@ -63,7 +63,7 @@ struct ServerCertificate: Sendable {
   private static func key(_ path: String) throws(SettingError) -> NIOSSLPrivateKey {
     let text = try SmallFile.readOwnText(path, what: "TLS key")
     guard let key = try? NIOSSLPrivateKey(bytes: text.bytes, format: .pem) else {
-      throw SettingError("the TLS key \(path) holds no private key in PEM form without a password")
+      throw SettingError("the TLS key \(path) contains no private key in unencrypted PEM format")
     }
     return key
   }

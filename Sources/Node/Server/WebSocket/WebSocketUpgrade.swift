@@ -39,7 +39,7 @@ struct WebSocketUpgrade: Sendable {
     guard let key = head.headers.first(name: "sec-websocket-key"),
       let accept = ServerFrame.accept(key: key)
     else {
-      return .refused(.error(APIError(400, -1000, "Sec-WebSocket-Key is 16 bytes in base64.")))
+      return .refused(.error(APIError(400, -1000, "Sec-WebSocket-Key must be 16 bytes in base64.")))
     }
     guard shared.showsMarket.load(ordering: .relaxed) else { return .refused(ServiceReply.behind) }
     // A WebSocket belongs to a single client even if a proxy opened the connection.
@@ -69,14 +69,14 @@ struct WebSocketUpgrade: Sendable {
 
   private static func refusal(of head: HTTPRequestHead) -> Response? {
     guard head.method == .GET else {
-      return .error(APIError(405, -1020, "A WebSocket is asked for by GET."))
+      return .error(APIError(405, -1020, "A WebSocket upgrade requires GET."))
     }
     // Otherwise the decoder would parse the following frames as HTTP.
     guard HTTPHeadCheck.stopsDecoder(head) else {
-      return .error(APIError(400, -1000, "A WebSocket is asked for with 'Connection: Upgrade'."))
+      return .error(APIError(400, -1000, "A WebSocket upgrade requires 'Connection: Upgrade'."))
     }
     guard head.headers["sec-websocket-version"] == ["13"] else {
-      var answer = Response.error(APIError(426, -1000, "The version of WebSockets here is 13."))
+      var answer = Response.error(APIError(426, -1000, "Sec-WebSocket-Version must be 13."))
       answer.headers = [("Sec-WebSocket-Version", "13"), ("Upgrade", "websocket")]
       return answer
     }
