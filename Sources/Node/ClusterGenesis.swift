@@ -130,7 +130,7 @@ struct ClusterGenesis {
 
   /// Logs that the genesis file is ignored, with a warning if it differs from the cluster's
   /// genesis.
-  func judgeFile(_ files: NodeFiles, _ log: Logger) {
+  func logUnusedFile(_ files: NodeFiles, _ log: Logger) {
     guard let file, !files.directory.isNew else { return }
     let place = "\(files.directory.path) already identifies its cluster"
     let isSame = [file.contents.hash, file.hash].contains(files.directory.genesisHash)

@@ -1,7 +1,7 @@
 // The entry point of exnode.
 //
 // Exit codes: 0 stopped on request, 1 cannot start, 64 usage error, 74 disk failure.
-// Not here: settings (NodeSettings), running the node (NodeProcess), signal handling (NodeEnd).
+// Not here: settings (NodeSettings), running the node (NodeProcess), signal handling (Shutdown).
 
 import Admin
 import ArgumentParser
@@ -30,17 +30,17 @@ struct ExnodeMain {
     sigaddset(&signals, SIGINT)
     sigaddset(&signals, Restart.signal)
     sigaddset(&signals, SIGHUP)
-    // Block the signals before any thread starts, so all inherit the mask and only `NodeEnd`
+    // Block the signals before any thread starts, so all inherit the mask and only `Shutdown`
     // receives them.
     pthread_sigmask(SIG_BLOCK, &signals, nil)
-    NodeEnd.watchStart(signals: signals)
+    Shutdown.watchStart(signals: signals)
     let settings: NodeSettings
     do {
       settings = try readSettings()
     } catch {
       fail("\(error)", code: 1)
     }
-    if !settings.takesHangUp { leaveHangUp(of: &signals) }
+    if !settings.reloadsOnSIGHUP { leaveHangUp(of: &signals) }
     LogLine.isJSON.store(settings.logs.isJSON, ordering: .relaxed)
     let log = Logger(label: "exnode") { StderrLog(label: $0, level: settings.logs.level) }
     let node: NodeProcess
@@ -54,7 +54,7 @@ struct ExnodeMain {
     } catch {
       fail("\(error)", code: 1)
     }
-    NodeEnd.wait(node, signals: signals, log: log)
+    Shutdown.wait(node, signals: signals, log: log)
   }
 
   /// Restores the inherited handling of SIGHUP, for a node that has nothing to reload.

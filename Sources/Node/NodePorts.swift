@@ -64,7 +64,7 @@ struct NodePorts {
       connections: addresses, upgrade: WebSocketUpgrade(client: client, shared: shared))
     let admin = AdminService(
       api: api, secrets: secrets, shared: shared, queues: queues,
-      facts: NodeFacts(
+      facts: NodeInfo(
         settings: settings, clusterID: genesis.contents.clusterID,
         genesisHash: files.directory.genesisHash,
         clientAddress: settings.clientListen.description), loops: loops, peers: peers,

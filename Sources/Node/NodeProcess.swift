@@ -61,7 +61,7 @@ final class NodeProcess: Sendable {
     }
     let queues = NodeQueues()
     self.queues = queues
-    genesis.judgeFile(files, log)
+    genesis.logUnusedFile(files, log)
     let loaded = try files.load(settings, genesis: genesis, log: log)
     self.files = files
     let applied = files.marker.applied.index.value
@@ -96,7 +96,7 @@ final class NodeProcess: Sendable {
       history: (settings.history, archive), secretCheck: ports.secretCheck)
     queues.helper.post(.prepareSpare)
     for loop in loops { loop.startSweeping() }
-    ports.admin.startTelling()
+    ports.admin.startStatusReports()
     ports.peers.start()
     let name =
       [files.marker.clusterID, genesis.contents.clusterID].first { !$0.isEmpty }
@@ -110,7 +110,7 @@ final class NodeProcess: Sendable {
   ///
   /// Leadership is transferred first, while writes wait and are forwarded to the new leader. Then
   /// each response closes its connection, and only after that are writes rejected. A hung disk
-  /// blocks this method; NodeEnd enforces the timeout.
+  /// blocks this method; Shutdown enforces the timeout.
   ///
   /// - Returns: whether all threads have exited. If not, the caller must use `_exit`. A snapshot in
   ///   progress can take minutes and is abandoned as in a crash; archive threads are not joined.

@@ -7,13 +7,13 @@ import Logging
 
 extension NodeSettings {
   /// Whether the node has anything to reload on SIGHUP.
-  var takesHangUp: Bool { tls != nil || logs.accessLog != nil || sources[.config] != nil }
+  var reloadsOnSIGHUP: Bool { tls != nil || logs.accessLog != nil || sources[.config] != nil }
 }
 
 extension NodeProcess {
   /// Reads flags, environment and file again. Blocking.
   func reload() {
-    certificate?.look()
+    certificate?.reload()
     let old = settings.withLock { $0 }
     let new: NodeSettings
     let accessFile: AccessFile?

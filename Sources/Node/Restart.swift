@@ -17,7 +17,7 @@ enum Restart {
 
   /// Asks the main thread to stop the node gracefully and restart it. Thread-safe.
   static func request() {
-    NodeEnd.ask(for: .anew)
+    Shutdown.ask(for: .restart)
     kill(getpid(), signal)
   }
 
@@ -28,7 +28,7 @@ enum Restart {
     var arguments = CommandLine.arguments.map { strdup($0) }
     arguments.append(nil)
     // The main thread may have consumed a stop signal, which the new process would never see.
-    guard NodeEnd.wanted != .stop else { _exit(0) }
+    guard Shutdown.wanted != .stop else { _exit(0) }
     if isDrained.load(ordering: .relaxed) {
       setenv(drainedVariable, "1", 1)
     } else {

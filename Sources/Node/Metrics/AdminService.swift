@@ -11,7 +11,7 @@ import Schema
 import Synchronization
 
 /// Immutable information about the process.
-struct NodeFacts: Sendable {
+struct NodeInfo: Sendable {
   var settings: NodeSettings
   var clusterID: String
   var genesisHash: [UInt8]
@@ -29,7 +29,7 @@ final class AdminService: HTTPService {
   let shared: NodeShared
   let queues: NodeQueues
   private let runner: ActionRunner
-  let facts: NodeFacts
+  let facts: NodeInfo
   let loops: [LoopState]
   let peers: PeerNetwork
   /// The certificate of the client and admin ports; `nil` without TLS.
@@ -38,7 +38,7 @@ final class AdminService: HTTPService {
   private let demo = Drills.demo()
 
   init(
-    api: AdminAPI, secrets: SecretBox, shared: NodeShared, queues: NodeQueues, facts: NodeFacts,
+    api: AdminAPI, secrets: SecretBox, shared: NodeShared, queues: NodeQueues, facts: NodeInfo,
     loops: [LoopState], peers: PeerNetwork, certificate: CertificateWatch?
   ) {
     self.api = Mutex(api)

@@ -65,13 +65,13 @@ struct MoneyFigures: Sendable {
 
 extension AdminService {
   /// Asks the publisher to refresh `shared.money` in the background.
-  func lookAtMoney() {
-    let look = Query(
+  func refreshMoneyFigures() {
+    let query = Query(
       ticket: 0,
       answer: .response { [shared] model in
         if let figures = try? MoneyFigures(model) { shared.money.withLock { $0 = figures } }
         return Response(body: [])
-      }, isLinearizable: false, until: SystemClock.monotonic() + LoopState.patience)
-    _ = queues.publisher.offer(.query(look))
+      }, isLinearizable: false, until: SystemClock.monotonic() + LoopState.requestTimeout)
+    _ = queues.publisher.offer(.query(query))
   }
 }

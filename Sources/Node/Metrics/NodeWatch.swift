@@ -63,7 +63,7 @@ private final class Reading {
 
 extension AdminService {
   /// Starts sending a status report to the peers every second.
-  func startTelling() {
+  func startStatusReports() {
     let loop = loops[0].loop
     loop.execute { [self] in
       let reading = NIOLoopBound(Reading(), eventLoop: loop)
@@ -91,7 +91,7 @@ extension AdminService {
     }
     if isDue {
       reading.commands = load
-      lookAtMoney()
+      refreshMoneyFigures()
     }
     reading.turns += 1
     let message = PeerMessage(wall: SystemClock.wall(), .news(news))

@@ -16,7 +16,7 @@ final class ArchiveThreads: Sendable {
   /// The limit per query. Smaller than the cache, so that a query cannot evict its own blocks.
   private static let blocksMax = 100
   /// The timeout per block in seconds. Two attempts fit within the request timeout.
-  private static let fetchPatience = 4.0
+  private static let fetchTimeout = 4.0
   /// The minimum interval between logged failures, in microseconds.
   private static let logPause: Int64 = 10_000_000
 
@@ -87,7 +87,7 @@ final class ArchiveThreads: Sendable {
       return tell("a query for old history timed out waiting for the archive")
     }
     var bucket = place.bucket
-    bucket.timeoutSeconds = Self.fetchPatience
+    bucket.timeoutSeconds = Self.fetchTimeout
     bucket.retry.attemptsMax = min(bucket.retry.attemptsMax, 2)
     let key = place.prefix + block.object
     do {

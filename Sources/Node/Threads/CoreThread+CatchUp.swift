@@ -23,7 +23,7 @@ enum CatchUp {
 
 extension CoreThread {
   /// Requests a read index once the publisher is up to date. Called in every iteration.
-  func seekPresent(_ now: Moment) {
+  func requestCatchUp(_ now: Moment) {
     guard catchUp == .isBehind, coordinator.ready, isPublished else { return }
     catchUp = .hasAsked
     coordinator.read(CatchUp.ticket, now, &effects)
@@ -31,14 +31,14 @@ extension CoreThread {
 
   /// Called when that read index is applied. If the publisher has fallen behind again, as after a
   /// long replay, the check is repeated.
-  func reachPresent() {
+  func finishCatchUp() {
     let isDone = isPublished && coordinator.isSound
     catchUp = isDone ? .isDone : .isBehind
     if isDone { queues.publisher.post(.show(true)) }
   }
 
   /// Stops serving market data if the state is no longer usable.
-  func leavePresent() {
+  func resetCatchUpIfUnsound() {
     guard catchUp == .isDone, !coordinator.isSound else { return }
     catchUp = .isBehind
     queues.publisher.post(.show(false))

@@ -100,7 +100,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
         nextTick = max(nextTick + Self.tick, now.monotonic + Self.tick / 2)
       }
       let applied = coordinator.appliedIndex
-      seekPresent(now)
+      requestCatchUp(now)
       coordinator.flush(now, &effects)
       if shared.lacksSpace { coordinator.failHeldReads(&effects) }
       if coordinator.appliedIndex > applied { shared.metrics.applyTimes.add(since: now.monotonic) }
@@ -112,7 +112,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
         committed: coordinator.commitIndex)
       dispatch()
       if ticked || changed {
-        leavePresent()
+        resetCatchUpIfUnsound()
         showStatus(now)
       }
       if stopping { return }
@@ -254,7 +254,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       contentsOf: effects.readsReady.compactMap { ready in
         queries.removeValue(forKey: ready.ticket).map { .query($0) }
       })
-    if effects.readsReady.contains(where: { $0.ticket == CatchUp.ticket }) { reachPresent() }
+    if effects.readsReady.contains(where: { $0.ticket == CatchUp.ticket }) { finishCatchUp() }
     for fetch in effects.fetches where !queues.helper.offer(.fetch(fetch)) {
       shared.log.warning("the helper thread is busy; node \(fetch.follower) has to ask again")
     }

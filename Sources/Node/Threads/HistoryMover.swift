@@ -66,7 +66,7 @@ struct HistoryMover {
   var isBusy: Bool { work != nil && !waits }
 
   /// Starts moving old rows if a new period has begun.
-  mutating func look() {
+  mutating func startIfDue() {
     // Stagger the nodes, so that the others serve clients undisturbed.
     let (id, behaviour) = shared.status.withLock { ($0.id, $0.behaviour) }
     let now = (shared.clusterTime - period / 12 * Int64(id.value % 12)) / period

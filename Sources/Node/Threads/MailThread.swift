@@ -1,7 +1,7 @@
 // Sends the node's emails one at a time.
 //
 // Invariants: only this thread blocks on the mail server; without one, nothing is sent.
-// Not here: notifications from the audit log (TrailMail), queueing and retries (Gateway's Outbox),
+// Not here: notifications from the audit log (AuditMailer), queueing and retries (Gateway's Outbox),
 // email texts (Gateway's Letters).
 
 import Gateway
@@ -41,7 +41,7 @@ final class MailThread: Sendable {
     var outbox = Outbox()
     var batch: [MailEvent] = []
     var trail = letters.map {
-      TrailMail($0, queues: queues, shared: shared, loop: loops[0])
+      AuditMailer($0, queues: queues, shared: shared, loop: loops[0])
     }
     while true {
       var pause = outbox.due.map { max(0, $0 - shared.clusterTime) }
@@ -73,7 +73,7 @@ final class MailThread: Sendable {
     }
   }
 
-  private func follow(_ trail: inout TrailMail?, _ outbox: inout Outbox) {
+  private func follow(_ trail: inout AuditMailer?, _ outbox: inout Outbox) {
     guard shared.status.withLock({ $0.role == .leader }) else {
       trail?.leave()
       return outbox.dropRecords()

@@ -94,8 +94,8 @@ enum Fatal {
   /// because the log still has the data. A node that was asked to stop never restarts.
   static func store(_ log: Logger, _ error: any Error) -> Never {
     let error = error as? StorageError ?? StorageError("the state store", "\(error)")
-    let wanted = NodeEnd.wanted
-    guard wanted != .stop, error.isDamage || error.isFull && wanted == .anew else {
+    let wanted = Shutdown.wanted
+    guard wanted != .stop, error.isDamage || error.isFull && wanted == .restart else {
       disk(log, "\(error)")
     }
     log.critical("\(error); restarting\(error.isDamage ? " without it" : "")")

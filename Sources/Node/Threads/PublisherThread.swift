@@ -32,7 +32,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   /// Pending events, processed in order while there is disk space.
   private var due = CircularBuffer<PublisherEvent>()
   /// Whether processing is paused because the store has no space.
-  private var standsStill = false
+  private var isPaused = false
   /// Pending queries, oldest first.
   private var backlog = CircularBuffer<Query>()
   private let wrongRow = Drills.wrongRow()
@@ -63,7 +63,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     var outgoing = Outgoing(loops: loops)
     while true {
       // Poll without blocking while queries are pending.
-      let retryAt = standsStill ? SystemClock.monotonic() + Self.fullPause : nil
+      let retryAt = isPaused ? SystemClock.monotonic() + Self.fullPause : nil
       queues.publisher.take(into: &batch, until: backlog.isEmpty ? retryAt : 0)
       var stopping = false
       for event in batch {
@@ -84,7 +84,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       let end = stopping ? Int64.max : SystemClock.monotonic() + Self.answering
       answer(until: end, &outgoing)
       // A query may have been the first to find the disk full.
-      if !stopping { lookForSpace() }
+      if !stopping { checkSpace() }
       outgoing.deliver()
       if stopping { return }
     }
@@ -96,8 +96,8 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   /// - Returns: the last index stored.
   private func goOn(_ updates: inout [MarketUpdate], stopping: Bool) -> UInt64? {
     var stored: UInt64?
-    lookForSpace()
-    while stopping || !standsStill, let event = due.popFirst() {
+    checkSpace()
+    while stopping || !isPaused, let event = due.popFirst() {
       switch event {
       case .applied(let applied):
         store(applied, &updates)
@@ -113,7 +113,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       case .forget(let rows): forget(rows)
       case .query, .makeSpace, .stop: preconditionFailure("this event is never queued")
       }
-      lookForSpace()
+      checkSpace()
     }
     guard stopping else { return stored }
     do {
@@ -202,14 +202,14 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
 
   /// Pauses or resumes processing. It pauses while writes fail for lack of space, or an imminent
   /// flush would not fit.
-  private func lookForSpace() {
+  private func checkSpace() {
     if state.isFull { writeOut() }
     let buffer = StateStoreOptions().writeBufferBytes
     let isFull =
       state.isFull
       || !shared.hasRoom(toFlush: buffer) && state.unflushedBytes > buffer / 2
-    guard isFull != standsStill else { return }
-    standsStill = isFull
+    guard isFull != isPaused else { return }
+    isPaused = isFull
     shared.storeWaits.store(isFull, ordering: .relaxed)
     if isFull {
       shared.log.error("no space for the state store; this node is paused until space is freed")

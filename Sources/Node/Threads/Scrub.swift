@@ -34,7 +34,7 @@ struct Scrub {
     shared.metrics.scrubbedBytes.add(UInt64(Self.bytes))
     if let damage = log.scrub(&segments, bytes: Self.bytes).first {
       shared.log.error("the log is damaged (\(damage)); restarting to repair it")
-      return beginAnew()
+      return restart()
     }
     do {
       try state.scrub(&rows, bytes: Self.bytes)
@@ -53,7 +53,7 @@ struct Scrub {
     let hasPeers = status.configuration?.members.contains { $0.id != status.id } ?? false
     if hasPeers || log.bounds.base == .zero {
       shared.log.error("the state store is damaged (\(damage)); restarting without it")
-      return beginAnew()
+      return restart()
     }
     isOver = true
     shared.log.error(
@@ -63,7 +63,7 @@ struct Scrub {
       """)
   }
 
-  private mutating func beginAnew() {
+  private mutating func restart() {
     isOver = true
     Restart.request()
   }

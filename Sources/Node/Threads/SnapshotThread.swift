@@ -110,7 +110,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       history?.step()
       if SystemClock.monotonic() >= scrubAt {
         scrub()
-        history?.look()
+        history?.startIfDue()
         scrubAt = SystemClock.monotonic() + Self.scrubPause
       }
     }

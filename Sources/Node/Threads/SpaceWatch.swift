@@ -16,7 +16,7 @@ struct SpaceWatch: Sendable {
   /// The polling interval in microseconds.
   private static let pause: Int64 = 250_000
   /// The time allowed for discarded data to free its space, in microseconds.
-  private static let patience: Int64 = 2_000_000
+  private static let reclaimInterval: Int64 = 2_000_000
   /// The interval between counts of open files, in microseconds.
   private static let countPause: Int64 = 10_000_000
 
@@ -35,7 +35,7 @@ struct SpaceWatch: Sendable {
         }
         let now = SystemClock.monotonic()
         if report.freeBytes < 2 * reserve.lowBytes, now >= askAt {
-          askAt = now + Self.patience
+          askAt = now + Self.reclaimInterval
           queues.publisher.post(.makeSpace)
         }
       }

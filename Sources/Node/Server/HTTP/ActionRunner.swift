@@ -65,13 +65,13 @@ struct ActionRunner: Sendable {
       guard let ticket = loop.issue(waiting) else { return reply.send(failure) }
       let query = Query(
         ticket: ticket, answer: .next(then), isLinearizable: true,
-        until: SystemClock.monotonic() + LoopState.patience)
+        until: SystemClock.monotonic() + LoopState.requestTimeout)
       loop.offer(.read(query), to: queues.core, orElse: .readFailed(ticket))
     case .mail(let mail, isAwaited: false, let then):
       if !queues.mail.offer(.send(mail)) { metrics.mailsLost.add() }
       goOn(then(MailReceipt()))
     case .mail(let mail, isAwaited: true, let then):
-      guard let ticket = loop.issue(.mail { goOn(then($0)) }, patience: LoopState.mailPatience)
+      guard let ticket = loop.issue(.mail { goOn(then($0)) }, timeout: LoopState.mailTimeout)
       else { return goOn(then(MailReceipt(failure: "this node is busy"))) }
       if !queues.mail.offer(.sendNow(mail, ticket: ticket)) {
         loop.withdraw(.mailed(ticket, MailReceipt(failure: "the email queue is full")))
@@ -86,12 +86,12 @@ struct ActionRunner: Sendable {
 
   /// Sends a control request to the core thread.
   func run(_ control: ControlRequest, _ reply: ReplySlot, on loop: LoopState) {
-    var patience = LoopState.patience
+    var timeout = LoopState.requestTimeout
     switch control {
-    case .saveSnapshot, .copySnapshot: patience = LoopState.snapshotPatience
+    case .saveSnapshot, .copySnapshot: timeout = LoopState.snapshotTimeout
     case .cluster, .readLog: break
     }
-    guard let ticket = loop.issue(.control(reply), patience: patience) else {
+    guard let ticket = loop.issue(.control(reply), timeout: timeout) else {
       return reply.send(ServiceReply.overloaded)
     }
     loop.offer(
@@ -117,7 +117,7 @@ struct ActionRunner: Sendable {
     _ waiting: LoopState.Waiting, on loop: LoopState
   ) {
     guard let ticket = loop.issue(waiting) else { return loop.overload(waiting) }
-    let until = SystemClock.monotonic() + LoopState.patience
+    let until = SystemClock.monotonic() + LoopState.requestTimeout
     let query = Query(
       ticket: ticket, answer: answer.map { .response($0) } ?? .passage,
       isLinearizable: linearizable, until: until)

@@ -32,12 +32,12 @@ final class CrowdedPort: Sendable {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
-    private static let patience = TimeAmount.seconds(5)
+    private static let timeout = TimeAmount.seconds(5)
     private var isAnswered = false
 
     func channelActive(context: ChannelHandlerContext) {
       let channel = context.channel
-      context.eventLoop.scheduleTask(in: Self.patience) { channel.close(promise: nil) }
+      context.eventLoop.scheduleTask(in: Self.timeout) { channel.close(promise: nil) }
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {

@@ -45,11 +45,11 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   static let loopsMax = 1 << Int(indexBits)
   /// The request timeout in microseconds. Slightly longer than the replica's, so that its result
   /// normally arrives first.
-  static let patience: Int64 = 10_500_000
+  static let requestTimeout: Int64 = 10_500_000
   /// The timeout for snapshots, which read the whole state.
-  static let snapshotPatience: Int64 = 3_600_000_000
+  static let snapshotTimeout: Int64 = 3_600_000_000
   /// The timeout for an email that a client waits for; longer than the SMTP timeout.
-  static let mailPatience: Int64 = 75_000_000
+  static let mailTimeout: Int64 = 75_000_000
   private static let ticketsMax = 16_384
 
   /// The continuation of a pending request.
@@ -147,11 +147,11 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   // MARK: Tickets
 
   /// Registers a pending request and returns its ticket, or `nil` if too many are pending.
-  func issue(_ what: Waiting, patience: Int64 = patience) -> UInt64? {
+  func issue(_ what: Waiting, timeout: Int64 = requestTimeout) -> UInt64? {
     guard waiting.count < Self.ticketsMax else { return nil }
     let ticket = nextTicket << Self.indexBits | index
     nextTicket += 1
-    waiting[ticket] = (SystemClock.monotonic() + patience, what)
+    waiting[ticket] = (SystemClock.monotonic() + timeout, what)
     waitingCount.store(waiting.count, ordering: .relaxed)
     return ticket
   }

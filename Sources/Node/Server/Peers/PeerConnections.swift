@@ -284,7 +284,8 @@ final class DialledPeer: ChannelInboundHandler {
   ) throws {
     state = .securing(challenge: challenge)
     let handler = try NIOSSLClientHandler(context: tls.certificate.dialling, serverHostname: nil)
-    try context.pipeline.syncOperations.addHandlers([handler, RaggedEnd()], position: .first)
+    try context.pipeline.syncOperations.addHandlers(
+      [handler, UncleanShutdownFilter()], position: .first)
   }
 
   func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {

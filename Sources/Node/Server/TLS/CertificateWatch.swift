@@ -34,7 +34,7 @@ final class CertificateWatch: Sendable {
   }
 
   private enum Call {
-    case look, stop
+    case reload, stop
   }
 
   private let files: TLSFiles
@@ -89,7 +89,7 @@ final class CertificateWatch: Sendable {
   }
 
   /// Requests a reload even if the files have not changed.
-  func look() { _ = queue.offer(.look) }
+  func reload() { _ = queue.offer(.reload) }
 
   /// Ends `run`.
   func stop() { queue.post(.stop) }

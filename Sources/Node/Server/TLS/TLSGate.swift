@@ -36,7 +36,8 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
     if first == Self.handshake {
       do {
         try pipeline.addHandlers(
-          [NIOSSLServerHandler(context: self.context()), RaggedEnd()], position: .after(self))
+          [NIOSSLServerHandler(context: self.context()), UncleanShutdownFilter()],
+          position: .after(self))
       } catch {
         return context.close(promise: nil)
       }
@@ -61,7 +62,7 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
 
 /// Suppresses the error for a missing TLS close_notify. HTTP, WebSocket and peer framing detect
 /// truncation themselves.
-final class RaggedEnd: ChannelInboundHandler {
+final class UncleanShutdownFilter: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {

@@ -5,7 +5,7 @@
 //     check stays pending for the restarted process
 //   * a slow start-up does not delay a stop
 //   * code that exits early because of an error honours the pending request (`wanted`)
-//   * a hung disk delays the exit by at most `patience`: unwritten data was never acknowledged, and
+//   * a hung disk delays the exit by at most `timeout`: unwritten data was never acknowledged, and
 //     the next start recovers as after a crash
 // Not here: stopping the node's components (NodeProcess), re-executing the binary (Restart).
 
@@ -14,22 +14,22 @@ import Logging
 import Synchronization
 
 /// Controls how the process exits.
-enum NodeEnd {
+enum Shutdown {
   /// The shutdown timeout in microseconds. With a healthy disk, stopping takes at most about 5 s.
-  private static let patience: Int64 = 8_000_000
+  private static let timeout: Int64 = 8_000_000
 
   /// A shutdown request. Later cases take precedence, so a stop overrides a restart.
-  enum Wish: UInt8 {
-    case nothing, anew, stop
+  enum Intent: UInt8 {
+    case nothing, restart, stop
   }
 
-  private static let wish = Atomic(Wish.nothing.rawValue)
+  private static let intent = Atomic(Intent.nothing.rawValue)
 
   /// The strongest request so far. Thread-safe.
-  static var wanted: Wish { Wish(rawValue: wish.load(ordering: .relaxed)) ?? .nothing }
+  static var wanted: Intent { Intent(rawValue: intent.load(ordering: .relaxed)) ?? .nothing }
 
   /// Records a request. Thread-safe.
-  static func ask(for wish: Wish) { Self.wish.max(wish.rawValue, ordering: .relaxed) }
+  static func ask(for intent: Intent) { Self.intent.max(intent.rawValue, ordering: .relaxed) }
 
   private static let hasStarted = Atomic(false)
 
@@ -61,15 +61,15 @@ enum NodeEnd {
       guard received == SIGHUP else { break }
       node.reload()
     }
-    ask(for: received == Restart.signal ? .anew : .stop)
+    ask(for: received == Restart.signal ? .restart : .stop)
     sigdelset(&signals, Restart.signal)
 
     let isDone = Atomic(false)
     let stop = WorkerThread.start("stop") { isDone.store(node.stop(), ordering: .relaxed) }
-    let end = SystemClock.monotonic() + patience
+    let end = SystemClock.monotonic() + timeout
     while !stop.join(until: SystemClock.monotonic() + 10_000) {
       if let received = next(of: signals) {
-        guard wanted == .anew else { _exit(128 + received) }
+        guard wanted == .restart else { _exit(128 + received) }
         ask(for: .stop)
       }
       if SystemClock.monotonic() >= end {
@@ -78,7 +78,7 @@ enum NodeEnd {
         break
       }
     }
-    if wanted == .anew { Restart.now() }
+    if wanted == .restart { Restart.now() }
     // Skip exit handlers, which would free state that a running thread still uses.
     if !isDone.load(ordering: .relaxed) { _exit(0) }
     exit(0)

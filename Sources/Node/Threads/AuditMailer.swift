@@ -1,7 +1,7 @@
 // Follows the audit log on the leader and produces notification emails.
 //
 // Invariants: only the leader sends notifications. It records its progress in the log every
-// `notedEach` records, so a leader change repeats at most that many, with the same Message-ID.
+// `progressInterval` records, so a leader change repeats at most that many, with the same Message-ID.
 // Not here: email texts (Gateway's Notices), sending (MailThread).
 
 import Gateway
@@ -19,14 +19,14 @@ struct TrailPage: Sendable {
 }
 
 /// Follows the audit log. Confined to the mail thread.
-struct TrailMail {
-  private static let notedEach: UInt64 = 20
+struct AuditMailer {
+  private static let progressInterval: UInt64 = 20
   private static let pageLength = 50
   /// Older records are skipped, for example after a long mail server outage.
   private static let ageMax: Int64 = 72 * 3_600_000_000
   /// The age limit when email is first enabled.
   private static let ageMaxAtFirst: Int64 = 60_000_000
-  private static let patience: Int64 = 10_000_000
+  private static let writeTimeout: Int64 = 10_000_000
   private static let pause: Int64 = 1_000_000
 
   private let letters: Letters
@@ -54,7 +54,7 @@ struct TrailMail {
     guard !isAsking, SystemClock.monotonic() >= pausesUntil else { return }
     if let seen {
       let done = outbox.firstRecord.map { $0 - 1 } ?? seen
-      if done >= noted + Self.notedEach || done > noted && outbox.firstRecord == nil {
+      if done >= noted + Self.progressInterval || done > noted && outbox.firstRecord == nil {
         noted = done
         submit(.people(.noteMailed(done)), at: time)
       }
@@ -120,7 +120,7 @@ struct TrailMail {
   private func submit(_ command: Command, at time: Int64) {
     let header = CommandHeader(
       requestID: RequestID(bytes: Random.bytes(32)), key: .edge, timestamp: 0,
-      deadline: time + Self.patience)
+      deadline: time + Self.writeTimeout)
     // If this write fails, the next one records the progress.
     run(
       .submit(Request(header: header, command: command)) { _ in .respond(Response(body: [])) },
@@ -129,13 +129,13 @@ struct TrailMail {
 
   private func run(_ action: Action, orElse failed: @escaping @Sendable () -> Void) {
     loop.loop.execute { [runner, loop] in
-      runner.run(action, ReplySlot(connection: Nobody(failed), number: 0), on: loop) {}
+      runner.run(action, ReplySlot(connection: InternalConnection(failed), number: 0), on: loop) {}
     }
   }
 }
 
 /// Receives the response to an internal action that has no client.
-private final class Nobody: AnsweredConnection {
+private final class InternalConnection: AnsweredConnection {
   private let failed: @Sendable () -> Void
 
   init(_ failed: @escaping @Sendable () -> Void) { self.failed = failed }
