@@ -1,4 +1,4 @@
-// Who may do what, and the definitions and funds that the operator manages.
+// AdminTests: permissions, and the definitions and funds that the operator manages.
 
 import Engine
 import Schema

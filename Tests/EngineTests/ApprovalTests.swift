@@ -1,4 +1,4 @@
-// ApprovalTests: the permissions, proposals and audit text of behaviour version 7, beside those of version 6.
+// ApprovalTests: permissions, proposals and audit text at behaviour versions 6 and 7.
 //
 // Not here: random attacks (LoneOperatorTests), the admin API (GatewayTests.AdminApprovalTests).
 

@@ -23,7 +23,7 @@ final class ApprovalVenue {
 
   var world = World()
 
-  /// With `others` above 0, people are required too.
+  /// If `others` is above 0, the policy also requires personal operator logins.
   init(version: UInt32 = Behaviour.newest, others: UInt8 = 1, insider: Roles = .staff) throws {
     world.begin(
       World.setUp().map { command in

@@ -1,5 +1,6 @@
-// BridgeTests: commission in the discount asset over a third asset (property 33), and from which level on.
-// Not here: where it is traded for one of the two directly (PropertyRun), the naive engine (OracleTests).
+// BridgeTests: commission in the discount asset priced through a third asset (property 33), and the
+// behaviour version that enables it.
+// Not here: a discount asset with a direct market (PropertyRun) and the naive engine (OracleTests).
 
 import Engine
 import Schema
@@ -11,8 +12,8 @@ import Wire
 @Suite struct BridgeTests {
   static let horizon = ClientIDHorizon.standard
 
-  /// FOURTHBASE offers commission in OTHER; BASE leads there over BASEQUOTE and OTHERQUOTE. Two of three accounts want
-  /// it, and have enough.
+  /// FOURTHBASE accepts commission in OTHER, which is priced through BASEQUOTE and OTHERQUOTE. Two
+  /// of the three accounts opt in and hold enough OTHER.
   struct Run: ~Copyable {
     var world = World()
     var random: SeededRandom
@@ -40,7 +41,7 @@ import Wire
       world.exchange.planted = Planted(bug)
     }
 
-    /// Each command has a minute of its own, so that the average price is the last one.
+    /// Runs each command in a separate minute, so that the average price equals the last price.
     mutating func step() {
       world.stamp += random.chance(2) ? random.pick(1_435...1_445) * 60_000_000 : 61_000_000
       number += 1
@@ -75,7 +76,7 @@ import Wire
       {
         if minute - base.minute <= 1_440, minute - other.minute <= 1_440 {
           let worth = trade.quoteQuantity * base.price / 10_000
-          // Three quarters of the rate; OTHER has a hundred units.
+          // The discounted rate is 75 %, and OTHER has scale 2.
           let share = Int128(worth) * Int128(rate * 3 / 4) * 100
           wanted = (Int64(share / (100_000_000 * Int128(other.price))), World.other)
         } else {
@@ -123,7 +124,7 @@ import Wire
       world.run(.setDiscount(DiscountSettings(asset: discounted, factor: 1)))
       return (1...4).map { Array(world.exchange.discount.bridges(from: AssetID($0))) }
     }
-    // BASEQUOTE, OTHERQUOTE and FOURTHBASE, in the places 0, 1 and 2.
+    // Indexes 0, 1 and 2 are BASEQUOTE, OTHERQUOTE and FOURTHBASE.
     #expect(bridges(World.other) == [[0], [], [], []])
     #expect(bridges(World.quote) == [[0], [], [1], []])
     #expect(bridges(World.base) == [[], [], [1], [2]])

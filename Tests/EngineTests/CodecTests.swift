@@ -1,4 +1,4 @@
-// Codecs: round trips, damaged bytes, random bytes.
+// CodecTests: round trips, corrupt input and random input.
 
 import Engine
 import Schema
@@ -169,7 +169,7 @@ import Wire
     }
   }
 
-  /// What is recorded and cannot be read back would keep every node from starting again.
+  /// A stored reply that cannot be decoded would prevent every node from restarting.
   @Test func `the longest replies stay within the bound that readers of stored replies have`() {
     var random = SeededRandom(test: 6)
     var view = Self.view(&random)

@@ -1,4 +1,4 @@
-// CommissionTests: terms of commission that end, and what is left of them.
+// CommissionTests: expiry of commission terms and the state that remains afterwards.
 
 import Engine
 import Schema

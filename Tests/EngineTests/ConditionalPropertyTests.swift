@@ -1,5 +1,5 @@
-// Properties of conditional orders, of lists and of what the market is told, each with a
-// planted bug that breaks it.
+// ConditionalPropertyTests: properties of conditional orders, order lists and market events, each
+// with an injected bug that violates it.
 
 import Engine
 import Schema
@@ -67,13 +67,13 @@ import Wire
     #expect(found, "\(bug) was not seen by property \(property)")
   }
 
-  /// Deposits up to the most that can be issued, and orders at the ends of what can be multiplied.
+  /// Deposits up to the issuance limit and places orders at the limits of multiplication.
   static func extremes(_ seed: UInt64, _ bug: EngineBug?) -> ConditionalRun {
     var random = SeededRandom(test: seed)
     var run = ConditionalRun(seed)
     run.world.exchange.planted = Planted(bug)
     for step in 0..<60 {
-      // Not more than 2^62 in all, so that the bug itself is no trap.
+      // Keep the total within 2^62, so that the injected bug does not itself trap.
       let amount = step < 3 ? Int64(1) << 60 : random.pick(1...1 << 55)
       run.run(
         .deposit(
@@ -136,7 +136,8 @@ import Wire
     }
   }
 
-  /// What a stream did to money and the market, with or without what clients add to their orders.
+  /// Returns a stream's balance and market events, with or without the optional client fields on
+  /// its orders.
   static func outcome(_ seed: UInt64, plain: Bool, _ bug: EngineBug? = nil) -> [Event] {
     var world = World(horizon: StateTests.horizon)
     world.begin(World.setUp(accounts: 4, funds: 60_000))

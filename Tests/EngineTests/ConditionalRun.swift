@@ -1,8 +1,8 @@
-// ConditionalRun: a random stream with orders of every kind, watched from outside. It keeps its own
-// picture of every open order (where it waits, what it shows, its place in the queue) from events
-// alone, and judges properties 4, 8, 11 to 14, 16, 18, 29, 30 and 32 by it.
-// Not here: when orders must fire (TriggerWatch), which planted bug each property must catch
-// (ConditionalPropertyTests).
+// ConditionalRun: runs random orders of every kind and checks them from the outside. It tracks each
+// open order's state, visible quantity and queue position from events alone, and uses them to check
+// properties 4, 8, 11 to 14, 16, 18, 29, 30 and 32.
+// Not here: when orders must trigger (TriggerWatch) and the injected bug that each property must
+// catch (ConditionalPropertyTests).
 
 import Engine
 import Schema
@@ -11,10 +11,10 @@ import Wire
 struct ConditionalRun: ~Copyable {
   typealias Key = PropertyRun.NaiveKey
 
-  /// An open order as its events tell it.
+  /// An open order, reconstructed from its events.
   struct Known {
     var view: OrderView
-    /// Its place in time among the orders of its level.
+    /// The order's time priority within its price level.
     var place: Int
     var visible: Int64
 
@@ -51,12 +51,12 @@ struct ConditionalRun: ~Copyable {
     world.collect()
   }
 
-  /// The open orders, in the order of their ids.
+  /// The open orders, sorted by symbol and id.
   var openOrders: [OrderView] {
     known.values.map(\.view).sorted { ($0.symbol, $0.id) < ($1.symbol, $1.id) }
   }
 
-  /// Halves what one of the open orders in the book has left.
+  /// Returns an amendment that halves the remaining quantity of a resting order.
   func amendment(_ number: UInt64) -> Command? {
     let open = known.values.filter { $0.isWorking && $0.left >= 20 }.sorted {
       ($0.view.symbol, $0.view.id) < ($1.view.symbol, $1.view.id)
@@ -236,7 +236,7 @@ struct ConditionalRun: ~Copyable {
     update(taker, match.taker)
   }
 
-  // A taker shows what it has left only once it rests.
+  // A taker's remaining quantity becomes visible only once it rests in the book.
   private mutating func update(_ taker: Key, _ view: OrderView) {
     guard var order = known[taker] else { return }
     order.view = view
@@ -294,7 +294,7 @@ struct ConditionalRun: ~Copyable {
     }
   }
 
-  // What a BUY keeps locked after it took is what its rest needs at its limit, and no more.
+  // Checks that after trading, a BUY locks exactly what its remainder costs at its limit price.
   private mutating func checkImprovement(
     _ order: PlaceOrder, _ earlier: [NaiveName: NaiveBalance]
   ) {

@@ -1,5 +1,6 @@
-// CountdownTests: how much one entry does of what countdowns want, and what a late call changes.
-// Not here: what is cancelled in all (OracleTests, Scenarios/countdown.txt).
+// CountdownTests: the limit on countdown cancellations per entry, and the effect of a late
+// heartbeat.
+// Not here: the full set of cancelled orders (OracleTests, Scenarios/countdown.txt).
 
 import Schema
 import Testing
@@ -30,7 +31,7 @@ import Wire
     world.stamp += 1_000_000
     var closed: [Int] = []
     while let next = world.exchange.nextCountdown, next <= world.stamp {
-      // Neither a late call nor a new order changes what is left to do.
+      // Neither a late heartbeat nor a new order changes the pending cancellations.
       world.passTime()
       closed.append(Self.closed(world.lastEvents))
       world.run(World.limit(0, .buy, 100, at: 9_000, id: "new\(closed.count)"))

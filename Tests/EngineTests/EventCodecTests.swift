@@ -1,4 +1,4 @@
-// EventCodecTests: events as bytes: each kind comes back, damage is refused.
+// EventCodecTests: every kind of event round-trips, and corrupt bytes are rejected.
 
 import Schema
 import Testing

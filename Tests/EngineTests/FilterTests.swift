@@ -1,4 +1,4 @@
-// Filters, limits and client order ids, as tables: one row a case.
+// FilterTests: table-driven tests of filters, limits and client order ids.
 
 import Engine
 import Schema
@@ -56,13 +56,13 @@ import Testing
     trade(10_000, "1")
     world.stamp += 60_000_000
     trade(5_000, "2")
-    // Average 7,500: 60 units are worth 45, 80 are worth 60.
+    // At an average price of 7,500, 60 units are worth 45 and 80 are worth 60.
     #expect(world.run(World.market(0, .sell, 60, id: "a")).rejection == .filterNotional)
     #expect(world.run(World.market(0, .sell, 80, id: "b")).placed != nil)
     world.stamp += 4 * 60_000_000
-    // Only the second trade is left: 80 are worth 40.
+    // Only the second trade is still in the window, so 80 units are worth 40.
     #expect(world.run(World.market(0, .sell, 80, id: "c")).rejection == .filterNotional)
-    // A trade in the minute that takes the place of the first: the average of 5,000 and 4,000.
+    // This trade reuses the first trade's minute slot, giving the average of 5,000 and 4,000.
     trade(4_000, "3")
     #expect(world.run(World.market(0, .sell, 100, id: "f")).rejection == .filterNotional)
     #expect(world.run(World.market(0, .sell, 120, id: "g")).placed != nil)

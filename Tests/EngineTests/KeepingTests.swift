@@ -1,5 +1,5 @@
-// KeepingTests: for how long data about people who have left is kept, the trail, and ids of movements; in a running
-// exchange as in one that was loaded on the way.
+// KeepingTests: retention of closed users' data, the audit log and funds movement ids, with and
+// without reloading the exchange from rows.
 
 import Engine
 import Schema
@@ -118,7 +118,7 @@ import Wire
       loaded.exchange = try Exchange(loading: loaded.rows)
       #expect(plain.collect() == loaded.collect() && plain.rows.hash == plain.exchange.stateHash)
     }
-    // The last five of 35 days.
+    // The audit log is trimmed on the last five of the 35 days.
     #expect(cuts.count == 5 && cuts.allSatisfy { hashes[$0.number] == $0.hash || $0.number < 3 })
   }
 }

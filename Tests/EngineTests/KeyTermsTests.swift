@@ -1,4 +1,4 @@
-// KeyTermsTests: API keys of every kind in the state: when they begin to be taken, what bounds them, and their end.
+// KeyTermsTests: API keys of every kind: when they are first accepted, their limits and expiry.
 
 import Engine
 import Schema
@@ -6,7 +6,7 @@ import Testing
 import Wire
 
 @Suite struct KeyTermsTests {
-  /// All fields at their largest.
+  /// Terms with every field at its maximum size.
   static var fullTerms: KeyTerms {
     KeyTerms(
       kind: .rsa, publicKey: [UInt8](repeating: 7, count: CommandCodec.Limit.publicKey),
@@ -65,7 +65,7 @@ import Wire
     #expect(world.run(.createKey(both)).rejection == .invalidDefinition)
   }
 
-  /// How many commands of an ended key are executed.
+  /// Returns the number of commands executed with an expired key.
   static func lateCommands(_ bug: EngineBug?) -> Int {
     var world = Self.world()
     world.exchange.planted = Planted(bug)
@@ -115,7 +115,7 @@ import Wire
     let full = bytes(Self.fullTerms)
     #expect(Array(full[2..<4]) == [0, 2])
     #expect(full.count - 8 <= CommandCodec.frameBytesMax)
-    // The length of the last range, whose first address would then have bits beyond it.
+    // Shorten the last range's prefix so that its address has bits set beyond the prefix.
     var other = full
     other[full.count - 9] = 1
     var reader = ByteReader(other)

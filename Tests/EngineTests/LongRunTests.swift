@@ -1,5 +1,5 @@
-// Long runs: a million trades of the least there is, and ids without end. Debug builds run a small
-// part of it; ENGINE_LONG=1 runs ten million ids.
+// LongRunTests: a million minimum-size trades, and a long run of order ids. Debug builds run a
+// small fraction. ENGINE_LONG=1 runs ten million ids.
 
 import Engine
 import Foundation
@@ -8,7 +8,7 @@ import Testing
 import Wire
 
 @Suite struct LongRunTests {
-  /// How many of a million are run.
+  /// The number of iterations that this build runs in place of a million.
   static var million: Int {
     #if DEBUG
       20_000
@@ -32,7 +32,7 @@ import Wire
     return world
   }
 
-  /// Trades of one to a few units of base, each worth a unit of quote or so. Answers what is wrong.
+  /// Trades a few base units at a time, each worth about one quote unit. Returns the violations.
   static func dust(_ seed: UInt64, trades: Int, _ bug: EngineBug?) throws -> [Int: String] {
     let rate: Int64 = 9_999_998
     var world = world(rate: rate)
@@ -89,8 +89,8 @@ import Wire
     #expect(broken[1] != nil && broken[17] != nil)
   }
 
-  /// Places and cancels, trades away and replaces orders, never more than `open` at once. Answers
-  /// the most that were open and how many slots there are in the end.
+  /// Places, cancels, fills and replaces orders, with at most `open` open at once. Returns the peak
+  /// number of open orders and the final slot and row counts.
   static func churn(ids: Int, open: Int, _ bug: EngineBug?) -> (most: Int, slots: Int, rows: Int) {
     var world = world(rate: 100)
     world.exchange.planted = Planted(bug)

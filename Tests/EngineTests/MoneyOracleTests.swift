@@ -1,13 +1,14 @@
-// MoneyOracleTests: random withdrawals, reviews and deposits against the naive engine; planted bugs must show.
+// MoneyOracleTests: compares random withdrawals, reviews and deposits with the naive engine, and
+// checks that injected bugs are detected.
 //
-// Not here: who may send what (MoneyTests), persons (PeopleOracleTests).
+// Not here: permissions (MoneyTests) and users (PeopleOracleTests).
 
 import Engine
 import Schema
 import Testing
 import Wire
 
-/// Draws commands about money, mostly such as make sense, and who sends them.
+/// Generates mostly valid funds commands and their senders.
 struct RandomMoney {
   var random: SeededRandom
   private var names = 0
@@ -84,7 +85,8 @@ struct RandomMoney {
     return .people(.setPerson(SetPerson(person: customer.person, change: change)))
   }
 
-  /// A step of a withdrawal that is open, or was, by who may take it: 0 is the token.
+  /// Returns a state change for a current or past withdrawal, and a permitted sender. Sender 0 is
+  /// the admin token.
   private mutating func step(_ naive: NaiveMoney) -> (Command, UInt64) {
     let open = naive.withdrawals.filter { $0.state.isOpen }
     guard let old = open.isEmpty ? naive.withdrawals.last : one(open) else {
@@ -114,7 +116,7 @@ struct RandomMoney {
     }
   }
 
-  /// The next command, and the number of the person who sends it; 0 is the token.
+  /// Returns the next command and its sender's user id, or 0 for the admin token.
   mutating func next(_ naive: NaiveMoney, _ stamp: Int64) -> (Command, UInt64) {
     let customer = one(naive.customers)
     switch random.pick(0...99) {
@@ -156,7 +158,8 @@ struct RandomMoney {
 }
 
 @Suite struct MoneyOracleTests {
-  /// A venue with three operators (1 to 3), two connectors (4, 5) and two customers (6, 7), in both engines.
+  /// Sets up three operators (1 to 3), two connectors (4, 5) and two customers (6, 7) in both
+  /// engines.
   private func begin(_ world: inout World) -> NaiveMoney {
     world.begin(World.setUp(accounts: 1))
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.people)))
@@ -187,7 +190,7 @@ struct RandomMoney {
     return naive
   }
 
-  /// Runs both; answers the first difference.
+  /// Runs both engines and returns the first difference.
   private func difference(_ seed: UInt64, _ bug: EngineBug?, steps: Int = 600) throws -> String? {
     var world = World()
     var naive = begin(&world)
@@ -199,7 +202,7 @@ struct RandomMoney {
       // The upgrade finds the duplicate deposits that version 6 has left.
       let upgrade = Command.setBehaviour(SetBehaviour(version: Behaviour.custodyChecks))
       let (command, person) = step == steps / 2 ? (upgrade, 0) : commands.next(naive, world.stamp)
-      // Who is locked cannot log in.
+      // A locked user cannot log in.
       if naive.customers.contains(where: { $0.person.value == person && $0.isLocked }) { continue }
       let session = person == 0 ? .admin : MoneyTests.login(&world, person, scope(person))
       let hash = world.collect()

@@ -1,6 +1,7 @@
-// MoneyTests: every command and row about customers' money once: for codecs, rows and the kept log; who may send what.
+// MoneyTests: permissions for customer funds commands, and a sample of each command and row for the
+// codec, row and replay tests.
 //
-// Not here: rules in a customer's words (Scenarios/money-*.txt), random streams (MoneyOracleTests).
+// Not here: business rules (Scenarios/money-*.txt) and random streams (MoneyOracleTests).
 
 import Engine
 import Schema
@@ -18,7 +19,7 @@ import Wire
     return network
   }()
 
-  /// One that fills its command.
+  /// A network that makes its command as large as possible.
   private static let fullNetwork: Network = {
     var network = MoneyTests.network
     let long = String(repeating: "x", count: Network.patternMax)
@@ -52,7 +53,7 @@ import Wire
       label: [1, 2])
   }
 
-  /// Each of them, with its largest fields where that matters.
+  /// One of each command, with maximum-size fields where size matters.
   static let everyCommand: [MoneyCommand] = {
     var full = payee(World.account(0), longest, tag: longest)
     full.label = [UInt8](repeating: 1, count: Payee.labelMax)
@@ -101,8 +102,8 @@ import Wire
 
   // MARK: A venue
 
-  /// A customer with a second factor and 100,000 of BASE, whose address `home` can be used at once: her account and
-  /// her session. She gets the number `person`.
+  /// Creates customer `person` with a second factor, 100,000 BASE and a payee `home` that is usable
+  /// immediately. Returns the account and session.
   static func open(_ world: inout World, person: UInt64) -> (AccountID, KeyID) {
     var policy = PeoplePolicy.standard
     policy.newAddressHours = 0
@@ -141,7 +142,7 @@ import Wire
     return world.run(.proven(ProvenCommand(proof: proof, command: command)), key: key)
   }
 
-  /// Leaves a row of every kind behind, after those of `PeopleTests`.
+  /// Creates one row of every kind, in addition to those from `PeopleTests`.
   static func leaveRows(_ world: inout World) {
     let (account, session) = open(&world, person: 5)
     for command in [
@@ -174,8 +175,9 @@ import Wire
     #expect(world.collect() == hash)
   }
 
-  /// Which of these may send a command: an admin, one with risk and treasury, one with treasury, a customer whom it is
-  /// not about, the customer whom it is about, a connector, the API key of an account.
+  /// Returns the indexes of the senders that may send a command, in this order: an admin, an
+  /// operator with risk and treasury roles, a treasury operator, another customer, the affected
+  /// customer, a connector and an account's API key.
   private func senders(of command: (AccountID) -> MoneyCommand) -> [Int] {
     var world = World()
     world.begin()
@@ -229,7 +231,7 @@ import Wire
     #expect(senders { .addPayee(Self.payee($0, "b")) } == [4])
     #expect(senders { .withdraw(Self.pay($0, 50, "w")) } == [4])
     #expect(senders { _ in .claim(id: "old") } == [5])
-    // It is not claimed, so there is nothing to do; but not everybody gets to know that.
+    // Releasing an unclaimed withdrawal does nothing, but still requires permission.
     #expect(senders { _ in .release(id: "old") } == [1, 2])
   }
 }

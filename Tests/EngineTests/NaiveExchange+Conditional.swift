@@ -1,5 +1,4 @@
-// The naive engine's conditional orders: stops, trailing orders, icebergs, pegs; and the
-// activations of those whose price was met.
+// The naive engine's conditional orders (stop, trailing, iceberg and pegged) and their activation.
 
 import Engine
 import Schema
@@ -202,7 +201,7 @@ extension NaiveExchange {
     if (order.side == .buy ? most : plan.quantity) > free { throw .insufficientBalance }
   }
 
-  /// Locks (1) or frees (-1) what an order holds now.
+  /// Locks (`sign` 1) or releases (-1) the funds that an order currently holds.
   mutating func lock(_ id: OrderID, _ s: Int, _ sign: Int128) {
     let order = symbols[s].orders[symbols[s].index(of: id)]
     if lists.contains(where: { $0.s == s && $0.isPair && $0.open.contains(id) }) { return }
@@ -212,7 +211,7 @@ extension NaiveExchange {
     balances[name, default: NaiveBalance()].locked += amount
   }
 
-  /// What an order holds by itself.
+  /// Returns the amount that an order holds on its own.
   func own(_ order: NaiveOrder) -> Int128 {
     if order.state == .pending { return 0 }
     var view = order.view
@@ -220,7 +219,7 @@ extension NaiveExchange {
     return hold(view, order.left)
   }
 
-  /// Looks at the prices since the last look.
+  /// Checks waiting orders against the trade prices since the last check.
   mutating func look(_ s: Int, _ stamp: Int64) {
     var met: [OrderID] = []
     for price in symbols[s].unseen {
@@ -263,7 +262,7 @@ extension NaiveExchange {
     }
   }
 
-  /// Runs what the command's trades brought about.
+  /// Runs the activations that the command's trades triggered.
   mutating func runActivations(_ s: Int, _ stamp: Int64) {
     let told = (fills, preventions)
     look(s, stamp)
@@ -283,7 +282,7 @@ extension NaiveExchange {
     (fills, preventions) = told
   }
 
-  /// What is left of an open order as a new order.
+  /// Returns the remainder of an open order as a new order.
   func again(_ id: OrderID, isTriggered: Bool, _ s: Int) -> PlaceOrder {
     let order = symbols[s].orders[symbols[s].index(of: id)]
     let view = order.view
@@ -317,7 +316,7 @@ extension NaiveExchange {
     return try plan(order, s, stamp)
   }
 
-  /// Lets an order that holds nothing enter the market.
+  /// Enters an order that holds no funds into the market.
   mutating func start(_ id: OrderID, isTriggered: Bool, _ s: Int, _ stamp: Int64) {
     do throws(Rejection) {
       begin(id, try replan(id, isTriggered: isTriggered, s, stamp), s, stamp)

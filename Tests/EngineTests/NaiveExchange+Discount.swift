@@ -1,9 +1,9 @@
-// The naive engine's commissions, in what is received or in the discount asset.
+// The naive engine's commissions, paid in the received asset or in the discount asset.
 
 import Engine
 import Schema
 
-/// What one side of a trade paid.
+/// The commission that one side of a trade paid.
 struct NaiveFee {
   var amount: Int128
   var asset: AssetID
@@ -22,7 +22,7 @@ extension NaiveExchange {
     return .done
   }
 
-  /// What an order accepted now would pay in the discount asset.
+  /// Returns the discount terms for an order accepted now.
   func discountTerms(_ account: AccountID, _ side: Side, _ info: SymbolInfo) -> DiscountTerms {
     guard settings.discount.asset.value != 0, info.offersDiscount, discounted.contains(account)
     else { return .none }
@@ -41,15 +41,15 @@ extension NaiveExchange {
     return DiscountTerms(maker: sum(\.maker), taker: sum(\.taker))
   }
 
-  /// What is free of the asset that a taker gives, beyond what its order can need, if that asset is
-  /// the discount asset.
+  /// If a taker spends the discount asset, returns its free balance beyond the order's maximum
+  /// cost.
   func budget(_ view: OrderView, _ plan: NaivePlan) -> Int128? {
     let name = held(view)
     guard name.asset == settings.discount.asset else { return nil }
     return max(0, (balances[name]?.free ?? 0) - plan.need)
   }
 
-  /// Moves both amounts, then takes the buyer's commission and the seller's.
+  /// Transfers both amounts, then charges the buyer's commission and the seller's.
   mutating func pay(
     _ taker: OrderView, _ maker: OrderView, _ released: Int128, _ quantity: Int128,
     _ quote: Int128, _ s: Int, _ stamp: Int64
@@ -102,7 +102,7 @@ extension NaiveExchange {
     return fee
   }
 
-  /// A share of a trade in the discount asset.
+  /// Returns the value of a fraction of a trade in the discount asset.
   private func worth(
     _ rate: Int128, _ quantity: Int128, _ quote: Int128, _ s: Int, _ stamp: Int64
   ) -> Int128? {
@@ -125,7 +125,8 @@ extension NaiveExchange {
     return nil
   }
 
-  /// A share of an amount, over the market of the discount asset and the amount's.
+  /// Converts a fraction of an amount using the direct market between its asset and the discount
+  /// asset.
   private func direct(
     _ rate: Int128, _ other: AssetID, _ amount: Int128, _ stamp: Int64
   ) -> Int128? {
@@ -137,7 +138,8 @@ extension NaiveExchange {
     return Self.floorDivide(amount * rate * symbols[market].unit, 100_000_000 * price)
   }
 
-  /// The average price, unless its last trade was more than a day ago and the market keeps minutes.
+  /// Returns the average price, unless the market averages over minutes and has not traded for more
+  /// than a day.
   private func usablePrice(_ market: Int, _ stamp: Int64) -> Int128? {
     guard let price = averagePrice(market, stamp), price > 0, let last = symbols[market].trades.last
     else { return nil }

@@ -1,4 +1,4 @@
-// The naive engine's money: deposits, withdrawals, transfers.
+// The naive engine's deposits, withdrawals and transfers.
 
 import Engine
 import Schema
@@ -36,7 +36,7 @@ extension NaiveExchange {
     return .funds(free: Int64(free(funds.account, funds.asset)), repeated: false)
   }
 
-  /// By the operator.
+  /// Applies a transfer requested by the operator.
   mutating func transfer(_ transfer: InternalTransfer) throws(Rejection) -> Reply {
     guard transfer.from != transfer.to else { throw .accountUnknown }
     let id = "t " + transfer.id
@@ -66,7 +66,7 @@ extension NaiveExchange {
     return .funds(free: Int64(free(request.account, request.asset)), repeated: false)
   }
 
-  /// By the operator.
+  /// Applies a withdrawal state change requested by the operator.
   mutating func moveOn(_ move: MoveWithdrawal, _ stamp: Int64) throws(Rejection) -> Reply {
     let moves: [WithdrawalState: [WithdrawalState]] = [
       .requested: [.approved, .cancelled, .rejected],

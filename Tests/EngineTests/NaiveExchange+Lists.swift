@@ -1,4 +1,4 @@
-// The naive engine's lists of orders, cancel-replace and amendments.
+// The naive engine's order lists, cancel-replace and amendments.
 
 import Engine
 import Schema
@@ -222,7 +222,7 @@ extension NaiveExchange {
     }
     if ids.count == 1 { return start(ids[0], isTriggered: false, s, stamp) }
     do throws(Rejection) {
-      // Nothing of the pair is open yet when its legs are looked at.
+      // Both legs are planned before either is open.
       let plans = [
         try replan(ids[0], isTriggered: false, s, stamp),
         try replan(ids[1], isTriggered: false, s, stamp),
@@ -235,7 +235,8 @@ extension NaiveExchange {
     }
   }
 
-  // The most that every leg may sell: whole lots, and whole market lots if a leg sells at any price.
+  // Returns the largest quantity that every leg may sell: a multiple of the lot size, and of the
+  // market lot size if a leg sells at market.
   private func sellable(_ proceeds: Int128, _ ids: [OrderID], _ s: Int) -> Int128 {
     let f = symbols[s].info.filters
     let isMarket = ids.contains { symbols[s].orders[symbols[s].index(of: $0)].view.type.isMarket }
@@ -247,11 +248,11 @@ extension NaiveExchange {
     return quantity
   }
 
-  /// The other leg of the pair that an open order belongs to, if nothing touched the pair yet; it may
-  /// still wait for the list's first leg.
+  /// Returns the other leg of an open order's pair, if the pair is untouched. That leg may still be
+  /// waiting for the list's first leg.
   func partner(_ view: OrderView) -> OrderID? {
     guard let l = list(of: view) else { return nil }
-    // OTO and OPO have no pair: one leg waits there.
+    // OTO and OPO lists have one pending leg and no pair.
     let pair = lists[l].kind == .oco ? lists[l].legs : Array(lists[l].legs.dropFirst())
     let open = lists[l].open
     guard pair.count == 2, pair.contains(where: { $0.order == view.id }),

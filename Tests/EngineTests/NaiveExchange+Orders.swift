@@ -1,15 +1,15 @@
-// The naive engine's orders: checks, and what becomes of an order that enters the market.
+// The naive engine's order validation and execution.
 
 import Engine
 import Schema
 
-/// What an order would do if it entered now.
+/// The effect that an order would have if it entered the market now.
 struct NaivePlan {
   var quantity: Int128
   var price: Int64
   var ranDry = false
   var killed = false
-  /// What the whole order can cost of the asset that it gives.
+  /// The maximum cost of the whole order, in the asset that it spends.
   var need: Int128 = 0
   var mode = SelfTradePrevention.none
   var range: NaiveRange
@@ -43,7 +43,7 @@ extension NaiveExchange {
     return placed
   }
 
-  /// The checks that need the book, the last price or the account's funds.
+  /// Runs the checks that depend on the book, the last price or the account's funds.
   func plan(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) throws(Rejection) -> NaivePlan {
     var order = order
     var plan = NaivePlan(
@@ -103,8 +103,8 @@ extension NaiveExchange {
     return view
   }
 
-  /// Parks an order, or lets it trade and leaves the rest in the book. The order is in the list of
-  /// orders, holding nothing.
+  /// Parks an order, or matches it and rests the remainder in the book. The order must already be
+  /// in the list of orders and hold no funds.
   mutating func enter(_ view: inout OrderView, _ plan: NaivePlan, _ s: Int, _ stamp: Int64) {
     if symbols[s].nextOrder == view.id.value { symbols[s].nextOrder += 1 }
     let at = symbols[s].index(of: view.id)
@@ -146,7 +146,7 @@ extension NaiveExchange {
     finish(view, s, stamp)
   }
 
-  /// Takes an order that holds nothing more out, and goes on with its list.
+  /// Removes an order whose funds are released, and advances its order list.
   mutating func finish(_ view: OrderView, _ s: Int, _ stamp: Int64) {
     symbols[s].orders.removeAll { $0.view.id == view.id }
     reserve(view, stamp)
@@ -186,7 +186,8 @@ extension NaiveExchange {
     }
   }
 
-  /// Unfilled orders of the windows of `stamp`, never below zero at any time.
+  /// Returns the unfilled order counts for the windows containing `stamp`. A count never drops
+  /// below zero.
   func counts(_ account: AccountID, _ stamp: Int64) -> OrderCounts {
     func count(_ window: Int64) -> UInt32 {
       let changes = (counted[account] ?? []).filter { $0.stamp / window == stamp / window }
@@ -221,7 +222,7 @@ extension NaiveExchange {
     return left == 0
   }
 
-  // Takes from each order in turn the most whole steps that the budget pays for.
+  // Takes from each resting order in turn as many whole steps as the budget covers.
   private func quantityForQuote(
     _ order: PlaceOrder, _ plan: inout NaivePlan, _ s: Int
   ) throws(Rejection) {

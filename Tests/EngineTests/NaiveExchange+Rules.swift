@@ -1,4 +1,5 @@
-// The naive engine's rules: bands, positions, limits over all symbols, switches, levels.
+// The naive engine's price bands, position limits, exchange-wide limits, feature switches and
+// behaviour versions.
 
 import Engine
 import Schema
@@ -29,7 +30,7 @@ extension NaiveExchange {
     return .done
   }
 
-  /// The sum over the layers, for an order of `side`.
+  /// Returns the sum of the commission layers for an order on `side`.
   func rates(
     _ account: AccountID, _ side: Side, _ info: SymbolInfo
   ) -> (maker: Int64, taker: Int64) {
@@ -111,7 +112,7 @@ extension NaiveExchange {
     var seen: [OrderID] = []
     for open in symbols[s].orders
     where open.view.account == order.account && open.view.side == .buy {
-      // One leg of a pair buys at most.
+      // At most one leg of a pair can buy.
       if let partner = partner(open.view), seen.contains(partner) { continue }
       seen.append(open.view.id)
       buying += open.left

@@ -1,4 +1,4 @@
-// The naive engine's trades, prevented ones too.
+// The naive engine's trades and prevented matches.
 
 import Engine
 import Schema
@@ -78,7 +78,7 @@ extension NaiveExchange {
     settle(maker, s, stamp)
   }
 
-  // Puts a maker back after it lost something: gone, or with its next slice.
+  // Updates a maker whose quantity fell, by removing it or showing its next slice.
   private mutating func settle(_ maker: NaiveOrder, _ s: Int, _ stamp: Int64) {
     let at = symbols[s].index(of: maker.view.id)
     symbols[s].orders[at] = maker

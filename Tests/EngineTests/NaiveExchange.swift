@@ -1,14 +1,13 @@
-// NaiveExchange: the same rules as the engine in the plainest code that has them, to compare the
-// engine with.
+// NaiveExchange: a simple reference implementation of the engine's rules, used as a test oracle.
 //
-// Written against the contract, not against the engine: arrays that are searched from the front,
-// amounts in Int128, state copied and compared to find what changed.
-// Not here: accounts, keys, symbols (the engine's own tests check those), rows.
+// It follows the specification, not the engine's code. It searches arrays linearly, keeps amounts
+// in Int128, and finds changes by comparing copies of the state.
+// Not here: accounts, keys and symbols (covered by the engine's own tests), and rows.
 
 import Engine
 import Schema
 
-/// Where an open order stands.
+/// The state of an open order.
 enum NaiveState {
   case book, waiting, following, fired, pending
 }
@@ -17,7 +16,7 @@ struct NaiveOrder {
   var view: OrderView
   var left: Int128
   var state: NaiveState
-  /// On display, in the book.
+  /// The quantity visible in the book.
   var shown: Int128 = 0
   var position = 0
   var holdPrice: Int64 = 0
@@ -38,9 +37,9 @@ struct NaiveList {
   var createdAt: Int64
   var legs: [ListLeg]
   var open: [OrderID]
-  /// Two legs that nothing touched yet.
+  /// Whether the list has a pair of legs that are both untouched.
   var isPair: Bool
-  /// The first leg is not filled, or the others have not had their activation.
+  /// Whether the first leg is unfilled or the other legs still await activation.
   var waits: Bool
   var proceeds: Int128 = 0
 }
@@ -55,12 +54,12 @@ struct NaiveSymbol {
   var nextExecution: Int64 = 1
   var nextPosition = 1
   var depthUpdate: Int64 = 0
-  /// Prices of trades that nobody looked at yet.
+  /// Trade prices not yet checked against waiting orders.
   var unseen: [Int64] = []
   var activations: [NaiveActivation] = []
   var trades: [(stamp: Int64, price: Int64, base: Int128, quote: Int128)] = []
 
-  /// Orders of a side in the order in which they trade.
+  /// Returns one side's orders in matching priority.
   func queue(_ side: Side) -> [NaiveOrder] {
     let own = orders.filter { $0.view.side == side && $0.state == .book }
     return own.sorted { a, b in
@@ -71,7 +70,7 @@ struct NaiveSymbol {
     }
   }
 
-  /// What an order of the other side would meet, slices of icebergs in their turn.
+  /// Returns the orders that an opposing taker would match, with iceberg slices in queue order.
   func visits(_ side: Side) -> [(order: NaiveOrder, quantity: Int128)] {
     var visits: [(order: NaiveOrder, quantity: Int128)] = []
     var queue = self.queue(side)
@@ -94,7 +93,7 @@ struct NaiveSymbol {
     return at
   }
 
-  /// Shows the next slice of an order, after all others.
+  /// Shows an order's next slice at the back of the queue.
   mutating func show(_ at: Int) {
     let slice = Int128(orders[at].view.extras.terms.icebergQuantity)
     orders[at].shown = slice == 0 ? orders[at].left : min(orders[at].left, slice)
@@ -143,18 +142,19 @@ struct NaiveExchange {
   var symbols: [NaiveSymbol] = []
   var balances: [NaiveName: NaiveBalance] = [:]
   var limits: [AccountID: OrderLimits] = [:]
-  /// Changes of each account's count of unfilled orders, in order.
+  /// The changes to each account's unfilled order count, oldest first.
   var counted: [AccountID: [(stamp: Int64, change: Int)]] = [:]
   var settings = ExchangeSettings()
-  /// The last entry for a name counts.
+  /// A later entry for the same account and symbol overrides an earlier one.
   var commissions: [AccountCommission] = []
   /// Accounts that pay in the discount asset where they can.
   var discounted: Set<AccountID> = []
-  /// What the running taker may still pay of the asset that it gives; `nil`: whatever is free.
+  /// The commission that the current taker may still pay from the asset that it spends. `nil` means
+  /// its whole free balance.
   var feeBudget: Int128?
   var orderMax: [AssetID: Int64] = [:]
   var closed: [NaiveClosed] = []
-  /// What was booked under each kind and id.
+  /// The funds movements booked so far, by kind and id.
   var funds: [String: AnyHashable] = [:]
   var withdrawals: [String: Withdrawal] = [:]
   var parents: [AccountID: AccountID] = [:]
@@ -164,10 +164,10 @@ struct NaiveExchange {
   var lists: [NaiveList] = []
   var nextList: Int64 = 1
   var countdowns: [NaiveCountdown] = []
-  /// Activations that the running command ran, and how many it may.
+  /// The number of activations that the current command has run.
   var activationsRun = 0
   var activationsMax = Exchange.activationsPerCommandMax
-  /// Of the running order.
+  /// The fills of the current order.
   var fills: [Fill] = []
   var preventions: [Prevention] = []
 
@@ -293,7 +293,7 @@ struct NaiveExchange {
     return .done
   }
 
-  /// An entry without requests: whoever was silent for too long has no orders any more.
+  /// Applies an empty entry, which cancels the orders of accounts whose countdown expired.
   mutating func passTime(_ stamp: Int64) {
     events = []
     activationsRun = 0
@@ -371,7 +371,7 @@ struct NaiveExchange {
 }
 
 extension Command {
-  /// The symbol on which the command wants to place orders.
+  /// The symbol on which the command places orders.
   var placedSymbol: SymbolID? {
     switch self {
     case .placeOrder(let order): order.symbol

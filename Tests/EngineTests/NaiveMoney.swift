@@ -1,8 +1,8 @@
-// NaiveMoney: customers' money in the plainest code that has the rules, to compare the engine with.
+// NaiveMoney: a simple reference implementation of the customer funds rules, used as a test oracle.
 //
-// Written against the contract, not against the engine: everything that ever happened is kept, and searched from the
-// front. Who may send what is not its business: it is asked only what the right ones send.
-// Not here: persons and codes (NaivePeople), money of accounts without a person (NaiveExchange).
+// It follows the specification, not the engine's code. It keeps the full history and searches it
+// linearly. It does not check permissions, so it must receive only authorised commands.
+// Not here: users and codes (NaivePeople) and accounts without an owner (NaiveExchange).
 
 import Schema
 
@@ -26,9 +26,9 @@ struct NaiveMoney {
   var networks: [Network] = []
   var allowances: [Allowance] = []
   var payees: [Payee] = []
-  /// All that ever were.
+  /// Every withdrawal, open or finished.
   var withdrawals: [Withdrawal] = []
-  /// All but those that the chain dropped.
+  /// Every deposit except those that the chain dropped.
   var deposits: [Deposit] = []
   var addresses: [DepositAddress] = []
   var reversals: [DepositReversal] = []
@@ -55,7 +55,7 @@ struct NaiveMoney {
     return found
   }
 
-  /// By `person`, or by the token.
+  /// Applies a command sent by `person` or with the admin token.
   mutating func apply(
     _ command: Command, by person: PersonID, _ stamp: Int64, record: UInt64
   ) -> Result<Reply, Refused> {
@@ -151,7 +151,7 @@ struct NaiveMoney {
     return .payee(number: record, usableFrom: usable)
   }
 
-  /// What was asked for in this hour and the 23 before, but for what came back.
+  /// Returns the amount requested in this hour and the previous 23, excluding refunded withdrawals.
   private func asked(_ pay: PayOut, _ stamp: Int64) -> Int64 {
     withdrawals.reduce(0) { sum, old in
       let isCounted =
@@ -236,7 +236,7 @@ struct NaiveMoney {
     return place
   }
 
-  /// Customers, reviewers and connectors have persons; 1 to 3 are reviewers, 4 and 5 connectors.
+  /// Changes a withdrawal's state. Users 1 to 3 are reviewers, and 4 and 5 are connectors.
   private mutating func move(
     _ move: MoveWithdrawal, _ person: PersonID, _ stamp: Int64
   ) throws(Refused) -> Reply {

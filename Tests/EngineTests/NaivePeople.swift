@@ -1,8 +1,9 @@
-// NaivePeople: persons, logins and permits in the plainest code that has the rules, to compare the engine with.
+// NaivePeople: a simple reference implementation of users, logins and permissions, used as a test
+// oracle.
 //
-// Written against the contract, not against the engine: arrays that are searched from the front, everything copied
-// before a command and put back when it is refused.
-// Not here: orders and money (NaiveExchange).
+// It follows the specification, not the engine's code. It searches arrays linearly, copies the
+// state before each command and restores it on rejection.
+// Not here: orders and funds (NaiveExchange).
 
 import Schema
 
@@ -13,7 +14,7 @@ struct NaivePeople {
     var count = 0
     var last: Int64 = 0
 
-    /// From when on another one may be compared.
+    /// The earliest time at which another attempt is allowed.
     var until: Int64 {
       guard count > 0, count % 5 == 0 else { return last }
       let minutes: Int64 = count == 5 ? 1 : count == 10 ? 15 : count == 15 ? 60 : 1440
@@ -27,14 +28,14 @@ struct NaivePeople {
   var sessions: [Session] = []
   var tries: [ShortHash: Tries] = [:]
   var policy = PeoplePolicy.standard
-  /// Lines of the trail.
+  /// The number of audit records.
   var records: UInt64 = 0
   var accounts: [AccountID]
   var behaviour = Behaviour.people
-  /// The account of each living key that can withdraw.
+  /// The account of each active key that can withdraw.
   var withdrawalKeys: [AccountID] = []
 
-  /// The answer; `nil`: refused, and nothing changed.
+  /// Returns the reply, or `nil` if the command is rejected and the state is unchanged.
   mutating func apply(_ command: Command, _ key: KeyID, _ stamp: Int64) -> Reply? {
     let before = self
     do {
@@ -65,7 +66,7 @@ struct NaivePeople {
     if case .proven(let proven) = all { (command, proof) = (proven.command, proven.proof) }
     let actor = try owner(key, stamp)
     try checkPermit(command, key, actor, isProven: proof != nil)
-    // With a link there is no session: the code is that of whose link it is.
+    // A link has no session, so the code must belong to the link's user.
     var prover = actor
     if key == .edge, case .people(.setCredentials(let set)) = command {
       prover = try at(set.person)
@@ -177,12 +178,12 @@ struct NaivePeople {
     }
   }
 
-  /// The accounts of the set-up have money, and nobody pays into others.
+  /// Only the accounts from the setup are ever funded.
   private func isEmpty(_ person: Person) -> Bool {
     accounts.prefix(3).allSatisfy { $0 != person.account }
   }
 
-  /// Who can agree to something.
+  /// The users who can approve a proposal.
   private var able: [Person] {
     persons.filter {
       $0.state == .active && $0.lastStep > 0
@@ -258,7 +259,7 @@ struct NaivePeople {
             && persons[actor].keysToday <= 10)
       }
       if create.permissions.contains(.withdraw) {
-        // The accounts of the set-up can only trade.
+        // The keys of the accounts from the setup can only trade.
         try check(!accounts.prefix(3).contains(create.account))
         withdrawalKeys.append(create.account)
       }
@@ -386,7 +387,7 @@ struct NaivePeople {
     if case .recovery = open.proof.factor { revokeWithdrawalKeys(at) }
     if open.proof.factor != .password, person.factorEnds > stamp { persons[at].factorEnds = 0 }
     tries[open.subject] = nil
-    // Those that ran out go now or later; nobody can tell the difference from outside.
+    // Whether expired sessions are removed now or later is not observable.
     let own = sessions.filter { $0.person == person.id }
     if own.count >= 10,
       let stalest = own.min(by: { ($0.end, $0.usedAt, $0.id) < ($1.end, $1.usedAt, $1.id) })
@@ -418,7 +419,7 @@ struct NaivePeople {
         persons[at].hasPassword = true
       } else {
         take(secrets, &persons[at])
-        // What was lost stays off; only operators bring another one.
+        // A lost second factor stays disabled. Only operators enrol a new one.
         if old.hasFactor, old.roles.isEmpty {
           persons[at].hasFactor = false
           persons[at].codesLeft = 0
@@ -475,7 +476,7 @@ struct NaivePeople {
       if state == .closed, old.state != .closed {
         persons[at].closedOn = UInt16(stamp / (24 * Self.hour))
       }
-      // Nobody ever used the account.
+      // The account was never used.
       if state == .closed, !old.hasPassword { persons[at].account = .operator }
       if state == .locked || state == .closed { sessions.removeAll { $0.person == old.id } }
     case .roles(let roles):

@@ -1,4 +1,5 @@
-// The engine against the naive engine, on random streams; and what must hold after every command.
+// OracleTests: compares the engine with the naive engine on random streams, and checks invariants
+// after every command.
 
 import Engine
 import Schema
@@ -73,7 +74,7 @@ import Wire
       withConditionals: seed % 2 == 0, withCountdowns: true)
   }
 
-  /// What many streams together must have met.
+  /// The cases that the streams must cover between them.
   struct Reached {
     var amendedPairs = 0
     var shrunkIcebergs = 0
@@ -161,10 +162,10 @@ import Wire
     var (trades, paidSo) = (0, 0)
     var refusals: [String: Int] = [:]
     let enough = withSettings || withConditionals ? 5 : 20
-    // A stream whose market stood still for long goes on until it has traded.
+    // Extend a quiet stream until it has produced enough trades.
     for step in 0..<2_000 {
       if step >= 500, trades > enough { break }
-      // The level rises under way, and now and then nobody trades for a day or two.
+      // The behaviour version rises mid-stream, and trading sometimes pauses for a day or two.
       if withDiscounts, commands.random.chance(1) {
         world.stamp += commands.random.pick(1_430...2_900) * 60_000_000
       }
@@ -198,7 +199,7 @@ import Wire
         if trade.makerFee + trade.takerFee > 0, trade.isDiscounted(naive) { paidSo += 1 }
       }
       if step % 50 == 49 {
-        // A replica that starts from rows goes on like one that never stopped.
+        // A replica loaded from rows must behave like one that never stopped.
         let hash = world.collect()
         world.exchange = try Exchange(loading: world.rows, horizon: horizon)
         world.exchange.activationsMax = activations
@@ -212,7 +213,7 @@ import Wire
     #expect(world.exchange.stateHash == world.rows.hash)
   }
 
-  /// Lets the time come to the world's stamp in both. Answers how many events that made.
+  /// Advances both engines to the world's timestamp and returns the number of resulting events.
   private func passTime(
     _ world: inout World, _ naive: inout NaiveExchange, _ place: String
   ) throws -> Int {
@@ -251,8 +252,8 @@ import Wire
     return withConditionals ? commands.nextConditional() : commands.next()
   }
 
-  // Orders and trades in order; levels and balances as sets, since the naive engine finds them by
-  // comparing.
+  // Compares orders and trades in sequence, but levels and balances as sets, because the naive
+  // engine derives those by diffing its state.
   private func expectSameEvents(
     _ events: [Event], _ naive: inout NaiveExchange, _ before: NaiveExchange, _ place: String
   ) throws {
@@ -279,7 +280,7 @@ import Wire
       }
     }
     #expect(orders == naive.events, "\(place)")
-    // A level that changed and came back within one command is told too.
+    // The engine also reports a level that changed and changed back within one command.
     let old = before.symbols.map { $0.levels() }
     let same = levels.filter { level, quantity in
       old.contains { ($0[level] ?? 0) == quantity }
@@ -313,7 +314,7 @@ extension OracleTests.Reached {
 }
 
 extension Trade {
-  /// True if a side paid in an asset that it did not receive.
+  /// Returns whether either side paid commission in an asset that it did not receive.
   func isDiscounted(_ naive: NaiveExchange) -> Bool {
     let info = naive.symbols[Int(symbol.value) - 1].info
     let isTaken = taker.side == .buy
@@ -323,7 +324,7 @@ extension Trade {
 }
 
 extension NaiveExchange {
-  /// Takes over symbols and balances that the set-up made.
+  /// Copies the symbols and balances that the setup created.
   mutating func mirror(_ rows: RowTable, limits: OrderLimits) {
     rows.scan(prefix: EngineRows.symbolPrefix) { key, value in
       if let info = try? EngineRows.decodeSymbol(key: key, value: value) {

@@ -1,11 +1,11 @@
-// Orders: what each type does, filter by filter and unit by unit. Base has scale 4, quote scale 2.
+// OrderTests: the exact behaviour of each order type. The base asset has scale 4 and the quote 2.
 
 import Engine
 import Schema
 import Testing
 
 @Suite struct OrderTests {
-  // No fees, so that amounts are plain.
+  // Returns a world without fees, to keep the amounts simple.
   static func world(filters: SymbolFilters = World.filters(), funds: Int64 = 1_000_000) -> World {
     var world = World()
     world.begin(World.setUp(funds: funds, filters: filters, makerRate: 0, takerRate: 0))
@@ -28,7 +28,7 @@ import Testing
     #expect(reply.placed?.fills.map(\.price) == [100])
     // 10,000 units at 100 cost 100; the other 10,000 hold 101.
     #expect(world.balance(0, World.quote) == (1_000_000 - 100 - 101, 101))
-    // 3 units at 101 are worth 0.0303: nothing is paid, and the hold of 9,997 is still 101.
+    // 3 units at 101 are worth 0.0303, so nothing is paid. The remaining 9,997 still hold 101.
     world.run(World.limit(2, .sell, 10_000, at: 90, id: "t"))
     #expect(world.balance(0, World.quote) == (1_000_000 - 201, 0))
   }
@@ -38,7 +38,7 @@ import Testing
     world.run(World.limit(0, .buy, 15_000, at: 3, id: "b"))
     #expect(world.balance(0, World.quote).locked == 5)
     world.run(World.limit(1, .sell, 5_000, at: 3, id: "s"))
-    // Paid floor(1.5) = 1; the rest of 10,000 holds 3.
+    // The order paid floor(1.5) = 1, and the remaining 10,000 units hold 3.
     #expect(world.balance(0, World.quote) == (1_000_000 - 4, 3))
     world.run(World.limit(1, .sell, 10_000, at: 3, id: "t"))
     #expect(world.balance(0, World.quote) == (1_000_000 - 4, 0))

@@ -1,13 +1,14 @@
-// PeopleOracleTests: random logins, changes of persons and permits, against the naive engine; planted bugs must show.
+// PeopleOracleTests: compares random logins, user changes and permissions with the naive engine,
+// and checks that injected bugs are detected.
 //
-// Not here: orders by sessions (the scenarios people-*.txt).
+// Not here: orders placed from sessions (Scenarios/people-*.txt).
 
 import Engine
 import Schema
 import Testing
 import Wire
 
-/// Draws commands about persons, mostly such as make sense.
+/// Generates mostly valid user management commands.
 struct RandomPeople {
   var random: SeededRandom
   private var names = 0
@@ -45,7 +46,7 @@ struct RandomPeople {
         profile: [6]))
   }
 
-  /// A proof that is right as a rule.
+  /// Returns a proof that is usually valid.
   mutating func proof(of person: Person, _ stamp: Int64) -> Proof {
     let version = random.chance(95) ? person.version : person.version + 1
     if !person.hasFactor || random.chance(5) { return Proof(version: version, factor: .password) }
@@ -145,7 +146,7 @@ struct RandomPeople {
 }
 
 @Suite struct PeopleOracleTests {
-  /// Runs both; answers the first difference.
+  /// Runs both engines and returns the first difference.
   private func difference(_ seed: UInt64, _ bug: EngineBug?, steps: Int = 700) throws -> String? {
     var world = World()
     world.begin(World.setUp(accounts: 3))

@@ -1,6 +1,7 @@
-// PeopleRightsTests: what one person alone, a lost factor or a mistaken invitation must not be enough for.
+// PeopleRightsTests: access that a single operator, a lost second factor or a mistaken invitation
+// must not grant.
 //
-// Not here: random streams (PeopleOracleTests), the admin port (GatewayTests).
+// Not here: random streams (PeopleOracleTests) and the admin API (GatewayTests).
 
 import Engine
 import Schema
@@ -9,7 +10,8 @@ import Wire
 
 @Suite final class PeopleRightsTests {
   private var world: World
-  /// Of an admin, of one with risk and treasury, of one with treasury, and of the customer of the first account.
+  /// The sessions of an admin, an operator with risk and treasury roles, a treasury operator and
+  /// the owner of the first account.
   private let sessions: [KeyID]
 
   init() {

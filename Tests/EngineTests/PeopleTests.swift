@@ -1,6 +1,7 @@
-// PeopleTests: every command and row about persons once: for codecs, rows, and the kept log; who may agree to what.
+// PeopleTests: approval permissions, and a sample of each user command and row for the codec, row
+// and replay tests.
 //
-// Not here: rules in a trader's words (Scenarios/people-*.txt), random streams (PeopleOracleTests).
+// Not here: business rules (Scenarios/people-*.txt) and random streams (PeopleOracleTests).
 
 import Engine
 import Schema
@@ -36,7 +37,7 @@ import Wire
     Proof(version: version, factor: .step(stamp / 30_000_000))
   }
 
-  /// A venue with three operators (1 to 3) and a customer (4), who owns the first account; all have logged in.
+  /// Creates and logs in three operators (1 to 3) and a customer (4) who owns the first account.
   static func people(_ world: inout World) -> [KeyID] {
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.people)))
     world.run(.people(add(admin, .none, .admin)))
@@ -55,7 +56,7 @@ import Wire
     return sessions
   }
 
-  /// Each of them, with its largest fields where that matters.
+  /// One of each command, with maximum-size fields where size matters.
   static let everyCommand: [PeopleCommand] =
     [
       .bookAttempt(BookAttempt(subject: ShortHash(bits: .max))),
@@ -113,7 +114,7 @@ import Wire
     .isWatched(true), .factorEnds(true),
   ].map { PeopleCommand.setPerson(SetPerson(person: PersonID(1), change: $0, note: "why")) }
 
-  /// Leaves a row of every kind behind.
+  /// Creates one row of every kind.
   static func leaveRows(_ world: inout World) {
     let sessions = people(&world)
     world.run(.people(.bookAttempt(BookAttempt(subject: admin))), key: .edge)
@@ -142,7 +143,8 @@ import Wire
     #expect(world.collect() == hash)
   }
 
-  /// Two more people agree to a deposit, all different; then it is booked, as if the first had sent it then.
+  /// Proposes a deposit that two other operators approve. It is then booked as if the proposer had
+  /// sent it at that moment.
   private func deposit(_ bug: EngineBug?) -> [Reply] {
     var world = World()
     world.begin()
@@ -208,7 +210,7 @@ import Wire
       if case .people(.personChanged(let person)) = event { names[person.id] = person.name }
       if case .keyChanged(let key) = event { sealed.append(key.sealedSecret) }
     }
-    // The second has changed since, and the third would take the first one's name.
+    // The second user has changed since, and the third would take the first user's name.
     #expect(names == [PersonID(1): moved] && sealed == [[9]])
     #expect(world.run(.people(.reseal(Reseal())), key: .edge) == .rejected(.permissionMissing))
   }

@@ -1,5 +1,5 @@
-// Commands that nobody should send: extreme values, unknown ids, wrong keys. None may trap, create
-// money or break an invariant, and a refusal must change nothing.
+// PoisonTests: commands with extreme values, unknown ids and wrong keys. None may trap, create
+// money or break an invariant, and a rejected command must change nothing.
 
 import Engine
 import Schema
@@ -202,7 +202,7 @@ import Wire
 }
 
 extension PoisonTests {
-  /// Conditional terms, one in three of them extreme.
+  /// Adds conditional terms, one in three of them extreme.
   static func spoil(_ order: inout PlaceOrder, _ random: inout SeededRandom) {
     func odd(_ random: inout SeededRandom) -> Int64 {
       random.chance(33) ? value(&random) : random.pick(0...12_000)
@@ -228,7 +228,7 @@ extension PoisonTests {
     }
   }
 
-  /// Cancel-replace, amendments, lists, groups and rules of self-trade prevention.
+  /// Returns a cancel-replace, amendment, order list, trade group or self-trade prevention command.
   static func conditional(
     _ account: AccountID, _ symbol: SymbolID, _ random: inout SeededRandom
   ) -> Command {

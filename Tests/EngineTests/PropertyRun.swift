@@ -1,6 +1,6 @@
-// PropertyRun: a random stream of commands, watched from outside: every property is judged by events,
-// replies and rows, with sums of its own. Numbers name the properties (docs/internals/testing.md).
-// Not here: which planted bug each property must catch (PropertyTests).
+// PropertyRun: runs random commands and checks each property independently from events, replies and
+// rows. docs/internals/testing.md lists the properties by number.
+// Not here: the injected bug that each property must catch (PropertyTests).
 
 import Engine
 import Schema
@@ -10,7 +10,7 @@ struct PropertyRun: ~Copyable {
   var world = World(horizon: StateTests.horizon)
   var violated: [Int: String] = [:]
   var trades = 0
-  /// Commissions in an asset that was not received.
+  /// The number of commissions paid in an asset other than the one received.
   private(set) var paidSo = 0
 
   private var lastTrade: [SymbolID: Int64] = [:]
@@ -162,8 +162,8 @@ struct PropertyRun: ~Copyable {
     }
   }
 
-  // What is paid from what is received is the sum of all rates, and in the discount asset, QUOTE,
-  // three quarters of the standard rate and the tax.
+  // Checks a commission. In the received asset it is the sum of all rates. In the discount asset
+  // (QUOTE) it is 75 % of the standard rate, plus tax.
   private mutating func watch(
     _ fee: Int64, _ asset: AssetID, _ view: OrderView, _ trade: Trade, _ isMaker: Bool
   ) {
@@ -254,7 +254,7 @@ struct PropertyRun: ~Copyable {
     }
   }
 
-  /// What is locked must be what open orders and withdrawals hold, from rows alone.
+  /// Checks from rows alone that locked balances equal the holds of open orders and withdrawals.
   mutating func checkHolds() throws {
     world.collect()
     for asset in [World.base, World.quote, World.other] {

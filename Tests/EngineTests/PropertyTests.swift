@@ -1,5 +1,5 @@
-// The properties that hold after every command of a random stream, each with a planted bug that
-// breaks it; snapshots, quarantine and levels.
+// PropertyTests: properties that hold after every random command, each with an injected bug that
+// violates it. Also covers snapshots, quarantine and behaviour versions.
 
 import Engine
 import Schema
@@ -7,7 +7,7 @@ import Testing
 import Wire
 
 @Suite struct PropertyTests {
-  /// Runs a stream with a bug planted after the set-up. Answers the properties that it broke.
+  /// Runs a stream with a bug injected after the setup. Returns the violated properties.
   static func violations(
     _ seed: UInt64, _ bug: EngineBug?, steps: Int = 400, movements: Int64 = 8
   ) throws -> [Int: String] {
@@ -60,7 +60,7 @@ import Wire
     Self.spendAll(.none)
   }
 
-  // An account with 10,000 of the discount asset buys for all of it, in two trades.
+  // An account spends all of its 10,000 units of the discount asset in two trades.
   private static func spendAll(_ bug: EngineBug?) {
     var world = World()
     world.begin(World.setUp(accounts: 2, funds: 10_000))

@@ -1,5 +1,5 @@
-// Engine faults at any moment of a random stream, on replicas with different histories; faults of
-// orders that enter the market later than their command.
+// QuarantineTests: engine faults at any point in a random stream, on replicas with different
+// histories, and faults in orders that are activated after their command.
 
 import Engine
 import Schema
@@ -7,7 +7,7 @@ import Testing
 import Wire
 
 @Suite struct QuarantineTests {
-  /// What one replica told.
+  /// One replica's output for one command.
   struct Step: Equatable {
     var reply: Reply
     var events: [Event]
@@ -27,7 +27,7 @@ import Wire
     return (0..<260).map { _ in (random.pause(), random.nextConditional()) }
   }
 
-  /// Runs a stream in which the first fault after step 150 is the last.
+  /// Runs a stream with a single fault, at the first opportunity after step 150.
   static func history(
     _ commands: [(pause: Int64, command: Command)], _ bug: EngineBug?, _ habit: Habit
   ) throws -> History {
@@ -80,7 +80,7 @@ import Wire
     }
   }
 
-  /// What is wrong after a fault, if one was met.
+  /// Returns the violations after a fault, or `nil` if no fault occurred.
   static func violations(_ seed: UInt64, _ bug: EngineBug?) throws -> [String]? {
     let commands = commands(seed)
     var sound = try history(commands, bug, .neither)
@@ -98,7 +98,7 @@ import Wire
     return wrong
   }
 
-  /// Everybody can get out before trading goes on.
+  /// Checks that every account can cancel its orders before trading resumes.
   private static func restart(_ world: inout World) -> [String] {
     var wrong: [String] = []
     func set(_ status: SymbolStatus, _ world: inout World) {

@@ -1,11 +1,11 @@
-// Random commands on conditional orders: stops, trailing orders, icebergs, pegs, modes of
-// self-trade prevention; lists, cancel-replace, amendments.
+// Random commands for conditional orders (stop, trailing, iceberg and pegged), self-trade
+// prevention, order lists, cancel-replace and amendments.
 
 import Engine
 import Schema
 
 extension RandomCommands {
-  /// Any command, most of them about conditional orders.
+  /// Returns a random command, usually for a conditional order.
   mutating func nextConditional() -> Command {
     count += 1
     switch random.pick(1...100) {
@@ -56,7 +56,7 @@ extension RandomCommands {
     }
   }
 
-  /// Lowers one of these open orders by something.
+  /// Returns an amendment that reduces the quantity of one of `orders`.
   mutating func amendment(of orders: [OrderView]) -> Command {
     let order = orders[Int(random.pick(0...Int64(orders.count - 1)))]
     return .amendOrder(
@@ -89,7 +89,7 @@ extension RandomCommands {
         overLimit: random.chance(95) ? .doNothing : .cancelOnly))
   }
 
-  // An order id that may be open.
+  // Returns the id of a recent order, which may still be open.
   private mutating func recent() -> Int64 {
     max(1, Int64(count) - random.pick(0...60))
   }
@@ -132,7 +132,7 @@ extension RandomCommands {
     if random.chance(70) { order.price = 0 }
   }
 
-  // Makes the order one that waits, mostly on the right side of the market.
+  // Turns the order into a stop order, usually on the valid side of the market.
   private mutating func stop(_ order: inout PlaceOrder) {
     let types: [OrderType] = [.stopLoss, .stopLossLimit, .takeProfit, .takeProfitLimit]
     order.type = types[Int(random.pick(0...3))]

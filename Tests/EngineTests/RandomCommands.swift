@@ -1,6 +1,5 @@
-// RandomCommands: streams of mostly sensible commands on two symbols and a few accounts, from a
-// seed.
-// Not here: senseless ones (PoisonTests).
+// RandomCommands: seeded streams of mostly valid commands for two symbols and a few accounts.
+// Not here: malformed commands (PoisonTests).
 
 import Engine
 import Schema
@@ -10,11 +9,11 @@ struct RandomCommands {
   var random: SeededRandom
   let accounts: Int
   let step: Int64
-  /// Client ids are drawn from so many, so that some repeat.
+  /// The number of distinct client order ids, kept small so that some repeat.
   let clientIDs: Int64
-  /// Symbols that are traded, from the first on.
+  /// The number of symbols traded, starting with the first.
   var symbols: Int64 = 2
-  /// What bounds on positions lie around.
+  /// The typical size of a position limit.
   var position: Int64 = 30_000
   var count = 1
 
@@ -25,7 +24,7 @@ struct RandomCommands {
     self.clientIDs = clientIDs
   }
 
-  /// How far the stamp moves before the next command.
+  /// Returns the time to advance before the next command.
   mutating func pause() -> Int64 {
     switch random.pick(1...40) {
     case 1: random.pick(1...90) * 1_000_000
@@ -47,7 +46,7 @@ struct RandomCommands {
     case 97: return .withdraw(funds("w"))
     case 98: return movement()
     default:
-      // A market that is closed by chance stays so for a good part of a stream.
+      // Once closed, a market stays closed for much of the stream.
       let closed: [SymbolStatus] = [.cancelOnly, .halt, .break]
       return .setSymbolStatus(
         SetSymbolStatus(
@@ -56,7 +55,7 @@ struct RandomCommands {
     }
   }
 
-  /// A change of what the operator sets, on one of these symbols.
+  /// Returns an operator's change to a setting of one of `symbols`.
   mutating func setting(_ symbols: [SymbolInfo]) -> Command {
     switch random.pick(1...12) {
     case 11...12: return commission()
@@ -82,7 +81,7 @@ struct RandomCommands {
     }
   }
 
-  /// Switches of the discount; the first five switch all of it on.
+  /// Returns a change to the discount settings. The first five steps enable all of them.
   mutating func discount(_ step: Int) -> Command {
     switch step < 5 ? Int64(step) : random.pick(0...12) {
     case 0, 5:
@@ -147,7 +146,7 @@ struct RandomCommands {
     return rules
   }
 
-  // A bound that is off as often as on.
+  // Returns a limit that is disabled (0) half of the time.
   private mutating func bound(_ most: Int64) -> UInt32 {
     random.chance(50) ? 0 : UInt32(random.pick(1...most))
   }
@@ -175,7 +174,7 @@ struct RandomCommands {
       amount: random.pick(1...50_000), id: "\(prefix)\(random.pick(1...30))")
   }
 
-  /// A transfer, or a step of a withdrawal in two phases.
+  /// Returns a transfer or one step of a two-phase withdrawal.
   mutating func movement() -> Command {
     let funds = funds("m")
     switch random.pick(1...10) {
@@ -236,7 +235,7 @@ struct RandomCommands {
         restriction: restrictions[Int(random.pick(0...4))]))
   }
 
-  /// A call that an account is still there, or its last one.
+  /// Returns a heartbeat that sets or clears an account's countdown.
   mutating func countdown(_ step: Int) -> Command {
     if step == 0 { return .setBehaviour(SetBehaviour(version: Behaviour.newest)) }
     let symbol: SymbolID? =

@@ -1,5 +1,5 @@
-// What was written once: a log of commands with the state hashes that they gave, which every later
-// version must give, too; and exchanges that are killed at every index and go on from older rows.
+// ReplayTests: every version must reproduce the state hashes of a recorded command log. Also
+// restarts the exchange from older rows after a kill at every index.
 
 import Engine
 import Foundation
@@ -10,7 +10,7 @@ import Wire
 @Suite struct ReplayTests {
   static let file = ScenarioFile.folder.appending(path: "replay.log")
 
-  /// One line of the log: a command in bytes, or the hash after those before it.
+  /// One line of the log: an encoded command, or the state hash after the preceding commands.
   enum Line: Equatable {
     case command(stamp: Int64, bytes: [UInt8])
     case hash(String)
@@ -28,7 +28,7 @@ import Wire
     }
   }
 
-  /// Applies a log. Answers its lines with the hashes that this program comes to.
+  /// Applies a log and returns its lines with the hashes that this build computes.
   static func replay(_ lines: [Line], _ bug: EngineBug?) throws -> [Line] {
     var world = World(horizon: StateTests.horizon)
     world.exchange.planted = Planted(bug)
@@ -45,11 +45,10 @@ import Wire
     }
   }
 
-  /// A stream at the first level and then at the second, every kind of command among them; then with
-  /// commissions in a discount asset; then with such that go over a third asset, at the second level
-  /// and at the third; then with withdrawals whose notes the fourth keeps; then with persons and their money, on the
-  /// sixth.
-  /// What is new comes after all of it, so that a kept log only grows.
+  /// Generates the log. It covers every kind of command at behaviour versions 1 and 2, then
+  /// commission in a discount asset, then commission priced through a third asset at versions 2 and
+  /// 3, then withdrawal notes at version 4, then users and their funds at version 6.
+  /// Add new commands at the end, so that the recorded log only grows.
   static func stream() -> [Line] {
     var random = RandomCommands(seed: 22)
     var stamp = World.start
@@ -79,7 +78,7 @@ import Wire
     for command in bridge() { add(command) }
     for step in 0..<160 {
       if step == 40 { add(.setBehaviour(SetBehaviour(version: 3))) }
-      // A price counts for a day.
+      // A price is valid for one day.
       stamp += step % 40 == 30 ? 1_445 * 60_000_000 : random.random.pick(1...60) * 1_000_000
       let symbols = [World.first, World.second, World.third, World.third]
       let symbol = symbols[Int(random.random.pick(0...3))]
@@ -111,7 +110,7 @@ import Wire
     return lines
   }
 
-  /// One that is told its transaction's hash on the way, and confirmed without a word.
+  /// Returns a withdrawal that gets a transaction hash when sent and is confirmed without a note.
   private static func withdrawal(_ id: String) -> [Command] {
     let request = RequestWithdrawal(
       account: World.account(0), asset: World.base, amount: 10, fee: 1, network: "net",
@@ -126,8 +125,8 @@ import Wire
       }
   }
 
-  /// All markets open and empty, a third one that is worth the discount asset only over another asset, and
-  /// accounts that want commission in it.
+  /// Opens and empties all markets, adds a third that is priced in the discount asset only through
+  /// another asset, and opts accounts into the discount.
   private static func bridge() -> [Command] {
     var commands = World.bridge(
       accounts: 4, funds: 40_000_000, filters: World.filters(step: 10))
@@ -172,7 +171,7 @@ import Wire
       to: file, atomically: true, encoding: .utf8)
   }
 
-  /// `REPLAY_REWRITE=1` writes a new log: only with a change of rows or of commands that the
+  /// `REPLAY_REWRITE=1` records a new log. Use it only for a change to rows or commands that the
   /// changelog declares.
   @Test func `a log that was kept gives the hashes that it gave`() throws {
     if ProcessInfo.processInfo.environment["REPLAY_REWRITE"] == "1" {
@@ -193,8 +192,8 @@ import Wire
     }
   }
 
-  /// Kills at every index; the rows are some indexes older. Answers how often the new start told
-  /// something else than the first run did.
+  /// Kills the exchange at every index and restarts it from rows a few entries older. Returns how
+  /// often the output differed from the first run.
   static func restarts(_ seed: UInt64, _ bug: EngineBug?) throws -> Int {
     var world = World(horizon: StateTests.horizon)
     world.begin(World.setUp(accounts: 4, funds: 400_000, filters: World.filters(step: 10)))

@@ -1,19 +1,19 @@
-// ScenarioConditional: words for conditional orders, lists, cancel-replace and amendments.
+// ScenarioConditional: scenario commands for conditional orders, lists, replaces and amendments.
 //
-//   alice sell 1 BTCUSDT stopLossLimit 89 stop 90       ... trail 100 (hundredths of 1 %)
+//   alice sell 1 BTCUSDT stopLossLimit 89 stop 90       ... trail 100 (basis points)
 //   alice sell 1 BTCUSDT limit 100 iceberg 0.2          ... limit peg primary levels 1
 //   alice oco sell 1 BTCUSDT limitMaker 110 , sell 1 BTCUSDT stopLoss stop 90 , named L1
 //   alice replace allowFailure BTCUSDT #3 with buy 1 BTCUSDT limit 99
 //   alice amend BTCUSDT #3 to 0.5 as a2                 alice cancel BTCUSDT list 1
 //   group alice 1                                       selfTrade BTCUSDT decrement expireTaker
 //
-// Not here: what all orders take (ScenarioOptions).
+// Not here: options common to all orders (ScenarioOptions).
 
 import Engine
 import Schema
 
 extension ScenarioVenue {
-  /// What only some orders ask for. False: not such a word.
+  /// Parses a conditional order option. Returns `false` if `option` is not one.
   func applyConditional(
     _ option: String, to order: inout PlaceOrder, _ base: UInt8, _ quote: UInt8,
     _ words: inout Words
@@ -34,7 +34,7 @@ extension ScenarioVenue {
     return true
   }
 
-  /// `LEG , LEG [, LEG] [, named NAME]`, a leg being `buy|sell` and an order.
+  /// `LEG , LEG [, LEG] [, named NAME]`, where each leg is `buy|sell ORDER`.
   mutating func list(
     _ kind: OrderListKind, _ account: AccountID, _ words: inout Words
   ) throws -> [String] {
@@ -101,7 +101,7 @@ extension ScenarioVenue {
           originalClientOrderID: .empty, quantity: quantity, clientOrderID: World.text(name))))
   }
 
-  /// `ACCOUNT NUMBER`; 0: no group.
+  /// `ACCOUNT NUMBER`, where 0 means no group.
   mutating func group(_ words: inout Words) throws -> [String] {
     let account = try accountNamed(words.word("an account"), words)
     let number = try words.number()

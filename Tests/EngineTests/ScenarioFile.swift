@@ -1,14 +1,14 @@
-// ScenarioFile: one rule told as a text that a trader can read: commands, one a line, and under
-// each, indented, what must come of it.
+// ScenarioFile: a text file that demonstrates one rule in terms a trader can read. Each command is
+// on its own line, with the expected output indented below it.
 //
-// `# ...` and empty lines are comments. `SCENARIO_REWRITE=1 swift test --filter ScenarioTests`
-// writes what the engine does into the files; read the difference before it is committed.
-// Not here: the words (ScenarioVenue), what the engine does (ScenarioReport).
+// Empty lines and `# ...` lines are ignored. `SCENARIO_REWRITE=1 swift test --filter ScenarioTests`
+// overwrites the expected output. Review the diff before committing it.
+// Not here: the commands (ScenarioVenue) and the output format (ScenarioReport).
 
 import Foundation
 import Testing
 
-/// A command with the lines that are expected of it.
+/// A command and its expected output.
 struct ScenarioStep {
   var line: Int
   var text: String
@@ -22,7 +22,7 @@ struct ScenarioFile: CustomTestStringConvertible, Sendable {
   let name: String
   var testDescription: String { name }
 
-  /// All files, by name.
+  /// Returns all scenario files, sorted by name.
   static func all() -> [ScenarioFile] {
     let names = (try? FileManager.default.contentsOfDirectory(atPath: folder.path)) ?? []
     return names.filter { $0.hasSuffix(".txt") }.sorted().map { ScenarioFile(name: $0) }
@@ -33,7 +33,7 @@ struct ScenarioFile: CustomTestStringConvertible, Sendable {
     return text.split(separator: "\n", omittingEmptySubsequences: false).map { String($0) }
   }
 
-  /// Runs the file. Answers its lines with what came of each command in place of what was expected.
+  /// Runs the file and returns its lines with the actual output in place of the expected output.
   func run() throws -> [String] {
     let lines = try read()
     var written: [String] = []
@@ -55,7 +55,7 @@ struct ScenarioFile: CustomTestStringConvertible, Sendable {
   }
 }
 
-/// What is wrong with a scenario's text.
+/// An error in a scenario's text.
 struct ScenarioError: Error, CustomStringConvertible {
   var description: String
   init(_ description: String) { self.description = description }

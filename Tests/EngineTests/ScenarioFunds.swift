@@ -1,10 +1,11 @@
-// ScenarioFunds: how money moves in a scenario.
+// ScenarioFunds: scenario commands for transfers and withdrawals.
 //
 //   transfer alice 1 BTC to carol id t1          alice transfer alice 1 BTC to carol id t1
-//   alice asks 1 BTC fee 0.1 to ADDRESS id w1    withdrawal w1 of alice approved (or: alice withdrawal ...)
-//                                              withdrawal w1 of alice sent note HASH
+//   alice asks 1 BTC fee 0.1 to ADDRESS id w1
+//   withdrawal w1 of alice approved              alice withdrawal ...
+//   withdrawal w1 of alice sent note HASH
 //
-// The first word is who asks; without one it is the operator.
+// A leading account name is the sender. Without one, the operator sends the command.
 
 import Engine
 import Schema

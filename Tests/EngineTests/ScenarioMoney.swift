@@ -1,25 +1,25 @@
-// ScenarioMoney: customers' money in a scenario. `as ann code` before a line says who asks.
+// ScenarioMoney: scenario commands for customer funds. The prefix `as ann code` sets the sender.
 //
-//   network BTC over BTC deposits withdrawals fee 0.1 min 0.5 max 10 step 0.1 alone 1 one 5 confirmations 2 default
-//                                    also: least 0.01, shared ADDRESS, tags
-//   allowance BTC 1 5                what may leave within 24 hours at level 1
-//   holding BTC 10                   what the wallets hold
-//   addresses BTC a1 a2              unused ones of a network
-//   address ann BTC                  where her deposits go
-//   payee ann BTC a9 tag 7           enters an address, for a network named like its asset
-//   forget ann 12                    takes the entry with this number out
-//   pay ann 1 BTC to a9 tag 7 id w1  withdraws to an address of the book
+//   network BTC over BTC deposits withdrawals fee 0.1 min 0.5 max 10 step 0.1 alone 1 one 5
+//     confirmations 2 default        (one line) also: least 0.01, shared ADDRESS, tags
+//   allowance BTC 1 5                sets the daily withdrawal limit for verification level 1
+//   holding BTC 10                   reports the wallets' balance
+//   addresses BTC a1 a2              adds unused deposit addresses to a network
+//   address ann BTC                  assigns ann a deposit address
+//   payee ann BTC a9 tag 7           adds a payee, on the network named after the asset
+//   forget ann 12                    removes the payee with this number
+//   pay ann 1 BTC to a9 tag 7 id w1  withdraws to a payee
 //   claim w1      release w1
-//   arrives 1 BTC at a1 as t1 seen 2 deposits that a connector reports; also: tag C10015, gone
-//   clear BTC t1                     clears the reversal of the deposit that was first reported as t1
+//   arrives 1 BTC at a1 as t1 seen 2 a connector reports a deposit; also: tag C10015, gone
+//   clear BTC t1                     clears the reversal of the deposit first reported as t1
 //
-// Not here: steps of a withdrawal (ScenarioFunds), persons and proofs (ScenarioPeople).
+// Not here: withdrawal state changes (ScenarioFunds), users and proofs (ScenarioPeople).
 
 import Engine
 import Schema
 
 extension ScenarioVenue {
-  /// `nil`: the line is not about customers' money.
+  /// Runs a customer funds command. Returns `nil` if the line is not one.
   mutating func dispatch(money first: String, _ words: inout Words) throws -> [String]? {
     switch first {
     case "network": return try apply(.money(.setNetwork(network(&words))))
@@ -98,7 +98,7 @@ extension ScenarioVenue {
     return network
   }
 
-  /// An amount and its asset.
+  /// Parses an amount and its asset.
   private func money(_ words: inout Words) throws -> (Int64, AssetInfo) {
     let text = try words.word("an amount")
     let asset = try assetNamed(words.word("an asset"), words)
@@ -158,7 +158,7 @@ extension ScenarioVenue {
     }
   }
 
-  /// What a reply about money says that events do not.
+  /// Formats the details of a funds reply that do not appear in events.
   func words(_ reply: Reply) -> String? {
     switch reply {
     case .payee(let number, let usableFrom):

@@ -1,5 +1,5 @@
-// ScenarioOptions: what may follow in the line of an order and of a symbol. Whoever adds an option
-// to an order or a filter to a symbol adds its word here.
+// ScenarioOptions: the options of order and symbol lines. Add a keyword here for each new order
+// option or symbol filter.
 
 import Engine
 import Schema
@@ -134,7 +134,7 @@ extension ScenarioVenue {
     }
   }
 
-  /// Two multipliers, upper first, such as `1.2 0.8`; 0 is off.
+  /// Parses two multipliers, upper first, such as `1.2 0.8`. A multiplier of 0 disables that bound.
   private func band(_ words: inout Words) throws -> PriceBand {
     PriceBand(up: UInt32(try words.amount(4)), down: UInt32(try words.amount(4)))
   }
@@ -156,7 +156,7 @@ extension ScenarioVenue {
     return answers
   }
 
-  /// What the operator refuses, by name; nothing: all is served.
+  /// Parses the names of the features to disable. An empty list leaves all of them enabled.
   func features(_ words: inout Words) throws -> Features {
     let known: [(String, Features)] = [
       ("limitOrders", .limitOrders), ("marketOrders", .marketOrders), ("stopOrders", .stopOrders),
@@ -176,8 +176,8 @@ extension ScenarioVenue {
     return features
   }
 
-  /// `ASSET FACTOR` (such as 75%) names the discount asset, `none` takes it away, `SYMBOL on|off` offers
-  /// it on a symbol.
+  /// `ASSET FACTOR` (such as 75%) sets the discount asset, `none` clears it, and `SYMBOL on|off`
+  /// toggles the discount for a symbol.
   mutating func discount(_ words: inout Words) throws -> [String] {
     if words.take("none") { return try apply(.setDiscount(.none)) }
     let name = try words.word("an asset or a symbol")

@@ -1,38 +1,39 @@
-// ScenarioPeople: persons in a scenario. Without `as` it is the operator's token that asks.
+// ScenarioPeople: scenario commands for users. Lines without `as` are sent with the admin token.
 //
-//   person ann new factor            a customer with an account of her own; also: of ACCOUNT, roles admin,risk
-//   try ann                          a try at a password, booked before it is compared
-//   mail ann                         a mail to ann's name, booked before it is sent; mailed 3: up to record 3
-//   notice closing stops             what everybody is told for an hour; notice none
-//   login ann code                   a session; also: password, recovery 3; a code is that of the present half minute
-//   as ann code BTCUSDT ...          any other line, by ann's session (or: as edge), proven so if it takes that
-//   password ann    factor ann on    codes ann    rename ann anna         changed login details
-//   state ann locked                 or: roles ann admin, grade ann 2, hold ann 0s, lost ann on, watch ann on
-//   end ann all    erase ann         ends sessions (also: others); takes away who she was
-//   cancel alice BTCUSDT #3          by an operator
-//   makes ann k1    revokes k1       an API key for ann's account
-//   agree 12                         to a proposal
-//   policy people others 1           what the venue asks; without words: nothing
-//   trail                            the records since the last look
+//   person ann new factor       a customer with a new account; also: of ACCOUNT, roles admin,risk
+//   try ann                     records a password attempt before the password is checked
+//   mail ann                    records an email before it is sent; mailed 3: sent up to record 3
+//   notice closing stops        publishes a notice for one hour; notice none clears it
+//   login ann code              logs in with the current code; also: password, recovery 3
+//   as ann code BTCUSDT ...     sends a line from ann's session (or: as edge), with that proof
+//   password ann    factor ann on    codes ann    rename ann anna       change the credentials
+//   state ann locked            or: roles ann admin, grade ann 2, hold ann 0s, lost ann on,
+//                               watch ann on
+//   end ann all    erase ann    ends sessions (also: others); erases personal data
+//   cancel alice BTCUSDT #3     cancels an order as an operator
+//   makes ann k1    revokes k1  creates or revokes an API key for ann's account
+//   agree 12                    approves a proposal
+//   policy people others 1      sets the policy; with no arguments, nothing is required
+//   trail                       prints the audit records since the last `trail`
 //
-// Not here: what a session can trade (ScenarioVenue).
+// Not here: trading commands (ScenarioVenue).
 
 import Engine
 import Schema
 import Testing
 
-/// The persons of a scenario, and who asks.
+/// A scenario's users and the current sender.
 struct ScenarioPeople {
   var names: [String: PersonID] = [:]
   var sessions: [String: KeyID] = [:]
-  /// Who sends the running line, and with what proof.
+  /// The sender of the current line.
   var key: KeyID?
   var proof: Proof?
   var records: [AuditRecord] = []
 }
 
 extension ScenarioVenue {
-  /// `nil`: the line is not about persons.
+  /// Runs a user command. Returns `nil` if the line is not one.
   mutating func dispatch(people first: String, _ words: inout Words) throws -> [String]? {
     switch first {
     case "person": return try addPerson(&words)
@@ -148,7 +149,7 @@ extension ScenarioVenue {
     }
   }
 
-  /// `code`, `recovery 3` or `password`, if there is one.
+  /// Parses an optional proof: `code`, `recovery 3` or `password`.
   private mutating func proof(of id: PersonID, _ words: inout Words) throws -> Proof? {
     let version = try stored(id).version
     if words.take("code") {

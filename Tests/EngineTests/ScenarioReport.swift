@@ -1,7 +1,7 @@
-// ScenarioReport: what came of a command, in a trader's words: a refusal with Binance's code, or
-// orders, trades with both fees, and the balances that changed (custody's not).
+// ScenarioReport: formats a command's result as a rejection with Binance's error code, or as
+// orders, trades with both fees, and changed balances (excluding the custody account).
 //
-// Not here: that the codes are the Gateway's (its tests compare them).
+// Not here: checking that the codes match the Gateway's (GatewayTests).
 
 import Engine
 import Schema
@@ -13,7 +13,7 @@ struct ScenarioLevel: Hashable {
 }
 
 extension ScenarioVenue {
-  /// Applies a command with the key that it needs and tells what happened.
+  /// Applies a command with the appropriate key and returns the formatted result.
   mutating func apply(_ command: Command, key: KeyID? = nil) throws -> [String] {
     let proven = people.proof.map {
       Command.proven(ProvenCommand(proof: $0, command: command))
@@ -33,7 +33,7 @@ extension ScenarioVenue {
     return lines
   }
 
-  /// What an entry without requests does.
+  /// Applies an empty entry and returns the formatted result.
   mutating func passTime() -> [String] {
     world.passTime()
     var lines: [String] = []
@@ -110,7 +110,7 @@ extension ScenarioVenue {
     return "\(name(change.account)) \(asset.name) free \(free)\(locked)"
   }
 
-  /// The account's balances that are not zero.
+  /// Formats the account's nonzero balances.
   mutating func balances(of name: String, _ words: Words) throws -> [String] {
     let account = try accountNamed(name, words)
     world.collect()
@@ -187,7 +187,7 @@ extension ScenarioVenue {
   }
 }
 
-/// Binance's code for each refusal, as the Gateway gives it.
+/// Binance's error code for each rejection, as the Gateway returns it.
 enum ScenarioCodes {
   static func code(of reason: Rejection) -> Int {
     switch reason {

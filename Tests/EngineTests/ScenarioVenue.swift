@@ -1,16 +1,15 @@
-// ScenarioVenue: the commands of a scenario, in a trader's words.
+// ScenarioVenue: the basic scenario commands.
 //
 //   asset BTC scale 8                       symbol BTCUSDT BTC/USDT tick 0.01 step 0.00001 ...
 //   account alice 10 BTC 5000 USDT          deposit alice 1 BTC id d1
 //   alice buy 0.5 BTCUSDT limit 100 ioc id a1
 //   alice buy BTCUSDT market for 100        alice cancel BTCUSDT #3 (or: id a1, or: all)
 //   wait 10s                                status BTCUSDT HALT
-//   alice countdown 5s BTCUSDT (or: for all symbols)
-//   turns 2 (what one command may run)      restart (from rows, like a replica that starts)
-//   balances alice    orders alice    book BTCUSDT     (these only show)
+//   alice countdown 5s BTCUSDT (omit the symbol for all symbols)
+//   turns 2 (activations per command)       restart (reloads from rows, as a replica does)
+//   balances alice    orders alice    book BTCUSDT     (read-only)
 //
-// Not here: how what happened is told (ScenarioReport), options of orders and symbols
-// (ScenarioOptions).
+// Not here: the output format (ScenarioReport) and order and symbol options (ScenarioOptions).
 
 import Engine
 import Schema
@@ -26,7 +25,7 @@ struct ScenarioVenue: ~Copyable {
   var activationsMax = Exchange.activationsPerCommandMax
   var people = ScenarioPeople()
 
-  /// Runs one line; answers what came of it, a line each.
+  /// Runs one line and returns its output lines.
   mutating func run(_ line: String, at place: String) throws -> [String] {
     var words = Words(line, at: place)
     let answers = try dispatch(&words)
@@ -188,7 +187,7 @@ struct ScenarioVenue: ~Copyable {
       deposits += 1
       let deposit = Funds(
         account: account, asset: asset.id, amount: units, id: "setup\(deposits)")
-      // The balances of a set-up line are told by the line itself.
+      // The line already states the balances, so print only rejections.
       answers += try apply(.deposit(deposit)).filter { $0.hasPrefix("refused") }
     }
     return answers

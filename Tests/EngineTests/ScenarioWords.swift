@@ -1,9 +1,9 @@
-// ScenarioWords: reading a scenario's words one after the other, and decimals in both directions.
+// ScenarioWords: tokenises scenario lines, and parses and formats decimals.
 
 import Engine
 import Schema
 
-/// The words of a line, taken from the front.
+/// The words of a line, consumed from left to right.
 struct Words {
   private var rest: ArraySlice<Substring>
   let place: String
@@ -23,7 +23,7 @@ struct Words {
     return String(first)
   }
 
-  /// Takes the next word if it is this one.
+  /// Consumes the next word if it equals `word`.
   mutating func take(_ word: String) -> Bool {
     guard rest.first.map({ String($0) }) == word else { return false }
     rest.removeFirst()
@@ -36,14 +36,14 @@ struct Words {
     return value
   }
 
-  /// A decimal in units of 10^-scale.
+  /// Parses a decimal into units of 10^-scale.
   mutating func amount(_ scale: UInt8) throws -> Int64 {
     let text = try word("an amount")
     guard let value = Decimals.parse(text, scale) else { throw fail("\(text) is not an amount") }
     return value
   }
 
-  /// A rate such as `0.1%`, in 10^-8.
+  /// Parses a rate such as `0.1%` into units of 10^-8.
   mutating func rate() throws -> Int64 {
     let text = try word("a rate")
     guard text.hasSuffix("%"), let value = Decimals.parse(String(text.dropLast()), 6) else {
@@ -69,7 +69,7 @@ enum Decimals {
     return Int64((isNegative ? "-" : "") + whole + fraction + zeros)
   }
 
-  /// Without needless zeros.
+  /// Formats a decimal without trailing zeros.
   static func text(_ value: Int64, _ scale: UInt8) -> String {
     var digits = String(value.magnitude)
     while digits.count <= Int(scale) { digits = "0" + digits }

@@ -1,4 +1,4 @@
-// Rows and the state hash: rebuilding, determinism, and that every field of every row counts.
+// StateTests: rebuilding from rows, determinism, and that every field affects the state hash.
 
 import Engine
 import Schema
@@ -69,7 +69,7 @@ import Wire
     var kinds: Set<UInt8> = []
     for (key, value) in world.rows.rows {
       kinds.insert(key[0])
-      // The first byte is the version: another one is refused.
+      // Skip the first byte: it is the version, and any other version is rejected.
       for i in 1..<value.count {
         var changed = value
         changed[i] ^= 1

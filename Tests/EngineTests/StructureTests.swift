@@ -1,5 +1,5 @@
-// The structures below the engine against plain models: price levels, the slot map, arithmetic,
-// short texts.
+// StructureTests: compares price levels, the slot map, arithmetic and short texts with simple
+// models.
 
 import Testing
 
@@ -15,7 +15,7 @@ import Testing
     var ladder = Ladder()
     var model: [Int64: Int32] = [:]
     let side: Side = seed % 2 == 0 ? .buy : .sell
-    // From a book of neighbours to ticks over all 63 bits.
+    // Range from a dense book to ticks spread over all 63 bits.
     let bound = [Int64(200), 5_000, 1 << 20, 1 << 40, .max][Int(seed % 5)]
     for _ in 0..<1_500 {
       if random.chance(55) || model.isEmpty {
@@ -58,7 +58,7 @@ import Testing
         map.remove(hash, slot)
         model[slot] = nil
       } else {
-        // Few hashes, so that many slots share one.
+        // Use few distinct hashes to force collisions.
         let hash = UInt64(random.pick(1...60))
         map.insert(hash, slot)
         model[slot] = hash
@@ -112,7 +112,7 @@ import Testing
     var model: [Int: Int64] = [:]
     for _ in 0..<2_000 {
       let owner = Int(random.pick(0...19))
-      // Half of the indexes share their home.
+      // Half of the indexes map to the same home slot.
       let index = Int32(random.pick(0...63) * (random.pick(0...1) == 0 ? 1 : 64))
       let value = random.pick(1...1_000)
       blocks[blocks.findOrInsert(&owners[owner], index)] = value

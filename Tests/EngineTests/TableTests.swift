@@ -1,4 +1,5 @@
-// The tables that keep definitions, fingerprints and orders in little memory, against plain models.
+// TableTests: compares the compact tables of definitions, fingerprints and orders with simple
+// models.
 
 import Testing
 import Wire
@@ -13,7 +14,7 @@ import Wire
     var map = WordMap(bits: 2)
     var model: [UInt64: UInt64] = [:]
     for _ in 0..<3_000 {
-      // Neighbours as well as numbers without a pattern. 0 and 1 stand as one.
+      // Mix adjacent and random keys. The table treats 0 and 1 as the same.
       let key = UInt64(random.chance(50) ? random.pick(1...400) : random.pick(1...Int64.max))
       let word = UInt64(random.pick(0...9))
       map.set(key, word)
@@ -46,7 +47,7 @@ import Wire
         model.append(row)
       } else {
         let number = Int(random.pick(0...Int64(model.count - 1)))
-        // One in two as long as before, as a key that is revoked.
+        // Half of the replacements keep their length, as when a key is revoked.
         let same = random.chance(50) ? model[number].map { $0 &+ 1 } : row
         rows.replace(number, same)
         model[number] = same
@@ -61,7 +62,7 @@ import Wire
     for number in 0..<100 { rows.append([UInt8](repeating: UInt8(number), count: 44)) }
     let pages = rows.pageCount
     for step in 0..<100_000 {
-      // As an account's row with its switch on and off, on both sides of a multiple of four.
+      // Vary the length across a multiple of four, as toggling an account's switch does.
       let row = [UInt8](repeating: UInt8(truncatingIfNeeded: step), count: 44 + step % 4)
       rows.replace(step % 7, row)
       if step % 997 == 0 { #expect(rows[step % 7] == row) }
@@ -80,7 +81,7 @@ import Wire
     for step in 0..<2_000 {
       var view = Self.possible(CodecTests.view(&random), OrderID(Int64(step)))
       if random.chance(50) {
-        // An unconditional order, of which nothing is kept elsewhere.
+        // An unconditional order has no data stored outside the table.
         view.extras = .none
         view.strategyID = 0
         view.strategyType = 0
@@ -112,8 +113,7 @@ import Wire
     for (slot, view) in model { #expect(slab[view: slot] == view) }
   }
 
-  /// An order that an exchange may hold: its rates are within their bound, and it is of the account
-  /// and the symbol of the test.
+  /// Returns a valid order, with rates within their limit and the test's account and symbol.
   private static func possible(_ view: OrderView, _ id: OrderID) -> OrderView {
     var view = view
     view.id = id

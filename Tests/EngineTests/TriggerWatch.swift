@@ -1,10 +1,10 @@
-// TriggerWatch: which waiting orders the trades of a command must fire, and in what order, from
-// nothing but events. The extreme of a trailing order is kept here a second time.
+// TriggerWatch: derives from events alone which waiting orders a command's trades must trigger, and
+// in which order. It tracks each trailing order's extreme price independently.
 //
-// Trades are looked at once their taker is through; what one look met fires in the order of ids,
-// and what the trades of an activation meet comes after that. A look's end is therefore where the next
-// activation begins.
-// Not here: holds and places in the queue (ConditionalRun).
+// Triggers are evaluated after a taker finishes. Orders triggered by one evaluation (a "look")
+// activate in id order, before any that their own trades trigger. An evaluation therefore ends
+// where the next activation begins.
+// Not here: holds and queue positions (ConditionalRun).
 
 import Engine
 import Schema
@@ -14,22 +14,22 @@ struct TriggerWatch {
 
   struct Waiting {
     var view: OrderView
-    /// The prices of this command that it has to do with begin here.
+    /// The index of the current command's first price that applies to this order.
     var since: Int
     var follows: Bool
-    /// The best price since it follows; 0: none yet.
+    /// The best price since the order began trailing, or 0 if there is none yet.
     var extreme: Int64
-    /// Which of this command's prices met it.
+    /// The index of the current command's price that triggered the order.
     var met: Int?
   }
 
-  /// What is wrong, if anything is.
+  /// The violation found, if any.
   private(set) var wrong: String?
   private(set) var trails = 0
   private(set) var together = 0
   private var waiting: [Key: Waiting] = [:]
   private var last: [SymbolID: Int64] = [:]
-  /// What the running command trades at, and where: on one symbol only.
+  /// The current command's trade prices. A command trades on only one symbol.
   private var prices: [Int64] = []
   private var symbol = SymbolID(0)
   private var looks: Set<Int> = []
@@ -48,7 +48,7 @@ struct TriggerWatch {
     last[trade.symbol] = trade.price
   }
 
-  /// An order that waits for a price from now on.
+  /// Starts tracking an order that waits for a price.
   mutating func add(_ view: OrderView) {
     let follows = view.extras.terms.stopPrice == 0
     waiting[Key(symbol: view.symbol, id: view.id)] = Waiting(
@@ -58,10 +58,10 @@ struct TriggerWatch {
 
   mutating func remove(_ key: Key) { waiting[key] = nil }
 
-  /// Something takes its activation: all trades so far were looked at.
+  /// Marks the start of an activation, by which all earlier trades have been evaluated.
   mutating func endLook() { looks.insert(prices.count) }
 
-  /// An order that waited enters the market.
+  /// Records that a waiting order entered the market.
   mutating func fired(_ key: Key) {
     advance(key)
     guard let order = waiting[key] else { return }
@@ -79,7 +79,7 @@ struct TriggerWatch {
     activation = (look, key.id)
   }
 
-  /// After the command: nothing that was met waits.
+  /// Checks at the end of a command that no triggered order is still waiting.
   mutating func end() {
     for key in waiting.keys {
       advance(key)
@@ -112,14 +112,14 @@ struct TriggerWatch {
     waiting[key] = order
   }
 
-  // Hundredths of a per cent between the extreme and the price.
+  // Returns whether the price has moved from the extreme by the trailing delta, in basis points.
   private static func turned(_ order: Waiting, _ price: Int64) -> Bool {
     let distance = (Int128(price) - Int128(order.extreme)).magnitude * 10_000
     return distance
       >= UInt128(order.extreme.magnitude) * UInt128(order.view.extras.terms.trailingDelta)
   }
 
-  /// The table: which side of its price a stop waits for.
+  /// Returns whether `price` is on the triggering side of the order's stop price.
   static func meets(_ view: OrderView, _ price: Int64) -> Bool {
     let stop = view.extras.terms.stopPrice
     return switch (view.type, view.side) {

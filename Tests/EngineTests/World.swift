@@ -1,6 +1,6 @@
-// World: what engine tests share: random numbers, a sorted row store, and an exchange with two
-// symbols and funds.
-// Not here: the naive engine that answers are compared with (NaiveExchange).
+// World: shared helpers for the engine tests: random numbers, a sorted row store, and an exchange
+// with two symbols and funded accounts.
+// Not here: the reference implementation (NaiveExchange).
 
 import Engine
 import Schema
@@ -8,7 +8,7 @@ import Testing
 import Wire
 
 extension SeededRandom {
-  /// The generator of a random test. Neighbouring seeds give sequences that have nothing to do with each other.
+  /// Creates a generator for a test. Adjacent seeds give unrelated sequences.
   init(test seed: UInt64) {
     var first = SeededRandom(seed)
     self.init(first.next())
@@ -42,13 +42,13 @@ final class RowTable: RowReader {
 
   static func less(_ a: [UInt8], _ b: [UInt8]) -> Bool { a.lexicographicallyPrecedes(b) }
 
-  /// The state hash that these rows have by its definition.
+  /// The state hash, computed directly from the rows.
   var hash: UInt128 {
     rows.reduce(0) { $0 &+ RowHash.of(key: $1.key, value: $1.value) }
   }
 }
 
-/// An exchange, its rows and the stamp of the next command.
+/// An exchange, its rows and the timestamp of the next command.
 struct World: ~Copyable {
   static let base = AssetID(1)
   static let quote = AssetID(2)
@@ -67,15 +67,15 @@ struct World: ~Copyable {
 
   init(horizon: ClientIDHorizon = .standard) { exchange = Exchange(horizon: horizon) }
 
-  /// Filters that let everything pass but zero and what is not a multiple of a step.
+  /// Returns filters that reject only zero and values that are not a multiple of the tick or step.
   static func filters(tick: Int64 = 1, step: Int64 = 1) -> SymbolFilters {
     SymbolFilters(
       minPrice: 0, maxPrice: 0, tickSize: tick, minQuantity: 0, maxQuantity: 0, stepSize: step,
       maxOpenOrders: 0)
   }
 
-  /// The commands that set up assets (base scale 4, the others 2), two symbols, and `accounts`
-  /// funded accounts. Keys have the numbers 1, 2, ... in the order of the accounts.
+  /// Returns commands that create the assets (scale 4 for base, 2 for the others), two symbols and
+  /// `accounts` funded accounts. Keys are numbered from 1 in account order.
   static func setUp(
     accounts: Int = 3, funds: Int64 = 1_000_000_000, filters: SymbolFilters = filters(),
     makerRate: Int64 = 75_000, takerRate: Int64 = 133_337,
@@ -109,8 +109,8 @@ struct World: ~Copyable {
     return commands
   }
 
-  /// The commands that add a third symbol, FOURTHBASE, of an asset with scale 2 of which everybody has some. What it
-  /// trades is worth OTHER only over QUOTE.
+  /// Returns commands that add a third symbol, FOURTHBASE, and give every account some of its new
+  /// asset (scale 2). Its trades can be priced in OTHER only through QUOTE.
   static func bridge(
     accounts: Int, funds: Int64, filters: SymbolFilters = filters(), makerRate: Int64 = 75_000,
     takerRate: Int64 = 133_337
@@ -133,7 +133,7 @@ struct World: ~Copyable {
     AccountID(AccountID.firstCustomer.value + UInt64(i))
   }
 
-  /// Applies the set-up; every command of it must be accepted.
+  /// Applies the setup commands, all of which must be accepted.
   mutating func begin(_ commands: [Command] = World.setUp()) {
     for command in commands {
       if case .rejected(let reason) = run(command) { Issue.record("\(command): \(reason)") }
@@ -141,7 +141,7 @@ struct World: ~Copyable {
     collect()
   }
 
-  /// Applies one command with the key that it needs.
+  /// Applies one command with the appropriate key.
   @discardableResult
   mutating func run(_ command: Command, key: KeyID? = nil) -> Reply {
     var batch = EventBatch()
@@ -190,7 +190,7 @@ struct World: ~Copyable {
     KeyID(account.value &- AccountID.firstCustomer.value &+ 1)
   }
 
-  /// Brings rows and hash up to date, and answers the hash.
+  /// Updates the rows and returns the state hash.
   @discardableResult
   mutating func collect() -> UInt128 {
     var batch = RowBatch()
