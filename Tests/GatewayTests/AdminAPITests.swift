@@ -1,4 +1,4 @@
-// AdminAPITests: the admin port's requests as actions, and outcomes as answers.
+// AdminAPITests: mapping admin requests to actions, and outcomes to responses.
 
 import Market
 import Raft
@@ -303,7 +303,7 @@ private final class NoRows: RowReader {
     #expect(try error(answer).hasPrefix(cause), "\(answer.text)")
   }
 
-  /// A longer key could be encoded, but no replica could read the log entry back: `apply` would halt everywhere.
+  /// A longer key would encode, but no replica could decode the entry, so all of them would halt.
   @Test(arguments: [("K", 65), ("K", 128), ("\u{e9}", 33), ("K", 0)])
   func `a key that no log entry can hold is refused before it is submitted`(
     _ letter: String, _ count: Int

@@ -1,4 +1,4 @@
-// AdminEventTests: the sequence of events on the admin port, page by page.
+// AdminEventTests: paging through the event sequence on the admin API.
 
 import Admin
 import Raft
@@ -69,13 +69,13 @@ import Testing
     let applied = venue.model.appliedIndex
     let next = try Self.ask(venue, "from=\(applied + 1)-0")
     #expect(next.status == 200 && next.body.isEmpty)
-    // An exchange that was put back to an older state gives numbers out again.
+    // An exchange that was rolled back reuses event numbers.
     for query in ["from=\(applied + 2)-0", "after=\(applied + 2)-7"] {
       let ahead = try Self.ask(venue, query)
       #expect(ahead.status == 409)
       #expect(try JSONValue.parse(ahead.body)["error"]?.text?.contains("older state") == true)
     }
-    // And has come to them again.
+    // The exchange has now reached those numbers again.
     let first = try #require(Self.lines(try Self.ask(venue, "limit=1")).first)
     let number = try #require(JSONValue.parse(Array(first.utf8))["sequence"]?.text)
     for name in ["from", "after"] {

@@ -1,4 +1,4 @@
-// AdminGenesisTests: the genesis is read in full or refused with one line.
+// AdminGenesisTests: a genesis file is either read completely or rejected with a one-line error.
 
 import Schema
 import Testing
@@ -178,7 +178,7 @@ import Wire
     let (name, text) = Self.sameAsFounding[form]
     let genesis = try Genesis.read(Array(text.utf8))
     #expect(String(decoding: genesis.text, as: UTF8.self) == Self.founding, "\(name)")
-    // What an earlier program, which hashes the bytes of its file, makes of that text.
+    // The hash must match that of earlier versions, which hash the raw bytes of the file.
     #expect(genesis.hash == SHA256.of(Self.founding.utf8))
     #expect(genesis.commands == (try Genesis.read(Array(Self.founding.utf8))).commands)
   }

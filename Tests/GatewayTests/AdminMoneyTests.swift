@@ -1,4 +1,4 @@
-// AdminMoneyTests: networks, reviews and the wallets' connector on the admin port, with the real engine behind it.
+// AdminMoneyTests: networks, reviews and wallet connectors on the admin API, with the real engine.
 
 import Schema
 import Testing
@@ -17,13 +17,13 @@ import Testing
     try #require(set.status == 200, "\(set.text)")
   }
 
-  /// A service with the role custody.
+  /// Creates a service user with the custody role.
   private func connector(_ name: String, _ more: String = "") throws -> String {
     let made = desk.post("services", #"{"name":"\#(name)","role":"custody"\#(more)}"#)
     return try #require(field(made, "token"), "\(made.text)")
   }
 
-  /// A withdrawal of alice that may go out.
+  /// Creates an approved withdrawal for alice.
   private func approved(_ id: String) {
     let terms = #""amount":"1","fee":"0.1","network":"BTC","address":"bc1there""#
     let asked = desk.post(
@@ -240,7 +240,7 @@ import Testing
     #expect(desk.get("custody/withdrawals", as: near).status == 200)
     let refused = desk.get("custody/withdrawals", as: far)
     #expect(refused.status == 401 && field(refused, "code") == "address", "\(refused.text)")
-    // Who takes the addresses out of the token has another one.
+    // Stripping the address restriction from the token makes it invalid.
     #expect(desk.get("custody/withdrawals", as: String(far.prefix(43))).status == 401)
     let profile = desk.post("people/far/profile")
     #expect(field(profile, "sessions", "0", "address") == "1.2.3.5/32", "\(profile.text)")

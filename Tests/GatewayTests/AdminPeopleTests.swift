@@ -1,4 +1,4 @@
-// AdminPeopleTests: operators as people on the admin port, with the real engine behind it.
+// AdminPeopleTests: operator logins on the admin API, with the real engine.
 
 import Market
 import Schema
@@ -227,7 +227,8 @@ import Wire
     var check = AuditCheck()
     for line in lines { try check.take(line) }
     #expect(check.count == lines.count)
-    // Somebody who changes the first line, and all hashes after it, is found by what the cut says.
+    // The truncation record exposes a forger who edits the first line and recomputes all later
+    // hashes.
     var (forged, previous) = (AuditCheck(), [UInt8](repeating: 7, count: 32))
     #expect(throws: AuditCheck.Fault.self) {
       for var record in records {

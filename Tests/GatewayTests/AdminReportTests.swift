@@ -1,4 +1,4 @@
-// AdminReportTests: fees by day, statements for operators, and levels that end.
+// AdminReportTests: daily fees, statements for operators, and levels that expire.
 
 import Market
 import Schema

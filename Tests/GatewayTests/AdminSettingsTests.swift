@@ -1,5 +1,5 @@
-// AdminSettingsTests: what the operator sets of the exchange, of symbols and of accounts, and how
-// money moves by hand: each request as its command, each mistake as its sentence.
+// AdminSettingsTests: exchange, symbol and account settings, and manual funds movements. Checks the
+// command for each request and the error for each mistake.
 
 import Schema
 import Testing
@@ -10,7 +10,7 @@ import Testing
 @Suite struct AdminSettingsTests {
   private let api = AdminAPITests()
 
-  /// A request and the command that it must become.
+  /// Checks that a request produces the given command and response.
   private func expect(
     _ path: String, _ body: String, _ command: Command, _ answer: String,
     reply: Reply = .done
@@ -74,7 +74,7 @@ import Testing
     #expect(field(shown, "executionAsk", "down") == "0.00000000")
     #expect(field(shown, "trailingDelta", "maxBelow") == "4")
     #expect(field(shown, "maxQuantity") == "0.00000010")
-    // What is left out stays as it is: so this node first makes sure that it knows how that is.
+    // Omitted fields keep their values, so the node first makes sure that its state is current.
     let action = try api.action(
       "POST", "/admin/v1/symbols/BTCUSDT/filters", body, isRetry: false)
     guard case .barrier = action else {

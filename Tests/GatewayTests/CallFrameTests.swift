@@ -1,4 +1,4 @@
-// CallFrameTests: the checks around the handlers take calls of other surfaces than REST.
+// CallFrameTests: the checks that wrap the handlers also work for calls that do not come from REST.
 
 import Market
 import Schema
@@ -7,15 +7,16 @@ import Testing
 @testable import Gateway
 
 @Suite struct CallFrameTests {
-  /// The order of Binance's page about its WebSocket API, with the documented signature: over the names in their
-  /// order, the key among them.
+  /// The example order from Binance's WebSocket API documentation. Its signature covers the
+  /// parameters sorted by name, including the API key.
   static let order = """
     {"symbol":"BTCUSDT","side":"SELL","type":"LIMIT","timeInForce":"GTC","quantity":"0.01000000",\
     "price":"52000.00","recvWindow":100,"timestamp":1645423376532,"apiKey":"\(Edge.apiKey)"}
     """
   static let signature = "aa1b5712c094bc4e57c05a1a5c1fd8d88dcd628338ea863fec7b88e59fe2db24"
 
-  /// What is signed, and the same without the key, which is no parameter of the order.
+  /// Returns the signed text, and the same text without the API key, which is not an order
+  /// parameter.
   func texts(_ json: String) throws -> (signed: String, parameters: String) {
     guard case .object(let fields) = try JSONValue.parse(Array(json.utf8)) else { return ("", "") }
     let pairs = fields.sorted { $0.name < $1.name }.map { field in

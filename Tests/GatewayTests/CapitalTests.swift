@@ -1,4 +1,4 @@
-// CapitalTests: programs that withdraw and ask for addresses, in Binance's form, over the real engine.
+// CapitalTests: Binance's withdrawal and deposit address endpoints, with the real engine.
 
 import Schema
 import Testing
@@ -24,7 +24,7 @@ import Testing
     #expect(early.hasPrefix("400 -4036 This address can be used from 2017-07-13 "))
     money.house.pass(86_400)
     #expect(field(money.apply(Self.apply + "0.5"), "id")?.count == 32)
-    // One that may only trade.
+    // A key that may only trade is rejected.
     #expect(money.apply(Self.apply + "0.5", key: MoneyHouse.trader).failure.hasPrefix("401 -2015 "))
   }
 

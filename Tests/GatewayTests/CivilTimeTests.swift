@@ -1,4 +1,4 @@
-// CivilTimeTests: dates as people write them.
+// CivilTimeTests: parsing dates in common notations.
 
 import Gateway
 import Testing

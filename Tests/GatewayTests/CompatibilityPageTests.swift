@@ -1,8 +1,7 @@
 // CompatibilityPageTests: checks that docs/reference/binance-api.md lists every route and stream
-// with the correct status.
-// Whoever adds or removes one changes a row there.
+// with the correct status. Update that page when you add or remove one.
 //
-// Not here: that released routes and streams stay (ContractTests).
+// Not here: checking that released routes and streams remain (ContractTests).
 
 import Foundation
 import Testing
@@ -17,7 +16,7 @@ import Testing
     try String(contentsOf: root.appendingPathComponent(path), encoding: .utf8)
   }
 
-  /// The names in code font of the first column below `heading`, each with the word of the second column.
+  /// Maps each code-formatted name in the first column under `heading` to the status in the second.
   private func table(_ heading: String) throws -> [String: String] {
     let page = try Self.text("docs/reference/binance-api.md")
     let section = try #require(
@@ -25,7 +24,7 @@ import Testing
     var rows: [String: String] = [:]
     for line in section.split(separator: "\n") where line.hasPrefix("| `") {
       let columns = line.components(separatedBy: " | ")
-      // Odd pieces stand between backticks.
+      // The odd-numbered components are the ones between backticks.
       for (at, name) in columns[0].components(separatedBy: "`").enumerated() where at % 2 == 1 {
         #expect(rows[name] == nil, "\(name) stands there twice")
         rows[name] = columns[1]
@@ -66,7 +65,8 @@ import Testing
       listed == Set(1...12), "docs/reference/binance-api.md needs a row for another kind of stream")
   }
 
-  /// Counts the kinds. Who adds one is led here by the compiler, raises the number above, and writes a row.
+  /// Numbers the stream kinds. A new kind breaks this switch as a reminder to raise the count above
+  /// and add a row to the page.
   private func number(_ kind: StreamName.Kind) -> Int {
     switch kind {
     case .trade: 1
@@ -84,7 +84,7 @@ import Testing
     }
   }
 
-  /// All stream names that a pattern of the page stands for.
+  /// Expands a pattern from the page into stream names.
   private func names(_ pattern: String) -> [String] {
     let choices = [
       "<symbol>": ["btcusdt"], "<levels>": ["5", "10", "20"], "<window>": ["1h", "4h", "1d"],

@@ -12,7 +12,7 @@ import Testing
   private static let list = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
     .deletingLastPathComponent().appendingPathComponent("Releases/contract.txt")
 
-  /// What the list says behind `kind`, a line each.
+  /// Returns the rest of each line of the list that starts with `kind`.
   private func released(_ kind: String) throws -> [String] {
     try String(contentsOf: Self.list, encoding: .utf8).split(separator: "\n")
       .filter { $0.hasPrefix(kind + " ") }.map { String($0.dropFirst(kind.count + 1)) }

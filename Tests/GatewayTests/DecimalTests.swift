@@ -1,4 +1,4 @@
-// DecimalTests: integers to decimal text and back, exactly, and JSON strings that need escaping.
+// DecimalTests: exact conversion between integers and decimal text, and JSON string escaping.
 
 import Testing
 import Wire

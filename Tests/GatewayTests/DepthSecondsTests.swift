@@ -1,4 +1,4 @@
-// DepthSecondsTests: `@depth` tells in a second what `@depth@100ms` tells in ten windows.
+// DepthSecondsTests: one `@depth` update matches the ten `@depth@100ms` updates of that second.
 
 import Schema
 import TestSupport
@@ -61,7 +61,7 @@ import Wire
       Array(seconds.ends(from: 8_500_000, to: 9_000_000)).isEmpty, "it ended before anybody came")
   }
 
-  /// A book that one client keeps by what it is told.
+  /// A client's local order book, maintained from depth updates.
   private struct Follower {
     var levels: [Int64: Int64] = [:]
     var told: Int64 = 0
@@ -85,7 +85,7 @@ import Wire
         id += 4
         book.merge(levels) { $1 }
       }
-      // Not every window is followed by an entry at once.
+      // Some windows are not immediately followed by an entry.
       guard !random.oneIn(4) || tenth == 610 else { continue }
       for end in seconds.ends(from: last, to: time) {
         guard let diff = seconds.diff(of: Self.symbol, until: end) else { continue }

@@ -1,5 +1,5 @@
-// DiscountTests: commission in the discount asset, from the switch to the trade history, over the real
-// engine.
+// DiscountTests: commission in the discount asset, from opting in to the trade history, with the
+// real engine.
 
 import Schema
 import Testing
@@ -7,8 +7,8 @@ import Testing
 @testable import Gateway
 
 @Suite struct DiscountTests {
-  /// BNB at 300 USDT, 75 % of the standard commission if it is paid in BNB; alice has BNB and bob has
-  /// none.
+  /// Returns a venue with BNB at 300 USDT, where paying in BNB costs 75 % of the standard
+  /// commission. Alice has BNB and Bob has none.
   static func venue() throws -> Venue {
     let venue = try Venue()
     try venue.administer(.addAsset(AddAsset(name: "BNB", scale: 8)))
@@ -106,7 +106,7 @@ import Testing
         + "\"takerCommission\":\"\(taker)\"}," + free
     }
     #expect(fees() == fees("0.00100000", "0.00150000"))
-    // For all accounts; then alice's own, of which the buyer's side is the dearer one.
+    // Set rates for all accounts, then Alice's own rates, which are higher for buying.
     try set(
       .operator, Commission(standard: CommissionRates(maker: 20_000, taker: 40_000)))
     try set(
@@ -133,7 +133,7 @@ import Testing
     #expect(field(own, "specialCommission", "seller") == "0.00005000")
   }
 
-  /// The node that is asked may not have heard yet of a switch that was thrown on another one.
+  /// The queried node may not yet have applied a change made through another node.
   @Test func `rates are read behind what was acknowledged`() throws {
     let venue = try Self.venue()
     for path in ["/api/v3/account/commission", "/sapi/v1/asset/tradeFee", "/api/v3/account"] {
@@ -150,7 +150,7 @@ import Testing
     }
   }
 
-  /// The order was read by the edge before the asset was named, and accepted behind that.
+  /// The edge parsed the order before the discount asset was set, and the engine accepted it after.
   @Test func `a fill names an asset that commission was not paid in when the order came`() throws {
     let venue = try Self.venue()
     let discount = venue.model.catalog.discount
@@ -173,7 +173,8 @@ import Testing
     _ = venue.send("POST", "/sapi/v1/bnbBurn", "spotBNBBurn=true", key: Venue.bobKey)
     let rest = "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.5&price=60000"
     #expect(venue.send("POST", "/api/v3/order", rest, key: Venue.bobKey).status == 200)
-    // 12,000 USDT at 75 % of 0.15 % are 13.5 USDT, 0.045 BNB. Bob pays 0.1 %: 9 USDT, 0.03 BNB.
+    // 75 % of 0.15 % of 12,000 USDT is 13.5 USDT, or 0.045 BNB. Bob's 0.1 % rate gives 9 USDT, or
+    // 0.03 BNB.
     let taken = venue.send(
       "POST", "/api/v3/order",
       "symbol=BTCUSDT&side=SELL&type=MARKET&quantity=0.2&newOrderRespType=FULL")
@@ -187,7 +188,7 @@ import Testing
     #expect(field(others, "0", "commissionAsset") == "BNB")
     let balances = venue.send("GET", "/api/v3/account", "omitZeroBalances=true").text
     #expect(balances.contains("{\"asset\":\"BNB\",\"free\":\"99.95500000\""))
-    // Bob has 0.97 BNB, and the commission on the next is 0.675 BNB; then there is too little.
+    // Bob has 0.97 BNB. The next commission is 0.675 BNB, which leaves too little for another.
     _ = venue.send(
       "POST", "/api/v3/order",
       "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&quantity=9&price=60000")

@@ -1,4 +1,4 @@
-// ExchangeInfoTests: what exchangeInfo advertises, byte for byte, and which symbols it selects.
+// ExchangeInfoTests: the exact exchangeInfo response and its symbol selection.
 
 import Market
 import Schema
@@ -44,7 +44,7 @@ import Testing
     + "\"maxNotional\":\"92233720368.54775807\",\"applyMaxToMarket\":false,\"avgPriceMins\":5},"
     + "{\"filterType\":\"MAX_NUM_ORDERS\",\"maxNumOrders\":40000}," + enforced
 
-  /// The engine's own bounds, which hold where the operator sets none.
+  /// The engine's built-in limits, which apply when the operator sets none.
   static let enforced =
     "{\"filterType\":\"ICEBERG_PARTS\",\"limit\":100},"
     + "{\"filterType\":\"MAX_NUM_ORDER_AMENDS\",\"maxNumOrderAmends\":10000},"
@@ -58,7 +58,7 @@ import Testing
     return action.answered(try edge.model()) ?? action.response
   }
 
-  /// The names of the symbols that an answer lists.
+  /// Returns the symbol names in the response to `query`.
   func names(_ query: String) throws -> [String] {
     let body = try #require(try info(query)).body
     return try JSONValue.parse(body)["symbols"]?.elements?.compactMap { $0["symbol"]?.text } ?? []

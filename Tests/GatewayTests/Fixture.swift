@@ -1,4 +1,4 @@
-// Fixture: an edge with two symbols and three keys, and short ways to send requests to it.
+// Fixture: an edge with two symbols and three keys, and helpers for sending requests to it.
 
 import Market
 import Schema
@@ -9,7 +9,7 @@ import Wire
 @testable import Gateway
 
 struct Edge {
-  /// Key and secret of Binance's documentation.
+  /// The example key and secret from Binance's documentation.
   static let apiKey = "vmPUZE6mv9SD5VNHk4HlWFsOr6aKE2zvsw0MuIgwCIPy6utIco14y7Ju91duEh8A"
   static let secret = "NhqPtmdSJYdKjVHjA7PZj4Mge3R5YNiP1e3UZjInClVN65XAbvqqM6A7H5fATj0j"
   static let readOnlyKey = String(repeating: "R", count: 64)
@@ -50,7 +50,7 @@ struct Edge {
     for event in definitions { _ = catalog.fold(event) }
   }
 
-  /// The events that make the catalog.
+  /// The events that populate the catalog.
   var definitions: [Event] {
     [.assetAdded(Self.btc), .assetAdded(Self.usdt), .assetAdded(Self.ltc)]
       + [.symbolChanged(Self.btcusdt), .symbolChanged(Self.ltcbtc)]
@@ -81,14 +81,14 @@ struct Edge {
       request, catalog: catalog, secrets: secrets, time: time, limiter: &limiter, isRetry: isRetry)
   }
 
-  /// An unsigned GET.
+  /// Sends an unsigned GET.
   mutating func get(_ path: String, _ query: String = "") -> Action {
     handle(
       HTTPRequest(
         method: "GET", path: path, query: Array(query.utf8), address: ClientAddress("1.2.3.4")))
   }
 
-  /// A request with a timestamp and a signature at the end of its query (or body).
+  /// Sends a request with a timestamp and signature appended to its query or body.
   mutating func signed(
     _ method: String, _ path: String, _ parameters: String = "", key: String = Edge.apiKey,
     timeUnit: String? = nil, inBody: Bool = false
@@ -118,7 +118,7 @@ struct Edge {
 
   // MARK: Reading models
 
-  /// A model that holds the definitions and what `events` did, one entry for each list.
+  /// Returns a model with the definitions and `events` applied, one entry per inner array.
   func model(_ events: [[Event]] = []) throws -> ReadModel {
     let rows = MemoryStore()
     let model = try ReadModel(rows: rows, appliedIndex: 0, stamp: 0)
@@ -136,7 +136,7 @@ struct Edge {
 }
 
 extension Action {
-  /// The immediate answer, or `nil`.
+  /// The immediate response, or `nil`.
   var response: Response? {
     guard case .respond(let response) = self else { return nil }
     return response
@@ -148,13 +148,13 @@ extension Action {
     return request
   }
 
-  /// What a submitted command answers for `outcome`.
+  /// Returns a write's response for `outcome`.
   func rendered(_ outcome: WriteOutcome) -> Response? {
     guard case .write(_, let render) = self else { return nil }
     return render(outcome)
   }
 
-  /// What a read answers over `model`.
+  /// Returns a read's response from `model`.
   func answered(_ model: ReadModel) -> Response? {
     guard case .read(_, let answer) = self else { return nil }
     return answer(model)
@@ -171,7 +171,7 @@ extension Response {
 
   var text: String { String(decoding: body, as: UTF8.self) }
 
-  /// "status code message" of an error answer.
+  /// An error response formatted as "status code message".
   var failure: String {
     guard let json = try? JSONValue.parse(body), let code = json["code"]?.integer,
       let message = json["msg"]?.text

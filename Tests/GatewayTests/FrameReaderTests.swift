@@ -1,4 +1,5 @@
-// FrameReaderTests: frames of clients, whole and in pieces, and every break of RFC 6455 with its code.
+// FrameReaderTests: complete and split client frames, and the close code for each RFC 6455
+// violation.
 
 import Testing
 import Wire
@@ -20,7 +21,7 @@ import Wire
 
   static func text(_ text: String) -> [UInt8] { frame(0x81, Array(text.utf8)) }
 
-  /// What the reader says of bytes that come `size` at a time.
+  /// Feeds the reader `size` bytes at a time and returns its messages.
   private func read(_ bytes: [UInt8], size: Int = .max) -> [FrameReader.Message] {
     var reader = FrameReader()
     var messages: [FrameReader.Message] = []

@@ -1,4 +1,4 @@
-// FundsHistoryTests: deposits and withdrawals as customers read them, over the real engine.
+// FundsHistoryTests: customers' deposit and withdrawal history, with the real engine.
 
 import Market
 import Schema
@@ -10,7 +10,7 @@ import Testing
   static let deposits = "/sapi/v1/capital/deposit/hisrec"
   static let withdrawals = "/sapi/v1/capital/withdraw/history"
 
-  /// Alice and Bob in front of the engine, a second apart from command to command.
+  /// A venue with Alice and Bob in which commands are one second apart.
   struct Bank {
     let venue: Venue
     let alice: AccountID
@@ -41,7 +41,7 @@ import Testing
       }
     }
 
-    /// The ids of a history, as it lists them.
+    /// Returns the ids in a history response, in order.
     func ids(_ path: String, _ parameters: String = "", key: String = Edge.apiKey) -> [String] {
       let answer = venue.send("GET", path, parameters, key: key)
       let entries = (try? JSONValue.parse(answer.body))?.elements ?? []
@@ -85,7 +85,7 @@ import Testing
         + "\"confirmTimes\":\"1/1\",\"unlockConfirm\":1,\"walletType\":0}]")
   }
 
-  /// Each kind of movement has ids of its own, so all of these may be called "x".
+  /// Each kind of movement has its own id namespace, so all of these can use the id "x".
   @Test func `money between accounts was neither deposited nor withdrawn`() throws {
     let bank = try Bank()
     let funds = Funds(account: bank.bob, asset: bank.btc, amount: 100_000_000, id: "x")
@@ -110,7 +110,7 @@ import Testing
   @Test func `histories are newest first, and cut by coin, time and limit`() throws {
     let bank = try Bank()
     for number in 1...3 {
-      // Asked for at :01, :04 and :07, and booked three seconds later each.
+      // The withdrawals are requested at :01, :04 and :07, and each is booked three seconds later.
       try bank.withdraw("w\(number)", [(.approved, ""), (.sent, ""), (.confirmed, "")])
       bank.venue.time -= 1_000_000
     }

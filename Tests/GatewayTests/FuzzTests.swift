@@ -1,6 +1,6 @@
-// FuzzTests: nothing that a stranger can send traps, and what is refused is refused with an error of ours.
+// FuzzTests: no untrusted request can trap, and every rejection uses one of the API's own errors.
 //
-// Seeded: a failure prints the seed and the request.
+// A failure prints the seed and the request.
 
 import Market
 import Schema

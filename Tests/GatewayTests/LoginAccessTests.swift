@@ -1,4 +1,4 @@
-// LoginAccessTests: where passwords and cookies may go, and how the exchange's own address is read.
+// LoginAccessTests: where passwords and cookies may be sent, and parsing the exchange's public URL.
 
 import Gateway
 import Testing

@@ -1,4 +1,4 @@
-// LoginSecretsTests: passwords, codes, links, tokens and cookies, each by itself.
+// LoginSecretsTests: unit tests of passwords, codes, links, tokens and cookies.
 
 import Schema
 import Testing
@@ -11,7 +11,7 @@ import Wire
   static let new = [Array("a newer secret of the tests".utf8)]
   static let secrets = ClusterSecrets(old, genesisHash: [1, 2, 3])
   static let vault = Vault(secrets)
-  /// After the cluster's secret was changed, while the old one is known, too.
+  /// A vault during cluster secret rotation, which knows both the old and the new secret.
   static let renewed = Vault(
     ClusterSecrets(old, next: new, genesisHash: [1, 2, 3]) {
       ClusterSecrets(new, genesisHash: [1, 2, 3]).wanted

@@ -1,4 +1,4 @@
-// MailTests: mails as bytes, and the order in which they are sent and tried again.
+// MailTests: email encoding, and the order of sending and retrying.
 
 import Testing
 import Wire
@@ -49,7 +49,7 @@ struct MailTests {
     #expect(box.add(mail("a"), at: 0) && box.add(mail("b"), at: 0))
     var (time, pauses): (Int64, [Int64]) = (0, [])
     for round in 0..<9 {
-      // It may be one mail alone that gets no answer.
+      // The failure may affect only one email, so the two take turns.
       let turn = mail(round.isMultiple(of: 2) ? "a" : "b")
       #expect(box.next(at: time) == turn)
       #expect(!box.note(.away, of: turn, at: time))
@@ -91,7 +91,7 @@ struct MailTests {
   }
 }
 
-/// An outbox that expectations can change.
+/// Wraps an outbox in a class so that `#expect` can mutate it.
 private final class TestBox {
   private var box = Outbox()
 

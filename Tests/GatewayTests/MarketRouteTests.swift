@@ -1,4 +1,4 @@
-// MarketRouteTests: market data over REST, byte by byte, and every refusal.
+// MarketRouteTests: the exact responses and errors of the REST market data endpoints.
 
 import Market
 import Schema

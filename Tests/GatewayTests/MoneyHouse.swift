@@ -1,4 +1,4 @@
-// MoneyHouse: a customer with a second factor, and networks over which her money comes and goes.
+// MoneyHouse: a fixture with deposit and withdrawal networks and a customer with a second factor.
 
 import Market
 import Schema
@@ -11,7 +11,7 @@ final class MoneyHouse {
   static let address = "bc1qar0srrr7xfkvy5l643lydnw9re59gtzzwf5mdq"
   /// A key that may withdraw.
   static let program = String(repeating: "W", count: 64)
-  /// One that may trade.
+  /// A key that may only trade.
   static let trader = String(repeating: "T", count: 64)
 
   let house: PeopleVenue
@@ -22,7 +22,7 @@ final class MoneyHouse {
 
   var venue: Venue { house.venue }
 
-  /// Ada has 10 BTC: 2 a day may leave, over a network that keeps 0.0001.
+  /// Gives Ada 10 BTC, a daily withdrawal limit of 2 BTC and a network with a fee of 0.0001.
   init() throws {
     house = try PeopleVenue()
     bitcoin = try #require(house.venue.model.catalog.asset(named: "BTC")?.id)
@@ -58,7 +58,7 @@ final class MoneyHouse {
     try venue.administer(.money(.setNetwork(network(change))))
   }
 
-  /// The next code of Ada's app.
+  /// Returns Ada's next authenticator code.
   func code() -> String {
     house.pass(30)
     return factor.code(at: venue.time)
@@ -72,7 +72,7 @@ final class MoneyHouse {
     return house.send(method, path, body, query: query, by: ada)
   }
 
-  /// Enters an address, and returns its number.
+  /// Adds a payee and returns its number.
   func enter(_ address: String = address, label: String = "cold") throws -> Int64 {
     let answer = send(
       "POST", "payees",
@@ -80,7 +80,7 @@ final class MoneyHouse {
     return try #require(answer.json["number"]?.integer, "\(answer.text)")
   }
 
-  /// An address that can be used.
+  /// Adds a payee that is ready for use.
   func payee() throws -> Int64 {
     let number = try enter()
     house.pass(86_400)
@@ -101,7 +101,7 @@ final class MoneyHouse {
       #"{"payee":\#(payee),"amount":"\#(amount)","code":"\#(given ?? code())"}"#, key: key)
   }
 
-  /// Makes both keys, bound to the address of the tests.
+  /// Creates both API keys, restricted to the tests' IP address.
   func addPrograms() throws {
     let range = try #require(AddressRange("1.2.3.4/32"))
     for (key, permissions) in [(Self.program, Permissions.withdraw), (Self.trader, .trade)] {
@@ -114,7 +114,7 @@ final class MoneyHouse {
     }
   }
 
-  /// Sends a request as a program of Ada's.
+  /// Sends a request with Ada's API key.
   func ask(_ method: String, _ path: String, _ parameters: String = "") -> Response {
     venue.send(method, "/sapi/v1/" + path, parameters, key: Self.program)
   }
@@ -123,7 +123,7 @@ final class MoneyHouse {
     venue.send("POST", "/sapi/v1/capital/withdraw/apply", parameters, key: key)
   }
 
-  /// What the wallets' connector tells.
+  /// Reports a deposit as the wallet connector.
   func report(_ transaction: String, _ amount: Int64, confirmations: UInt32) throws {
     let known = try venue.model.depositAddress(account, network: "BTC")
     try venue.administer(

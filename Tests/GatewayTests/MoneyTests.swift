@@ -1,4 +1,4 @@
-// MoneyTests: a customer's money in and out, from the request to the engine and back.
+// MoneyTests: customer deposits and withdrawals, end to end through the engine.
 
 import Schema
 import Testing
@@ -87,7 +87,7 @@ import Testing
   @Test func `each refusal is told before a code is compared, in one sentence`() throws {
     let payee = try money.payee()
     func expect(_ amount: String, _ code: String, _ sentence: String) {
-      // A wrong code: it is not even looked at.
+      // The code is wrong, but the request is rejected before the code is checked.
       let answer = money.withdraw(amount, to: payee, code: "000000")
       #expect(answer.code == code && answer.json["error"]?.text == sentence, "\(answer.text)")
     }
@@ -144,11 +144,11 @@ import Testing
     #expect(listed["deposits"]?.elements?.first?["state"]?.text == "credited")
     #expect(listed["deposits"]?.elements?.first?["txId"]?.text == "tx-1")
     #expect(field(money.ask("GET", path, "limit=1"), "0", "status") == "1")
-    // With what operators booked by hand.
+    // The list includes deposits that operators booked manually.
     let next = try #require(listed["next"]?.integer)
     let older = money.send("GET", "deposits", query: "before=\(next)").json["deposits"]?.elements
     #expect(older?.map { $0["id"]?.text } == ["by-hand"])
-    // A statement ends before now.
+    // A statement excludes the current instant.
     money.house.pass(1)
     let statement = money.send("GET", "statement").text
     #expect(statement.contains(",deposit,BTC,0.25000000,,,,,,BTC,1first,tx-1,"))

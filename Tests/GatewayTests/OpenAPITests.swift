@@ -1,6 +1,6 @@
-// OpenAPITests: the description of the REST surface has every route of the table, whole, and nothing else.
+// OpenAPITests: the OpenAPI description fully covers exactly the routes in the REST route table.
 //
-// Not here: that real answers fit it (Tests/Cluster/test_openapi.py).
+// Not here: validating real responses against it (Tests/Cluster/test_openapi.py).
 
 import Testing
 
@@ -17,7 +17,7 @@ import Testing
     return fields.map(\.name)
   }
 
-  /// The references anywhere below `value`.
+  /// Returns all references nested in `value`.
   private func references(_ value: JSONValue) -> Set<String> {
     switch value {
     case .array(let elements): elements.reduce([]) { $0.union(references($1)) }

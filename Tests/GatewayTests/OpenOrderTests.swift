@@ -7,7 +7,7 @@ import Wire
 
 @testable import Gateway
 
-/// Rows with as many open orders as one likes: copies of the first of them.
+/// A row reader that simulates any number of open orders by repeating the first.
 private final class RepeatingRows: RowReader {
   private let rows: any RowReader
   var count = 1

@@ -1,4 +1,4 @@
-// OperatorDesk: an admin port in front of the real engine, with operators who log in.
+// OperatorDesk: a fixture with the admin API, the real engine and operators who log in.
 
 import Market
 import Raft
@@ -18,7 +18,7 @@ final class OperatorDesk {
   private(set) var secrets: ClusterSecrets
   var vault: Vault { Vault(secrets) }
   private var api: AdminAPI
-  /// The second factors of those who have accepted an invitation.
+  /// The second factors of the operators who have accepted an invitation.
   private var factors: [String: TOTP] = [:]
 
   init(version: UInt32 = Behaviour.newest) throws {
@@ -29,14 +29,14 @@ final class OperatorDesk {
     try venue.administer(.setBehaviour(SetBehaviour(version: version)))
   }
 
-  /// The node begins anew, with these secrets of the cluster.
+  /// Simulates a node restart with the given cluster secrets.
   func start(with secrets: ClusterSecrets) {
     self.secrets = secrets
     api.door = OperatorDoor(LoginFlow(vault: vault), venue: "Test", site: "http://exchange")
     api.vault = vault
   }
 
-  /// Sends a request as a node would: once more where it wants to be sure of the state.
+  /// Handles a request as a node does, repeating it after a read barrier.
   func send(
     _ method: String, _ path: String, _ body: String = "{}", as token: String? = token,
     code: String? = nil
@@ -57,7 +57,7 @@ final class OperatorDesk {
         isRetry: isRetry)
       guard case .exchange(let action) = action else { return Response(status: 1, body: []) }
       let answer = venue.finish(action)
-      // What a barrier leaves here.
+      // Status 0 marks a read barrier.
       if answer.status != 0 { return answer }
     }
     return Response(status: 0, body: [])
@@ -69,14 +69,14 @@ final class OperatorDesk {
     _ path: String, _ body: String = "{}", as token: String? = token, code: String? = nil
   ) -> Response { send("POST", path, body, as: token, code: code) }
 
-  /// The next code of an operator's app, which has not been used.
+  /// Returns an operator's next unused authenticator code.
   func code(of name: String) throws -> String {
     venue.time += 30_000_000
     let code = try #require(factors[name]).code(of: venue.time / 30_000_000)
     return String(String(1_000_000 + code).dropFirst())
   }
 
-  /// Invites an operator, who accepts and logs in; the token of the session.
+  /// Invites an operator, accepts the invitation and logs in. Returns the session token.
   func enter(_ name: String, _ roles: String, as inviter: String = token, code: String? = nil)
     throws
     -> String
@@ -106,7 +106,7 @@ final class OperatorDesk {
     return try #require(field(answer, "token"), "\(answer.text)")
   }
 
-  /// Tries a wrong password where customers log in.
+  /// Tries a wrong password on the customer login endpoint.
   func guess(_ name: String) throws -> Response {
     let entry = LoginFlow.Entry(
       name: try #require(LoginName(name)), password: "a wrong password 12", code: nil,
@@ -119,7 +119,7 @@ final class OperatorDesk {
     #"{"name":"\#(name)","password":"\#(Self.password)","code":"\#(try code(of: name))"}"#
   }
 
-  /// Base32 (RFC 4648), as an app reads it.
+  /// Decodes Base32 (RFC 4648), as an authenticator app does.
   private static func decoded(_ text: Substring) -> [UInt8] {
     let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567")
     var (bytes, bits, count): ([UInt8], Int, Int) = ([], 0, 0)

@@ -1,4 +1,4 @@
-// OrderAnswerTests: replies to exact JSON bytes and headers, and every way in which a write can end.
+// OrderAnswerTests: the exact JSON and headers for each reply and each write outcome.
 
 import Market
 import Schema

@@ -1,5 +1,5 @@
-// OrderListTests: lists of orders: requests to commands, replies to exact JSON bytes, and the error for every list
-// that makes no sense.
+// OrderListTests: order lists: the command for each request, the exact JSON for each reply, and the
+// error for each invalid list.
 
 import Market
 import Schema

@@ -1,4 +1,4 @@
-// OrderRequestTests: requests to commands, field by field, and the exact error for every order that makes no sense.
+// OrderRequestTests: the command for each order request, and the exact error for each invalid one.
 
 import Market
 import Schema
@@ -37,7 +37,8 @@ import Testing
   }
 
   @Test func `what real clients send becomes an order`() {
-    // python-binance: sorted, in the body. binance-sdk: all in the query, floats. ccxt: market buys by quote quantity.
+    // python-binance sends sorted parameters in the body. binance-sdk sends floats in the query.
+    // ccxt sends market buys by quote quantity.
     let sorted = command(
       "price=60000&quantity=0.001&recvWindow=10000&side=BUY&symbol=BTCUSDT&timeInForce=GTC"
         + "&timestamp=\(Edge.timestamp)&type=LIMIT", inBody: true)

@@ -1,4 +1,4 @@
-// ParameterTests: names and values from raw bytes, and the exact error for everything that is wrong with them.
+// ParameterTests: parsing parameters from raw bytes, and the exact error for each malformed input.
 
 import Market
 import Testing

@@ -1,7 +1,9 @@
-// ParserFuzz: everything that reads bytes of strangers, each with what has to hold of whatever it takes.
+// ParserFuzz: a fuzz target for each parser of untrusted input, with the properties it must
+// satisfy.
 //
-// Run on mutated seeds by ParserFuzzTests, and by libFuzzer (scripts/fuzz.sh). The first byte chooses the reader.
-// Invariant: the same bytes give the same run. A reader that traps ends the process, which is a finding too.
+// ParserFuzzTests runs the targets on mutated seeds, and scripts/fuzz.sh runs them under libFuzzer.
+// The first byte selects the parser.
+// Invariant: runs are deterministic. A trap ends the process and also counts as a finding.
 // Not here: commands and the engine (scripts/fuzz/EngineFuzz.swift).
 
 import Market
@@ -11,7 +13,7 @@ import Wire
 
 @testable import Gateway
 
-/// What does not hold, in one sentence.
+/// A violated property.
 struct FuzzFinding: Error {
   let reason: String
   init(_ reason: String) { self.reason = reason }
@@ -25,7 +27,7 @@ enum ParserFuzz {
     peerMessage,
   ]
 
-  /// The first byte chooses the reader. Throws what does not hold.
+  /// Runs the parser that the first byte selects. Throws if a property is violated.
   static func run(_ input: [UInt8]) throws {
     guard let first = input.first else { return }
     try readers[Int(first) % readers.count](Array(input.dropFirst()))
@@ -33,7 +35,7 @@ enum ParserFuzz {
 
   // MARK: HTTP
 
-  /// Parameters that are written again are the same parameters.
+  /// Parameters survive re-encoding.
   @Sendable static func query(_ input: [UInt8]) throws {
     guard let sent = try? Parameters(query: input) else { return }
     func parts(_ parameters: Parameters) -> [ArraySlice<UInt8>] {
@@ -61,7 +63,7 @@ enum ParserFuzz {
     }
   }
 
-  /// A signature covers all bytes but its own pair. A public key that is written again is the same key.
+  /// A signature covers every byte except its own parameter. A public key survives re-encoding.
   @Sendable static func signature(_ input: [UInt8]) throws {
     let signed = SignedBytes(query: input, body: [])
     let left = signed.parts.reduce(0) { $0 + $1.count }
@@ -78,8 +80,8 @@ enum ParserFuzz {
     }
   }
 
-  /// A signed request is answered with JSON, or makes a command that every node reads as it was meant. The second byte
-  /// chooses the route.
+  /// A signed request yields a JSON response or a command that round-trips through the codec. The
+  /// second byte selects the route.
   @Sendable static func restRequest(_ input: [UInt8]) throws {
     guard let choice = input.first else { return }
     let route = FuzzVenue.routes[Int(choice) % FuzzVenue.routes.count]
@@ -126,7 +128,7 @@ enum ParserFuzz {
 
   // MARK: JSON
 
-  /// What is read and written again is the same.
+  /// Parsed JSON survives re-encoding.
   @Sendable static func json(_ input: [UInt8]) throws {
     guard let value = try? JSONValue.parse(input) else { return }
     var writer = JSONWriter()
@@ -151,9 +153,9 @@ enum ParserFuzz {
     }
   }
 
-  /// A message of the WebSocket API gets one answer, which is JSON and carries its id.
+  /// A WebSocket API message gets exactly one JSON response, which carries its id.
   @Sendable static func socketRequest(_ input: [UInt8]) throws {
-    // Frames of text are looked at before.
+    // The frame reader has already validated text frames as UTF-8.
     guard String(validating: input, as: UTF8.self) != nil else { return }
     var session = try WebSocketAPISession(query: [], address: ClientAddress(""), at: 0)
     let request = WebSocketRequest(input)
@@ -170,7 +172,7 @@ enum ParserFuzz {
       try JSONValue.parse(text)["id"] == JSONValue.parse(request.id), "an answer with another id")
   }
 
-  /// A message to the market streams is answered with JSON, and so is an address.
+  /// Market stream messages and connection URLs get JSON responses.
   @Sendable static func streamRequest(_ input: [UInt8]) throws {
     if let session = try? StreamSession(path: "/stream", query: Array("streams=".utf8) + input) {
       try require(session.streams.count <= StreamSession.streamsMax, "too many streams")
@@ -182,7 +184,7 @@ enum ParserFuzz {
 
   // MARK: Frames
 
-  /// Messages are the same however their bytes are cut, and when they are sent again.
+  /// Messages do not depend on how the bytes are split, and survive re-encoding.
   @Sendable static func frames(_ input: [UInt8]) throws {
     guard let size = input.first.map({ Int($0 % 16) + 1 }) else { return }
     let bytes = Array(input.dropFirst())
@@ -190,7 +192,7 @@ enum ParserFuzz {
     try require(messages(bytes, size: size) == whole, "other messages in pieces of \(size)")
     for case .text(let text) in whole {
       let frame = ServerFrame.head(.text, text.count)
-      // Clients mask; a mask of zeros leaves the payload as it is.
+      // Client frames must be masked. A zero mask leaves the payload unchanged.
       let masked = [frame[0], frame[1] | 0x80] + frame[2...] + [0, 0, 0, 0] + text
       try require(
         messages(masked, size: masked.count) == [.text(text)], "another text when sent again")
@@ -207,7 +209,8 @@ enum ParserFuzz {
     return messages
   }
 
-  /// A header ends where it says, whatever has come of it or follows it. Whom a balancer names is somebody.
+  /// A header's length does not depend on how much has arrived or what follows it. A client address
+  /// that it reports is valid.
   @Sendable static func proxyHeader(_ input: [UInt8]) throws {
     let header = ProxyHeader(input)
     if case .present(let length, _) = header {
@@ -221,7 +224,7 @@ enum ParserFuzz {
     try require(sender.ip != nil, "a sender without an address")
   }
 
-  /// A message of a peer that is written again is read as the same message.
+  /// A peer message survives re-encoding.
   @Sendable static func peerMessage(_ input: [UInt8]) throws {
     func written(_ bytes: [UInt8]) throws -> [UInt8] {
       var reader = ByteReader(bytes)

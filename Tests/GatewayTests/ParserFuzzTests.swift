@@ -1,13 +1,13 @@
-// ParserFuzzTests: the readers of ParserFuzz on mutated seeds. What libFuzzer finds stays here as an input.
+// ParserFuzzTests: runs the ParserFuzz targets on mutated seeds and on inputs that libFuzzer found.
 //
-// Seeded: a failure prints the input.
+// The mutations are seeded, and a failure prints the input.
 
 import TestSupport
 import Testing
 import Wire
 
 @Suite struct ParserFuzzTests {
-  /// Inputs that once broke a reader.
+  /// Inputs that previously broke a parser.
   static let found: [[UInt8]] = []
 
   @Test func `the readers hold on their seeds, and on what once broke one`() {
@@ -31,7 +31,8 @@ import Wire
     }
   }
 
-  /// A seed with some bytes changed, left out, repeated, or taken from another one. Its reader stays the same.
+  /// Returns a seed with bytes changed, dropped, repeated or spliced in from another seed. The
+  /// parser selector is preserved.
   private static func mutated(_ seeds: [[UInt8]], _ random: inout SeededRandom) -> [UInt8] {
     var input = seeds[Int.random(in: 0..<seeds.count, using: &random)]
     for _ in 0..<Int.random(in: 1...5, using: &random) {

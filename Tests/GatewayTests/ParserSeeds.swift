@@ -1,5 +1,5 @@
-// ParserSeeds: sound input for each reader of ParserFuzz, from which mutations begin.
-// Not here: the readers.
+// ParserSeeds: valid inputs for each ParserFuzz target, used as starting points for mutation.
+// Not here: the targets.
 
 import Raft
 import Replica
@@ -8,7 +8,7 @@ import Wire
 @testable import Gateway
 
 extension ParserFuzz {
-  /// Inputs with the number of their reader in front.
+  /// The inputs, each prefixed with the byte that selects its parser.
   static var seeds: [[UInt8]] {
     let texts: [(Int, [String])] = [
       (0, queries), (1, queries + signatures), (2, messages), (3, orders), (4, messages),
@@ -32,7 +32,7 @@ extension ParserFuzz {
     "-----BEGIN PUBLIC KEY-----\nMCowBQYDK2VwAyEA11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo=\n"
       + "-----END PUBLIC KEY-----\n",
   ]
-  /// The first letter chooses the route.
+  /// The first character selects the route.
   private static let orders = (0..<128).map { route in
     String(Character(Unicode.Scalar(UInt8(route))))
       + "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.01&price=60000"

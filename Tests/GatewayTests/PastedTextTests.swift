@@ -1,4 +1,4 @@
-// PastedTextTests: what people paste into a form means one thing, or is refused.
+// PastedTextTests: text pasted into a form is either parsed unambiguously or rejected.
 
 import Testing
 

@@ -1,4 +1,4 @@
-// PeopleTests: logins and what belongs to a person, from the request to the engine and back.
+// PeopleTests: logins and user account management, end to end through the engine.
 
 import Market
 import Schema
@@ -33,7 +33,7 @@ import Wire
   @Test func `an invitation counts once`() throws {
     let token = try house.invite("ada@example.com")
     let body = #"{"token":"\#(token)","password":"\#(PeopleVenue.password)"}"#
-    // Whatever opens the link before its reader changes nothing.
+    // Fetching the link before the recipient does, as a mail scanner might, changes nothing.
     #expect(house.send("GET", "signup/confirm", by: TestBrowser()).code == "unknown")
     #expect(house.send("POST", "signup/confirm", body, by: TestBrowser()).status == 200)
     let again = house.send("POST", "signup/confirm", body, by: TestBrowser())
@@ -94,7 +94,7 @@ import Wire
     victim.cookies["castle"] = planted
     #expect(house.login("ada@example.com", by: victim).status == 200)
     #expect(victim.cookies["castle"] != planted)
-    // The one that was planted ends with the login.
+    // Logging in ends the session that the attacker planted.
     #expect(house.send("GET", "me", by: thief).code == "login")
   }
 
@@ -250,7 +250,7 @@ import Wire
       let text = String(decoding: key + value, as: UTF8.self)
       rows += 1
       told.formUnion(planted.filter(text.contains))
-      // What is no secret is found, so the search would find one.
+      // Finding a non-secret value shows that the search would find a secret.
       if text.contains("alice") { told.insert("alice") }
       return true
     }
@@ -295,7 +295,7 @@ import Wire
     #expect(made.json["secretKey"]?.text?.count == 64)
     let listed = try #require(house.send("GET", "keys", by: browser).json["keys"]?.elements)
     #expect(listed.map { $0["label"]?.text } == ["bot"])
-    // Bound to no addresses it ends after a month.
+    // A key without an IP restriction expires after 30 days.
     let info = try #require(house.directory.key(named: key))
     #expect(info.terms.end == house.venue.time + 30 * 86_400_000_000)
     let bound = house.send(
@@ -316,7 +316,7 @@ import Wire
     #expect(house.trade("POST", "/api/v3/order", order, by: browser).status == 200)
     let open = house.trade("GET", "/api/v3/openOrders", by: browser)
     #expect(open.json.elements?.count == 1, "\(open.text)")
-    // Each request is one of its own unless the page names it.
+    // Requests are deduplicated only if the page gives them an id.
     for _ in 0..<2 {
       #expect(house.trade("POST", "/api/v3/order", order, by: browser).status == 200)
     }

@@ -1,4 +1,4 @@
-// PeopleVenue: `/castle/v1/` in front of the real engine, and browsers that keep its cookies.
+// PeopleVenue: a fixture with the `/castle/v1/` API, the real engine and simulated browsers.
 
 import Market
 import Schema
@@ -7,7 +7,7 @@ import Wire
 
 @testable import Gateway
 
-/// A browser: what it was given, and from where it asks.
+/// A simulated browser with its cookies and IP address.
 final class TestBrowser {
   var cookies: [String: String] = [:]
   var csrf = "none"
@@ -42,7 +42,7 @@ final class PeopleVenue {
   private let trading: RESTAPI
   var limiter = RateLimiter(
     settings: EdgeSettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
-  /// Of each address.
+  /// Limits attempts per IP address.
   var tries = RateLimiter(settings: EdgeSettings(weightPerMinute: 1 << 40))
 
   /// - Parameter mails: whether there is a mail server.
@@ -60,7 +60,7 @@ final class PeopleVenue {
 
   var directory: Directory { venue.model.catalog.directory }
 
-  /// Sends JSON, and lets the browser keep what it is given.
+  /// Sends JSON and stores the response's cookies in the browser.
   @discardableResult
   func send(
     _ method: String, _ path: String, _ body: String = "", query: String = "",
@@ -79,7 +79,7 @@ final class PeopleVenue {
     return response
   }
 
-  /// Sends a request of the trading API with the browser's cookie.
+  /// Sends a trading API request with the browser's cookie.
   func trade(
     _ method: String, _ path: String, _ query: String = "", by browser: TestBrowser,
     _ change: (inout BrowserHeaders) -> Void = { _ in }
@@ -96,7 +96,7 @@ final class PeopleVenue {
         limiter: &limiter, isRetry: true))
   }
 
-  /// Invites somebody as an operator does, and returns the link's token.
+  /// Invites a user as an operator would, and returns the link's token.
   func invite(_ name: String, _ owner: AddPerson.Owner = .newAccount) throws -> String {
     let name = try #require(LoginName(name))
     let (seal, key) = PersonSeal.draw(vault)
@@ -118,7 +118,7 @@ final class PeopleVenue {
     return try #require(vault.person(named: name, in: directory))
   }
 
-  /// A customer in a browser of their own.
+  /// Creates a customer and returns their logged-in browser.
   func customer(_ name: String, _ owner: AddPerson.Owner = .newAccount) throws -> TestBrowser {
     let browser = TestBrowser()
     let token = try invite(name, owner)
@@ -137,7 +137,7 @@ final class PeopleVenue {
       "POST", "login", #"{"name":"\#(name)","password":"\#(password)"\#(code)}"#, by: browser)
   }
 
-  /// Switches the second factor on, and returns it with its recovery codes.
+  /// Enables the second factor and returns it with its recovery codes.
   func addFactor(_ browser: TestBrowser) throws -> (factor: Factor, codes: [String]) {
     let begun = send("POST", "factor", #"{"password":"\#(Self.password)"}"#, by: browser)
     let setup = try #require(begun.json["setup"]?.text, "\(begun.text)")
@@ -150,14 +150,14 @@ final class PeopleVenue {
     return (factor, codes.compactMap(\.text))
   }
 
-  /// Lets people sign up.
+  /// Sets the sign-up policy.
   func open(_ signUp: PeoplePolicy.SignUp) throws {
     var policy = PeoplePolicy.standard
     policy.signUp = signUp
     try venue.administer(.people(.setPolicy(policy)))
   }
 
-  /// The token in the last mail, which has to be for `name`.
+  /// Returns the token in the last email, which must be addressed to `name`.
   func mailed(_ name: String, _ word: String) throws -> String {
     let mail = try #require(venue.mails.last)
     #expect(mail.to == name)
@@ -166,11 +166,11 @@ final class PeopleVenue {
     return String(try #require(line, "\(mail.text)").dropFirst(start.count))
   }
 
-  /// Lets time pass, in seconds.
+  /// Advances the clock by `seconds`.
   func pass(_ seconds: Int64) { venue.time += seconds * 1_000_000 }
 }
 
-/// An authenticator app, which knows the secret as it is shown.
+/// An authenticator app, set up from the displayed secret.
 struct Factor {
   private let totp: TOTP
 
@@ -195,6 +195,6 @@ struct Factor {
 
 extension Response {
   var json: JSONValue { (try? JSONValue.parse(body)) ?? .null }
-  /// What went wrong.
+  /// The error code, if any.
   var code: String? { json["code"]?.text }
 }

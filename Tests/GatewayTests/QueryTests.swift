@@ -1,4 +1,4 @@
-// QueryTests: orders and trades as queries show them, and the rules of their parameters.
+// QueryTests: responses and parameter validation of order and trade queries.
 
 import Market
 import Schema
@@ -21,7 +21,7 @@ import Testing
       updatedAt: created, workingAt: created)
   }
 
-  /// Order 1 rests, order 2 of the same account takes it in full: both are filled.
+  /// Order 1 rests and is completely filled by order 2 from the same account.
   static let history: [[Event]] = {
     let maker = order(1, .filled, executed: 100_000_000, quote: 60_000_000_000)
     var taker = order(
@@ -194,7 +194,7 @@ import Testing
   }
 
   @Test func `an end in milliseconds includes the whole of its millisecond`() throws {
-    // The trade of the history is at ...321600000 microseconds; this one is 250 later.
+    // The trade in `history` is at ...321600000 microseconds. This one is 250 microseconds later.
     var late = Self.order(3, .filled, executed: 1_000_000, created: Edge.start + 2_000_250)
     late.clientOrderID = ShortText("late") ?? .empty
     var other = late

@@ -1,4 +1,4 @@
-// RateLimiterTests: windows, bans and bounds of the per-address limits, and what each answer costs.
+// RateLimiterTests: windows, bans and bounds of the per-IP limits, and the weight of each request.
 
 import Market
 import Schema
@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct RateLimiterTests {
   static let minute: Int64 = 60_000_000
-  /// The start of a minute and of a window of five.
+  /// A time aligned to both the one-minute and the five-minute window.
   static let start: Int64 = 1_499_827_200_000_000
 
   func failure(_ body: () throws(APIError) -> Void) -> APIError? {

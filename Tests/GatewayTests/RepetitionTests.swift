@@ -1,4 +1,4 @@
-// RepetitionTests: which writes are one request when their signed bytes are, and which are executed each.
+// RepetitionTests: which writes are deduplicated when the same signed bytes are sent twice.
 
 import Market
 import Schema
@@ -7,7 +7,7 @@ import Testing
 @testable import Gateway
 
 @Suite struct RepetitionTests {
-  /// A write, and whether it is one request if it is sent twice.
+  /// A write, and whether a repeat of it is deduplicated.
   struct Case: CustomTestStringConvertible, Sendable {
     var method: String
     var path: String
@@ -32,7 +32,7 @@ import Testing
   static let opo = OrderListTests.working + "&pendingType=MARKET"
   static let opoco = OrderListTests.working + OrderListTests.pair
 
-  /// Every signed write that is served.
+  /// Every supported signed write.
   static let cases: [Case] =
     [
       Case("POST", "/api/v3/order", order, isOne: false),
@@ -80,7 +80,7 @@ import Testing
     #expect((requests[0].header.requestID == requests[1].header.requestID) == sent.isOne)
   }
 
-  // Withdrawals are for customers who log in: CapitalTests repeats theirs.
+  // Withdrawals need a customer with a login, so CapitalTests covers their repeats.
   @Test func `no signed write is left out`() {
     let known = Set(Self.cases.map { $0.method + $0.path })
     let writes = RouteTable.standard.all.filter {
@@ -101,7 +101,7 @@ import Testing
       ).response?.failure == "400 -1105 Parameter 'listClientOrderId' was empty.")
   }
 
-  /// What is handled again after a barrier was not written before it.
+  /// A request that is handled again after a barrier must not have been submitted before it.
   @Test func `an order under a key that is new here is written once`() throws {
     var edge = Edge()
     let known = edge.catalog

@@ -1,4 +1,4 @@
-// RequestWindowTests: when a signed request may run, to the microsecond.
+// RequestWindowTests: the validity window of a signed request, to the microsecond.
 
 import Schema
 import Testing
@@ -13,7 +13,7 @@ import Testing
     try RequestWindow(Parameters(query: Array(query.utf8)))
   }
 
-  /// "ok", or the error of reading and checking.
+  /// Returns "ok", or the error from parsing and checking the window.
   func verdict(_ query: String, at now: Int64) -> String {
     do {
       try window(query).check(at: now)

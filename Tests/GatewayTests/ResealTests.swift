@@ -1,4 +1,4 @@
-// ResealTests: another secret takes the place of the cluster's, over the admin port, with the real engine behind it.
+// ResealTests: cluster secret rotation through the admin API, with the real engine.
 
 import Schema
 import Testing
@@ -9,13 +9,13 @@ import Testing
 @Suite struct ResealTests {
   private let genesis: [UInt8] = [1, 2, 3]
 
-  /// The node begins anew with `old` and, if it is named, `new`.
+  /// Simulates a node restart with the `old` secret and, if given, the `new` one.
   private func start(_ desk: OperatorDesk, _ old: [[UInt8]], _ new: [[UInt8]] = []) {
     let directory = desk.venue.model.catalog.directory
     desk.start(with: ClusterSecrets(old, next: new, genesisHash: genesis) { directory.secret })
   }
 
-  /// Moves everything; how much, and whose keys no secret opens.
+  /// Re-encrypts all secrets. Returns the count and the owners of keys that cannot be decrypted.
   private func reseal(_ desk: OperatorDesk) throws -> (moved: Int, lost: [JSONValue]) {
     var (moved, lost, place) = (0, [JSONValue](), "{}")
     while true {
@@ -38,7 +38,7 @@ import Testing
     let link = try #require(
       field(desk.post("people", #"{"name":"ben","roles":["risk"]}"#), "link"))
     _ = try desk.login("ann")
-    // The keys that the venue began with were sealed by nobody whom the node knows.
+    // The venue's initial keys were not encrypted with any secret that the node knows.
     let (moved, lost) = try reseal(desk)
     #expect(moved == 3 && lost == [.number("1"), .number("2")])
     #expect(try reseal(desk).moved == 0)
@@ -63,7 +63,7 @@ import Testing
     let directory = desk.venue.model.catalog.directory
     let ann = try #require(directory.persons(after: nil, limit: 1).first)
     let secrets = try #require(try desk.venue.model.secrets(of: ann.id))
-    // A node that has not heard of the new secret yet.
+    // This node does not yet know that the new secret is in use.
     let late = Vault(ClusterSecrets(old, next: new, genesisHash: genesis))
     let name = try #require(LoginName("ben"))
     let (ben, _) = AddPerson.draw(name, .none, .invited, .risk, level: 0, late)
@@ -74,7 +74,7 @@ import Testing
     #expect(desk.venue.apply(.people(.addPerson(ben))) == .rejected(.secretOutdated))
     #expect(desk.venue.apply(.createKey(key)) == .rejected(.secretOutdated))
     #expect(try reseal(desk).moved == 0)
-    // What was read before it moved is sent as the new secret seals it.
+    // Values read before re-encryption are submitted encrypted with the new secret.
     let set = SetCredentials(
       person: ann.id, version: ann.version, change: .codes(secrets), desk.vault)
     guard case .codes(let sent) = set.change else { return }

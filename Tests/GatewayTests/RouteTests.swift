@@ -1,4 +1,4 @@
-// RouteTests: every path has an answer, and those without a service say so in JSON.
+// RouteTests: every path gets a response, and unsupported ones return a JSON error.
 
 import Market
 import Testing
@@ -20,7 +20,7 @@ import Testing
     ] {
       let response = answer(method, path)
       #expect(response?.status == status, "\(method) \(path)")
-      // Codes that ccxt takes as final.
+      // ccxt does not retry these codes.
       let code = status == 410 ? "-1016" : "-1020"
       #expect(response?.failure.hasPrefix("\(status) \(code) ") == true, "\(method) \(path)")
       #expect(response?.header("Content-Type") == "application/json;charset=UTF-8")

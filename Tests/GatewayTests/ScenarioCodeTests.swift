@@ -1,5 +1,5 @@
-// ScenarioCodeTests: the codes that the engine's scenarios show a trader are those that the Gateway
-// answers with.
+// ScenarioCodeTests: the error codes in the engine's scenarios match those that the Gateway
+// returns.
 
 import Foundation
 import Schema

@@ -1,4 +1,4 @@
-// SecretBoxTests: secrets survive a round trip, and nothing else does.
+// SecretBoxTests: encrypted secrets round-trip, and any other input fails to decrypt.
 
 import Testing
 import Wire
@@ -45,7 +45,7 @@ import Wire
   @Test func `what was sealed moves to the secret that seals now`() throws {
     let (old, new) = (LoginSecretsTests.old, LoginSecretsTests.new)
     func box(_ secrets: ClusterSecrets) -> SecretBox { SecretBox(secrets, for: "tests") }
-    // As programs of the last release seal.
+    // This box encrypts as the previous release does.
     let bare = box(ClusterSecrets(old, genesisHash: [1]) { nil })
     let before = box(ClusterSecrets(old, next: new, genesisHash: [1]))
     let name = ClusterSecrets(new, genesisHash: [1]).wanted

@@ -1,4 +1,5 @@
-// SignUpTests: accounts, passwords and addresses by mailed links, and what others learn or gain by asking for them.
+// SignUpTests: sign-up, password reset and email changes through emailed links, and what a third
+// party can learn or gain by requesting them.
 //
 // Not here: the mail server (Tests/Cluster/test_mail.py).
 
@@ -48,7 +49,7 @@ struct SignUpTests {
     let token = try house.mailed("ada@example.com", "signup")
     #expect(confirm("signup", token).status == 200)
     #expect(try house.person("ada@example.com").state == .pending)
-    // A link from before the door was closed opens nothing.
+    // A link issued before sign-up was closed no longer works.
     _ = ask("signup", "bob@example.com")
     let late = try house.mailed("bob@example.com", "signup")
     try house.open(.off)
@@ -67,7 +68,7 @@ struct SignUpTests {
       #expect(answers[0] == answers[1])
       #expect(answers[0].0 == 202)
     }
-    // The owner learns of it, and nobody gets a link to a second account.
+    // The owner is notified, and no link for a second account is sent.
     #expect(
       house.venue.mails.map(\.to) == ["ada@example.com", "nobody@example.com", "ada@example.com"])
     #expect(!house.venue.mails[0].text.contains("#signup"))
@@ -113,7 +114,7 @@ struct SignUpTests {
     house.pass(86_398)
     let early = confirm("recover", token, new)
     #expect(early.code == "input" && early.text.contains("can be used from"), "\(early.text)")
-    // Who was told changes the password, and the link is void.
+    // The notified owner changes the password, which invalidates the link.
     let other = try house.token(.laterPassword, "ada@example.com")
     house.pass(2)
     #expect(confirm("recover", token, new).status == 200)
@@ -163,11 +164,11 @@ struct SignUpTests {
     }
     #expect(confirm(nil, by: stranger) == "password")
     #expect(confirm("a guess at it, 7", by: stranger) == "wrong")
-    // Whoever reads the address's mails has no account there, so no password link either.
+    // The owner of the mistyped address has no account, so no reset link is sent.
     let mails = house.venue.mails.count
     #expect(ask("recover", "ada@exmaple.com").status == 202)
     #expect(house.venue.mails.count == mails)
-    // Its person opens the link on a phone, where nobody is logged in.
+    // The user opens the link on another device, without a session.
     #expect(confirm(PeopleVenue.password, by: TestBrowser()) == nil)
     #expect(house.login("ada@exmaple.com", by: TestBrowser()).status == 200)
   }

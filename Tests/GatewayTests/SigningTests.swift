@@ -1,4 +1,4 @@
-// SigningTests: signatures over the raw bytes, keys, and the names of requests.
+// SigningTests: signatures over raw bytes, API keys and request ids.
 
 import Market
 import Schema
@@ -129,7 +129,7 @@ import Wire
         == "401 -2015 Invalid API-key, IP, or permissions for action.")
   }
 
-  /// The fixture's key with other terms.
+  /// Returns an edge in which the fixture's key has the given terms.
   private func edge(_ terms: KeyTerms) -> Edge {
     var edge = Edge()
     guard var key = edge.catalog.directory.key(named: Edge.apiKey) else { return edge }

@@ -1,5 +1,6 @@
-// SpecialOrderTests: stop, trailing, iceberg and pegged orders and self-trade prevention: requests to commands,
-// replies to exact JSON bytes, and the error for every combination that makes no sense.
+// SpecialOrderTests: stop, trailing, iceberg and pegged orders and self-trade prevention: the
+// command for each request, the exact JSON for each reply, and the error for each invalid
+// combination.
 
 import Market
 import Schema

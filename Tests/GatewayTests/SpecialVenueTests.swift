@@ -1,5 +1,5 @@
-// SpecialVenueTests: conversations over the real engine with lists, cancel-replace, amendments, self-trade prevention
-// and stop orders: what a client writes is what it reads back.
+// SpecialVenueTests: order lists, cancel-replace, amendments, self-trade prevention and stop orders
+// with the real engine. Queries must reflect the client's writes.
 
 import Market
 import Schema
@@ -11,7 +11,7 @@ import Testing
   static let sell = "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&quantity=0.5&price=60000"
   static let buy = "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.5&price=60000"
 
-  /// A last price of 60,000.
+  /// Returns a venue whose last price is 60,000.
   func traded() throws -> Venue {
     let venue = try Venue()
     _ = venue.send("POST", "/api/v3/order", Self.sell)

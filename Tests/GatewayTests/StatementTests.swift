@@ -1,4 +1,4 @@
-// StatementTests: statements add up to the unit, whatever happened and whichever span is asked for.
+// StatementTests: statements balance exactly for any activity and any period.
 
 import Market
 import Schema
@@ -35,7 +35,7 @@ import Wire
       for line in lines { sums[line.asset, default: 0] += line.amount }
       #expect(sums.values.allSatisfy { $0 == 0 }, "seed \(seed), \(from) to \(to): \(sums)")
       #expect(lines.allSatisfy { $0.kind != .opening || $0.amount >= 0 })
-      // The next span begins with what this one ended with.
+      // The next period's opening balances equal this period's closing balances.
       let next = try Self.lines(of: alice, from: to, to: to + 1, venue.model)
       for closing in lines where closing.kind == .closing {
         let opening = next.first { $0.kind == .opening && $0.asset == closing.asset }
@@ -46,7 +46,7 @@ import Wire
     #expect(all.contains { $0.kind == .fee } && all.contains { $0.kind == .withdrawal })
   }
 
-  /// All pages, each read in as many turns as it takes.
+  /// Reads all pages, each in as many steps as it needs.
   private static func lines(
     of account: AccountID, from: Int64, to: Int64, _ model: ReadModel
   ) throws -> [Statement.Line] {
@@ -67,7 +67,7 @@ import Wire
     let asset = try #require(venue.model.catalog.asset(named: "BTC")).id
     let alice = try #require(venue.model.catalog.directory.account(named: "alice")).id
     for number in 0..<count {
-      // More than a page at one time.
+      // Put more than a page of movements at one timestamp.
       if !(3_000..<9_000).contains(number) { venue.time += 1 }
       let funds = Funds(account: alice, asset: asset, amount: 1, id: "many-\(number)")
       try venue.administer(.deposit(funds))

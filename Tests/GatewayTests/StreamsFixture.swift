@@ -1,4 +1,4 @@
-// StreamsFixture: a short piece of market history, and what each stream says about it.
+// StreamsFixture: a short market history and the payloads that each stream produces for it.
 
 import Market
 import Schema
@@ -7,11 +7,11 @@ import Wire
 
 @testable import Gateway
 
-/// What happened, and short ways to make events.
+/// A sequence of market events, with helpers for creating them.
 struct MarketScene {
   private let entries: [(stamp: Int64, events: [Event])]
 
-  /// The definitions and then one entry a list, `pause` microseconds apart.
+  /// Creates the definitions entry, then one entry per inner array, `pause` microseconds apart.
   init(_ events: [[Event]], pause: Int64 = 1_000_000) {
     entries = ([Edge().definitions] + events).enumerated().map { at, events in
       let stamp = Edge.start + Int64(at) * pause
@@ -26,7 +26,7 @@ struct MarketScene {
     }
   }
 
-  /// What the streams with these names get, as "name payload", if each entry is a run.
+  /// Returns the messages of the named streams as "name payload", publishing each entry separately.
   func rendered(_ names: [String], unit: TimeUnit = .millisecond) throws -> [String] {
     var interest = StreamInterest()
     for name in names { interest.add(StreamKey(name: name, unit: unit)) }
@@ -73,7 +73,7 @@ struct MarketScene {
       ))
   }
 
-  /// A book appears; one buy takes two of its levels; time passes.
+  /// Orders build a book, one buy consumes two levels, and time passes.
   static let history: [[Event]] = [
     [
       level(.buy, 59_990, 150_000_000, 1), level(.sell, 60_000, 200_000_000, 2),

@@ -1,4 +1,4 @@
-// StreamsSessionTests: connecting, subscribing, properties, and everything malformed.
+// StreamsSessionTests: connecting, subscribing, properties and malformed messages.
 
 import Market
 import Testing
@@ -10,7 +10,7 @@ import Testing
     try StreamSession(path: path, query: Array(query.utf8))
   }
 
-  /// Answers as text, everything else as a short word.
+  /// Sends a message. Returns a response as text and any other action as a short label.
   private func send(
     _ session: inout StreamSession, _ text: String, time: Int64 = 0
   ) -> [String] {

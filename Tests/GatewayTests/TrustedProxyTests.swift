@@ -1,4 +1,4 @@
-// TrustedProxyTests: whose word counts for where a request comes from.
+// TrustedProxyTests: which proxies are trusted to report a request's client address.
 
 import Gateway
 import Testing
@@ -7,7 +7,7 @@ import Wire
 @Suite struct TrustedProxyTests {
   @Test(
     arguments: [
-      // Nobody speaks for a stranger.
+      // The header is ignored when the peer is not a trusted proxy.
       ("8.8.8.8", ["1.1.1.1"], "8.8.8.8"), ("10.0.0.1", [], "10.0.0.1"),
       ("10.0.0.1", ["1.1.1.1"], "1.1.1.1"), ("10.0.0.1", ["6.6.6.6, 1.1.1.1"], "1.1.1.1"),
       ("10.0.0.1", ["6.6.6.6", "1.1.1.1, 10.9.9.9"], "1.1.1.1"),
@@ -36,7 +36,7 @@ import Wire
 
   static let mark: [UInt8] = [13, 10, 13, 10, 0, 13, 10, 0x51, 0x55, 0x49, 0x54, 10]
   static let version1 = Array("PROXY TCP4 1.2.3.4 5.6.7.8 1000 443\r\n".utf8)
-  /// With three bytes of the balancer's own behind the addresses.
+  /// A version 2 header with three extra bytes after the addresses.
   static let version2 = mark + [0x21, 0x11, 0, 15, 1, 2, 3, 4, 5, 6, 7, 8, 0, 1, 0, 2, 9, 9, 9]
 
   @Test func `a header is read at once or byte by byte, and what follows is left`() {

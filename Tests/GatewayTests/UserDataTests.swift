@@ -1,4 +1,4 @@
-// UserDataTests: what accounts are told of their orders and balances, live and when it is read again.
+// UserDataTests: order and balance events on the user data stream, both live and replayed.
 
 import Schema
 import Testing
@@ -9,7 +9,7 @@ import Testing
   private static let permit = UserDataPermit(.signature, key: KeyID(1))
   private static let place = "symbol=BTCUSDT&quantity=1&price=60000&timeInForce=GTC&type=LIMIT"
 
-  /// What the account heard since the first `skipped` entries, live.
+  /// Returns the live events that the account received after the first `skipped` entries.
   private static func heard(
     _ venue: Venue, _ account: UInt64, skipped: Int
   ) throws -> [JSONValue] {
@@ -203,7 +203,7 @@ import Testing
   @Test func `what is read again is what was told, with numbers that grow`() throws {
     let venue = try Venue()
     for side in ["SELL", "BUY"] {
-      // The second trades with the first: both sides of one trade are the same account's.
+      // The second order matches the first, so one account is on both sides of the trade.
       #expect(venue.send("POST", "/api/v3/order", Self.place + "&side=\(side)").status == 200)
     }
     let live = try Self.heard(venue, 1001, skipped: 0)
@@ -256,12 +256,12 @@ import Testing
     let page = late.nextPage(venue.model)
     #expect(page.status == 410)
     #expect(throws: UserDataSubscription.PageFailure.self) { try late.take(page) }
-    // The last event of a log that went further, before the exchange was put back to an older state.
+    // Resume from an event beyond the end of the log, as after the exchange was rolled back.
     let early = UserDataSubscription(
       account: AccountID(1001), permit: Self.permit, unit: .millisecond,
       after: EventMark(EventNumber(index: UInt64(venue.runs.count) + 1, ordinal: 0)))
     #expect(early.nextPage(venue.model).status == 400)
-    // And when the log has come to that number again.
+    // The same applies once the log reaches that event number again.
     var other = numbers[5]
     other.time? -= 1
     var replaced = UserDataSubscription(
@@ -367,7 +367,7 @@ import Testing
       #expect(field(venue.keyed("PUT", path, "listenKey=abc"), "code") == "-1125")
       #expect(field(venue.keyed("PUT", path), "code") == "-1102")
       #expect(field(venue.keyed("POST", path, key: "x"), "code") == "-2014")
-      // An extension promises an hour.
+      // A keepalive must guarantee another hour.
       venue.time += ListenKey.life - 3_600_000_000
       #expect(field(venue.keyed("PUT", path, "listenKey=\(key)"), "code") == "-1125")
       #expect(venue.keyed("DELETE", path, "listenKey=\(key)").status == 200)

@@ -1,5 +1,4 @@
-// Venue: an edge in front of the real engine and the real read model, without a log: what is written
-// is applied at once.
+// Venue: an edge with the real engine and read model but no log, so writes apply immediately.
 
 import Engine
 import Market
@@ -23,11 +22,11 @@ final class Venue {
   let model: ReadModel
   /// The events of each entry.
   private(set) var runs: [EventBatch] = []
-  /// What was done for the requests, in its order.
+  /// The steps taken to handle requests, in order.
   var steps: [String] = []
-  /// What the edge has mailed.
+  /// The emails that the edge has sent.
   var mails: [Mail] = []
-  /// The clock of the edge and of the entries.
+  /// The time used by the edge and for entry timestamps.
   var time = Edge.start
 
   /// Two assets, BTCUSDT, and two accounts with 10 BTC and 1,000,000 USDT each.
@@ -60,7 +59,7 @@ final class Venue {
     }
   }
 
-  /// What the commands make, every one of which has to be taken.
+  /// Creates a venue from `commands`, all of which must be accepted.
   init(_ commands: [Command]) throws {
     model = try ReadModel(rows: rows, appliedIndex: 0, stamp: 0)
     for command in commands { try administer(command) }
@@ -81,7 +80,7 @@ final class Venue {
     return apply(Request(header: header, command: command))
   }
 
-  /// One log entry.
+  /// Applies a request as one log entry.
   private func apply(_ request: Request) -> Reply {
     index += 1
     var events = EventBatch()
@@ -97,7 +96,7 @@ final class Venue {
     return reply
   }
 
-  /// Sends an unsigned GET and answers it.
+  /// Sends an unsigned GET and returns the response.
   func get(_ path: String, _ query: String = "") -> Response {
     let request = HTTPRequest(
       method: "GET", path: path, query: Array(query.utf8), address: ClientAddress("1.2.3.4"))
@@ -107,14 +106,14 @@ final class Venue {
       ?? Response(status: 0, body: [])
   }
 
-  /// Sends a signed request and answers it.
+  /// Sends a signed request and returns the response.
   func send(
     _ method: String, _ path: String, _ parameters: String = "", key: String = Edge.apiKey
   ) -> Response {
     finish(action(method, path, parameters, key: key))
   }
 
-  /// Sends a request with a key and no signature, and answers it.
+  /// Sends a request with an API key but no signature, and returns the response.
   func keyed(
     _ method: String, _ path: String, _ query: String = "", key: String = Edge.apiKey
   ) -> Response {
@@ -124,7 +123,7 @@ final class Venue {
         time: time, limiter: &limiter))
   }
 
-  /// Does what the edge made of a request, and answers it.
+  /// Executes an action and returns the response.
   func finish(_ action: Action) -> Response {
     steps.append(action.kind)
     switch action {
@@ -143,7 +142,7 @@ final class Venue {
     }
   }
 
-  /// What the edge makes of a signed request.
+  /// Returns the edge's action for a signed request.
   func action(
     _ method: String, _ path: String, _ parameters: String = "", key: String = Edge.apiKey
   ) -> Action {
@@ -154,7 +153,7 @@ final class Venue {
   }
 }
 
-/// A text, number or truth deep in an answer, by names and places.
+/// Returns the string, number or Boolean at a path of keys and indexes in a response.
 func field(_ response: Response, _ path: String...) -> String? {
   var value = try? JSONValue.parse(response.body)
   for name in path {
@@ -171,7 +170,7 @@ func field(_ response: Response, _ path: String...) -> String? {
 }
 
 extension Action {
-  /// What it asks of the node, without the contents.
+  /// The kind of action, without its payload.
   fileprivate var kind: String {
     switch self {
     case .respond: "respond"

@@ -1,4 +1,4 @@
-// VenueTests: whole conversations over the real engine: what a client writes is what it reads back.
+// VenueTests: request sequences with the real engine. Queries must reflect the client's writes.
 
 import Market
 import Schema
@@ -148,7 +148,7 @@ import Wire
         : "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=\(amount)&price=\(worth)"
       let dry = venue.send("POST", "/api/v3/order/test", order)
       let real = venue.send("POST", "/api/v3/order", order)
-      // An accepted order's random id may hold any letters.
+      // Skip successful responses, whose random order id could contain the words below.
       let words = real.status == 200 ? "" : real.failure
       let filtered = words.contains("Filter") || words.contains("QTY")
       if filtered { refused += 1 }

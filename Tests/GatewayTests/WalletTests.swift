@@ -1,5 +1,5 @@
-// WalletTests: the wallet endpoints over the real engine: what is held, what it is worth, and which filters bound
-// orders.
+// WalletTests: balances, valuations and order filters in the wallet endpoints, with the real
+// engine.
 
 import Schema
 import Testing
@@ -7,7 +7,8 @@ import Testing
 @testable import Gateway
 
 @Suite struct WalletTests {
-  /// Alice sold 0.5 BTC of her 10 at 60,000; 1 BTC of the rest is in an order.
+  /// Returns a venue in which Alice sold 0.5 of her 10 BTC at 60,000 and has 1 BTC in an open
+  /// order.
   private func venue() throws -> Venue {
     let venue = try Venue()
     _ = venue.send("POST", "/api/v3/order", SpecialVenueTests.sell)
@@ -26,7 +27,7 @@ import Testing
     #expect(field(all, "0", "free") == "8.50000000")
     #expect(field(all, "0", "locked") == "1.00000000")
     #expect(field(all, "0", "btcValuation") == "9.50000000")
-    // 1,000,000 and 30,000 less 0.1 % commission, at 60,000.
+    // 1,000,000 USDT plus 30,000 less 0.1 % commission, valued at 60,000 per BTC.
     #expect(field(all, "1", "btcValuation") == "17.16616666")
     let one = venue.send("POST", path, "asset=usdt")
     #expect(field(one, "0", "asset") == "USDT")

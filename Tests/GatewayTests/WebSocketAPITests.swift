@@ -1,4 +1,4 @@
-// WebSocketAPITests: messages of the WebSocket API: ids, signatures, the twins of REST, and the session around them.
+// WebSocketAPITests: WebSocket API request ids, signatures, parity with REST, and sessions.
 
 import Market
 import Schema
@@ -20,7 +20,7 @@ struct APIConnection {
       query: Array(query.utf8), address: ClientAddress("1.2.3.4"), at: edge.time - 1_000_000)
   }
 
-  /// Takes a message in: what it asks for, and its number.
+  /// Receives a message and returns its action and sequence number.
   mutating func take(_ text: String) -> (action: Action, number: UInt64) {
     let request = WebSocketRequest(Array(text.utf8))
     let number = session.begin(request)
@@ -38,13 +38,13 @@ struct APIConnection {
     return text.map { String(decoding: $0, as: UTF8.self) } ?? "nothing"
   }
 
-  /// The answer to a message that is answered at once.
+  /// Returns the response to a message that is answered immediately.
   mutating func ask(_ text: String) -> String {
     let (action, number) = take(text)
     return action.response.map { end(number, $0) } ?? "later"
   }
 
-  /// A signed message; `parameters` as in a query.
+  /// Builds a signed message from `parameters` in query string form.
   func signed(_ method: String, _ parameters: String, id: String = "1", key: String = Edge.apiKey)
     -> String
   {
@@ -157,7 +157,7 @@ struct APIConnection {
 
   // MARK: Twins
 
-  /// Parameters under which an operation does something; nothing for those that need none.
+  /// Valid parameters for each operation that needs any.
   private static let samples: [Endpoint: String] = [
     .exchangeInfo: "symbol=BTCUSDT", .depth: "symbol=BTCUSDT&limit=5", .trades: "symbol=BTCUSDT",
     .historicalTrades: "symbol=BTCUSDT", .aggTrades: "symbol=BTCUSDT",
@@ -176,12 +176,12 @@ struct APIConnection {
     .preventedMatches: "symbol=BTCUSDT&orderId=5", .amendments: "symbol=BTCUSDT&orderId=5",
   ]
 
-  /// What an action comes to, as text.
+  /// Formats the result of an action.
   private func outcome(_ action: Action, _ model: ReadModel) -> String {
     switch action {
     case .respond(let answer): "\(answer.status) \(answer.text)"
     case .read(let linearizable, let answer): "\(linearizable) \(answer(model).text)"
-    // Ids that the sender did not choose are drawn for each request.
+    // Mask generated ids, which differ for each request.
     case .write(let request, _):
       "\(request.command)".replacing(
         /w0: \d+, w1: \d+, w2: \d+, w3: \d+, w4: \d+, count: 22/, with: "drawn")
@@ -278,7 +278,7 @@ struct APIConnection {
         == "{\"event\":{\"e\":\"serverShutdown\",\"E\":5}}")
   }
 
-  /// A connection of the fixture's key as an Ed25519 one.
+  /// Returns a connection in which the fixture's key is an Ed25519 key.
   private func connection(_ signer: SigningKey) throws -> APIConnection {
     var connection = try APIConnection("returnRateLimits=false")
     var key = try #require(connection.edge.catalog.directory.key(named: Edge.apiKey))
