@@ -367,7 +367,7 @@ import Testing
       #expect(field(venue.keyed("PUT", path, "listenKey=abc"), "code") == "-1125")
       #expect(field(venue.keyed("PUT", path), "code") == "-1102")
       #expect(field(venue.keyed("POST", path, key: "x"), "code") == "-2014")
-      // A keepalive must guarantee another hour.
+      // A keepalive promises another hour, so it fails in the key's last hour.
       venue.time += ListenKey.life - 3_600_000_000
       #expect(field(venue.keyed("PUT", path, "listenKey=\(key)"), "code") == "-1125")
       #expect(venue.keyed("DELETE", path, "listenKey=\(key)").status == 200)

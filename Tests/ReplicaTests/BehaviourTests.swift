@@ -256,7 +256,7 @@ import Wire
     let boot = try #require(leader.boot)
     let isRefused = { boot.coordinator.gate.hasRefused }
     try #require(world.run(upTo: 100_000) { isRefused() })
-    // The request is either in flight or not yet sent.
+    // Drop the rejection, whether it is in flight or not yet sent.
     world.setBlocked(leader, rest[0], true)
     world.lose(from: leader, to: rest[0])
     world.run(100_000)
@@ -271,7 +271,7 @@ import Wire
       return
     }
     #expect(Self.behaviours(world) == [1, 1, 1])
-    // The node's own write is not affected.
+    // A new request for the same version succeeds.
     #expect(Self.isDone(Self.raise(to: 2, at: rest[0], world)))
   }
 

@@ -117,7 +117,7 @@ import Testing
     #expect(try entries(10_000_000) == 0, "nobody watches")
     try #require(follower.boot).coordinator.watchTime(true)
     #expect(try (9...11).contains(entries(10_000_000)))
-    // The next leader also receives it.
+    // The next leader also learns that the follower is watching the time.
     world.crash(try #require(world.leader))
     #expect(world.run(upTo: 5_000_000) { world.leader != nil })
     world.run(1_000_000)

@@ -44,7 +44,7 @@ import Wire
       try store.flush()
     }
     #expect(try files(".sst").count == 12)
-    // Closing does not block on the operation that is waiting for space.
+    // Closing does not block on the compaction that is waiting for space.
     store.close()
 
     // Simulate the RocksDB info log of an earlier release.
