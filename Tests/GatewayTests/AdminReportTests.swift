@@ -1,4 +1,4 @@
-// AdminReportTests: daily fees, statements for operators, and commission levels that expire.
+// AdminReportTests: daily fees, statements for operators, and verification levels that expire.
 
 import Market
 import Schema
