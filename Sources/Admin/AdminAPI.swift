@@ -65,14 +65,18 @@ public struct AdminAPI: Sendable {
       }
       guard token.admits(request.address.ip) else {
         return .exchange(
-          .respond(Self.unauthorized("this token counts at other addresses only", code: "address")))
+          .respond(
+            Self.unauthorized("this token is valid only from other addresses", code: "address")))
       }
       let login = door.login(token, catalog.directory, at: time)
       // The status route must work without a quorum, so it skips the barrier.
       let isPlain = request.method == "GET" && request.path == Self.prefix + "status"
       if !isRetry, login == nil || !isPlain { return .exchange(door.refresh(login, at: time)) }
       guard let login else {
-        return .exchange(.respond(Self.unauthorized("your login has ended: log in", code: "login")))
+        return .exchange(
+          .respond(
+            Self.unauthorized("your session has expired or was ended: log in again", code: "login"))
+        )
       }
       caller = .person(login)
     }
@@ -87,7 +91,8 @@ public struct AdminAPI: Sendable {
       case .failure(let failure), .unknownName(let failure):
         return .exchange(.respond(AdminAnswer.error(failure)))
       case .wrongMethod(let allowed):
-        var response = AdminAnswer.error(AdminFailure(405, "this path takes \(allowed) only"))
+        var response = AdminAnswer.error(
+          AdminFailure(405, "method not allowed: this path accepts only \(allowed)"))
         response.headers.append(("Allow", allowed))
         return .exchange(.respond(response))
       }

@@ -36,7 +36,7 @@ extension AdminContext {
       let info = try account(above)
       guard info.parent == .operator else {
         throw .failure(
-          AdminFailure(400, "the account \(info.name) stands under another one itself"))
+          AdminFailure(400, "the account \(info.name) is a sub-account and cannot be a parent"))
       }
       parent = info.id
     }

@@ -39,9 +39,9 @@ enum AdminAnswer {
     case .reply(let reply, let index, _):
       return at(index, .json { w in w.object { answer(reply, &$0) } })
     case .expired:
-      return error(AdminFailure(503, "not executed: its time ran out before it was committed"))
+      return error(AdminFailure(503, "not executed: timed out before it was committed"))
     case .overloaded:
-      return error(AdminFailure(503, "not executed: too many requests are under way"))
+      return error(AdminFailure(503, "not executed: too many requests in progress; retry later"))
     case .refused(let reason):
       return error(AdminFailure(409, reason))
     case .noLeader:
@@ -81,54 +81,59 @@ enum AdminAnswer {
     case .assetUnknown: AdminFailure(404, "no such asset")
     case .symbolUnknown: AdminFailure(404, "no such symbol")
     case .keyUnknown: AdminFailure(404, "no such key")
-    case .accountExists: AdminFailure(409, "an account with this name exists")
-    case .apiKeyExists: AdminFailure(409, "this API key exists")
-    case .assetExists: AdminFailure(409, "the asset exists with another scale")
-    case .symbolExists: AdminFailure(409, "the symbol exists")
-    case .fundsIDReused: AdminFailure(409, "the id was used with other contents")
-    case .insufficientBalance: AdminFailure(409, "the account's free balance is too small")
-    case .limitReached: AdminFailure(409, "a limit of the engine is reached")
-    case .invalidDefinition: AdminFailure(400, "the definition is outside of what the engine takes")
+    case .accountExists: AdminFailure(409, "an account with this name already exists")
+    case .apiKeyExists: AdminFailure(409, "this API key already exists")
+    case .assetExists: AdminFailure(409, "the asset already exists with a different scale")
+    case .symbolExists: AdminFailure(409, "the symbol already exists")
+    case .fundsIDReused:
+      AdminFailure(409, "the id was already used with other contents; use a new id")
+    case .insufficientBalance: AdminFailure(409, "the account's free balance is insufficient")
+    case .limitReached: AdminFailure(409, "an engine limit has been reached")
+    case .invalidDefinition: AdminFailure(400, "the definition has an out-of-range value")
     case .amountInvalid:
-      AdminFailure(400, "the amount is above what the venue can hold of one asset (2^61 units)")
+      AdminFailure(400, "the amount exceeds the maximum total of one asset (2^61 units)")
     case .permissionsExceedAccount:
       AdminFailure(400, "a key cannot have permissions that its account lacks")
     case .withdrawalUnknown: AdminFailure(404, "no such withdrawal")
     case .withdrawalStateRefused:
-      AdminFailure(409, "from its present state the withdrawal cannot go there")
+      AdminFailure(409, "the withdrawal's current state does not allow this change")
     case .levelRefused:
       AdminFailure(
-        409, "the behaviour version can only be raised, and up to what this program knows")
-    case .featureRefused: AdminFailure(409, "this is switched off")
+        409, "the behaviour version can only be raised, up to the newest that this binary supports")
+    case .featureRefused: AdminFailure(409, "this feature is disabled")
     case .personUnknown: AdminFailure(404, "no such person")
     case .personExists: AdminFailure(409, "this name is taken, or the account has an owner")
-    case .personStateRefused: AdminFailure(409, "the present state does not allow this")
+    case .personStateRefused: AdminFailure(409, "the user's current state does not allow this")
     case .personKept:
-      AdminFailure(409, "this person's data is kept for longer: keepDays of 'exctl people policy'")
+      AdminFailure(
+        409, "the user's retention period has not ended; see keepDays in 'exctl people policy'")
     case .secretOutdated:
-      AdminFailure(409, "the cluster has had another secret since this began: do it again")
-    case .proofMissing: AdminFailure(401, "enter the code of your app", code: "code")
+      AdminFailure(409, "the cluster secret changed during this request; retry it")
+    case .proofMissing: AdminFailure(401, "enter your authenticator code", code: "code")
     case .proofOutdated: AdminFailure(409, "your login details have changed: log in again")
     case .proofUsed:
-      AdminFailure(409, "this code was used: wait for the next one", code: "used")
+      AdminFailure(409, "this code was already used: wait for the next one", code: "used")
     case .roleMissing: AdminFailure(403, "your roles do not allow this", code: "role")
-    case .proposalUnknown: AdminFailure(404, "no such proposal: it was decided, or has ended")
+    case .proposalUnknown:
+      AdminFailure(404, "no such proposal: it was already decided or has expired")
     case .proposalOutdated:
       AdminFailure(
         409, "these terms or credentials changed after the proposal: refuse it and propose again")
-    case .sessionUnknown: AdminFailure(401, "your login has ended: log in", code: "login")
+    case .sessionUnknown:
+      AdminFailure(401, "your session has expired or was ended: log in again", code: "login")
     case .networkClosed:
-      AdminFailure(409, "the network is closed, or nothing of the asset is allowed at this level")
+      AdminFailure(409, "the network is closed, or the daily limit is 0 at this verification level")
     case .addressesOut: AdminFailure(409, "the network has no unused address left")
-    case .addressUnknown: AdminFailure(404, "the address is nobody's")
-    case .depositDiffers: AdminFailure(409, "other contents were reported of this deposit")
+    case .addressUnknown: AdminFailure(404, "the address is not assigned to any account")
+    case .depositDiffers: AdminFailure(409, "this deposit was already reported with other contents")
     case .depositCredited:
-      AdminFailure(409, "it was credited before, and the chain says something else now: look at it")
+      AdminFailure(
+        409, "this report contradicts a deposit that was credited before; review the deposit")
     case .reversalUnknown:
       AdminFailure(404, "no reversal has this id; 'exctl reversal list' shows the open ones")
     case .claimedByOther: AdminFailure(409, "another connector has claimed the withdrawal")
-    case .deadlinePassed: AdminFailure(503, "not executed: its time ran out")
-    case .engineFault: AdminFailure(500, "the engine met a fault and undid the command")
+    case .deadlinePassed: AdminFailure(503, "not executed: the request timed out")
+    case .engineFault: AdminFailure(500, "internal engine error; the command was rolled back")
     default: AdminFailure(400, "refused: \(rejection)")
     }
   }

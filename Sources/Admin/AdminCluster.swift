@@ -50,7 +50,7 @@ extension AdminContext {
       throw .failure(AdminFailure(400, "from is missing: the index of the first entry"))
     }
     guard let exchange = UInt64(status.replica.exchangeID, radix: 16) else {
-      throw .failure(AdminFailure(503, "this node belongs to no exchange yet"))
+      throw .failure(AdminFailure(503, "this node has not joined an exchange yet"))
     }
     let known = min(status.replica.commitIndex, status.replica.durableIndex)
     return .readLog(from: UInt64(from), upTo: known, exchange: exchange)
@@ -91,7 +91,7 @@ extension AdminAnswer {
     case .logCompacted(let index):
       error(
         AdminFailure(
-          410, "this node's log begins after index \(index): what was before it is no longer kept",
+          410, "this node's log begins after index \(index); earlier entries are no longer kept",
           code: "cut"))
     }
   }
@@ -114,7 +114,8 @@ extension AdminAnswer {
           leader.map { "not done: only the leader does this; ask node \($0)" }
             ?? "not done: the cluster has no leader",
           code: MembershipRefusal(.notLeader(leader: leader)).code))
-    case .unknown: error(AdminFailure(504, "outcome unknown: look before you try again"))
+    case .unknown:
+      error(AdminFailure(504, "outcome unknown: check the cluster's status before retrying"))
     }
   }
 }

@@ -66,7 +66,7 @@ enum AdminEntry {
   private static func code(_ fields: inout AdminFields) throws(AdminFailure) -> LoginCode? {
     guard let text = try fields.optionalText("code"), !text.isEmpty else { return nil }
     guard let code = LoginCode(text) else {
-      throw fields.wrong("code", "must be the 6 digits of your app, or a recovery code")
+      throw fields.wrong("code", "must be a 6-digit authenticator code or a recovery code")
     }
     return code
   }

@@ -30,7 +30,7 @@ extension AdminContext {
       }
       do {
         guard try mark.map(model.knows) ?? true else {
-          return Self.replaced("event \(mark?.number ?? start) is another one now")
+          return Self.replaced("event \(mark?.number ?? start) has been replaced")
         }
         return try Self.page(from: start, limit: Int(limit), model)
       } catch {
@@ -43,7 +43,7 @@ extension AdminContext {
     AdminAnswer.error(
       AdminFailure(
         409,
-        "\(what). If you had it from this exchange, that was put back to an older state: begin anew, with the oldest event"
+        "\(what). The exchange may have been restored to an older state; restart from the oldest event"
       ))
   }
 
@@ -52,7 +52,7 @@ extension AdminContext {
     if let mark = EventMark(text) { return mark }
     throw .failure(
       AdminFailure(
-        400, "\(name) must be a number of an event as `sequence` has it, or INDEX-ORDINAL"))
+        400, "\(name) must be an event's `sequence` value or INDEX-ORDINAL"))
   }
 
   private static func gone(oldest: UInt64) -> Response {

@@ -118,8 +118,8 @@ struct AdminFields {
     } catch {
       switch error {
       case .ambiguous(let one, let other):
-        throw wrong(name, "can mean two things: write \(one) or \(other)")
-      case .malformed: throw wrong(name, "is no decimal number: \(text.prefix(40))")
+        throw wrong(name, "is ambiguous: write \(one) or \(other)")
+      case .malformed: throw wrong(name, "is not a decimal number: \(text.prefix(40))")
       case .tooPrecise: throw wrong(name, "has more than \(scale) decimals")
       case .overflow: throw wrong(name, "is too large")
       }

@@ -26,7 +26,7 @@ extension AdminContext {
     let (from, to) = (try fundsAccount(names.from), try fundsAccount(names.to))
     let asset = try asset(names.asset)
     guard from.id != to.id else {
-      throw .failure(AdminFailure(400, "from and to must be two accounts"))
+      throw .failure(AdminFailure(400, "from and to must be different accounts"))
     }
     let (amount, id) = try reading { fields throws(AdminFailure) in
       _ = (fields.value("from"), fields.value("to"), fields.value("asset"))
@@ -129,7 +129,7 @@ extension AdminContext {
     let state = WithdrawalState.allCases.first { $0.text == stateName }
     guard stateName == nil || state != nil else {
       let known = WithdrawalState.allCases.map(\.text).joined(separator: ", ")
-      throw .failure(AdminFailure(400, "state may be \(known) only"))
+      throw .failure(AdminFailure(400, "state must be one of \(known)"))
     }
     let (id, after) = (text("id"), text("after"))
     let most = try number("limit", in: 1...Self.withdrawalsPerPageMax)
@@ -174,7 +174,7 @@ extension AdminContext {
     let state = DepositState.allCases.first { $0.text == stateName }
     guard stateName == nil || state != nil, account != nil || state ?? .pending == .pending else {
       throw .failure(
-        AdminFailure(400, "state may be pending; with an account also credited, gone and small"))
+        AdminFailure(400, "state must be pending, or, with an account, credited, gone or small"))
     }
     let most = try number("limit", in: 1...Self.withdrawalsPerPageMax)
     let limit = Int(most ?? Self.withdrawalsPerPageMax)

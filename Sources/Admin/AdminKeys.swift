@@ -88,12 +88,12 @@ extension AdminContext {
       guard let range = AddressRange(text) else {
         throw fields.wrong(
           "addresses",
-          "holds '\(text.prefix(50))', which is no address and no range such as 10.0.0.0/8")
+          "contains '\(text.prefix(50))', which is not an IP address or a range such as 10.0.0.0/8")
       }
       if !ranges.contains(range) { ranges.append(range) }
     }
     guard ranges.count <= KeyTerms.rangesMax else {
-      throw fields.wrong("addresses", "can have \(KeyTerms.rangesMax) ranges")
+      throw fields.wrong("addresses", "can have at most \(KeyTerms.rangesMax) ranges")
     }
     return ranges
   }
@@ -110,11 +110,11 @@ extension AdminContext {
     case .number(let text): until = Int64(text)
     default: until = nil
     }
-    guard days == nil else { throw fields.wrong("until", "and days exclude each other") }
+    guard days == nil else { throw fields.wrong("until", "and days cannot be used together") }
     guard let end = until else {
       throw fields.wrong("until", "must be a date (UTC) such as 2030-12-31 or 2030-12-31T18:00")
     }
-    guard end > time else { throw fields.wrong("until", "is over already") }
+    guard end > time else { throw fields.wrong("until", "is in the past") }
     return end
   }
 

@@ -12,14 +12,15 @@ extension AdminContext {
     let letters = try peopleDoor().letters
     let address = try reading { fields throws(AdminFailure) in try fields.text("address") }
     guard let letters else {
-      throw .failure(AdminFailure(409, "this node has no mail server: give it --mail-url"))
+      throw .failure(AdminFailure(409, "this node has no mail server: start it with --mail-url"))
     }
     guard let name = LoginName(address), name.isMailAddress else {
       throw .failure(AdminFailure(400, "address must be an e-mail address"))
     }
     return .mail(letters.test(name, at: time), isAwaited: true) { receipt in
       if let reason = receipt.failure {
-        return .respond(AdminAnswer.error(AdminFailure(502, "the mail was not taken: \(reason)")))
+        return .respond(
+          AdminAnswer.error(AdminFailure(502, "the email was not accepted: \(reason)")))
       }
       return .respond(
         .json { w in

@@ -55,7 +55,7 @@ extension AdminContext {
     func set(_ name: String, _ path: WritableKeyPath<Network, Int64>) throws(AdminFailure) {
       guard let amount = try fields.optionalAmount(name, scale: scale) else { return }
       guard (0...Amounts.amountMax).contains(amount) else {
-        throw fields.wrong(name, "must be from 0 to what the venue can hold of one asset")
+        throw fields.wrong(name, "must be from 0 to 2^61 units")
       }
       network[keyPath: path] = amount
     }
@@ -72,7 +72,7 @@ extension AdminContext {
     // The amount must exceed the fee.
     network.withdrawalMin = max(network.withdrawalMin, network.fee + 1)
     guard network.withdrawalMin <= network.withdrawalMax else {
-      throw fields.wrong("max", "must not be below min, nor below the fee")
+      throw fields.wrong("max", "must be at least min and above the fee")
     }
   }
 
@@ -91,7 +91,9 @@ extension AdminContext {
         throw fields.wrong(
           name, "must be up to \(Network.patternMax) printable ASCII characters without spaces")
       }
-      guard Network.isPattern(text) else { throw fields.wrong(name, "is no regular expression") }
+      guard Network.isPattern(text) else {
+        throw fields.wrong(name, "is not a valid regular expression")
+      }
       network[keyPath: path] = text
     }
     try set("addressPattern", \.addressPattern)
@@ -187,7 +189,7 @@ extension AdminContext {
     let level = try fields.integer("level", in: 0...Int64(Person.levelMax))
     let amount = try fields.amount("amount", scale: Int(asset.scale))
     guard (0...Amounts.amountMax).contains(amount) else {
-      throw fields.wrong("amount", "must be from 0 to what the venue can hold of one asset")
+      throw fields.wrong("amount", "must be from 0 to 2^61 units")
     }
     return Allowance(asset: asset.id, level: UInt8(level), amount: amount)
   }

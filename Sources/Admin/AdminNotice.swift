@@ -29,7 +29,7 @@ extension AdminContext {
         throw fields.missing("until")
       }
       guard ends > max(begins, time) else {
-        throw fields.wrong("until", "is over before it begins")
+        throw fields.wrong("until", "must be in the future and after from")
       }
       let notice = VenueNotice(
         text: text, begins: begins, ends: ends, stops: try fields.optionalFlag("stops") ?? false)

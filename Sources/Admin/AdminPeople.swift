@@ -17,7 +17,7 @@ extension AdminContext {
     guard let door else {
       throw .failure(
         AdminFailure(
-          503, "people need a cluster secret, and an admin port on loopback or with a certificate"))
+          503, "logins require a cluster secret, and an admin port on loopback or with TLS"))
     }
     return door
   }
@@ -68,7 +68,7 @@ extension AdminContext {
   /// Ends the session, on every node.
   func logout() throws(AdminRefusal) -> Action {
     guard case .person(let login) = caller else {
-      throw .failure(AdminFailure(400, "the admin token has no login that could end"))
+      throw .failure(AdminFailure(400, "cannot log out: the admin token has no session"))
     }
     let end = EndSessions(person: login.person.id, which: .one(login.session.id))
     return write(.people(.endSessions(end))) { _, w in w.field("person", login.person.id.value) }

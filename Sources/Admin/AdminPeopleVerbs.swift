@@ -28,10 +28,10 @@ extension AdminContext {
     }
     guard roles.isEmpty != (accountName == nil) else {
       throw .failure(
-        AdminFailure(400, "a person has either roles (an operator) or an account (a customer)"))
+        AdminFailure(400, "specify either roles (for an operator) or an account (for a customer)"))
     }
     guard roles.isDisjoint(with: [.custody, .identity]) else {
-      throw .failure(AdminFailure(400, "custody and identity are for services"))
+      throw .failure(AdminFailure(400, "the custody and identity roles are for services only"))
     }
     if byMail { try checkMail(to: name, isOperator: !roles.isEmpty, door) }
     let owner: AddPerson.Owner =
@@ -67,11 +67,11 @@ extension AdminContext {
     to name: LoginName, isOperator: Bool, _ door: OperatorDoor
   ) throws(AdminRefusal) {
     guard door.letters != nil else {
-      throw .failure(AdminFailure(409, "this node has no mail server: give it --mail-url"))
+      throw .failure(AdminFailure(409, "this node has no mail server: start it with --mail-url"))
     }
     guard !isOperator, name.isMailAddress else {
       throw .failure(
-        AdminFailure(400, "links are mailed to customers only, whose name is an address"))
+        AdminFailure(400, "links can be emailed only to customers whose name is an email address"))
     }
   }
 
@@ -113,9 +113,9 @@ extension AdminContext {
           guard let reason = receipt.redactedFailure else { return .respond(answer) }
           return .respond(
             AdminAnswer.error(
-              AdminFailure(502, "the link is made, but the mail was not taken: \(reason)")))
+              AdminFailure(502, "the link was created, but the email was not accepted: \(reason)")))
         }
-      }, failure: AdminAnswer.error(AdminFailure(503, "done, but the link could not be made")))
+      }, failure: AdminAnswer.error(AdminFailure(503, "done, but the link could not be created")))
   }
 
   // MARK: Changes
@@ -261,7 +261,7 @@ extension AdminContext {
     for element in elements {
       guard let role = Roles.names.first(where: { .string($0.1) == element }) else {
         let known = Roles.names.map(\.1).joined(separator: ", ")
-        throw fields.wrong("roles", "may hold \(known) only")
+        throw fields.wrong("roles", "may contain only \(known)")
       }
       roles.insert(role.0)
     }

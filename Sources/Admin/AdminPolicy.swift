@@ -31,7 +31,7 @@ extension AdminContext {
     policy = try reading { fields throws(AdminFailure) in
       if let name = try fields.optionalText("signUp") {
         guard let found = Self.signUps.first(where: { $0.name == name }) else {
-          throw fields.wrong("signUp", "may be off, approval or open only")
+          throw fields.wrong("signUp", "must be off, approval or open")
         }
         policy.signUp = found.value
       }
@@ -49,7 +49,7 @@ extension AdminContext {
       if let days = try fields.optionalInteger("auditDays", in: 0...Self.keepDaysMax) {
         let least = PeoplePolicy.auditDaysMin
         guard days == 0 || days >= least else {
-          throw fields.wrong("auditDays", "must be 0 (for ever) or \(least) and more")
+          throw fields.wrong("auditDays", "must be 0 (keep forever) or at least \(least)")
         }
         policy.auditDays = UInt16(days)
       }
@@ -86,7 +86,7 @@ extension AdminContext {
       throw .failure(AdminFailure(400, "name must be a short name"))
     }
     guard let roles = ["custody": Roles.custody, "identity": .identity][role] else {
-      throw .failure(AdminFailure(400, "role may be custody or identity only"))
+      throw .failure(AdminFailure(400, "role must be custody or identity"))
     }
     try checkFree(name, door)
     let (add, seal) = AddPerson.draw(name, .none, .active, roles, level: 0, door.vault)

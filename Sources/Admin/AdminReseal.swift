@@ -65,7 +65,9 @@ extension AdminContext {
       then: { [self] model in
         do {
           guard model.catalog.directory.secret == secret else {
-            return .respond(AdminAnswer.error(AdminFailure(409, "another node moves it elsewhere")))
+            return .respond(
+              AdminAnswer.error(
+                AdminFailure(409, "another node is re-encrypting with a different secret")))
           }
           let pass = try ResealPass(after: key, person, in: model, vault, secrets)
           if pass.moved == Reseal() { return .respond(Self.answer(pass, secret)) }

@@ -63,7 +63,7 @@ extension AdminContext {
       for name in names {
         guard let feature = Features.named.first(where: { .string($0.name) == name }) else {
           let known = Features.named.map(\.name).joined(separator: ", ")
-          throw fields.wrong("refused", "may hold \(known) only")
+          throw fields.wrong("refused", "may contain only \(known)")
         }
         refused.insert(feature.feature)
       }

@@ -85,7 +85,7 @@ extension AdminContext {
       func mode(_ text: String?, _ name: String) throws(AdminFailure) -> SelfTradePrevention {
         guard let mode = text.flatMap({ SelfTradePrevention(text: $0) }) else {
           let names = SelfTradePrevention.allCases.map(\.text).joined(separator: ", ")
-          throw fields.wrong(name, "may be \(names) only")
+          throw fields.wrong(name, "must be one of \(names)")
         }
         return mode
       }
@@ -127,7 +127,7 @@ extension AdminContext {
     }
     guard commission.isValid || commission == .ended else {
       throw .failure(
-        AdminFailure(400, "no order may pay more than 0.1 in all"))
+        AdminFailure(400, "an order's total commission rate must not exceed 0.1"))
     }
     let account: AccountInfo? =
       if let accountName { try account(accountName) } else { nil }
@@ -157,7 +157,8 @@ extension AdminContext {
       let needed = Behaviour.endedTerms
       let failure = AdminFailure(
         409,
-        "terms can end from behaviour version \(needed) on: 'exctl settings behaviour \(needed)'")
+        "removing rates requires behaviour version \(needed): run 'exctl settings behaviour \(needed)'"
+      )
       return AdminAnswer.at(index, AdminAnswer.error(failure))
     }
   }

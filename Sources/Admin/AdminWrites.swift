@@ -71,7 +71,7 @@ extension AdminContext {
     guard let code = LoginCode(text) else {
       return .respond(
         AdminAnswer.error(
-          AdminFailure(400, "the code must be the 6 digits of your app, or a recovery code")))
+          AdminFailure(400, "the code must be a 6-digit authenticator code or a recovery code")))
     }
     return door.prove(code, login, at: time) { proof in
       submit(.proven(ProvenCommand(proof: proof, command: command)))
@@ -121,7 +121,7 @@ extension AdminContext {
   }
 
   static let personMissing = AdminFailure(
-    403, "this takes a person: log in instead of using the admin token", code: "person")
+    403, "this requires an operator: log in instead of using the admin token", code: "person")
 }
 
 extension Command {

@@ -73,13 +73,13 @@ public struct AuditCheck {
       let previous = json["previous"]?.text.flatMap({ Hex.decode($0.utf8) }),
       let hash = json["hash"]?.text.flatMap({ Hex.decode($0.utf8) }),
       let record = try? AuditCodec.decode(body + hash)
-    else { throw Fault(description: "\(place) is no record of a trail") }
+    else { throw Fault(description: "\(place) is not an audit record") }
     if let last {
       guard record.number == last.number + 1 else {
         throw Fault(
           description:
             "\(place) is record \(record.number), and the one before it is \(last.number): "
-            + "what stood between them is missing")
+            + "the records between them are missing")
       }
       guard Hex.encode(previous) == last.hash else {
         throw Fault(
@@ -87,7 +87,7 @@ public struct AuditCheck {
       }
     } else {
       if record.number == 1, previous != AuditRecord.none {
-        throw Fault(description: "\(place) is the first record, and names one before it")
+        throw Fault(description: "\(place) is the first record but refers to a previous one")
       }
       start = TrailHead(number: record.number &- 1, hash: previous)
     }

@@ -147,7 +147,7 @@ public enum Genesis {
       let asset = try SymbolDefinition.asset(&item)
       try item.finish()
       guard scales.updateValue(Int(asset.scale), forKey: asset.name) == nil else {
-        throw item.wrong("name", "is there twice: \(asset.name)")
+        throw item.wrong("name", "is duplicated: \(asset.name)")
       }
       assetIDs[asset.name] = AssetID(UInt32(i) + 1)
       commands.append(.addAsset(asset))
@@ -169,7 +169,7 @@ public enum Genesis {
       }
       try item.finish()
       guard names.insert(symbol.name).inserted else {
-        throw item.wrong("name", "is there twice: \(symbol.name)")
+        throw item.wrong("name", "is duplicated: \(symbol.name)")
       }
       commands.append(.addSymbol(symbol))
     }
@@ -215,7 +215,9 @@ public enum Genesis {
   ) throws(AdminFailure) -> DiscountSettings {
     var fields = try AdminFields(value, place: "discount.")
     let name = try fields.text("asset")
-    guard let asset = idOf(name) else { throw fields.wrong("asset", "names no asset: \(name)") }
+    guard let asset = idOf(name) else {
+      throw fields.wrong("asset", "is not a known asset: \(name)")
+    }
     let factor = try SymbolDefinition.factor(&fields)
     try fields.finish()
     return DiscountSettings(asset: asset, factor: factor)

@@ -25,10 +25,10 @@ enum SymbolDefinition {
     let quote = try fields.text("quote")
     guard base != quote else { throw fields.wrong("quote", "must differ from base") }
     guard let baseScale = scaleOf(base) else {
-      throw fields.wrong("base", "names no asset: \(base)")
+      throw fields.wrong("base", "is not a known asset: \(base)")
     }
     guard let quoteScale = scaleOf(quote) else {
-      throw fields.wrong("quote", "names no asset: \(quote)")
+      throw fields.wrong("quote", "is not a known asset: \(quote)")
     }
     let name = try fields.optionalText("name") ?? base + quote
     guard isName(name) else { throw fields.wrong("name", "must be 1 to 20 of A-Z and 0-9") }
@@ -37,7 +37,7 @@ enum SymbolDefinition {
     guard filters.isValid else {
       throw fields.wrong(
         "name",
-        "has filters that contradict each other: a minimum above its maximum, or a market step that is no multiple of "
+        "has filters that contradict each other: a minimum above its maximum, or a market step that is not a multiple of "
           + "stepSize")
     }
     return AddSymbol(
@@ -111,7 +111,7 @@ enum SymbolDefinition {
     guard new.isValid else {
       throw AdminFailure(
         400,
-        "the filters contradict each other: a minimum above its maximum, or a market step that is no multiple of "
+        "the filters contradict each other: a minimum above its maximum, or a market step that is not a multiple of "
           + "stepSize")
     }
     return new

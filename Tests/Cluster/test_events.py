@@ -205,7 +205,7 @@ def test_exctl_prints_events_and_carries_them_into_a_file_where_it_left_off(clus
     earlier = "".join(lines[:-1]) + json.dumps({**last, "sequence": f"{number}-{int(moment) - 1}"}) + "\n"
     file.write_text(earlier)
     code, _, error = exctl(cluster, "events", "export", "--to", str(file))
-    assert code == 1 and f"event {number} is another one now" in error
+    assert code == 1 and f"event {number} has been replaced" in error
     assert file.read_text() == earlier
 
 

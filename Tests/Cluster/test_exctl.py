@@ -175,7 +175,7 @@ def test_names_and_amounts_are_taken_as_people_write_them(cluster):
     balance = next(b for b in ok(cluster, "account", "show", "typed")["balances"] if b["asset"] == "USDT")
     assert float(balance["free"]) == 1150.25
     assert ok(cluster, "symbol", "show", "btc-usdt")["name"] == "BTCUSDT"
-    assert "can mean two things: write 1500 or 1.500" in refused(
+    assert "is ambiguous: write 1500 or 1.500" in refused(
         cluster, "deposit", "typed", "USDT", "1,500", "--id", "typed-3")
 
 
@@ -307,7 +307,7 @@ def test_a_withdrawal_is_held_and_then_posted_or_given_back(cluster):
     ask("w/2")
     assert ask("w/2")["repeated"] is True
     assert balance() == [("48.00000000", "42.00000000")]
-    assert "cannot go there" in refused(cluster, "withdrawal", "sent", "w/1")
+    assert "state does not allow this change" in refused(cluster, "withdrawal", "sent", "w/1")
     assert ok(cluster, "withdrawal", "approve", "w/1", "--note", "seen")["state"] == "approved"
     listed = ok(cluster, "withdrawal", "list", "--account", "wanda")["withdrawals"]
     assert [(w["id"], w["state"], w["note"]) for w in listed] == [
@@ -321,7 +321,7 @@ def test_a_withdrawal_is_held_and_then_posted_or_given_back(cluster):
     assert "no such withdrawal" in refused(cluster, "withdrawal", "approve", "w/9")
     assert [w["id"] for w in ok(cluster, "withdrawal", "list", "--state", "rejected")[
         "withdrawals"]] == ["w/2"]
-    assert "state may be" in refused(cluster, "withdrawal", "list", "--state", "gone")
+    assert "state must be one of" in refused(cluster, "withdrawal", "list", "--state", "gone")
 
 
 def test_settings_of_the_exchange_are_shown_and_changed(cluster):
@@ -329,7 +329,7 @@ def test_settings_of_the_exchange_are_shown_and_changed(cluster):
     assert settings["level"] == settings["newestLevel"] and settings["refused"] == []
     assert ok(cluster, "settings", "refuse", "icebergs", "trailingStops")["refused"] == [
         "trailingStops", "icebergs"]
-    assert "refused may hold" in refused(cluster, "settings", "refuse", "stops")
+    assert "refused may contain only" in refused(cluster, "settings", "refuse", "stops")
     assert ok(cluster, "settings")["refused"] == ["trailingStops", "icebergs"]
     assert ok(cluster, "settings", "refuse", "--none")["refused"] == []
     assert ok(cluster, "settings", "limits", "--max-orders", "50")["maxOrders"] == 50
@@ -362,7 +362,7 @@ def test_a_symbol_s_rules_and_commissions_are_changed(cluster):
     ok(cluster, "account", "create", "cora")
     ok(cluster, "symbol", "commission", "BTCUSDT", "--account", "cora", "--standard", "0.001:0.002",
        "--tax", "0:0:0.0001:0")
-    assert "0.1 in all" in refused(
+    assert "must not exceed 0.1" in refused(
         cluster, "symbol", "commission", "BTCUSDT", "--standard", "0.1:0.2")
     terms = ok(cluster, "symbol", "show", "BTCUSDT")["commissions"]
     assert [(t["account"], t["standard"]["taker"], t["tax"]["buyer"]) for t in terms] == [
@@ -518,7 +518,7 @@ def test_a_cluster_begins_with_the_discount_that_its_genesis_names(tmp_path):
             assert ok(cluster, "symbol", "show", symbol)["offersDiscount"] is offered
         facts["discount"]["asset"] = "BNX"
         genesis.write_text(json.dumps(facts))
-        assert "discount.asset names no asset: BNX" in refused(cluster, "genesis", str(genesis))
+        assert "discount.asset is not a known asset: BNX" in refused(cluster, "genesis", str(genesis))
 
 
 def test_wrong_usage_and_wrong_tokens_have_their_codes(cluster, tmp_path):

@@ -129,7 +129,7 @@ def test_mails_wait_for_the_server_and_are_sent_after_it_is_back(cluster, mailbo
     mailbox.stop()
     assert Browser(cluster).raw("POST", "/castle/v1/signup", {"name": "late@example.com"}, node=0)[0] == 202
     until(30, "no mail waits", lambda: cluster.metrics(0)["castle_mail_waiting"] == 1)
-    assert "was not taken" in exctl(cluster, "mail", "test", "ops@example.com").stderr
+    assert "was not accepted" in exctl(cluster, "mail", "test", "ops@example.com").stderr
     mailbox.__enter__()
     # It would be tried again within a minute; a test that arrives shows that it can be now.
     assert exctl(cluster, "mail", "test", "ops@example.com").returncode == 0
@@ -253,7 +253,7 @@ def test_operators_mail_links_and_hear_what_waits_for_them(cluster, mailbox):
     guest.accept(mailbox.token("guest@example.com", "invitation"))
     assert "emailed to" in exctl(cluster, "person", "password-link", "guest@example.com", "--mail").stdout
     guest.send("POST", "recover/confirm", {"token": mailbox.token("guest@example.com", "password"), "password": NEW})
-    assert "customers only" in exctl(cluster, "person", "invite", "ops", "--role", "risk", "--mail").stderr
+    assert "only to customers" in exctl(cluster, "person", "invite", "ops", "--role", "risk", "--mail").stderr
     link = cluster.admin("POST", "/admin/v1/people", {"name": "ann@example.com", "roles": ["admin"]})["link"]
     Operator(cluster, "ann@example.com", link)
     cluster.admin("POST", "/admin/v1/people", {"name": "ben", "roles": ["risk"]})

@@ -166,7 +166,7 @@ def test_nobody_goes_on_unawares_after_events_that_the_restored_exchange_gave_up
     with contextlib.closing(listener.socket):
         assert listener.next()["e"] == "executionReport"
     code, _, err = exctl(cluster, "events", "export", "--to", str(file))
-    assert code == FAILED and "is another one now" in err, err
+    assert code == FAILED and "has been replaced" in err, err
 
 
 def test_an_exchange_of_one_node_gives_way_while_the_old_cluster_is_back():

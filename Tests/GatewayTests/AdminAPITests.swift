@@ -175,8 +175,8 @@ private final class NoRows: RowReader {
     ("accounts", #"{"name":"b","limits":{"per10Seconds":-1,"perDay":1}}"#, "must be an integer"),
     ("deposits", #"{"asset":"BTC","amount":"1","id":"x"}"#, "account is missing"),
     ("deposits", #"{"account":"alice","asset":"BTC","amount":"0","id":"x"}"#, "above 0"),
-    ("deposits", #"{"account":"alice","asset":"BTC","amount":"-1","id":"x"}"#, "no decimal"),
-    ("deposits", #"{"account":"alice","asset":"BTC","amount":"1e3e","id":"x"}"#, "no decimal"),
+    ("deposits", #"{"account":"alice","asset":"BTC","amount":"-1","id":"x"}"#, "not a decimal"),
+    ("deposits", #"{"account":"alice","asset":"BTC","amount":"1e3e","id":"x"}"#, "not a decimal"),
     (
       "deposits", #"{"account":"alice","asset":"USDT","amount":"0.0000001","id":"x"}"#, "6 decimals"
     ),
@@ -285,11 +285,14 @@ private final class NoRows: RowReader {
   @Test(
     arguments: [
       (#""publicKey":"-----BEGIN PRIVATE KEY-----""#, "publicKey holds a private key"),
-      (#""addresses":["10.0.0.0/33"]"#, "addresses holds '10.0.0.0/33', which is no address"),
+      (
+        #""addresses":["10.0.0.0/33"]"#,
+        "addresses contains '10.0.0.0/33', which is not an IP address"
+      ),
       (#""addresses":[5]"#, "addresses holds ''"), (#""days":0"#, "days must be an integer"),
       (#""until":"2030-02-30""#, "until must be a date"),
       (#""until":"1970-01-01","days":1"#, "until"),
-      (#""until":-5"#, "until is over already"), (#""label":"a\nb""#, "label must have"),
+      (#""until":-5"#, "until is in the past"), (#""label":"a\nb""#, "label must have"),
       (
         #""addresses":["1.1.1.1","1.1.1.2","1.1.1.3","1.1.1.4","1.1.1.5","1.1.1.6","1.1.1.7","1.1.1.8","#
           + #""1.1.1.9","1.1.1.10","1.1.1.11"]"#, "addresses can have 10 ranges"

@@ -57,8 +57,11 @@ import Wire
     (#"{"clusterId":"a b"}"#, "clusterId must be"),
     (#"{"clusterId":"a","fees":1}"#, "unknown field fees"),
     (#"{"clusterId":"a","assets":[{"name":"B","scale":9}]}"#, "assets[0].scale must be"),
-    (#"{"clusterId":"a","assets":[{"name":"B"},{"name":"B"}]}"#, "assets[1].name is there twice"),
-    (#"{"clusterId":"a","symbols":[{"base":"B","quote":"C"}]}"#, "symbols[0].base names no asset"),
+    (#"{"clusterId":"a","assets":[{"name":"B"},{"name":"B"}]}"#, "assets[1].name is duplicated"),
+    (
+      #"{"clusterId":"a","symbols":[{"base":"B","quote":"C"}]}"#,
+      "symbols[0].base is not a known asset"
+    ),
     (#"{"clusterId":"a","symbols":[7]}"#, "symbols[0] must be a JSON object"),
     (
       #"{"clusterId":"a","assets":[{"name":"B"},{"name":"C"}],"symbols":[{"base":"B","quote":"C","tickSize":"1","stepSize":"1","lotSize":"1"}]}"#,
@@ -74,7 +77,7 @@ import Wire
     ),
     (
       #"{"clusterId":"a","discount":{"asset":"BNB","factor":"1"}}"#,
-      "discount.asset names no asset: BNB"
+      "discount.asset is not a known asset: BNB"
     ),
     (
       #"{"clusterId":"a","assets":[{"name":"B"}],"discount":{"asset":"B","factor":"1.01"}}"#,

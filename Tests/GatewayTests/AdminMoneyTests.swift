@@ -44,8 +44,8 @@ import Testing
 
   @Test(arguments: [
     (#""network":"B T C""#, "network must be"),
-    (#""network":"BTC","fee":"-1""#, "fee is no decimal number"),
-    (#""network":"BTC","min":"2","max":"1""#, "max must not be below min"),
+    (#""network":"BTC","fee":"-1""#, "fee is not a decimal number"),
+    (#""network":"BTC","min":"2","max":"1""#, "max must be at least min"),
     (#""network":"BTC","confirmations":0"#, "confirmations must be"),
     (#""network":"BTC","addressPattern":"bc1[""#, "addressPattern"),
     (#""network":"BTC","fees":"1""#, "unknown field fees"),

@@ -132,7 +132,7 @@ import Testing
       api.action("POST", "/admin/v1/symbols/BTCUSDT/commission", #"{"none":true}"#))
     let answer = render(.reply(.rejected(.invalidDefinition), index: 1, stamp: 0))
     #expect(answer.status == 409)
-    #expect(try api.error(answer).hasPrefix("terms can end from behaviour version 4 on"))
+    #expect(try api.error(answer).hasPrefix("removing rates requires behaviour version 4"))
   }
 
   @Test func `switches of an account and its place become commands`() throws {
@@ -190,13 +190,13 @@ import Testing
     ("level", "{}", "level is missing"),
     ("level", #"{"level":0}"#, "level must be an integer from 1"),
     ("features", "{}", "refused is missing"),
-    ("features", #"{"refused":["stops"]}"#, "refused may hold limitOrders, marketOrders"),
-    ("features", #"{"refused":[1]}"#, "refused may hold"),
+    ("features", #"{"refused":["stops"]}"#, "refused may contain only limitOrders, marketOrders"),
+    ("features", #"{"refused":[1]}"#, "refused may contain only"),
     ("limits", #"{"maxOrders":-1}"#, "maxOrders must be an integer from 0"),
     ("discount", #"{"asset":"BTC"}"#, "factor is missing"),
     ("discount", #"{"asset":"BTC","factor":"1.01"}"#, "factor must be 0 to 1"),
     ("discount", #"{"asset":"DOGE","factor":"1"}"#, "no such asset: DOGE"),
-    ("assets/BTC/limit", #"{"orderMax":"-1"}"#, "orderMax is no decimal number: -1"),
+    ("assets/BTC/limit", #"{"orderMax":"-1"}"#, "orderMax is not a decimal number: -1"),
     ("assets/DOGE/limit", #"{"orderMax":"1"}"#, "no such asset: DOGE"),
     ("symbols/NONE/filters", "{}", "no such symbol: NONE"),
     ("symbols/BTCUSDT/filters", #"{"tickSize":"0.000002"}"#, "tickSize cannot change"),
@@ -220,7 +220,7 @@ import Testing
     ("symbols/BTCUSDT/filters", #"{"maxNotionl":"1"}"#, "unknown field maxNotionl"),
     (
       "symbols/BTCUSDT/self-trade", #"{"allowed":["SOMETIMES"],"standard":"NONE"}"#,
-      "allowed may be NONE"
+      "allowed must be one of NONE"
     ),
     (
       "symbols/BTCUSDT/self-trade", #"{"allowed":["EXPIRE_MAKER"],"standard":"NONE"}"#,
@@ -229,11 +229,11 @@ import Testing
     ("symbols/BTCUSDT/commission", "{}", "standard is missing"),
     (
       "symbols/BTCUSDT/commission", #"{"standard":{"maker":"0.06","buyer":"0.06"}}"#,
-      "no order may pay more than 0.1 in all"
+      "an order's total commission rate must not exceed 0.1"
     ),
     (
       "symbols/BTCUSDT/commission", #"{"standard":{"maker":"-0.01"}}"#,
-      "standard.maker is no decimal number"
+      "standard.maker is not a decimal number"
     ),
     (
       "symbols/BTCUSDT/commission", #"{"account":"nobody","standard":{}}"#,
@@ -247,7 +247,7 @@ import Testing
     ("accounts", #"{"name":"b","parent":"nobody"}"#, "no such account: nobody"),
     (
       "transfers", #"{"from":"alice","to":"alice","asset":"BTC","amount":"1","id":"x"}"#,
-      "from and to must be two accounts"
+      "from and to must be different accounts"
     ),
     ("transfers", #"{"from":"alice","asset":"BTC","amount":"1","id":"x"}"#, "to is missing"),
     (
@@ -257,7 +257,7 @@ import Testing
     (
       "withdrawals/request",
       #"{"account":"alice","asset":"BTC","amount":"1","fee":"-1","address":"a","id":"x"}"#,
-      "fee is no decimal number: -1"
+      "fee is not a decimal number: -1"
     ),
     ("withdrawals/approve", "{}", "id is missing"),
     ("withdrawals/approve", #"{"id":"a b"}"#, "id must be 1 to 64 printable"),
@@ -275,9 +275,9 @@ import Testing
 
   @Test(arguments: [
     (Rejection.withdrawalUnknown, 404, "no such withdrawal"),
-    (.withdrawalStateRefused, 409, "from its present state the withdrawal cannot go there"),
+    (.withdrawalStateRefused, 409, "the withdrawal's current state does not allow this change"),
     (.levelRefused, 409, "this needs a newer behaviour version: 'exctl settings behaviour'"),
-    (.featureRefused, 409, "this is switched off"),
+    (.featureRefused, 409, "this feature is disabled"),
   ])
   func `a refusal is one sentence`(reason: Rejection, status: Int, sentence: String) throws {
     let (_, render) = try api.write(
@@ -324,7 +324,7 @@ import Testing
     #expect(try list("id=x%2F1") == ["x/1", nil])
     #expect(try list("id=none") == [nil])
     let wrong = try api.response(api.action("GET", "/admin/v1/withdrawals", query: "state=gone"))
-    #expect(try api.error(wrong).hasPrefix("state may be requested, approved"))
+    #expect(try api.error(wrong).hasPrefix("state must be one of requested, approved"))
   }
 
   @Test func `settings and a symbol are read as they are`() throws {
