@@ -55,7 +55,7 @@ public struct AdminAPI: Sendable {
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, status: NodeStatus, time: Int64,
     isRetry: Bool = false
   ) -> AdminAction {
-    if let door, let action = AdminEntry.action(request, door, at: time) {
+    if let door, let action = AdminLogin.action(request, door, at: time) {
       return .exchange(action)
     }
     var caller = AdminCaller.token
@@ -83,15 +83,15 @@ public struct AdminAPI: Sendable {
     let context = AdminContext(
       request: request, catalog: catalog, secrets: secrets, status: status, time: time,
       isFresh: isRetry, caller: caller, door: door, vault: vault)
-    do throws(AdminRefusal) {
+    do throws(AdminRequestError) {
       return try context.route()
     } catch {
       switch error {
       case .unknownName where !isRetry: return .exchange(.barrier)
       case .failure(let failure), .unknownName(let failure):
-        return .exchange(.respond(AdminAnswer.error(failure)))
+        return .exchange(.respond(AdminResponse.error(failure)))
       case .wrongMethod(let allowed):
-        var response = AdminAnswer.error(
+        var response = AdminResponse.error(
           AdminFailure(405, "method not allowed: this path accepts only \(allowed)"))
         response.headers.append(("Allow", allowed))
         return .exchange(.respond(response))
@@ -100,17 +100,17 @@ public struct AdminAPI: Sendable {
   }
 
   private static func unauthorized(_ reason: String, code: String? = nil) -> Response {
-    var response = AdminAnswer.error(AdminFailure(401, reason, code: code))
+    var response = AdminResponse.error(AdminFailure(401, reason, code: code))
     response.headers.append(("WWW-Authenticate", "Bearer"))
     return response
   }
 
   /// Returns the HTTP response for the outcome of a control request.
-  public static func response(_ outcome: ControlOutcome) -> Response { AdminAnswer.of(outcome) }
+  public static func response(_ outcome: ControlOutcome) -> Response { AdminResponse.of(outcome) }
 }
 
 /// The reason why a request produced no action.
-enum AdminRefusal: Error {
+enum AdminRequestError: Error {
   case failure(AdminFailure)
   /// The name is unknown here, but may have just been added through another node.
   case unknownName(AdminFailure)
@@ -134,7 +134,7 @@ struct AdminContext {
   // MARK: Names
 
   /// Returns the account with this name or numeric id.
-  func account(_ text: String) throws(AdminRefusal) -> AccountInfo {
+  func account(_ text: String) throws(AdminRequestError) -> AccountInfo {
     let byID = text.allSatisfy(\.isNumber) ? UInt64(text).map { AccountID($0) } : nil
     if let account = byID.map({ catalog.directory.account($0) })
       ?? catalog.directory.account(named: text)
@@ -144,14 +144,14 @@ struct AdminContext {
     throw .unknownName(AdminFailure(404, "no such account: \(text.prefix(64))"))
   }
 
-  func asset(_ name: String) throws(AdminRefusal) -> AssetInfo {
+  func asset(_ name: String) throws(AdminRequestError) -> AssetInfo {
     if let asset = catalog.asset(named: name) ?? catalog.asset(named: PastedText.name(name)) {
       return asset
     }
     throw .unknownName(AdminFailure(404, "no such asset: \(name.prefix(64))"))
   }
 
-  func symbol(_ name: String) throws(AdminRefusal) -> SymbolInfo {
+  func symbol(_ name: String) throws(AdminRequestError) -> SymbolInfo {
     if let symbol = catalog.symbol(named: name) ?? catalog.symbol(named: PastedText.name(name)) {
       return symbol
     }
@@ -159,7 +159,7 @@ struct AdminContext {
   }
 
   /// Throws if the catalog may be stale, so that the request is retried after a read barrier.
-  func beFresh() throws(AdminRefusal) {
+  func requireFreshCatalog() throws(AdminRequestError) {
     guard isFresh else { throw .unknownName(AdminFailure(503, "not known yet")) }
   }
 
@@ -168,7 +168,7 @@ struct AdminContext {
   /// Parses the JSON body with `body`, and rejects any field that it did not read.
   func reading<T>(
     _ body: (inout AdminFields) throws(AdminFailure) -> T
-  ) throws(AdminRefusal) -> T {
+  ) throws(AdminRequestError) -> T {
     do throws(AdminFailure) {
       var fields = try AdminFields(parsing: request.body)
       let result = try body(&fields)

@@ -14,7 +14,7 @@ extension AdminContext {
 
   /// `{name, permissions?, limits?, parent?}` -> `{accountId, name, apiKey, secretKey,
   /// permissions}`.
-  func createAccount() throws(AdminRefusal) -> Action {
+  func createAccount() throws(AdminRequestError) -> Action {
     let (name, permissions, limits, above) = try reading { fields throws(AdminFailure) in
       let name = try fields.text("name")
       guard AdminNames.isName(name), !name.utf8.allSatisfy({ (0x30...0x39).contains($0) }) else {
@@ -40,7 +40,7 @@ extension AdminContext {
       }
       parent = info.id
     }
-    let (key, secret) = drawKey()
+    let (key, secret) = generateKey()
     let command = CreateAccount(
       name: name, permissions: permissions, limits: limits, apiKey: key,
       sealedSecret: secrets.seal(Array(secret.utf8)), parent: parent)
@@ -60,7 +60,7 @@ extension AdminContext {
   }
 
   /// Sets the account's order rate limits from `{per10Seconds, perDay}`.
-  func setLimits(_ name: String) throws(AdminRefusal) -> Action {
+  func setLimits(_ name: String) throws(AdminRequestError) -> Action {
     let limits = try reading { fields throws(AdminFailure) in try Self.limits(&fields) }
     let account = try account(name)
     let command = SetOrderLimits(account: account.id, limits: limits)
@@ -71,7 +71,7 @@ extension AdminContext {
   }
 
   /// Sets from `{used}` whether the account pays commission in the discount asset.
-  func setAccountDiscount(_ name: String) throws(AdminRefusal) -> Action {
+  func setAccountDiscount(_ name: String) throws(AdminRequestError) -> Action {
     let isUsed = try reading { fields throws(AdminFailure) in try fields.flag("used") }
     let account = try account(name)
     let command = SetAccountDiscount(account: account.id, isUsed: isUsed)
@@ -83,7 +83,7 @@ extension AdminContext {
 
   /// Sets the trade group from `{group}`, a positive number or null. Self-trade prevention treats
   /// the accounts of a group as one.
-  func setTradeGroup(_ name: String) throws(AdminRefusal) -> Action {
+  func setTradeGroup(_ name: String) throws(AdminRequestError) -> Action {
     let group = try reading { fields throws(AdminFailure) in
       try fields.optionalInteger("group", in: 1...Int64.max)
     }
@@ -99,7 +99,7 @@ extension AdminContext {
 
   /// Books a deposit or withdrawal from `{account, asset, amount, id}`. The response adds the new
   /// `free` balance and `repeated`, which is true if the id was already booked.
-  func moveFunds(deposit: Bool) throws(AdminRefusal) -> Action {
+  func moveFunds(deposit: Bool) throws(AdminRequestError) -> Action {
     let (name, assetName) = try fundsNames()
     let account = try fundsAccount(name)
     let asset = try asset(assetName)
@@ -107,7 +107,7 @@ extension AdminContext {
       _ = (fields.value("account"), fields.value("asset"))
       return Funds(
         account: account.id, asset: asset.id, amount: try Self.amount(asset, &fields),
-        id: try Self.evidence(&fields))
+        id: try Self.movementID(&fields))
     }
     return write(deposit ? .deposit(funds) : .withdraw(funds)) { reply, w in
       w.field("accountId", funds.account.value)
@@ -121,7 +121,7 @@ extension AdminContext {
   }
 
   /// Reads the names first, because parsing the amount requires the asset's scale.
-  private func fundsNames() throws(AdminRefusal) -> (account: String, asset: String) {
+  private func fundsNames() throws(AdminRequestError) -> (account: String, asset: String) {
     try reading { fields throws(AdminFailure) in
       let names = (try Self.accountName("account", &fields), try fields.text("asset"))
       _ = (fields.value("amount"), fields.value("id"))
@@ -132,24 +132,26 @@ extension AdminContext {
   // MARK: Reads
 
   /// Lists accounts in id order, up to 10,000 per page. Page with `?after=ID&limit=N`.
-  func listAccounts() throws(AdminRefusal) -> Action {
+  func listAccounts() throws(AdminRequestError) -> Action {
     let after = try number("after", in: 0...Int64.max) ?? -1
     let limit = try number("limit", in: 1...Self.accountsPerPageMax) ?? Self.accountsPerPageMax
     return .read(linearizable: true) { model in
       let page = model.catalog.directory.accounts(
         after: after < 0 ? nil : AccountID(UInt64(after)), limit: Int(limit))
-      return AdminAnswer.list("accounts", page, at: model.appliedIndex) { Self.write($0, to: &$1) }
+      return AdminResponse.list("accounts", page, at: model.appliedIndex) {
+        Self.write($0, to: &$1)
+      }
     }
   }
 
   /// Returns an account with its balances and API keys, without their secrets.
-  func showAccount(_ name: String) throws(AdminRefusal) -> Action {
+  func showAccount(_ name: String) throws(AdminRequestError) -> Action {
     let account = try fundsAccount(name)
     return .read(linearizable: true) { model in
       let catalog = model.catalog
       guard let balances = try? model.balances(account.id) else { return Self.unreadable }
       let info = catalog.directory.account(account.id) ?? account
-      return AdminAnswer.at(
+      return AdminResponse.at(
         model.appliedIndex,
         .json(capacity: 2048) { w in
           w.object { w in
@@ -166,13 +168,13 @@ extension AdminContext {
   }
 
   /// Lists the latest 1,000 deposits (positive) and withdrawals (negative), oldest first.
-  func listTransfers(_ name: String) throws(AdminRefusal) -> Action {
+  func listTransfers(_ name: String) throws(AdminRequestError) -> Action {
     let account = try fundsAccount(name)
     return .read(linearizable: true) { model in
       guard let transfers = try? model.transfers(account.id, limit: Self.transfersMax) else {
         return Self.unreadable
       }
-      return AdminAnswer.list("transfers", transfers, at: model.appliedIndex) {
+      return AdminResponse.list("transfers", transfers, at: model.appliedIndex) {
         Self.write($0, model.catalog, to: &$1)
       }
     }
@@ -223,7 +225,7 @@ extension AdminContext {
   }
 
   /// Returns an integer query parameter, or `nil` if it is absent.
-  func number(_ name: String, in range: ClosedRange<Int64>) throws(AdminRefusal) -> Int64? {
+  func number(_ name: String, in range: ClosedRange<Int64>) throws(AdminRequestError) -> Int64? {
     guard let text = text(name) else { return nil }
     guard let value = Int64(text), range.contains(value) else {
       let bounds = "\(range.lowerBound) to \(range.upperBound)"
@@ -259,7 +261,7 @@ extension AdminContext {
   }
 
   static var unreadable: Response {
-    AdminAnswer.error(AdminFailure(500, "stored rows could not be read"))
+    AdminResponse.error(AdminFailure(500, "stored rows could not be read"))
   }
 
   // MARK: Writing

@@ -11,7 +11,7 @@ extension AdminContext {
 
   /// Returns audit records as JSON lines, oldest first. Use `?after=NUMBER&limit=N`, or `last=N`
   /// for the latest N. `X-Castle-Next` holds the last record's number. An empty page marks the end.
-  func listRecords() throws(AdminRefusal) -> Action {
+  func listRecords() throws(AdminRequestError) -> Action {
     let after = try number("after", in: 0...Int64.max).map { UInt64($0) }
     let last = try number("last", in: 1...Self.recordsPerPageMax).map { UInt64($0) }
     let limit = Int(try number("limit", in: 1...Self.recordsPerPageMax) ?? 1_000)
@@ -28,7 +28,7 @@ extension AdminContext {
         }
         var answer = Response(body: lines)
         answer.headers.append(("X-Castle-Next", String(next)))
-        return AdminAnswer.at(model.appliedIndex, answer)
+        return AdminResponse.at(model.appliedIndex, answer)
       } catch {
         return Self.unreadable
       }

@@ -21,14 +21,14 @@ import Replica
 extension AdminContext {
   private static let ids: ClosedRange<Int64> = 1...Int64.max
 
-  func transferLeadership() throws(AdminRefusal) -> ControlRequest {
+  func transferLeadership() throws(AdminRequestError) -> ControlRequest {
     let to = try optionalBody { fields throws(AdminFailure) in
       try fields.optionalInteger("to", in: Self.ids).map { Self.node($0) }
     }
     return .cluster(.transferLeadership(to: to))
   }
 
-  func changeMembers(_ verb: String) throws(AdminRefusal) -> ControlRequest {
+  func changeMembers(_ verb: String) throws(AdminRequestError) -> ControlRequest {
     let request = try reading { fields throws(AdminFailure) -> ClusterRequest in
       let id = Self.node(try fields.integer("id", in: Self.ids))
       switch verb {
@@ -45,7 +45,7 @@ extension AdminContext {
 
   /// Reads only entries that are both committed and durable on this node. Beyond that point, the
   /// log files may still hold entries that are about to be overwritten.
-  func readLog() throws(AdminRefusal) -> ControlRequest {
+  func readLog() throws(AdminRequestError) -> ControlRequest {
     guard let from = try number("from", in: Self.ids) else {
       throw .failure(AdminFailure(400, "from is missing: the index of the first entry"))
     }
@@ -56,7 +56,7 @@ extension AdminContext {
     return .readLog(from: UInt64(from), upTo: known, exchange: exchange)
   }
 
-  func drain(_ node: String, _ isDrained: Bool) throws(AdminRefusal) -> ControlRequest {
+  func drain(_ node: String, _ isDrained: Bool) throws(AdminRequestError) -> ControlRequest {
     guard let id = UInt64(node),
       status.replica.members.contains(where: { $0.member.id.value == id })
     else { throw .failure(AdminFailure(404, "no such node: \(node.prefix(20))")) }
@@ -68,12 +68,12 @@ extension AdminContext {
   /// Reads a body that may be empty.
   private func optionalBody<T>(
     _ body: (inout AdminFields) throws(AdminFailure) -> T?
-  ) throws(AdminRefusal) -> T? {
+  ) throws(AdminRequestError) -> T? {
     request.body.isEmpty ? nil : try reading(body)
   }
 }
 
-extension AdminAnswer {
+extension AdminResponse {
   static func of(_ outcome: ControlOutcome) -> Response {
     switch outcome {
     case .ended(let outcome): of(outcome)

@@ -17,13 +17,13 @@ extension AdminContext {
 
   /// Lists the withdrawals available to claim (`approved`), then the caller's unconfirmed claims
   /// (`sending`, `sent`). Each state is listed oldest first.
-  func listPayments() throws(AdminRefusal) -> Action {
+  func listPayments() throws(AdminRequestError) -> Action {
     let connector = self.connector
     return .read(linearizable: true) { model in
       do {
         let free = try model.openWithdrawals(.approved)
         let claimed = try model.claimedWithdrawals().filter { $0.connector == connector }
-        return AdminAnswer.list("withdrawals", free + claimed, at: model.appliedIndex) {
+        return AdminResponse.list("withdrawals", free + claimed, at: model.appliedIndex) {
           Self.write(payment: $0, model.catalog, to: &$1)
         }
       } catch {
@@ -41,15 +41,15 @@ extension AdminContext {
   }
 
   /// Claims the withdrawal `{id}`. Returns the payment as `listPayments` does, plus `repeated`.
-  func claim() throws(AdminRefusal) -> Action {
-    let id = try reading { fields throws(AdminFailure) in try Self.evidence(&fields) }
+  func claim() throws(AdminRequestError) -> Action {
+    let id = try reading { fields throws(AdminFailure) in try Self.movementID(&fields) }
     return submit(.money(.claim(id: id))) { reply, _ in
       guard case .withdrawal(let answer) = reply else { return .respond(Self.unreadable) }
       return .look(
         then: { model in
           guard let payment = try? model.withdrawal(id) else { return .respond(Self.unreadable) }
           return .respond(
-            AdminAnswer.at(
+            AdminResponse.at(
               model.appliedIndex,
               .json { w in
                 w.object { w in
@@ -57,7 +57,7 @@ extension AdminContext {
                   w.field("repeated", answer.isRepeated)
                 }
               }))
-        }, failure: AdminAnswer.error(AdminFailure(503, "claimed, but it could not be read")))
+        }, failure: AdminResponse.error(AdminFailure(503, "claimed, but it could not be read")))
     }
   }
 
@@ -78,10 +78,10 @@ extension AdminContext {
   // MARK: Addresses
 
   /// Returns the number of unassigned deposit addresses per network.
-  func listStock() throws(AdminRefusal) -> Action {
+  func listStock() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       guard let stock = try? model.stock() else { return Self.unreadable }
-      return AdminAnswer.list("stock", stock, at: model.appliedIndex) {
+      return AdminResponse.list("stock", stock, at: model.appliedIndex) {
         $1.field("network", $0.network)
         $1.field("unused", $0.unused)
       }
@@ -91,7 +91,7 @@ extension AdminContext {
   /// Adds up to 1,000 deposit addresses from `{network, addresses}`, skipping known ones, and
   /// returns the unassigned count as `stock`. An operator may add only as many as fit in one
   /// command, because each command consumes an authenticator code.
-  func addAddresses() throws(AdminRefusal) -> Action {
+  func addAddresses() throws(AdminRequestError) -> Action {
     var most = Self.addressesMax
     if case .person(let login) = caller, login.session.scope == .operator {
       most = AddAddresses.countMax
@@ -126,7 +126,7 @@ extension AdminContext {
       guard rest.isEmpty else { return add(rest, to: network) }
       guard case .stock(let unused) = reply else { return .respond(Self.unreadable) }
       return .respond(
-        AdminAnswer.at(
+        AdminResponse.at(
           index,
           .json {
             $0.object {
@@ -142,8 +142,8 @@ extension AdminContext {
   /// Records a deposit from `{network, txId, output?, address, tag?, asset, amount,
   /// confirmations}`. `gone: true` replaces `confirmations` if the chain dropped the transaction.
   /// Returns `{id, state, accountId, confirmations, needed}`.
-  func reportDeposit() throws(AdminRefusal) -> Action {
-    try beFresh()
+  func reportDeposit() throws(AdminRequestError) -> Action {
+    try requireFreshCatalog()
     let report = try reading { fields throws(AdminFailure) in
       let asset = try tradedAsset(&fields)
       let isGone = try fields.optionalFlag("gone") ?? false
@@ -164,11 +164,11 @@ extension AdminContext {
       then: { reply, index in
         guard case .deposit(let deposit) = reply else {
           // The engine recorded a reversal.
-          let conflict = AdminAnswer.error(AdminAnswer.failure(of: .depositCredited))
-          return .respond(AdminAnswer.at(index, conflict))
+          let conflict = AdminResponse.error(AdminResponse.failure(of: .depositCredited))
+          return .respond(AdminResponse.at(index, conflict))
         }
         return .respond(
-          AdminAnswer.at(
+          AdminResponse.at(
             index,
             .json {
               $0.object {
@@ -190,7 +190,7 @@ extension AdminContext {
       subject: .nobody, action: "deposit.vanished",
       details: "network=\(report.network) transaction=\(report.transaction)")
     return submit(.people(.note(note))) { _, _ in
-      .respond(AdminAnswer.error(AdminAnswer.failure(of: rejection)))
+      .respond(AdminResponse.error(AdminResponse.failure(of: rejection)))
     }
   }
 
@@ -213,10 +213,10 @@ extension AdminContext {
 
   /// `{"holdings": [{asset, held, owed, fees, inFlight, missing, short, reported, toldAt}]}`.
   /// Without a wallet report, `held` and `toldAt` are 0.
-  func listHoldings() throws(AdminRefusal) -> Action {
+  func listHoldings() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       guard let reserves = try? model.reserves() else { return Self.unreadable }
-      return AdminAnswer.list("holdings", reserves, at: model.appliedIndex) { reserve, w in
+      return AdminResponse.list("holdings", reserves, at: model.appliedIndex) { reserve, w in
         let asset = model.catalog.asset(reserve.asset)
         let scale = asset.map { Int($0.scale) } ?? 0
         w.field("asset", asset?.name ?? "")
@@ -233,8 +233,8 @@ extension AdminContext {
   }
 
   /// Records the wallets' current balance of an asset from `{asset, amount}`.
-  func reportHolding() throws(AdminRefusal) -> Action {
-    try beFresh()
+  func reportHolding() throws(AdminRequestError) -> Action {
+    try requireFreshCatalog()
     let (asset, amount) = try reading { fields throws(AdminFailure) in
       let asset = try tradedAsset(&fields)
       let amount = try fields.amount("amount", scale: Int(asset.scale))

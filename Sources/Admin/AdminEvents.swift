@@ -14,7 +14,7 @@ extension AdminContext {
   /// Returns events from `?from=INDEX-ORDINAL`, after `?after=SEQUENCE`, or from the oldest
   /// retained event, up to `limit`. An empty page marks the end. Responds with 410 for an expired
   /// position, and with 409 for one that is in the future or was replaced by a restore.
-  func listEvents() throws(AdminRefusal) -> Action {
+  func listEvents() throws(AdminRequestError) -> Action {
     let from = try eventMark("from")
     let after = try eventMark("after")
     let (mark, place) = (from ?? after, from?.number ?? after?.number.next)
@@ -40,14 +40,14 @@ extension AdminContext {
   }
 
   private static func replaced(_ what: String) -> Response {
-    AdminAnswer.error(
+    AdminResponse.error(
       AdminFailure(
         409,
         "\(what). The exchange may have been restored to an older state; restart from the oldest event"
       ))
   }
 
-  private func eventMark(_ name: String) throws(AdminRefusal) -> EventMark? {
+  private func eventMark(_ name: String) throws(AdminRequestError) -> EventMark? {
     guard let text = text(name) else { return nil }
     if let mark = EventMark(text) { return mark }
     throw .failure(
@@ -85,7 +85,7 @@ extension AdminContext {
         }
       }
     }
-    return AdminAnswer.at(model.appliedIndex, Response(body: lines))
+    return AdminResponse.at(model.appliedIndex, Response(body: lines))
   }
 
   // MARK: Lines

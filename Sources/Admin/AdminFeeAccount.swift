@@ -8,20 +8,20 @@ import Schema
 extension AdminContext {
   /// Returns the account with this name or id, which may be the fee account: `2`, or `fees` unless
   /// another account has that name.
-  func fundsAccount(_ text: String) throws(AdminRefusal) -> AccountInfo {
+  func fundsAccount(_ text: String) throws(AdminRequestError) -> AccountInfo {
     if UInt64(text) == AccountID.fees.value { return .fees }
     guard text == AccountInfo.fees.name, catalog.directory.account(named: text) == nil else {
       return try account(text)
     }
     // Another node may have just created an account with this name.
-    try beFresh()
+    try requireFreshCatalog()
     return .fees
   }
 
   /// Rejects the fee account's name for a new account while two-person approval is on. One admin
   /// can create an account alone, and would then receive the transfers that colleagues address to
   /// `fees`.
-  func checkNotFeeAccount(_ name: String) throws(AdminRefusal) {
+  func checkNotFeeAccount(_ name: String) throws(AdminRequestError) {
     guard name == AccountInfo.fees.name, catalog.directory.policy.others > 0 else { return }
     throw .failure(AdminFailure(409, "\(name) is the name of the fee account: choose another name"))
   }

@@ -14,7 +14,7 @@ extension AdminContext {
 
   /// Transfers funds from `{from, to, asset, amount, id}`. The response adds the payer's new `free`
   /// balance and `repeated`.
-  func transfer() throws(AdminRefusal) -> Action {
+  func transfer() throws(AdminRequestError) -> Action {
     let names = try reading { fields throws(AdminFailure) in
       let names = (
         from: try Self.accountName("from", &fields), to: try Self.accountName("to", &fields),
@@ -30,7 +30,7 @@ extension AdminContext {
     }
     let (amount, id) = try reading { fields throws(AdminFailure) in
       _ = (fields.value("from"), fields.value("to"), fields.value("asset"))
-      return (try Self.amount(asset, &fields), try Self.evidence(&fields))
+      return (try Self.amount(asset, &fields), try Self.movementID(&fields))
     }
     let command = InternalTransfer(
       from: from.id, to: to.id, asset: asset.id, amount: amount, id: id)
@@ -43,7 +43,7 @@ extension AdminContext {
 
   /// Requests a withdrawal from `{account, asset, amount, fee?, network?, address, id}`, locking
   /// the amount and fee. The response includes the new `free` balance and `repeated`.
-  func requestWithdrawal() throws(AdminRefusal) -> Action {
+  func requestWithdrawal() throws(AdminRequestError) -> Action {
     let names = try reading { fields throws(AdminFailure) in
       let names = (
         account: try Self.accountName("account", &fields), asset: try fields.text("asset")
@@ -67,7 +67,7 @@ extension AdminContext {
       }
       return RequestWithdrawal(
         account: account.id, asset: asset.id, amount: try Self.amount(asset, &fields), fee: fee,
-        network: network, address: address, id: try Self.evidence(&fields))
+        network: network, address: address, id: try Self.movementID(&fields))
     }
     return write(.requestWithdrawal(request)) { reply, w in
       w.field("account", account.name)
@@ -79,9 +79,9 @@ extension AdminContext {
   /// Moves the withdrawal `{id, note?}` to `state`; `sent` also accepts `txId`. If more approvals
   /// are required, the response's `state` stays `requested`, and `agreed` and `needed` give the
   /// counts.
-  func moveWithdrawal(to state: WithdrawalState) throws(AdminRefusal) -> Action {
+  func moveWithdrawal(to state: WithdrawalState) throws(AdminRequestError) -> Action {
     let move = try reading { fields throws(AdminFailure) in
-      let id = try Self.evidence(&fields)
+      let id = try Self.movementID(&fields)
       let transaction = state == .sent ? try fields.optionalText("txId") : nil
       let note = try Self.reason(&fields)
       guard let transaction = transaction.map({ PlainText.trimmed($0) }) else {
@@ -99,9 +99,9 @@ extension AdminContext {
   }
 
   /// Releases the claim on the unsent withdrawal `{id, note?}`, so that any connector can claim it.
-  func release() throws(AdminRefusal) -> Action {
+  func release() throws(AdminRequestError) -> Action {
     let (id, note) = try reading { fields throws(AdminFailure) in
-      (try Self.evidence(&fields), try Self.reason(&fields))
+      (try Self.movementID(&fields), try Self.reason(&fields))
     }
     return write(.money(.release(id: id, note: note))) { reply, w in
       w.field("id", id)
@@ -122,7 +122,7 @@ extension AdminContext {
 
   /// Lists withdrawals in id order: `?state=requested&account=NAME&id=ID&after=ID&limit=N`. `next`
   /// is the `after` value for the next page, or null.
-  func listWithdrawals() throws(AdminRefusal) -> Action {
+  func listWithdrawals() throws(AdminRequestError) -> Action {
     let name = text("account")
     let account = name == nil ? nil : try fundsAccount(name ?? "")
     let stateName = text("state")
@@ -152,7 +152,7 @@ extension AdminContext {
       } catch {
         return Self.unreadable
       }
-      return AdminAnswer.list(
+      return AdminResponse.list(
         "withdrawals", found.withdrawals, at: model.appliedIndex,
         rest: { w in
           w.key("next")
@@ -167,7 +167,7 @@ extension AdminContext {
 
   /// Lists pending deposits, newest first. With `?account=NAME`, lists that account's deposits in
   /// any state. Also accepts `state` and `limit`.
-  func listDeposits() throws(AdminRefusal) -> Action {
+  func listDeposits() throws(AdminRequestError) -> Action {
     let name = text("account")
     let account = name == nil ? nil : try account(name ?? "")
     let stateName = text("state")
@@ -187,7 +187,7 @@ extension AdminContext {
             Array(try model.pendingDeposits().reversed().prefix(limit))
           }
         let wanted = found.filter { state == nil || $0.state == state }
-        return AdminAnswer.list("deposits", wanted, at: model.appliedIndex) {
+        return AdminResponse.list("deposits", wanted, at: model.appliedIndex) {
           Self.write($0, model.catalog, to: &$1)
         }
       } catch {
@@ -218,7 +218,7 @@ extension AdminContext {
   }
 
   /// Reads the `id` of a deposit, withdrawal or transfer.
-  static func evidence(_ fields: inout AdminFields) throws(AdminFailure) -> String {
+  static func movementID(_ fields: inout AdminFields) throws(AdminFailure) -> String {
     let id = try fields.text("id")
     guard isPrintable(id, 1...CommandCodec.Limit.evidence) else {
       throw fields.wrong("id", "must be 1 to 64 printable ASCII characters without spaces")

@@ -17,7 +17,7 @@ extension AdminContext {
   /// `{account, permissions?, publicKey?, label?, addresses?, days?, until?}` -> `{accountId,
   /// apiKey, secretKey, permissions, kind, label, addresses, until}`. `secretKey` is omitted if the
   /// caller supplied a public key.
-  func createKey() throws(AdminRefusal) -> Action {
+  func createKey() throws(AdminRequestError) -> Action {
     let (name, asked, terms) = try reading { fields throws(AdminFailure) in
       (
         try Self.accountName("account", &fields), try Self.permissions(&fields),
@@ -26,7 +26,7 @@ extension AdminContext {
     }
     let account = try account(name)
     let permissions = asked ?? account.permissions
-    let (key, drawn) = drawKey()
+    let (key, drawn) = generateKey()
     let secret = terms.kind == .hmac ? drawn : nil
     let command = CreateKey(
       account: account.id, permissions: permissions, apiKey: key,
@@ -43,7 +43,7 @@ extension AdminContext {
   }
 
   /// `{apiKey}` -> `{apiKey, revoked: true}`.
-  func revokeKey() throws(AdminRefusal) -> Action {
+  func revokeKey() throws(AdminRequestError) -> Action {
     let key = try reading { fields throws(AdminFailure) in try fields.text("apiKey") }
     let most = CommandCodec.Limit.apiKey
     guard (1...most).contains(key.utf8.count) else {
@@ -55,7 +55,7 @@ extension AdminContext {
     }
   }
 
-  func drawKey() -> (key: String, secret: String) {
+  func generateKey() -> (key: String, secret: String) {
     (Random.alphanumeric(Self.letters), Random.alphanumeric(Self.letters))
   }
 

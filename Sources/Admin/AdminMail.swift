@@ -8,8 +8,8 @@ import Schema
 extension AdminContext {
   /// Sends a test email to `{address}`. Returns `{address, warning?}` once the mail server accepts
   /// it.
-  func testMail() throws(AdminRefusal) -> Action {
-    let letters = try peopleDoor().letters
+  func testMail() throws(AdminRequestError) -> Action {
+    let letters = try requireAuthenticator().letters
     let address = try reading { fields throws(AdminFailure) in try fields.text("address") }
     guard let letters else {
       throw .failure(AdminFailure(409, "this node has no mail server: start it with --mail-url"))
@@ -20,7 +20,7 @@ extension AdminContext {
     return .mail(letters.test(name, at: time), isAwaited: true) { receipt in
       if let reason = receipt.failure {
         return .respond(
-          AdminAnswer.error(AdminFailure(502, "the email was not accepted: \(reason)")))
+          AdminResponse.error(AdminFailure(502, "the email was not accepted: \(reason)")))
       }
       return .respond(
         .json { w in

@@ -10,7 +10,7 @@ extension AdminContext {
   // MARK: Writes
 
   /// Adds the asset `{name, scale?}`. Succeeds if it already exists with the same scale.
-  func addAsset() throws(AdminRefusal) -> Action {
+  func addAsset() throws(AdminRequestError) -> Action {
     let asset = try reading { fields throws(AdminFailure) in try SymbolDefinition.asset(&fields) }
     return write(.addAsset(asset)) { _, w in
       w.field("name", asset.name)
@@ -19,7 +19,7 @@ extension AdminContext {
   }
 
   /// Adds a symbol with filters, fees and `halted?`. Returns its definition, including defaults.
-  func addSymbol() throws(AdminRefusal) -> Action {
+  func addSymbol() throws(AdminRequestError) -> Action {
     let (base, quote) = try symbolAssets()
     let assets = (try asset(base), try asset(quote))
     let symbol = try reading { fields throws(AdminFailure) in
@@ -41,7 +41,7 @@ extension AdminContext {
   }
 
   /// `{status}` with TRADING, HALT, BREAK, CANCEL_ONLY or END_OF_DAY -> `{name, status}`.
-  func setSymbolStatus(_ name: String) throws(AdminRefusal) -> Action {
+  func setSymbolStatus(_ name: String) throws(AdminRequestError) -> Action {
     let status = try reading { fields throws(AdminFailure) in
       let text = try fields.text("status")
       guard let status = Self.settable.first(where: { $0.text == text }) else {
@@ -58,7 +58,7 @@ extension AdminContext {
   }
 
   /// Reads the asset names first, because parsing the amounts requires their scales.
-  private func symbolAssets() throws(AdminRefusal) -> (base: String, quote: String) {
+  private func symbolAssets() throws(AdminRequestError) -> (base: String, quote: String) {
     do throws(AdminFailure) {
       var fields = try AdminFields(parsing: request.body)
       return (try fields.text("base"), try fields.text("quote"))
@@ -70,9 +70,9 @@ extension AdminContext {
   // MARK: Reads
 
   /// `{"assets": [...]}` in id order.
-  func listAssets() throws(AdminRefusal) -> Action {
+  func listAssets() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
-      AdminAnswer.list("assets", model.catalog.assets, at: model.appliedIndex) { asset, w in
+      AdminResponse.list("assets", model.catalog.assets, at: model.appliedIndex) { asset, w in
         w.field("assetId", asset.id.value)
         w.field("name", asset.name)
         w.field("scale", asset.scale)
@@ -82,7 +82,7 @@ extension AdminContext {
   }
 
   /// `{"symbols": [...]}` in id order.
-  func listSymbols() throws(AdminRefusal) -> Action {
+  func listSymbols() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       let catalog = model.catalog
       let symbols = catalog.symbols.compactMap { symbol in
@@ -90,7 +90,7 @@ extension AdminContext {
           catalog.asset(symbol.quote).map { (symbol, base, $0) }
         }
       }
-      return AdminAnswer.list("symbols", symbols, at: model.appliedIndex) { known, w in
+      return AdminResponse.list("symbols", symbols, at: model.appliedIndex) { known, w in
         Self.write(known.0, base: known.1, quote: known.2, to: &w)
       }
     }

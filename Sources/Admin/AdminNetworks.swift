@@ -11,18 +11,18 @@ extension AdminContext {
   // MARK: Networks
 
   /// Lists the networks, ordered by asset.
-  func listNetworks() throws(AdminRefusal) -> Action {
+  func listNetworks() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
-      AdminAnswer.list("networks", model.catalog.networks, at: model.appliedIndex) {
+      AdminResponse.list("networks", model.catalog.networks, at: model.appliedIndex) {
         Self.write($0, model.catalog, to: &$1)
       }
     }
   }
 
   /// Creates or updates `{asset, network, ...}` and returns it. Omitted fields keep their values.
-  func setNetwork() throws(AdminRefusal) -> Action {
+  func setNetwork() throws(AdminRequestError) -> Action {
     // Omitted fields must come from current state, and this node may be behind.
-    try beFresh()
+    try requireFreshCatalog()
     let network = try reading { fields throws(AdminFailure) in
       let asset = try tradedAsset(&fields)
       let name = try Self.networkName(&fields)
@@ -130,7 +130,7 @@ extension AdminContext {
   // MARK: Daily withdrawal limits
 
   /// Lists the non-zero 24-hour withdrawal limits as `{"allowances": [{asset, level, amount}]}`.
-  func listAllowances() throws(AdminRefusal) -> Action {
+  func listAllowances() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       var found: [(AssetInfo, UInt8, Int64)] = []
       for asset in model.catalog.assets {
@@ -141,7 +141,7 @@ extension AdminContext {
           if amount > 0 { found.append((asset, level, amount)) }
         }
       }
-      return AdminAnswer.list("allowances", found, at: model.appliedIndex) {
+      return AdminResponse.list("allowances", found, at: model.appliedIndex) {
         $1.field("asset", $0.0.name)
         $1.field("level", $0.1)
         $1.field("amount", decimal: $0.2, scale: Int($0.0.scale))
@@ -151,8 +151,8 @@ extension AdminContext {
 
   /// Sets limits from `{asset, levels: [{level, amount}]}`, or `{asset, level, amount}` for a
   /// single verification level. Returns `{asset, levels}`.
-  func setAllowances() throws(AdminRefusal) -> Action {
-    try beFresh()
+  func setAllowances() throws(AdminRequestError) -> Action {
+    try requireFreshCatalog()
     let (asset, allowances) = try reading { fields throws(AdminFailure) in
       let asset = try tradedAsset(&fields)
       guard let levels = try fields.optionalElements("levels") else {

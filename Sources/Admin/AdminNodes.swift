@@ -54,13 +54,13 @@ extension AdminContext {
     return .respond(Response(body: status.json()))
   }
 
-  func showDemo() throws(AdminRefusal) -> Action {
+  func showDemo() throws(AdminRequestError) -> Action {
     guard let demo = status.demo else { throw noPath }
     let count = demo.count()
     return .respond(Response(body: count.isEmpty ? Array("{}".utf8) : count))
   }
 
-  func killDemoNode() throws(AdminRefusal) -> Action {
+  func killDemoNode() throws(AdminRequestError) -> Action {
     guard let demo = status.demo else { throw noPath }
     let id = try reading { fields throws(AdminFailure) in
       UInt64(try fields.integer("id", in: 1...Int64.max))

@@ -9,17 +9,17 @@ import Wire
 
 extension AdminContext {
   /// Returns `{notice}`, which is `{text, begins, ends, stops}` or null.
-  func showNotice() throws(AdminRefusal) -> Action {
+  func showNotice() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       let notice = model.catalog.directory.notice
-      return AdminAnswer.at(
+      return AdminResponse.at(
         model.appliedIndex, .json { w in w.object { Self.write(notice, to: &$0) } })
     }
   }
 
   /// Sets the notice from `{text, from?, until, stops?}`. `from` defaults to now, and a null `text`
   /// removes the notice. Responds like `showNotice`.
-  func setNotice() throws(AdminRefusal) -> Action {
+  func setNotice() throws(AdminRequestError) -> Action {
     let notice = try reading { fields throws(AdminFailure) -> VenueNotice? in
       guard let text = try fields.optionalText("text").map({ PlainText.trimmed($0) }) else {
         return nil

@@ -12,7 +12,7 @@ extension AdminContext {
 
   /// Lists open orders: `?account=A&symbol=S&after=ID&limit=N`. Each has its account and the format
   /// of `GET /api/v3/order`. `next` is the account id to pass as `after` for the next page.
-  func listOrders() throws(AdminRefusal) -> Action {
+  func listOrders() throws(AdminRequestError) -> Action {
     let (accountName, symbolName) = (text("account"), text("symbol"))
     let account = accountName == nil ? nil : try account(accountName ?? "")
     let symbol = symbolName == nil ? nil : try symbol(symbolName ?? "")
@@ -26,7 +26,7 @@ extension AdminContext {
         } else {
           found = try model.openOrders(on: symbol?.id, after: after, limit: limit)
         }
-        return AdminAnswer.list(
+        return AdminResponse.list(
           "orders", found.orders, at: model.appliedIndex,
           rest: { w in
             w.key("next")
@@ -46,7 +46,7 @@ extension AdminContext {
 
   /// `{account, symbol?}`: cancels all open orders of an account, on one symbol or on all ->
   /// `{account, cancelled}`.
-  func cancelOrders() throws(AdminRefusal) -> Action {
+  func cancelOrders() throws(AdminRequestError) -> Action {
     let (accountName, symbolName) = try reading { fields throws(AdminFailure) in
       (try Self.accountName("account", &fields), try fields.optionalText("symbol"))
     }
@@ -61,7 +61,7 @@ extension AdminContext {
         var symbols: [SymbolID] = []
         for order in orders where symbols.last != order.symbol { symbols.append(order.symbol) }
         return cancel(account, symbols[...], count: 0)
-      }, failure: AdminAnswer.error(AdminFailure(503, "not executed: the orders were not read")))
+      }, failure: AdminResponse.error(AdminFailure(503, "not executed: the orders were not read")))
   }
 
   /// Cancels the account's orders one symbol at a time.
@@ -89,7 +89,7 @@ extension AdminContext {
         // Below `Behaviour.people`, only API keys can cancel orders.
         case .keyUnknown:
           .respond(
-            AdminAnswer.error(
+            AdminResponse.error(
               AdminFailure(409, "this needs behaviour version \(Behaviour.people)")))
         default: nil
         }

@@ -15,18 +15,18 @@ extension AdminContext {
 
   /// `{signUp, requiresFactor, requiresPeople, others, newAddressHours, keepDays, auditDays,
   /// movementsMax}`.
-  func showPolicy() throws(AdminRefusal) -> Action {
+  func showPolicy() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       let policy = model.catalog.directory.policy
-      return AdminAnswer.at(
+      return AdminResponse.at(
         model.appliedIndex, .json { w in w.object { Self.write(policy, to: &$0) } })
     }
   }
 
   /// Updates the given policy fields and returns the whole policy.
-  func setPolicy() throws(AdminRefusal) -> Action {
+  func setPolicy() throws(AdminRequestError) -> Action {
     // Omitted fields must come from current state, and this node may be behind.
-    try beFresh()
+    try requireFreshCatalog()
     var policy = catalog.directory.policy
     policy = try reading { fields throws(AdminFailure) in
       if let name = try fields.optionalText("signUp") {
@@ -77,8 +77,8 @@ extension AdminContext {
   /// Creates a service from `{name, role, addresses?}` and returns `{person, name, token}`. The
   /// service authenticates with the token, from those addresses, until its sessions are ended. The
   /// token is shown only once: here, or in the 202 response if the command needs approval.
-  func createService() throws(AdminRefusal) -> Action {
-    let door = try peopleDoor()
+  func createService() throws(AdminRequestError) -> Action {
+    let door = try requireAuthenticator()
     let (typed, role, addresses) = try reading { fields throws(AdminFailure) in
       (try fields.text("name"), try fields.text("role"), try Self.addresses(&fields))
     }

@@ -12,13 +12,13 @@ extension AdminContext {
   /// `{"proposals": [{number, person, action, details, command, fields, agreed, ends}]}`, oldest
   /// first. `fields` holds `{name, value}`, and `current` where the command replaces a different
   /// value. `details` is the same as one line.
-  func listProposals() throws(AdminRefusal) -> Action {
+  func listProposals() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       do {
         let found = try model.proposals().filter { $0.end > time }.map {
           ($0, try model.record($0.number)?.note, try fields(of: $0.command, model))
         }
-        return AdminAnswer.list("proposals", found, at: model.appliedIndex) { item, w in
+        return AdminResponse.list("proposals", found, at: model.appliedIndex) { item, w in
           Self.write(item.0, item.1, item.2, model.catalog, to: &w)
         }
       } catch {
@@ -28,7 +28,7 @@ extension AdminContext {
   }
 
   /// `POST proposals/N/approve`, `.../refuse` -> `{number}`.
-  func decide(_ text: String, agrees: Bool) throws(AdminRefusal) -> Action {
+  func decide(_ text: String, agrees: Bool) throws(AdminRequestError) -> Action {
     guard let number = UInt64(text) else {
       throw .failure(AdminFailure(404, "no such proposal: \(text.prefix(20)); give its number"))
     }

@@ -10,14 +10,16 @@ import Market
 import Schema
 
 extension AdminContext {
-  private func days() throws(AdminRefusal) -> Int64 { try number("days", in: 1...36_500) ?? 31 }
+  private func days() throws(AdminRequestError) -> Int64 {
+    try number("days", in: 1...36_500) ?? 31
+  }
 
   /// Lists the fees of the last `days` days, including today.
-  func listFees() throws(AdminRefusal) -> Action {
+  func listFees() throws(AdminRequestError) -> Action {
     let first = time / Self.day + 1 - (try days())
     return .read(linearizable: true) { model in
       guard let fees = try? model.fees(since: first) else { return Self.unreadable }
-      return AdminAnswer.list("fees", fees, at: model.appliedIndex) { sum, w in
+      return AdminResponse.list("fees", fees, at: model.appliedIndex) { sum, w in
         let asset = model.catalog.asset(sum.asset)
         let scale = asset.map { Int($0.scale) } ?? 0
         w.field("day", String(CivilTime.text(sum.day * Self.day).prefix(10)))
@@ -30,7 +32,7 @@ extension AdminContext {
 
   /// Returns the statement between `from` and `to` (microseconds), or for the last `days` days.
   /// Beyond 5,000 lines, `X-Castle-Next` holds the query for the next page.
-  func showStatement(_ name: String) throws(AdminRefusal) -> Action {
+  func showStatement(_ name: String) throws(AdminRequestError) -> Action {
     let account = try fundsAccount(name).id
     guard account != .fees else {
       throw .failure(

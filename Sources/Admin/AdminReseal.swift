@@ -15,9 +15,9 @@ import Schema
 
 extension AdminContext {
   /// The maximum age of a usable status report, in microseconds.
-  private static let newsLife: Int64 = 15_000_000
+  private static let reportAgeMax: Int64 = 15_000_000
 
-  func reseal() throws(AdminRefusal) -> Action {
+  func reseal() throws(AdminRequestError) -> Action {
     guard let vault else {
       throw .failure(AdminFailure(409, "this node has no cluster secret"))
     }
@@ -27,7 +27,7 @@ extension AdminContext {
         UInt64(try fields.optionalInteger("person", in: 0...Int64.max) ?? 0)
       )
     }
-    try beFresh()
+    try requireFreshCatalog()
     let wanted = vault.secrets.wanted
     let isFirst = key == 0 && person == 0
     if isFirst || catalog.directory.secret != wanted { try checkMembers(know: wanted) }
@@ -38,10 +38,10 @@ extension AdminContext {
     return submit(.people(.setSecret(wanted))) { _, _ in part() }
   }
 
-  private func checkMembers(know secret: SecretName) throws(AdminRefusal) {
+  private func checkMembers(know secret: SecretName) throws(AdminRequestError) {
     for seen in status.replica.members where seen.member.id != status.replica.id {
       let id = seen.member.id
-      guard let (news, heard) = status.news[id], status.time - heard < Self.newsLife else {
+      guard let (news, heard) = status.news[id], status.time - heard < Self.reportAgeMax else {
         throw .failure(
           AdminFailure(
             409,
@@ -66,7 +66,7 @@ extension AdminContext {
         do {
           guard model.catalog.directory.secret == secret else {
             return .respond(
-              AdminAnswer.error(
+              AdminResponse.error(
                 AdminFailure(409, "another node is re-encrypting with a different secret")))
           }
           let pass = try ResealPass(after: key, person, in: model, vault, secrets)
@@ -77,7 +77,7 @@ extension AdminContext {
         } catch {
           return .respond(Self.unreadable)
         }
-      }, failure: AdminAnswer.error(AdminFailure(503, "the state could not be read")))
+      }, failure: AdminResponse.error(AdminFailure(503, "the state could not be read")))
   }
 
   private static func answer(_ pass: ResealPass, _ secret: SecretName) -> Response {

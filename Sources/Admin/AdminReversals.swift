@@ -9,10 +9,10 @@ import Schema
 extension AdminContext {
   /// `{"reversals": [{id, status, accountId, account, asset, amount, network, txId, output,
   /// reportedAt}]}`: the open reversals, oldest first.
-  func listReversals() throws(AdminRefusal) -> Action {
+  func listReversals() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       guard let reversals = try? model.openReversals() else { return Self.unreadable }
-      return AdminAnswer.list("reversals", reversals, at: model.appliedIndex) { reversal, w in
+      return AdminResponse.list("reversals", reversals, at: model.appliedIndex) { reversal, w in
         let asset = model.catalog.asset(reversal.asset)
         w.field("id", reversal.id)
         w.field("status", "\(reversal.status)")
@@ -29,9 +29,9 @@ extension AdminContext {
   }
 
   /// `{id, note?}` -> `{id, cleared}`.
-  func clearReversal() throws(AdminRefusal) -> Action {
+  func clearReversal() throws(AdminRequestError) -> Action {
     let (id, note) = try reading { fields throws(AdminFailure) in
-      (try Self.evidence(&fields), try Self.reason(&fields))
+      (try Self.movementID(&fields), try Self.reason(&fields))
     }
     return .look(
       then: { model in
@@ -39,7 +39,7 @@ extension AdminContext {
         // command.
         do {
           guard try model.reversal(id) != nil else {
-            return .respond(AdminAnswer.error(AdminAnswer.failure(of: .reversalUnknown)))
+            return .respond(AdminResponse.error(AdminResponse.failure(of: .reversalUnknown)))
           }
         } catch {
           return .respond(Self.unreadable)

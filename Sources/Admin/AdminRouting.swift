@@ -36,7 +36,7 @@ struct AdminRoute: RouteRow {
 
 extension AdminContext {
   /// Returns the action of the route that matches the request.
-  func route() throws(AdminRefusal) -> AdminAction {
+  func route() throws(AdminRequestError) -> AdminAction {
     guard request.path.hasPrefix(AdminAPI.prefix) else { throw noPath }
     let path = request.path.dropFirst(AdminAPI.prefix.count)
     switch AdminRoute.privileged.match(request.method, path) {
@@ -49,17 +49,17 @@ extension AdminContext {
         return try handler(self, arguments)
       } catch {
         // Closures do not infer typed throws, so the table's handlers are declared untyped.
-        throw error as? AdminRefusal ?? .failure(AdminFailure(500, "internal error: \(error)"))
+        throw error as? AdminRequestError ?? .failure(AdminFailure(500, "internal error: \(error)"))
       }
     }
   }
 
-  var noPath: AdminRefusal {
+  var noPath: AdminRequestError {
     .failure(AdminFailure(404, "no such path: \(request.path.prefix(100))"))
   }
 
   /// Rejects a caller who holds none of the privileges.
-  func require(anyOf privileges: [Privilege]) throws(AdminRefusal) {
+  func require(anyOf privileges: [Privilege]) throws(AdminRequestError) {
     switch caller {
     case .token:
       let holdsAll = !catalog.directory.policy.requiresPeople
@@ -69,7 +69,7 @@ extension AdminContext {
       }
     case .person(let login):
       guard privileges.contains(where: { !$0.permit.roles.isDisjoint(with: login.person.roles) })
-      else { throw .failure(AdminAnswer.failure(of: .roleMissing)) }
+      else { throw .failure(AdminResponse.failure(of: .roleMissing)) }
     }
   }
 }

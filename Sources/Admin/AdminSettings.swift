@@ -24,11 +24,11 @@ extension AdminContext {
   // MARK: Reads
 
   /// `{level, newestLevel, refused, served, limits, discount}`.
-  func showSettings() throws(AdminRefusal) -> Action {
+  func showSettings() throws(AdminRequestError) -> Action {
     let newestBehaviour = status.newestBehaviour
     return .read(linearizable: true) { model in
       guard let settings = try? model.settings() else { return Self.unreadable }
-      return AdminAnswer.at(
+      return AdminResponse.at(
         model.appliedIndex,
         .json { w in
           w.object { w in
@@ -43,7 +43,7 @@ extension AdminContext {
   // MARK: Writes
 
   /// Raises the behaviour version to `{level}`.
-  func raiseBehaviour() throws(AdminRefusal) -> Action {
+  func raiseBehaviour() throws(AdminRequestError) -> Action {
     let level = try reading { fields throws(AdminFailure) in
       try fields.integer("level", in: 1...Int64(UInt32.max))
     }
@@ -54,7 +54,7 @@ extension AdminContext {
 
   /// Disables the features in `{refused: [names]}` and enables all others. Returns `{refused,
   /// served}`.
-  func setFeatures() throws(AdminRefusal) -> Action {
+  func setFeatures() throws(AdminRequestError) -> Action {
     let refused = try reading { fields throws(AdminFailure) in
       guard let names = try fields.optionalElements("refused") else {
         throw fields.missing("refused")
@@ -74,7 +74,7 @@ extension AdminContext {
 
   /// Sets `{maxOrders?, maxAlgoOrders?, maxIcebergOrders?, maxOrderLists?}`. Omitted limits are
   /// disabled.
-  func setExchangeLimits() throws(AdminRefusal) -> Action {
+  func setExchangeLimits() throws(AdminRequestError) -> Action {
     let limits = try reading { fields throws(AdminFailure) in
       let range = 0...Int64(UInt32.max)
       func count(_ name: String) throws(AdminFailure) -> UInt32 {
@@ -89,7 +89,7 @@ extension AdminContext {
   }
 
   /// Sets the commission discount from `{asset, factor}`. `{asset: null}` removes it.
-  func setDiscount() throws(AdminRefusal) -> Action {
+  func setDiscount() throws(AdminRequestError) -> Action {
     let (name, factor) = try reading { fields throws(AdminFailure) in
       guard let name = try fields.optionalText("asset") else {
         _ = fields.value("factor")
@@ -103,7 +103,7 @@ extension AdminContext {
   }
 
   /// Sets the maximum amount of the asset per order from `{orderMax}`. "0" means no limit.
-  func setAssetLimit(_ name: String) throws(AdminRefusal) -> Action {
+  func setAssetLimit(_ name: String) throws(AdminRequestError) -> Action {
     let asset = try asset(name)
     let most = try reading { fields throws(AdminFailure) in
       try fields.amount("orderMax", scale: Int(asset.scale))

@@ -11,7 +11,7 @@ import Replica
 import Schema
 
 extension AdminContext {
-  func snapshotManifest(_ text: String) throws(AdminRefusal) -> AdminAction {
+  func snapshotManifest(_ text: String) throws(AdminRequestError) -> AdminAction {
     guard let snapshot = UInt64(text) else { throw noPath }
     let step = ControlRequest.copySnapshot(.manifest(snapshot: snapshot))
     let note = AuditNote(
@@ -21,13 +21,13 @@ extension AdminContext {
     return .noted(noting, then: step)
   }
 
-  func snapshotChunk(_ text: String, file: String) throws(AdminRefusal) -> ControlRequest {
+  func snapshotChunk(_ text: String, file: String) throws(AdminRequestError) -> ControlRequest {
     guard let snapshot = UInt64(text), let file = Int(file), file >= 0 else { throw noPath }
     let offset = Int(try number("from", in: 0...Int64.max) ?? 0)
     return .copySnapshot(.piece(snapshot: snapshot, file: file, offset: offset))
   }
 
-  func snapshotCopied(_ text: String) throws(AdminRefusal) -> ControlRequest {
+  func snapshotCopied(_ text: String) throws(AdminRequestError) -> ControlRequest {
     guard let snapshot = UInt64(text) else { throw noPath }
     return .copySnapshot(.done(snapshot: snapshot))
   }

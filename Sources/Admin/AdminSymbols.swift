@@ -12,13 +12,13 @@ extension AdminContext {
   // MARK: Reads
 
   /// Returns a symbol's filters, rules, self-trade prevention modes and commission overrides.
-  func showSymbol(_ name: String) throws(AdminRefusal) -> Action {
+  func showSymbol(_ name: String) throws(AdminRequestError) -> Action {
     let id = try symbol(name).id
     return .read(linearizable: true) { model in
       guard let symbol = model.catalog.symbol(id), let base = model.catalog.asset(symbol.base),
         let quote = model.catalog.asset(symbol.quote)
       else { return Self.unreadable }
-      return AdminAnswer.at(
+      return AdminResponse.at(
         model.appliedIndex,
         .json(capacity: 2048) { w in
           w.object { w in
@@ -38,8 +38,8 @@ extension AdminContext {
   // MARK: Writes
 
   /// Updates the given filters and returns the symbol.
-  func setFilters(_ name: String) throws(AdminRefusal) -> Action {
-    try beFresh()
+  func setFilters(_ name: String) throws(AdminRequestError) -> Action {
+    try requireFreshCatalog()
     let old = try symbol(name)
     guard let base = catalog.asset(old.base), let quote = catalog.asset(old.quote) else {
       throw .failure(AdminFailure(500, "the symbol's assets are unknown"))
@@ -61,16 +61,16 @@ extension AdminContext {
     let problem = "\(changesTick ? "tickSize" : "stepSize") cannot change"
     try requireSymbolCorrections(problem)
     // The filters were validated above, so the engine rejects them only because of an order.
-    let tooLate = AdminAnswer.error(
+    let tooLate = AdminResponse.error(
       AdminFailure(400, "\(problem): \(old.name) has had orders; halt it and add a new symbol"))
     return submit(
       command, refused: { $0 == .invalidDefinition ? .respond(tooLate) : nil },
-      then: { _, index in .respond(AdminAnswer.at(index, .json { w in w.object(answer) })) })
+      then: { _, index in .respond(AdminResponse.at(index, .json { w in w.object(answer) })) })
   }
 
   /// Rejects the request before it reaches the log, where a node of an older version could not
   /// decode it.
-  func requireSymbolCorrections(_ problem: String) throws(AdminRefusal) {
+  func requireSymbolCorrections(_ problem: String) throws(AdminRequestError) {
     let needed = Behaviour.symbolCorrections
     guard status.replica.behaviour < needed else { return }
     throw .failure(
@@ -80,7 +80,7 @@ extension AdminContext {
   }
 
   /// Sets the self-trade prevention modes from `{allowed: [modes], standard}`.
-  func setSelfTrade(_ name: String) throws(AdminRefusal) -> Action {
+  func setSelfTrade(_ name: String) throws(AdminRequestError) -> Action {
     let rules = try reading { fields throws(AdminFailure) in
       func mode(_ text: String?, _ name: String) throws(AdminFailure) -> SelfTradePrevention {
         guard let mode = text.flatMap({ SelfTradePrevention(text: $0) }) else {
@@ -111,7 +111,7 @@ extension AdminContext {
   /// Sets commission rates from `{account?, standard, tax?, special?}`. Each layer is `{maker?,
   /// taker?, buyer?, seller?}`, as fractions. Without `account`, the rates apply to every account
   /// that has no override. `{account?, none: true}` removes the rates.
-  func setCommission(_ name: String) throws(AdminRefusal) -> Action {
+  func setCommission(_ name: String) throws(AdminRequestError) -> Action {
     let (accountName, commission) = try reading { fields throws(AdminFailure) in
       let account = try Self.optionalAccountName("account", &fields)
       if try fields.optionalFlag("none") ?? false { return (account, Commission.ended) }
@@ -159,12 +159,12 @@ extension AdminContext {
         409,
         "removing rates requires behaviour version \(needed): run 'exctl settings behaviour \(needed)'"
       )
-      return AdminAnswer.at(index, AdminAnswer.error(failure))
+      return AdminResponse.at(index, AdminResponse.error(failure))
     }
   }
 
   /// Sets from `{offered}` whether the symbol offers the commission discount.
-  func setSymbolDiscount(_ name: String) throws(AdminRefusal) -> Action {
+  func setSymbolDiscount(_ name: String) throws(AdminRequestError) -> Action {
     let isOffered = try reading { fields throws(AdminFailure) in try fields.flag("offered") }
     let symbol = try symbol(name)
     let command = SetSymbolDiscount(symbol: symbol.id, isOffered: isOffered)

@@ -70,7 +70,7 @@ extension AdminContext {
     else { return submit(command) }
     guard let code = LoginCode(text) else {
       return .respond(
-        AdminAnswer.error(
+        AdminResponse.error(
           AdminFailure(400, "the code must be a 6-digit authenticator code or a recovery code")))
     }
     return door.prove(code, login, at: time) { proof in
@@ -91,7 +91,7 @@ extension AdminContext {
   }
 
   private static var tooLong: Action {
-    .respond(AdminAnswer.error(AdminFailure(400, "a field of the command is too long")))
+    .respond(AdminResponse.error(AdminFailure(400, "a field of the command is too long")))
   }
 
   private func response(
@@ -99,14 +99,14 @@ extension AdminContext {
     _ proposed: ProposalMembers
   ) -> Response {
     if case .overloaded = outcome, !status.ready {
-      return AdminAnswer.error(AdminFailure(503, "not executed: \(status.reason)"))
+      return AdminResponse.error(AdminFailure(503, "not executed: \(status.reason)"))
     }
     if case .reply(.rejected(let rejection), let index, _) = outcome,
       let failure = failure(of: rejection)
     {
-      return AdminAnswer.at(index, AdminAnswer.error(failure))
+      return AdminResponse.at(index, AdminResponse.error(failure))
     }
-    return AdminAnswer.of(outcome, answer, proposed: proposed)
+    return AdminResponse.of(outcome, answer, proposed: proposed)
   }
 
   /// Returns a more specific error for this caller or route, or `nil` to use the general one.

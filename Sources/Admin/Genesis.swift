@@ -96,7 +96,7 @@ public enum Genesis {
   public static func read(_ file: [UInt8]) throws(GenesisError) -> Contents {
     let strict: [UInt8]
     do throws(PlainText.Failure) {
-      strict = JSONNotes.removed(from: try PlainText(file))
+      strict = RelaxedJSON.removed(from: try PlainText(file))
       let lines = strict.split(separator: 0x0A, omittingEmptySubsequences: false)
       for (place, line) in lines.enumerated() {
         try PlainText.check(String(decoding: line, as: UTF8.self), line: place + 1)

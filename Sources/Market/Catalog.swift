@@ -31,7 +31,7 @@ public struct Catalog: Sendable {
 
   private var commissions: [Terms: Commission] = [:]
   /// The accounts that have a commission override on each symbol.
-  private var termed: [SymbolID: [AccountID]] = [:]
+  private var overrideAccounts: [SymbolID: [AccountID]] = [:]
   /// The discount asset and its commission factor.
   public private(set) var discount = DiscountSettings.none
   /// The behaviour version in force.
@@ -128,7 +128,7 @@ public struct Catalog: Sendable {
   /// Returns the symbol's commission overrides in account order. The entry for `.operator` applies
   /// to all accounts without their own.
   public func commissions(of symbol: SymbolID) -> [AccountCommission] {
-    (termed[symbol] ?? []).sorted().compactMap { account in
+    (overrideAccounts[symbol] ?? []).sorted().compactMap { account in
       commissions[Terms(account: account, symbol: symbol)].map {
         AccountCommission(account: account, symbol: symbol, commission: $0)
       }
@@ -141,10 +141,12 @@ public struct Catalog: Sendable {
     let terms = Terms(account: entry.account, symbol: entry.symbol)
     if entry.commission == .ended {
       commissions[terms] = nil
-      termed[entry.symbol]?.removeAll { $0 == entry.account }
+      overrideAccounts[entry.symbol]?.removeAll { $0 == entry.account }
       return
     }
-    if commissions[terms] == nil { termed[entry.symbol, default: []].append(entry.account) }
+    if commissions[terms] == nil {
+      overrideAccounts[entry.symbol, default: []].append(entry.account)
+    }
     commissions[terms] = entry.commission
   }
 

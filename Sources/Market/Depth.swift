@@ -9,7 +9,7 @@ import Wire
 
 /// Identifies a level by packing its side and price into one number. Bids sort before asks, and
 /// each side sorts best price first.
-struct LevelName: Hashable, Comparable, Sendable {
+struct LevelKey: Hashable, Comparable, Sendable {
   /// -price for a bid, +price for an ask.
   let raw: Int64
 
@@ -32,7 +32,7 @@ struct Depth: Equatable, Sendable {
   init() {}
 
   /// Builds the book from distinct stored levels in any order.
-  init(levels: [(name: LevelName, quantity: Int64)], lastUpdateID: Int64) {
+  init(levels: [(name: LevelKey, quantity: Int64)], lastUpdateID: Int64) {
     self.lastUpdateID = lastUpdateID
     for level in levels.sorted(by: { $0.name > $1.name }) where level.quantity > 0 {
       let value = PriceLevel(price: level.name.price, quantity: level.quantity)
@@ -45,12 +45,12 @@ struct Depth: Equatable, Sendable {
   /// - Complexity: O(log n) to find the level, O(distance from the best price) to insert or remove
   ///   it.
   mutating func apply(_ change: LevelChange) {
-    set(LevelName(change.side, change.price), change.quantity)
+    set(LevelKey(change.side, change.price), change.quantity)
     lastUpdateID = change.updateID
   }
 
   /// Returns the quantity at a level, or 0 if the level does not exist.
-  func quantity(_ name: LevelName) -> Int64 {
+  func quantity(_ name: LevelKey) -> Int64 {
     let side = name.side == .buy ? bids : asks
     let at = Self.position(of: name, in: side)
     return at < side.count && side[at].price == name.price ? side[at].quantity : 0
@@ -66,7 +66,7 @@ struct Depth: Equatable, Sendable {
     Array((side == .buy ? bids : asks).suffix(max(0, limit)).reversed())
   }
 
-  private mutating func set(_ name: LevelName, _ quantity: Int64) {
+  private mutating func set(_ name: LevelKey, _ quantity: Int64) {
     if name.side == .buy {
       Self.set(name, quantity, in: &bids)
     } else {
@@ -74,7 +74,7 @@ struct Depth: Equatable, Sendable {
     }
   }
 
-  private static func set(_ name: LevelName, _ quantity: Int64, in side: inout [PriceLevel]) {
+  private static func set(_ name: LevelKey, _ quantity: Int64, in side: inout [PriceLevel]) {
     let at = position(of: name, in: side)
     let exists = at < side.count && side[at].price == name.price
     if quantity <= 0 {
@@ -86,8 +86,8 @@ struct Depth: Equatable, Sendable {
     }
   }
 
-  /// Returns the level's index or insertion point. The array is sorted by descending `LevelName`.
-  private static func position(of name: LevelName, in side: [PriceLevel]) -> Int {
-    side.partitionPoint { LevelName(name.side, $0.price) > name }
+  /// Returns the level's index or insertion point. The array is sorted by descending `LevelKey`.
+  private static func position(of name: LevelKey, in side: [PriceLevel]) -> Int {
+    side.partitionPoint { LevelKey(name.side, $0.price) > name }
   }
 }

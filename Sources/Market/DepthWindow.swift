@@ -17,8 +17,8 @@ public struct DepthWindow: Equatable, Sendable {
   /// The update id of the window's first change.
   private(set) var firstUpdateID: Int64 = 0
   /// The distinct changed levels, in order of first change.
-  private(set) var names: [LevelName] = []
-  private var seen: Set<LevelName> = []
+  private(set) var names: [LevelKey] = []
+  private var seen: Set<LevelKey> = []
 
   init() {}
 
@@ -34,7 +34,7 @@ public struct DepthWindow: Equatable, Sendable {
       number = stamp / Self.length
       firstUpdateID = change.updateID
     }
-    let name = LevelName(change.side, change.price)
+    let name = LevelKey(change.side, change.price)
     if seen.insert(name).inserted { names.append(name) }
   }
 
@@ -74,7 +74,7 @@ public struct DepthWindow: Equatable, Sendable {
       throw .truncated(needed: count * 8, left: reader.left)
     }
     for _ in 0..<count {
-      let name = LevelName(raw: try reader.i64())
+      let name = LevelKey(raw: try reader.i64())
       guard seen.insert(name).inserted else { throw .invalid("window level") }
       names.append(name)
     }

@@ -77,7 +77,7 @@ extension ReadModel {
 // Two-phase withdrawals.
 extension ReadModel {
   /// The maximum number of withdrawals scanned per page, including those filtered out.
-  private static let withdrawalsPerLook = 100_000
+  private static let withdrawalScanMax = 100_000
 
   /// Returns the withdrawal with this id, in any state.
   public func withdrawal(_ id: String) throws -> Withdrawal? {
@@ -103,14 +103,14 @@ extension ReadModel {
         looks += 1
         if isWanted(withdrawal) { found.append(withdrawal) }
         next = withdrawal.id
-        return found.count < limit && looks < Self.withdrawalsPerLook
+        return found.count < limit && looks < Self.withdrawalScanMax
       } catch {
         failure = error
         return false
       }
     }
     if let failure { throw failure }
-    let isCut = found.count >= limit || looks >= Self.withdrawalsPerLook
+    let isCut = found.count >= limit || looks >= Self.withdrawalScanMax
     return (found, isCut ? next : nil)
   }
 }

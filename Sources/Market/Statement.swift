@@ -44,7 +44,7 @@ public struct Statement: Sendable {
 /// Reads a statement page in chunks, so that other queries can run in between.
 public struct StatementReader: Sendable {
   /// A cursor that reads one range of rows backwards.
-  private struct Way {
+  private struct Cursor {
     /// The symbol whose trades are read; `nil` for funds movements.
     var symbol: SymbolInfo?
     var prefix: [UInt8]
@@ -60,7 +60,7 @@ public struct StatementReader: Sendable {
   private let account: AccountID
   private let (from, to): (Int64, Int64)
   private let start: Int64
-  private var ways: [Way] = []
+  private var cursors: [Cursor] = []
   /// The balances at the time the reader was created.
   private var balances: [AssetID: Int64] = [:]
   /// The net changes since `start` and since `to`, respectively.
@@ -92,7 +92,7 @@ public struct StatementReader: Sendable {
     _ prefix: [UInt8], _ symbol: SymbolInfo?, _ model: ReadModel
   ) throws {
     try model.rows.scan(from: prefix, upTo: RowKey.after(prefix), reverse: true) { key, _ in
-      ways.append(Way(symbol: symbol, prefix: prefix, end: key + [0]))
+      cursors.append(Cursor(symbol: symbol, prefix: prefix, end: key + [0]))
       return false
     }
   }
@@ -103,9 +103,9 @@ public struct StatementReader: Sendable {
   /// - Complexity: O(rows since `start`) over all calls.
   public mutating func read(_ model: ReadModel) throws -> Statement? {
     var left = Self.looksMax
-    while !ways.isEmpty {
-      guard try readWay(&left, model) else { return nil }
-      ways.removeLast()
+    while !cursors.isEmpty {
+      guard try readCursor(&left, model) else { return nil }
+      cursors.removeLast()
     }
     cut()
     finish(model.catalog)
@@ -113,14 +113,14 @@ public struct StatementReader: Sendable {
   }
 
   /// Reads the last cursor back towards `start`. Returns false if the chunk limit was reached.
-  private mutating func readWay(_ left: inout Int, _ model: ReadModel) throws -> Bool {
-    let way = ways[ways.count - 1]
+  private mutating func readCursor(_ left: inout Int, _ model: ReadModel) throws -> Bool {
+    let cursor = cursors[cursors.count - 1]
     var (trades, movements, failure): ([AccountTrade], [Transfer], WireError?) = ([], [], nil)
-    var (end, rest) = (way.end, left)
-    try model.rows.scan(from: way.prefix, upTo: way.end, reverse: true) { key, value in
+    var (end, rest) = (cursor.end, left)
+    try model.rows.scan(from: cursor.prefix, upTo: cursor.end, reverse: true) { key, value in
       guard rest > 0 else { return false }
       do throws(WireError) {
-        if let symbol = way.symbol {
+        if let symbol = cursor.symbol {
           let trade = try AccountTrade(symbol: symbol.id, key: key, value: value)
           guard trade.time >= start else { return false }
           trades.append(trade)
@@ -137,9 +137,9 @@ public struct StatementReader: Sendable {
       return true
     }
     if let failure { throw failure }
-    if let symbol = way.symbol { for trade in trades { add(trade, symbol) } }
+    if let symbol = cursor.symbol { for trade in trades { add(trade, symbol) } }
     for movement in movements { try add(movement, model) }
-    ways[ways.count - 1].end = end
+    cursors[cursors.count - 1].end = end
     left = rest
     return rest > 0
   }

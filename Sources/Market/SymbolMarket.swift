@@ -30,8 +30,8 @@ struct SymbolMarket {
 
   private var stateIsDirty = false
   private var candlesAreDirty = false
-  private var dirtyLevels: [LevelName] = []
-  private var dirtyLevelSet: Set<LevelName> = []
+  private var dirtyLevels: [LevelKey] = []
+  private var dirtyLevelSet: Set<LevelKey> = []
 
   init(_ info: SymbolInfo) {
     id = info.id
@@ -83,7 +83,7 @@ struct SymbolMarket {
     depth.apply(change)
     window.note(change, stamp: stamp)
     deadline = min(deadline, window.end)
-    let name = LevelName(change.side, change.price)
+    let name = LevelKey(change.side, change.price)
     if dirtyLevelSet.insert(name).inserted { dirtyLevels.append(name) }
   }
 
@@ -180,11 +180,11 @@ struct SymbolMarket {
 
   private static func levels(
     of symbol: SymbolID, _ rows: any RowReader
-  ) throws -> [(name: LevelName, quantity: Int64)] {
+  ) throws -> [(name: LevelKey, quantity: Int64)] {
     try rows.collect(prefix: MarketRows.key(MarketRows.levelPrefix, symbol).bytes) {
       key, value throws(WireError) in
       var reader = try MarketRows.open(value)
-      let name = LevelName(raw: try MarketRows.number(key, at: MarketRows.afterSymbol))
+      let name = LevelKey(raw: try MarketRows.number(key, at: MarketRows.afterSymbol))
       return (name, try reader.i64())
     }
   }

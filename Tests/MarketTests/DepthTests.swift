@@ -34,9 +34,9 @@ import Wire
       #expect(
         depth.top(.sell, limit: .max) == asks.map { PriceLevel(price: $0.key, quantity: $0.value) })
       #expect(depth.lastUpdateID == Int64(id))
-      #expect(depth.quantity(LevelName(side, price)) == quantity)
+      #expect(depth.quantity(LevelKey(side, price)) == quantity)
     }
-    let levels = naive.map { (name: LevelName(raw: $0.key), quantity: $0.value) }
+    let levels = naive.map { (name: LevelKey(raw: $0.key), quantity: $0.value) }
     #expect(Depth(levels: levels, lastUpdateID: 3000) == depth)
   }
 

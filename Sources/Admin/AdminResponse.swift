@@ -1,4 +1,4 @@
-// AdminAnswer: converts command outcomes and errors to admin API responses.
+// AdminResponse: converts command outcomes and errors to admin API responses.
 //
 // Invariant: a response says "not executed" only if the command can never take effect; otherwise it
 // reports an unknown outcome (504).
@@ -8,7 +8,7 @@ import Gateway
 import Schema
 
 /// Builds admin API responses.
-enum AdminAnswer {
+enum AdminResponse {
   /// Returns `{"error": message}` with the failure's HTTP status and its `code`, if any.
   static func error(_ failure: AdminFailure) -> Response {
     .json(status: failure.status) { w in

@@ -1,4 +1,4 @@
-// AdminPeopleVerbs: admin routes that invite, lock, unlock and change users and send them links.
+// AdminUserChanges: admin routes that invite, lock, unlock and change users and send them links.
 //
 // Operators never see or choose another user's password; they issue a link instead.
 // Not here: permissions (Engine), accepting a link (Gateway).
@@ -14,8 +14,8 @@ extension AdminContext {
   /// Invites an operator (`{name, roles}`) or a customer (`{name, account, mail?}`). `account` is
   /// `"new"` or the name of an unowned account. Returns `{person, name, account, link, starts,
   /// ends}`. With `mail`, the link is emailed to the customer and left out of the response.
-  func invite() throws(AdminRefusal) -> Action {
-    let door = try peopleDoor()
+  func invite() throws(AdminRequestError) -> Action {
+    let door = try requireAuthenticator()
     let (typed, roles, accountName, level, byMail) = try reading { fields throws(AdminFailure) in
       (
         try fields.text("name"), try Self.roles(&fields) ?? [], try fields.optionalText("account"),
@@ -57,15 +57,15 @@ extension AdminContext {
 
   /// Rejects a name that is in use. The engine alone could miss it during secret rotation, when the
   /// name may be hashed with the other secret.
-  func checkFree(_ name: LoginName, _ door: OperatorDoor) throws(AdminRefusal) {
+  func checkFree(_ name: LoginName, _ door: OperatorDoor) throws(AdminRequestError) {
     guard door.vault.person(named: name, in: catalog.directory) == nil else {
-      throw .failure(AdminAnswer.failure(of: .personExists))
+      throw .failure(AdminResponse.failure(of: .personExists))
     }
   }
 
   private func checkMail(
     to name: LoginName, isOperator: Bool, _ door: OperatorDoor
-  ) throws(AdminRefusal) {
+  ) throws(AdminRequestError) {
     guard door.letters != nil else {
       throw .failure(AdminFailure(409, "this node has no mail server: start it with --mail-url"))
     }
@@ -87,7 +87,7 @@ extension AdminContext {
         let name = profile.login
         let link = Link(purpose, for: person, at: time)
         let token = link.token(door.vault)
-        let answer = AdminAnswer.at(
+        let answer = AdminResponse.at(
           model.appliedIndex,
           .json { w in
             w.object { w in
@@ -112,21 +112,21 @@ extension AdminContext {
         return .mail(mail, isAwaited: true) { receipt in
           guard let reason = receipt.redactedFailure else { return .respond(answer) }
           return .respond(
-            AdminAnswer.error(
+            AdminResponse.error(
               AdminFailure(502, "the link was created, but the email was not accepted: \(reason)")))
         }
-      }, failure: AdminAnswer.error(AdminFailure(503, "done, but the link could not be created")))
+      }, failure: AdminResponse.error(AdminFailure(503, "done, but the link could not be created")))
   }
 
   // MARK: Changes
 
   /// `{note?}`: applies a change that has no parameters. The note gives the reason.
-  func change(_ name: String, _ change: SetPerson.Change) throws(AdminRefusal) -> Action {
+  func change(_ name: String, _ change: SetPerson.Change) throws(AdminRequestError) -> Action {
     try set(name, change, try reading(Self.reason))
   }
 
   /// `{roles, note?}`.
-  func setRoles(_ name: String) throws(AdminRefusal) -> Action {
+  func setRoles(_ name: String) throws(AdminRequestError) -> Action {
     let (roles, note) = try reading { fields throws(AdminFailure) in
       guard let roles = try Self.roles(&fields) else { throw fields.missing("roles") }
       return (roles, try Self.reason(&fields))
@@ -135,7 +135,7 @@ extension AdminContext {
   }
 
   /// `{level, days?, until?, note?}`.
-  func setLevel(_ name: String) throws(AdminRefusal) -> Action {
+  func setLevel(_ name: String) throws(AdminRequestError) -> Action {
     let (level, until, note) = try reading { fields throws(AdminFailure) in
       (
         try fields.integer("level", in: 0...Int64(Person.levelMax)), try end(&fields),
@@ -148,19 +148,19 @@ extension AdminContext {
   }
 
   /// `{watched, note?}`.
-  func setWatched(_ name: String) throws(AdminRefusal) -> Action {
+  func setWatched(_ name: String) throws(AdminRequestError) -> Action {
     let (isWatched, note) = try reading { fields throws(AdminFailure) in
       (try fields.flag("watched"), try Self.reason(&fields))
     }
     return try set(name, .isWatched(isWatched), note)
   }
 
-  func erase(_ name: String) throws(AdminRefusal) -> Action {
+  func erase(_ name: String) throws(AdminRequestError) -> Action {
     let id = try target(name).id
     return write(.people(.erasePerson(id))) { _, w in w.field("person", id.value) }
   }
 
-  func endSessions(_ name: String) throws(AdminRefusal) -> Action {
+  func endSessions(_ name: String) throws(AdminRequestError) -> Action {
     let id = try target(name).id
     return write(.people(.endSessions(EndSessions(person: id, which: .all)))) { _, w in
       w.field("person", id.value)
@@ -168,7 +168,7 @@ extension AdminContext {
   }
 
   /// Returns the user named by a request whose body must be an empty object.
-  func target(_ name: String) throws(AdminRefusal) -> Person {
+  func target(_ name: String) throws(AdminRequestError) -> Person {
     try reading { _ throws(AdminFailure) in }
     return try person(name)
   }
@@ -177,7 +177,7 @@ extension AdminContext {
   /// unaudited.
   private func set(
     _ name: String, _ change: SetPerson.Change, _ note: String
-  ) throws(AdminRefusal) -> Action {
+  ) throws(AdminRequestError) -> Action {
     let id = try person(name).id
     return write(.people(.setPerson(SetPerson(person: id, change: change, note: note)))) { _, w in
       w.field("person", id.value)
@@ -187,12 +187,12 @@ extension AdminContext {
   // MARK: Links
 
   /// `{mail?}`: issues a new invitation to an invited user, and a password link to anybody else.
-  func sendLink(_ name: String) throws(AdminRefusal) -> Action {
+  func sendLink(_ name: String) throws(AdminRequestError) -> Action {
     let byMail = try reading { fields throws(AdminFailure) in
       try fields.optionalFlag("mail") ?? false
     }
     let person = try person(name)
-    let door = try peopleDoor()
+    let door = try requireAuthenticator()
     // These links need a stronger privilege. Only the second factor stops the sender of an
     // operator's link from taking over the login, and an invitation to an existing account grants
     // its funds.
@@ -238,7 +238,7 @@ extension AdminContext {
       let reason =
         "only the operator who invited this user, or proposed ending their second factor, can print"
         + " this link; for a customer, use --mail"
-      return .respond(AdminAnswer.error(AdminFailure(403, reason, code: "role")))
+      return .respond(AdminResponse.error(AdminFailure(403, reason, code: "role")))
     }
   }
 

@@ -1,8 +1,8 @@
-// AdminPeople: admin routes that list users and show their encrypted profiles.
+// AdminUsers: admin routes that list users and show their encrypted profiles.
 //
 // Invariant: lists mask customers' names, and a full profile is returned only after the access has
 // been audited.
-// Not here: changing users (AdminPeopleVerbs), logins (AdminEntry).
+// Not here: changing users (AdminUserChanges), logins (AdminLogin).
 
 import Gateway
 import Market
@@ -13,7 +13,7 @@ extension AdminContext {
   /// The maximum number of profiles that an operator may open in 24 hours.
   static let profilesPerDay = 200
 
-  func peopleDoor() throws(AdminRefusal) -> OperatorDoor {
+  func requireAuthenticator() throws(AdminRequestError) -> OperatorDoor {
     guard let door else {
       throw .failure(
         AdminFailure(
@@ -23,7 +23,7 @@ extension AdminContext {
   }
 
   /// Returns the user with this id or login name.
-  func person(_ text: String) throws(AdminRefusal) -> Person {
+  func person(_ text: String) throws(AdminRequestError) -> Person {
     let text = Self.unescaped(text[...])
     let byNumber = text.allSatisfy(\.isNumber) ? UInt64(text).map { PersonID($0) } : nil
     if let person = byNumber.flatMap({ catalog.directory.person($0) }) { return person }
@@ -39,7 +39,7 @@ extension AdminContext {
 
   /// Returns the caller as `{person, name, roles, ends}`, or `{"person": null}` for the admin
   /// token.
-  func showCaller() throws(AdminRefusal) -> Action {
+  func showCaller() throws(AdminRequestError) -> Action {
     guard case .person(let login) = caller else {
       return .respond(
         .json { w in
@@ -49,10 +49,10 @@ extension AdminContext {
           }
         })
     }
-    let door = try peopleDoor()
+    let door = try requireAuthenticator()
     return .read(linearizable: true) { model in
       let name = (try? Self.profile(of: login.person, model, door))?.login
-      return AdminAnswer.at(
+      return AdminResponse.at(
         model.appliedIndex,
         .json { w in
           w.object { w in
@@ -66,7 +66,7 @@ extension AdminContext {
   }
 
   /// Ends the session, on every node.
-  func logout() throws(AdminRefusal) -> Action {
+  func logout() throws(AdminRequestError) -> Action {
     guard case .person(let login) = caller else {
       throw .failure(AdminFailure(400, "cannot log out: the admin token has no session"))
     }
@@ -75,11 +75,11 @@ extension AdminContext {
   }
 
   /// Lists users in id order: `?after=N&limit=N`. `roles=yes` selects operators and services.
-  func listPeople() throws(AdminRefusal) -> Action {
+  func listPeople() throws(AdminRequestError) -> Action {
     let after = try number("after", in: 0...Int64.max).map { PersonID(UInt64($0)) }
     let limit = Int(try number("limit", in: 1...Self.personsPerPageMax) ?? Self.personsPerPageMax)
     let onlyOperators = text("roles") == "yes"
-    let door = try peopleDoor()
+    let door = try requireAuthenticator()
     return .read(linearizable: true) { model in
       var (found, next): ([(Person, String)], PersonID?) = ([], after)
       do {
@@ -96,7 +96,7 @@ extension AdminContext {
       } catch {
         return Self.unreadable
       }
-      return AdminAnswer.list(
+      return AdminResponse.list(
         "people", found, at: model.appliedIndex,
         rest: { w in
           w.key("next")
@@ -107,14 +107,14 @@ extension AdminContext {
   }
 
   /// Returns a user's list entry together with their sessions.
-  func showPerson(_ name: String) throws(AdminRefusal) -> Action {
+  func showPerson(_ name: String) throws(AdminRequestError) -> Action {
     let id = try person(name).id
-    let door = try peopleDoor()
+    let door = try requireAuthenticator()
     return .read(linearizable: true) { model in
       guard let person = model.catalog.directory.person(id),
         let name = try? Self.shownName(of: person, model, door)
       else { return Self.unreadable }
-      return AdminAnswer.at(
+      return AdminResponse.at(
         model.appliedIndex,
         .json(capacity: 1024) { w in
           w.object { w in
@@ -127,14 +127,14 @@ extension AdminContext {
 
   /// Writes an audit record, then returns the decrypted profile `{person, name, calledName,
   /// sessions}`, including each session's IP address and user agent.
-  func openProfile(_ person: Person) throws(AdminRefusal) -> Action {
-    let door = try peopleDoor()
+  func openProfile(_ person: Person) throws(AdminRequestError) -> Action {
+    let door = try requireAuthenticator()
     let note = AuditNote(subject: person.id, action: "profile.open", details: "")
     let open = submit(.people(.note(note))) { _, _ in
       .look(
         then: { model in
           .respond((try? Self.profileAnswer(person, model, door)) ?? Self.unreadable)
-        }, failure: AdminAnswer.error(AdminFailure(503, "the profile could not be read")))
+        }, failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")))
     }
     guard case .person(let login) = caller else { return open }
     return .look(
@@ -144,11 +144,11 @@ extension AdminContext {
         else { return .respond(Self.unreadable) }
         guard count < Self.profilesPerDay else {
           return .respond(
-            AdminAnswer.error(
+            AdminResponse.error(
               AdminFailure(429, "you have opened \(Self.profilesPerDay) profiles within a day")))
         }
         return open
-      }, failure: AdminAnswer.error(AdminFailure(503, "the profile could not be read")))
+      }, failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")))
   }
 
   private static func profilesOpened(
@@ -169,12 +169,12 @@ extension AdminContext {
     _ person: Person, _ model: ReadModel, _ door: OperatorDoor
   ) throws -> Response {
     guard let secrets = try model.secrets(of: person.id), let seal = PersonSeal(secrets, door.vault)
-    else { return AdminAnswer.error(AdminFailure(409, "this person is erased")) }
+    else { return AdminResponse.error(AdminFailure(409, "this person is erased")) }
     let profile = seal.profile(try model.profile(of: person.id) ?? [])
     let sessions = try model.catalog.directory.sessions(of: person.id).map { session in
       (session, seal.device(try model.device(of: session.id) ?? []))
     }
-    return AdminAnswer.at(
+    return AdminResponse.at(
       model.appliedIndex,
       .json(capacity: 1024) { w in
         w.object { w in

@@ -1,11 +1,11 @@
-// AdminEntry: the unauthenticated admin routes, for logging in and accepting a link.
+// AdminLogin: the unauthenticated admin routes, for logging in and accepting a link.
 //
-// Not here: the login steps (Gateway's LoginFlow), issuing links (AdminPeopleVerbs).
+// Not here: the login steps (Gateway's LoginFlow), issuing links (AdminUserChanges).
 
 import Gateway
 import Schema
 
-enum AdminEntry {
+enum AdminLogin {
   /// Returns the action for an unauthenticated route, or `nil` for any other request.
   static func action(_ request: HTTPRequest, _ door: OperatorDoor, at time: Int64) -> Action? {
     guard request.path.hasPrefix(AdminAPI.prefix),
@@ -17,7 +17,7 @@ enum AdminEntry {
       return try handler(request, door, time)
     } catch {
       let failure = error as? AdminFailure ?? AdminFailure(500, "internal error: \(error)")
-      return .respond(AdminAnswer.error(failure))
+      return .respond(AdminResponse.error(failure))
     }
   }
 

@@ -1,4 +1,4 @@
-// JSONNotes: converts hand-written JSON to strict JSON by removing comments and trailing commas.
+// RelaxedJSON: converts hand-written JSON to strict JSON by removing comments and trailing commas.
 //
 // Invariant: byte offsets are preserved, so parse errors point to the original text.
 // Not here: parsing (JSONValue).
@@ -6,7 +6,7 @@
 import Wire
 
 /// Handles line comments (`//` or `#`), trailing commas and unusual whitespace in JSON.
-enum JSONNotes {
+enum RelaxedJSON {
   /// Returns the text with these replaced by spaces. String contents are unchanged.
   static func removed(from text: PlainText) -> [UInt8] {
     var result: [UInt8] = []
