@@ -4,7 +4,7 @@
 //
 // Invariants: names and API keys are unique. A key's permissions never exceed its account's.
 // Definitions are fully validated before anything is added. An unchanged definition writes no row.
-// Not here: authenticating the admin token (Admin/AdminAPI), funds (Exchange+Funds).
+// Not here: authenticating the admin token (Admin/Routing/AdminAPI), funds (Exchange+Funds).
 
 import Schema
 import Wire
