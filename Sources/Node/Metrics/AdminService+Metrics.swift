@@ -20,25 +20,6 @@ extension AdminService {
       gauges: [
         ("ready", "1 if the node is ready to serve clients.", isReady(status) ? "1" : "0"),
         ("is_leader", "1 if the node is the leader.", status.role == .leader ? "1" : "0"),
-        ("term", "Raft term.", "\(status.term)"),
-        ("last_index", "Last log index.", "\(status.lastIndex)"),
-        ("durable_index", "Last durable log index.", "\(status.durableIndex)"),
-        ("commit_index", "Last committed log index.", "\(status.commitIndex)"),
-        ("applied_index", "Last applied log index.", "\(status.appliedIndex)"),
-        ("stored_index", "Last stored log index.", "\(status.storedIndex)"),
-        ("flushed_index", "Last log index in flushed files.", "\(status.flushedIndex)"),
-        ("entries_applied", "Entries applied since start.", "\(status.load.entriesApplied)"),
-        ("commands_applied", "Commands applied since start.", "\(status.load.commandsApplied)"),
-        (
-          "duplicates_answered", "Duplicate requests answered since start.",
-          "\(status.load.duplicatesAnswered)"
-        ),
-        ("duplicates", "Outcomes in the duplicate table.", "\(status.load.duplicates)"),
-        (
-          "movements", "Funds movements whose ids are retained for duplicate detection.",
-          "\(status.load.movements)"
-        ),
-        ("movements_max", "Limit on retained funds movement ids.", "\(status.load.movementsMax)"),
         ("pending_writes", "Writes pending on this node.", "\(status.load.pendingWrites)"),
         ("pending_reads", "Reads pending on this node.", "\(status.load.pendingReads)"),
         ("read_rounds", "Read index rounds since start.", "\(status.load.readRounds)"),
@@ -83,9 +64,35 @@ extension AdminService {
           "\(shared.mailsWaiting.load(ordering: .relaxed))"
         ),
         ("resident_bytes", "Resident memory.", "\(AdminService.residentBytes())"),
-      ] + certificateGauges + timeGauges(status) + processGauges,
+      ] + replicaGauges(status) + certificateGauges + timeGauges(status) + processGauges,
       labelled: peerLines(status) + moneyLines,
       linesLost: shared.requests.lost)
+  }
+
+  private func replicaGauges(
+    _ status: ReplicaStatus
+  ) -> [(name: String, help: String, value: String)] {
+    [
+      ("term", "Raft term.", "\(status.term)"),
+      ("last_index", "Last log index.", "\(status.lastIndex)"),
+      ("durable_index", "Last durable log index.", "\(status.durableIndex)"),
+      ("commit_index", "Last committed log index.", "\(status.commitIndex)"),
+      ("applied_index", "Last applied log index.", "\(status.appliedIndex)"),
+      ("stored_index", "Last stored log index.", "\(status.storedIndex)"),
+      ("flushed_index", "Last log index in flushed files.", "\(status.flushedIndex)"),
+      ("entries_applied", "Entries applied since start.", "\(status.load.entriesApplied)"),
+      ("commands_applied", "Commands applied since start.", "\(status.load.commandsApplied)"),
+      (
+        "duplicates_answered", "Duplicate requests answered since start.",
+        "\(status.load.duplicatesAnswered)"
+      ),
+      ("duplicates", "Outcomes in the duplicate table.", "\(status.load.duplicates)"),
+      (
+        "movements", "Funds movements whose ids are retained for duplicate detection.",
+        "\(status.load.movements)"
+      ),
+      ("movements_max", "Limit on retained funds movement ids.", "\(status.load.movementsMax)"),
+    ]
   }
 
   /// Removes the legacy metrics in microseconds, which have equivalents in seconds.

@@ -143,6 +143,19 @@ final class Metrics: Sendable {
     counter(
       "scrubbed_bytes_total", "Upper bound on log bytes scrubbed for corruption.", scrubbedBytes)
     counter("role_changes_total", "Changes of role, term or leader.", roleChanges)
+    addServiceCounters(linesLost: linesLost, counter)
+    out += histograms
+    for gauge in gauges {
+      head(gauge.name, gauge.help, "gauge")
+      out += "castle_\(gauge.name) \(gauge.value)\n"
+    }
+    out += labelled
+    return Array(out.utf8)
+  }
+
+  /// Passes the peer, stream, login, email and archive counters to `counter`.
+  private func addServiceCounters(linesLost: Counter, _ counter: (String, String, Counter) -> Void)
+  {
     counter("peer_messages_in_total", "Messages from other nodes.", peerMessages.received)
     counter("peer_messages_out_total", "Messages to other nodes.", peerMessages.sent)
     counter(
@@ -167,13 +180,6 @@ final class Metrics: Sendable {
       "history_archived_bytes_total", "Bytes uploaded to the history archive.", archive.bytesStored)
     counter(
       "history_failures_total", "Failed history archive uploads and fetches.", archive.failures)
-    out += histograms
-    for gauge in gauges {
-      head(gauge.name, gauge.help, "gauge")
-      out += "castle_\(gauge.name) \(gauge.value)\n"
-    }
-    out += labelled
-    return Array(out.utf8)
   }
 
   private var histograms: String {
