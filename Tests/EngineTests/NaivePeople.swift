@@ -259,7 +259,7 @@ struct NaivePeople {
             && persons[actor].keysToday <= 10)
       }
       if create.permissions.contains(.withdraw) {
-        // The keys of the accounts from the setup can only trade.
+        // The accounts from the setup may only trade, so their keys cannot withdraw.
         try check(!accounts.prefix(3).contains(create.account))
         withdrawalKeys.append(create.account)
       }

@@ -28,7 +28,7 @@ import Testing
     #expect(reply.placed?.fills.map(\.price) == [100])
     // 10,000 units at 100 cost 100; the other 10,000 hold 101.
     #expect(world.balance(0, World.quote) == (1_000_000 - 100 - 101, 101))
-    // 3 units at 101 are worth 0.0303, so nothing is paid. The remaining 9,997 still hold 101.
+    // The remaining 10,000 units fill at the maker's price of 101, which uses up the hold.
     world.run(World.limit(2, .sell, 10_000, at: 90, id: "t"))
     #expect(world.balance(0, World.quote) == (1_000_000 - 201, 0))
   }

@@ -1,5 +1,5 @@
 // RandomCommands: seeded streams of mostly valid commands for two symbols and a few accounts.
-// Not here: malformed commands (PoisonTests).
+// Not here: commands with extreme values, unknown ids or wrong keys (PoisonTests).
 
 import Engine
 import Schema
@@ -55,7 +55,7 @@ struct RandomCommands {
     }
   }
 
-  /// Returns an operator's change to a setting of one of `symbols`.
+  /// Returns an operator's change to an exchange, asset or account setting, or to one of `symbols`.
   mutating func setting(_ symbols: [SymbolInfo]) -> Command {
     switch random.pick(1...12) {
     case 11...12: return commission()

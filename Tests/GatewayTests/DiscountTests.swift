@@ -8,7 +8,7 @@ import Testing
 
 @Suite struct DiscountTests {
   /// Returns a venue with BNB at 300 USDT, where paying in BNB costs 75 % of the standard
-  /// commission. Alice has BNB and Bob has none.
+  /// commission. Alice has 100 BNB and Bob has 1.
   static func venue() throws -> Venue {
     let venue = try Venue()
     try venue.administer(.addAsset(AddAsset(name: "BNB", scale: 8)))
@@ -188,7 +188,7 @@ import Testing
     #expect(field(others, "0", "commissionAsset") == "BNB")
     let balances = venue.send("GET", "/api/v3/account", "omitZeroBalances=true").text
     #expect(balances.contains("{\"asset\":\"BNB\",\"free\":\"99.95500000\""))
-    // Bob has 0.97 BNB. The next commission is 0.675 BNB, which leaves too little for another.
+    // Bob has 0.97 BNB. The next commission is 0.6075 BNB, which leaves too little for another.
     _ = venue.send(
       "POST", "/api/v3/order",
       "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&quantity=9&price=60000")

@@ -172,7 +172,8 @@ enum ParserFuzz {
       try JSONValue.parse(text)["id"] == JSONValue.parse(request.id), "an answer with another id")
   }
 
-  /// Market stream messages and connection URLs get JSON responses.
+  /// Market stream messages get JSON responses, and a connection URL cannot exceed the stream
+  /// limit.
   @Sendable static func streamRequest(_ input: [UInt8]) throws {
     if let session = try? StreamSession(path: "/stream", query: Array("streams=".utf8) + input) {
       try require(session.streams.count <= StreamSession.streamsMax, "too many streams")

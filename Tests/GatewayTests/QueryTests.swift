@@ -21,7 +21,7 @@ import Testing
       updatedAt: created, workingAt: created)
   }
 
-  /// Order 1 rests and is completely filled by order 2 from the same account.
+  /// Order 1 rests and is completely filled by order 2 from another account.
   static let history: [[Event]] = {
     let maker = order(1, .filled, executed: 100_000_000, quote: 60_000_000_000)
     var taker = order(

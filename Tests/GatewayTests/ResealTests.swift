@@ -15,7 +15,7 @@ import Testing
     desk.start(with: ClusterSecrets(old, next: new, genesisHash: genesis) { directory.secret })
   }
 
-  /// Re-encrypts all secrets. Returns the count and the owners of keys that cannot be decrypted.
+  /// Re-encrypts all secrets. Returns the count and the ids of the keys that cannot be decrypted.
   private func reseal(_ desk: OperatorDesk) throws -> (moved: Int, lost: [JSONValue]) {
     var (moved, lost, place) = (0, [JSONValue](), "{}")
     while true {

@@ -114,7 +114,7 @@ struct SignUpTests {
     house.pass(86_398)
     let early = confirm("recover", token, new)
     #expect(early.code == "input" && early.text.contains("can be used from"), "\(early.text)")
-    // The notified owner changes the password, which invalidates the link.
+    // Changing the password invalidates any other link that is still waiting.
     let other = try house.token(.laterPassword, "ada@example.com")
     house.pass(2)
     #expect(confirm("recover", token, new).status == 200)

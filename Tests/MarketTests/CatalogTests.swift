@@ -63,7 +63,7 @@ import Testing
     key.revoked = true
     engine.put(key, row: EngineRows.row(key))
     #expect(catalog.directory.account(named: "alice") == account)
-    // The publisher's event is older than the catalog's copy of the key.
+    // The publisher's event is older than the engine's copy of the key.
     key.revoked = false
     _ = catalog.fold(.keyChanged(key))
     #expect(catalog.directory.key(named: "key")?.revoked == true)

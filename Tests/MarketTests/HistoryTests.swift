@@ -1,4 +1,4 @@
-// HistoryTests: compares account and order list history queries with NaiveVenue's records.
+// HistoryTests: compares account history and public trade queries with NaiveVenue's records.
 
 import Schema
 import Testing

@@ -98,7 +98,7 @@ func member(_ id: UInt64, _ address: String = "") -> Member {
     _ = try node.changeMembership(.addLearner(member(4), promote: true), &out)
     settle()
     #expect(node.configuration?.lineage == 77, "a change of members leaves it the same cluster")
-    // The node has an empty log and reports that for every probed index.
+    // Node 4 has an empty log and reports that for every probed index.
     for _ in 0..<10 where out.snapshotsNeeded.isEmpty {
       node.tick(&out)
       settle()

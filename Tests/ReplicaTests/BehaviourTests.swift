@@ -90,7 +90,7 @@ import Wire
     #expect(Self.raise(to: 2, at: leader, world) == .refused(sentence))
     #expect(Self.raise(to: 2, at: rest[1], world) == .refused(sentence))
     #expect(Self.behaviours(world) == [1, 1, 1])
-    // Requests that the engine rejects are passed on for it to reject.
+    // A request that does not raise the version needs no handshakes and is left to the engine.
     boot.coordinator.peers.hellos.removeAll()
     let same = Self.raise(to: 1, at: leader, world)
     #expect(Self.isDone(same))

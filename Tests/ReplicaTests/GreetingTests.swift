@@ -338,7 +338,7 @@ import Wire
     _ = node.greet(Self.hello(3), Self.now, &effects)
     #expect(told() == [NodeID(2), NodeID(3)])
     effects.removeAll()
-    // The activation report was lost because the connection to node 3 was still being opened.
+    // Node 3 missed the handshake with the new configuration: its connection was still opening.
     #expect(node.greet(Self.hello(3), Self.now, &effects) == .accept)
     #expect(told() == [NodeID(3)])
     effects.removeAll()

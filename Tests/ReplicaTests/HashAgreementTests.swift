@@ -156,7 +156,7 @@ import Wire
     var table = HashAgreement()
     var newest: [[UInt64]: UInt64] = [:]
     for i in 1...400 as ClosedRange<UInt64> {
-      // Pick up to three distinct reporters from the currently active nodes.
+      // Up to three of the currently active nodes report, each with a different hash.
       let first = i / 40 % 5 + 1
       let speaking = Set((0..<3).map { _ in first + random.next() % 3 }).sorted()
       for node in speaking {
@@ -172,7 +172,7 @@ import Wire
     var old = table.encoded
     old[1] = 1
     #expect(throws: WireError.self) { try HashAgreement(decoding: old) }
-    // Reports from nodes that are no longer voters are not retained.
+    // Disputes between nodes that are no longer voters do not keep old points from eviction.
     let two = Self.configuration(8...9)
     _ = table.count(HashReport(node: NodeID(8), incarnation: 80, index: 4000, hash: 1), two)
     #expect(table.points.count == HashAgreement.pointsMax)

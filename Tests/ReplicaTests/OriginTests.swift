@@ -74,7 +74,7 @@ import Wire
     var effects = Effects()
     Self.run(&node, seconds: 1, &now, &effects)
     if isRefusal {
-      // Use the rejection message that a real peer produces. It is the same in every version.
+      // Use a real peer's rejection message. The next test covers the wording of older versions.
       var other = try GreetingTests.coordinator(1)
       for id in [2, 3] as [UInt64] { _ = other.greet(GreetingTests.hello(id), now, &effects) }
       guard case .refuse(let reason) = other.greet(node.hello, now, &effects) else {

@@ -1,5 +1,5 @@
-// ShareTests: one account's pending requests or recorded outcomes cannot starve other accounts, and
-// operator requests are always admitted.
+// ShareTests: one account's pending requests or recorded outcomes cannot starve other accounts or
+// the operator.
 
 import Raft
 import Schema

@@ -92,7 +92,7 @@ import Wire
     _ = silent.receive(Self.ask(5), from: NodeID(2), stored: 100, .open, 0, &effects)
     _ = silent.receive(Self.ask(5), from: NodeID(2), stored: 100, .open, limit, &effects)
     #expect(silent.isAgreed(for: NodeID(2)) == false)
-    // A contradicted snapshot is no longer served.
+    // The transfer is aborted once the sender's own state becomes unusable.
     let gone = SnapshotMessage.refused(transfer: 5, .gone)
     let piece = SnapshotMessage.pieceRequest(transfer: 5, piece: Self.piece)
     #expect(silent.receive(piece, from: NodeID(2), stored: nil, .open, limit, &effects) == gone)

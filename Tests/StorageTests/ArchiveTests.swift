@@ -1,4 +1,4 @@
-// ArchiveTests: archiving history files: local remains, crashes, corruption and memory use.
+// ArchiveTests: archiving history files: the data kept on disk, crashes, corruption and memory use.
 //
 // Not here: query results (HistoryMoveTests in MarketTests) and real buckets
 // (Tests/Cluster/test_history_archive.py).

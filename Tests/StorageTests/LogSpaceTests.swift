@@ -96,7 +96,7 @@ import Testing
     #expect(try reserve.check().isLow)
     try LogRepairTests.write(store)
     #expect(try disk.exists("/data/reserve"), "the present segment has room")
-    // This disk does not track usage, so only releasing the reserve frees space.
+    // This disk does not track usage, so the test adds the space that releasing the reserve frees.
     var thrown: StorageError?
     while thrown == nil {
       do { try LogRepairTests.write(store) } catch let error as StorageError { thrown = error }
@@ -118,7 +118,7 @@ import Testing
     let disk = TightDisk(inner)
     let store = try openWithReserve(disk)
     disk.free.store(Self.segment - 1, ordering: .relaxed)
-    // This disk does not track usage, so only releasing the reserve frees space.
+    // This disk does not track usage, so the test adds the space that releasing the reserve frees.
     #expect(throws: StorageError.self) { try store.repair() }
     #expect(try !disk.exists("/reserve"))
     disk.free.store(2 * Self.segment, ordering: .relaxed)
@@ -182,7 +182,7 @@ import Testing
         try store.clearSuspect()
       }
     }
-    // This disk does not track usage, so only releasing the reserve frees space.
+    // This disk does not track usage, so the test adds the space that releasing the reserve frees.
     let refused = #expect(throws: StorageError.self) { try end() }
     #expect(refused?.isFull == true && !store.hasFailed, "nothing was begun")
     #expect(try !disk.exists("/reserve"))

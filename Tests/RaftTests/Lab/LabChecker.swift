@@ -23,7 +23,7 @@ struct LabChecker {
   private var committedIn: [Term] = []
   private var leaders: [Term: NodeID] = [:]
   private var ballots: [Ballot: NodeID] = [:]
-  /// The predecessor and payload digest of each entry.
+  /// The predecessor and payload of each entry.
   private var entries: [EntryID: (parent: EntryID, payload: [UInt8])] = [:]
 
   init(_ configuration: Configuration) { self.configuration = configuration }
