@@ -1,39 +1,42 @@
-// Action: what the node has to do with a parsed request, and what it tells the renderer afterwards.
-// Not here: how it is done (Node, Replica).
+// Action: the work that a node must do for a parsed request, and the outcome of a write.
+//
+// Not here: performing the work (Node, Replica).
 
 import Market
 import Schema
 
-/// What a request asks of the node.
+/// The work that a request requires from the node.
 public enum Action: Sendable {
-  /// Answered without looking at replicated state.
+  /// Responds without reading replicated state.
   case respond(Response)
-  /// Submit the command; answer with what `render` makes of its outcome.
+  /// Submits the command and responds with the rendered outcome.
   case write(Request, render: @Sendable (WriteOutcome) -> Response)
-  /// Answer on the publisher thread. `linearizable`: after a read index that was drawn for this request.
+  /// Builds the response on the publisher thread. If `linearizable`, first waits for a read index
+  /// obtained for this request.
   case read(linearizable: Bool, answer: @Sendable (ReadModel) -> Response)
-  /// The key is unknown here: do one read index and publisher pass, then `handle` again with `isRetry`.
+  /// This node does not know the key. Waits for a read index and a publisher pass, then calls
+  /// `handle` again with `isRetry`.
   case barrier
-  /// Check a signature where it holds up nobody, as it costs too much for an event loop. Go on with `then` if it holds;
-  /// else answer `refusal`.
+  /// Verifies a signature off the event loop, because it is expensive. Continues with `then` if it
+  /// is valid; otherwise responds with `refusal`.
   indirect case check(PublicSignature, then: Action, refusal: Response)
 
-  // Steps of a request that writes, looks and compares several times. Each goes on with the action that `then` makes;
-  // `failure` is answered where nobody can take the step.
+  // The remaining cases are steps of a multi-step request. Each continues with the action that
+  // `then` returns, or responds with `failure` if the step cannot run.
 
-  /// Submit the command.
+  /// Submits the command.
   case submit(Request, then: @Sendable (WriteOutcome) -> Action)
-  /// Look at the replicated state on the publisher thread, after a read index that was drawn for it.
+  /// Reads replicated state on the publisher thread, after a new read index.
   case look(then: @Sendable (ReadModel) -> Action, failure: Response)
-  /// Hand a mail to the mail thread. `then` runs at once with an empty receipt, or, if the mail is awaited, after the
-  /// server has replied.
+  /// Queues an email on the mail thread. `then` runs after the server replies if `isAwaited`, and
+  /// otherwise immediately with an empty receipt.
   case mail(Mail, isAwaited: Bool, then: @Sendable (MailReceipt) -> Action)
-  /// Hash a password on the vault thread.
+  /// Hashes a password on the vault thread.
   case hash(PasswordJob, then: @Sendable ([UInt8]) -> Action, failure: Response)
 }
 
 extension Action {
-  /// The same action with `change` made to whatever it answers in the end, refusals too.
+  /// Returns this action with `change` applied to its final response, including errors.
   func answering(_ change: @escaping @Sendable (Response) -> Response) -> Action {
     switch self {
     case .respond(let response): .respond(change(response))
@@ -54,18 +57,18 @@ extension Action {
   }
 }
 
-/// How a submitted command ended.
+/// The outcome of a submitted command.
 public enum WriteOutcome: Sendable {
-  /// Applied (perhaps as a refusal) at log index `index`, time `stamp` in microseconds.
+  /// Applied, possibly as a rejection, at log index `index` and time `stamp` (microseconds).
   case reply(Reply, index: UInt64, stamp: Int64)
-  /// Definite: never executed, its deadline passed first.
+  /// Definitely not executed: the deadline passed first.
   case expired
   /// It may or may not have been executed.
   case unknown
-  /// Never taken: too much is under way.
+  /// Not submitted: too many requests are in flight.
   case overloaded
-  /// The leader does not put it into the log; one sentence says why.
+  /// The leader declined to append the command, for the given reason.
   case refused(String)
-  /// Never taken: no leader was found in time.
+  /// Not submitted: no leader was found in time.
   case noLeader
 }

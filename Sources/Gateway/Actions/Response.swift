@@ -1,28 +1,28 @@
-// Response: what a request is answered with, before a surface puts it into its own form.
+// Response: the result of a request, independent of the transport.
 //
-// Not here: headers of HTTP (HTTPResponse), which error has which code (Binance/Frame/APIError).
+// Not here: HTTP headers (HTTPResponse), error codes (Binance/Frame/APIError).
 
 import Schema
 
-/// An answer as every surface can print it.
+/// A response that any transport can send.
 public struct Response: Sendable {
-  /// 200, or the number of a failure; surfaces of other protocols than HTTP tell it too.
+  /// The HTTP status code. Other transports report it too.
   public var status: Int
-  /// JSON: the result, or the error; something else only if `type` says so.
+  /// The result or error, as JSON unless `type` specifies otherwise.
   public var body: [UInt8]
   /// The media type of `body`. Errors are always typed as JSON: binance-sdk reads them only then.
   public var type = "application/json;charset=UTF-8"
-  /// The account's order counts, which answers to new orders carry.
+  /// The account's order counts, included in responses to new orders.
   public var counts: OrderCounts?
-  /// What the counts may reach.
+  /// The limits for `counts`.
   public var limits = OrderLimits.standard
-  /// The log index that the answer reflects.
+  /// The log index that the response reflects.
   public var index: UInt64?
   /// Seconds after which the same request may succeed.
   public var retryAfter: Int64?
-  /// Request weight that this answer still costs its address.
+  /// Request weight still to be charged to the client's address.
   public var weight = 0
-  /// What only HTTP can say; the admin port needs it for refusals.
+  /// Additional HTTP headers, such as those on the admin port's errors.
   public var headers: [(String, String)] = []
 
   public init(status: Int = 200, body: [UInt8]) {
@@ -30,7 +30,7 @@ public struct Response: Sendable {
     self.body = body
   }
 
-  /// An answer whose JSON body `write` produces.
+  /// Returns a response with the JSON body that `write` produces.
   public static func json(
     status: Int = 200, capacity: Int = 512, _ write: (inout JSONWriter) -> Void
   ) -> Response {

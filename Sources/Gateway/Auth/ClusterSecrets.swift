@@ -1,27 +1,28 @@
-// ClusterSecrets: the secrets that the nodes of a cluster share, of which one seals and all open.
+// ClusterSecrets: the secrets shared by a cluster's nodes. One encrypts; all can decrypt.
 //
-// While the secret changes, each node knows two. Which one seals says the replicated state (`PeopleCommand.setSecret`),
-// so that no node seals what another cannot open.
-// Not here: where they are read (Node), what is sealed (SecretBox, Vault), moving it from one to the other (Reseal).
+// During rotation each node has two. The replicated state selects the one that encrypts
+// (`PeopleCommand.setSecret`), so no node encrypts data that another cannot decrypt.
+// Not here: loading the secrets (Node), encryption (SecretBox, Vault), re-encryption (Reseal).
 
 import Schema
 import Wire
 
-/// What this node knows of the cluster's secrets.
+/// The cluster secrets available to this node.
 public struct ClusterSecrets: Sendable {
   private let secrets: [[UInt8]]
   private let genesisHash: [UInt8]
-  /// Of each: its name in what it has sealed.
+  /// The fingerprint of each secret, which is stored in the values it encrypts.
   public let names: [SecretName]
-  /// To which everything is to move.
+  /// The secret to which all values should be re-encrypted.
   public let wanted: SecretName
-  /// `nil`: programs that know no names are among the nodes.
+  /// Returns `nil` while some nodes run a version without fingerprints.
   private let inForce: @Sendable () -> SecretName?
 
   /// - Parameters:
-  ///   - secrets: at least one, the one with which the exchange began first.
-  ///   - next: those of the file that is to take its place; none as a rule.
-  ///   - inForce: what the replicated state names; `nil` while older programs may have to open what is sealed.
+  ///   - secrets: one or more secrets, starting with the exchange's original one.
+  ///   - next: the secrets in the replacement file; usually empty.
+  ///   - inForce: returns the secret selected by the replicated state, or `nil` while older
+  ///     versions may need to decrypt new values.
   public init(
     _ secrets: [[UInt8]], next: [[UInt8]] = [], genesisHash: [UInt8],
     inForce: @escaping @Sendable () -> SecretName? = { .first }
@@ -32,22 +33,22 @@ public struct ClusterSecrets: Sendable {
     self.inForce = inForce
     names = self.secrets.map { secret in
       let code = HMACKey(secret: secret).sign(Array("name".utf8)[...], genesisHash[...])
-      // 0 means something else.
+      // 0 is reserved.
       return SecretName(max(1, code.prefix(4).reduce(0) { $0 << 8 | UInt32($1) }))
     }
     wanted = names[next.isEmpty ? 0 : secrets.count]
   }
 
-  /// A key for one purpose of each of them.
+  /// Derives a key for `purpose` from each secret.
   func keys(for purpose: String) -> [[UInt8]] {
     secrets.map { HMACKey(secret: $0).sign(Array(purpose.utf8)[...], genesisHash[...]) }
   }
 
-  /// The one that seals now, as the replicated state names it. Ask before anything is sealed or hashed for a command:
-  /// should another one come into force in between, the command is refused.
+  /// The current secret according to the replicated state. Read it before encrypting or hashing for
+  /// a command, so that the command is rejected if the secret changes in between.
   var named: SecretName { inForce() ?? .first }
 
-  /// The place of the one that seals now, and whether what it seals says so.
+  /// The index of the current secret, and whether encrypted values include its fingerprint.
   var present: (index: Int, isNamed: Bool) {
     let name = inForce()
     return (names.firstIndex { $0 == name } ?? 0, name != nil)

@@ -1,31 +1,31 @@
-// Links: invitations and the like as texts that need no memory: purpose, person, version of the credentials, end,
-// perhaps a login name, and a code over them.
+// Links: stateless tokens for invitations and other links. A token holds the purpose, user,
+// credentials version, expiry, an optional login name and a MAC.
 //
-// Whoever changes the credentials ends all links that were made before.
-// Not here: how a link reaches its reader (Admin, Mail).
+// Changing the credentials invalidates earlier links.
+// Not here: delivering links (Admin, Mail).
 
 import Schema
 import Wire
 
-/// What a link is good for.
+/// The contents of a link token.
 public struct Link: Hashable, Sendable {
-  /// What its reader can do with it.
+  /// The action that the link authorises.
   public enum Purpose: UInt8, Sendable {
     /// Choose the first password.
     case invitation = 1
-    /// Choose another one.
+    /// Reset the password.
     case password = 2
-    /// Lock the account, without a login.
+    /// Lock the account without logging in.
     case freeze = 3
-    /// Open an account, by who has read the mail to this name.
+    /// Open an account for the email address that received the link.
     case signUp = 4
-    /// Log in with this name from now on.
+    /// Change the login name.
     case address = 5
-    /// Choose another password, a day from now: an operator has the link in hand, and no second factor stands in the
-    /// way. Its person is told at once.
+    /// Reset the password after a one-day delay, because an operator holds the link and the account
+    /// has no second factor. The user is notified immediately.
     case laterPassword = 6
 
-    /// How long one lasts, in microseconds.
+    /// The link's lifetime in microseconds.
     public var life: Int64 {
       switch self {
       case .invitation: 72 * 3_600_000_000
@@ -36,10 +36,10 @@ public struct Link: Hashable, Sendable {
       }
     }
 
-    /// How long one does not count yet, in microseconds.
+    /// The delay before the link becomes valid, in microseconds.
     public var wait: Int64 { self == .laterPassword ? 24 * 3_600_000_000 : 0 }
 
-    /// What stands before the token in an address of the page.
+    /// The name that precedes the token in the URL fragment.
     public var word: String {
       switch self {
       case .invitation: "invitation"
@@ -53,20 +53,22 @@ public struct Link: Hashable, Sendable {
 
   public var purpose: Purpose
   public var person: PersonID
-  /// `Person.version` at which it counts.
+  /// The `Person.version` for which the link is valid.
   public var version: UInt32
-  /// In microseconds since 1970; whole seconds, except for sign-up links.
+  /// The expiry in microseconds since 1970, rounded to seconds except for sign-up links.
   public var end: Int64
-  /// From when on it counts.
+  /// The time at which the link becomes valid.
   public var start: Int64 { end - purpose.life + purpose.wait }
-  /// The login name that it proves, or nothing.
+  /// The login name that the link verifies, or empty.
   public var name: String
 
-  /// A link for the person as they are now, or for somebody who is none yet, that lasts as long as its purpose says.
+  /// Creates a link for the user's current credentials, or for a future user if `person` is `nil`.
+  /// The purpose determines its lifetime.
   public init(
     _ purpose: Purpose, for person: Person? = nil, named name: LoginName? = nil, at time: Int64
   ) {
-    // The start of a sign-up link is compared with the time at which its name was last given up.
+    // A sign-up link needs full precision: its start is compared with the time at which its name
+    // was last released.
     let unit: Int64 = purpose == .signUp ? 1 : 1_000_000
     self.init(
       purpose: purpose, person: person?.id ?? .nobody, version: person?.version ?? 0,
@@ -93,14 +95,15 @@ public struct Link: Hashable, Sendable {
     return w.bytes
   }
 
-  /// The token that the page hands back, 50 characters and those for a name.
+  /// Returns the token: 50 characters, or more if it includes a name.
   public func token(_ vault: Vault) -> String {
     Base64URL.encode(bytes + vault.links.make(bytes).prefix(Self.codeBytes))
   }
 
-  /// `nil` if it was not made here, or has expired. Blanks around it do not count, nor does the address before a `#`.
+  /// Parses a token, ignoring surrounding white space and any URL before `#`. Fails if the token is
+  /// forged or expired.
   public init?(_ text: String, _ vault: Vault, at time: Int64) {
-    // After `#invitation=`, as it stands in an address.
+    // In a URL, the token follows a prefix such as `#invitation=`.
     let token = PlainText.trimmed(text).split { $0 == "#" || $0 == "=" }.last ?? ""
     guard let bytes = Base64URL.decode(token) else { return nil }
     var r = ByteReader(bytes)
@@ -114,10 +117,10 @@ public struct Link: Hashable, Sendable {
     guard vault.links.hold(code, self.bytes), time < end else { return nil }
   }
 
-  /// Under what tries with links of this person count.
+  /// The key under which attempts with this user's links are counted.
   var subject: ShortHash { ShortHash(SHA256.of("castle link \(person.value)".utf8)) }
 
-  /// Whether it still counts for the person.
+  /// Returns whether the link is still valid for the user.
   public func holds(for person: Person) -> Bool {
     person.id == self.person && person.version == version
   }

@@ -1,18 +1,18 @@
-// LoginAccess: whether a port may take passwords and give out cookies, which nobody on the way may read.
+// LoginAccess: decides whether a port is secure enough for passwords and session cookies.
 //
-// Invariant: plain HTTP is good enough only where nothing leaves the machine.
-// Not here: TLS itself (Node), the login.
+// Invariant: plain HTTP is allowed only on loopback addresses.
+// Not here: TLS (Node), logging in (LoginFlow).
 
 import Wire
 
-/// Where customers reach the exchange, as `--public-url` says it: scheme, host and perhaps a port, without a path.
+/// The exchange's URL from `--public-url`: scheme, host and optional port, without a path.
 public struct PublicURL: Hashable, Sendable, CustomStringConvertible {
-  /// Whether the way to the customers is encrypted: by a proxy in front, or by the node itself.
+  /// Whether customers connect over TLS, terminated by a proxy or by the node.
   public let isSecure: Bool
-  /// As browsers write it in `Origin`: in small letters, without the scheme's own port and a slash at the end.
+  /// The `Origin` header form: lower case, without a default port or trailing slash.
   public let origin: String
 
-  /// `nil` unless `text` is `http://host[:port]` or `https://host[:port]`, perhaps with a slash at the end.
+  /// Parses `http://host[:port]` or `https://host[:port]`, with an optional trailing slash.
   public init?(_ text: String) {
     let text = PlainText.trimmed(text).lowercased()
     guard let scheme = ["https://", "http://"].first(where: { text.hasPrefix($0) }) else {
@@ -33,13 +33,13 @@ public struct PublicURL: Hashable, Sendable, CustomStringConvertible {
   public var description: String { origin }
 }
 
-/// Whether persons may log in at a port, and how their cookies are kept.
+/// Whether users may log in on a port, and how their cookies are protected.
 public enum LoginAccess: Sendable {
-  /// Anybody on the way could read passwords: there is no login and no cookie.
+  /// Passwords could be intercepted, so logins and cookies are disabled.
   case refused
-  /// Plain HTTP that only this machine reaches: cookies cannot be `Secure`.
+  /// Plain HTTP on loopback. Cookies cannot be `Secure`.
   case loopback
-  /// Every person comes by TLS, which ends here or in front: cookies are `Secure`.
+  /// All users connect over TLS, to this node or a proxy. Cookies are `Secure`.
   case secure
 
   /// - Parameter listen: every address at which the login can be reached.
@@ -51,6 +51,5 @@ public enum LoginAccess: Sendable {
     }
   }
 
-  /// Whether there may be a login.
   public var isAllowed: Bool { self != .refused }
 }

@@ -1,12 +1,13 @@
-// LoginCode: what somebody types as second factor: the six digits of an app, or a recovery code.
+// LoginCode: a second-factor code, either six digits from an authenticator app or a recovery code.
 //
-// Recovery codes are 24 letters and digits, 120 bits, which nobody guesses: a plain hash of each is enough.
-// Not here: comparing digits (TOTP), that a code works once (Engine).
+// Recovery codes have 24 characters (120 bits) and cannot be guessed, so a plain hash is enough to
+// store them.
+// Not here: verifying digits (TOTP), enforcing single use (Engine).
 
 import Schema
 import Wire
 
-/// A code as it was meant, whatever blanks, dashes or wide digits came with it.
+/// A normalised code. White space and dashes are ignored, and full-width digits are accepted.
 public enum LoginCode: Hashable, Sendable {
   case digits(UInt32)
   /// In upper case.
@@ -14,7 +15,7 @@ public enum LoginCode: Hashable, Sendable {
 
   static let recoveryLetters = 24
 
-  /// `nil` if it is neither.
+  /// Fails if `typed` is neither kind of code.
   public init?(_ typed: String) {
     var letters: [UInt8] = []
     for scalar in typed.unicodeScalars {
@@ -31,7 +32,7 @@ public enum LoginCode: Hashable, Sendable {
       }
       self = .digits(number)
     case Self.recoveryLetters:
-      // What the alphabet lacks because it is easily taken for a letter.
+      // Base32 omits these digits because they resemble letters.
       let letters = text.map { $0 == "0" ? "O" : $0 == "1" ? "I" : $0 == "8" ? "B" : $0 }
       guard letters.allSatisfy({ ("A"..."Z").contains($0) || ("2"..."7").contains($0) }) else {
         return nil
@@ -42,14 +43,14 @@ public enum LoginCode: Hashable, Sendable {
   }
 }
 
-/// The codes for who has lost the app, each good for one login.
+/// Single-use codes for a user who has lost the authenticator app.
 public struct RecoveryCodes: Sendable {
-  /// In groups of four, to be written down.
+  /// The codes for display, in groups of four characters.
   public let texts: [String]
-  /// What is kept of them (`PersonSecrets.codes`).
+  /// The stored form (`PersonSecrets.codes`).
   public let hashes: [ShortHash]
 
-  /// New ones.
+  /// Generates a new set of codes.
   public static func draw() -> RecoveryCodes {
     let codes = (0..<PersonSecrets.codesMax).map { _ in Base32.encode(Random.bytes(15)) }
     return RecoveryCodes(
@@ -60,7 +61,7 @@ public struct RecoveryCodes: Sendable {
       }, hashes: codes.map(hash))
   }
 
-  /// The place of `code` among those that were drawn, or `nil`.
+  /// Returns the index of `code` in `hashes`, or `nil`.
   static func place(of code: String, in hashes: [ShortHash]) -> UInt8? {
     hashes.firstIndex(of: hash(code)).map { UInt8($0) }
   }

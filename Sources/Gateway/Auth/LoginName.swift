@@ -1,21 +1,22 @@
-// LoginName: a name as somebody types it, in the one form under which a person is found.
+// LoginName: the normalised name by which a user is looked up.
 //
-// The replicated state holds only a keyed hash of it: who steals a backup cannot ask whose an address is.
-// Not here: the name in full, which stands sealed in the profile (PersonSeal).
+// The replicated state holds only a keyed hash, so a stolen backup does not reveal whether an
+// address belongs to a user.
+// Not here: the full name, which is encrypted in the profile (PersonSeal).
 
 import Market
 import Schema
 import Wire
 
-/// A login name: an e-mail address, or a short name such as operators have.
+/// An email address, or a short name such as an operator's.
 public struct LoginName: Hashable, Sendable {
-  /// In lower case, without blanks around it.
+  /// The name in lower case, without surrounding white space.
   public let text: String
 
   /// The longest name, in bytes.
   public static let bytesMax = 254
 
-  /// `nil` if it can be nobody's name. Letters are compared without case.
+  /// Fails if `typed` is not a valid name. Names are case-insensitive.
   public init?(_ typed: String) {
     let text = PlainText.trimmed(typed).lowercased()
     guard (1...Self.bytesMax).contains(text.utf8.count),
@@ -27,7 +28,7 @@ public struct LoginName: Hashable, Sendable {
     self.text = text
   }
 
-  /// Whether mails can be sent to it, and nothing else can be smuggled into one with it.
+  /// Whether the name is an email address that is safe to put in a mail header.
   public var isMailAddress: Bool {
     let parts = text.split(separator: "@", omittingEmptySubsequences: false)
     guard parts.count == 2, (1...64).contains(parts[0].utf8.count),
@@ -43,17 +44,18 @@ public struct LoginName: Hashable, Sendable {
 }
 
 extension Vault {
-  /// What `Person.name` is for this name.
+  /// Returns the `Person.name` value for this name.
   public func hash(of name: LoginName) -> ShortHash {
     ShortHash(names.make(Array(name.text.utf8)))
   }
 
-  /// Under what mails to this name count (`PeopleCommand.bookMail`). No name has a blank, so it is nobody's.
+  /// Returns the key under which emails to this name are counted (`PeopleCommand.bookMail`). Names
+  /// contain no spaces, so it cannot collide with a name's hash.
   func mailSubject(of name: LoginName) -> ShortHash {
     ShortHash(names.make(Array("mail \(name.text)".utf8)))
   }
 
-  /// The person with this name, also where the cluster's secret has changed since it was entered.
+  /// Returns the user with this name, even if it was hashed under another cluster secret.
   public func person(named name: LoginName, in directory: Directory) -> Person? {
     for hash in hashes(of: name) {
       if let person = directory.person(named: hash) { return person }

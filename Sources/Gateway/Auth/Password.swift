@@ -1,23 +1,23 @@
-// Password: how passwords are kept and compared: argon2id (RFC 9106), sealed under a key of the venue.
+// Password: hashes passwords with argon2id (RFC 9106) and encrypts the hashes for storage.
 //
-// Stored form: version 1, passes (u8), memory in KiB (u32), salt (16 bytes), sealed hash. Sealed, and not hashed once
-// more, so that it can move to another secret of the cluster without its owner.
-// Invariant: whoever asks for a name that nobody has waits as long as for one that somebody has (`nobody`).
-// Not here: which passwords are taken (PasswordRules), the thread that hashes them (Node).
+// Stored form: version 1, passes (u8), memory in KiB (u32), salt (16 bytes), encrypted hash.
+// Encryption, unlike a second hash, allows the cluster secret to be rotated without the password.
+// Invariant: checking an unknown name takes as long as checking a known one (`nobody`).
+// Not here: password policy (PasswordRules), the hashing thread (Node).
 
 import CArgon2
 import Schema
 import Synchronization
 import Wire
 
-/// What a password is compared with.
+/// The stored salt and hash against which a password is checked.
 public struct PasswordVerifier: Hashable, Sendable {
-  // What OWASP's cheat sheet on password storage asks for at least: 38 ms of a core.
+  // The minimum in OWASP's password storage cheat sheet; about 38 ms on one core.
   private static let passes: UInt32 = 2
   private static let kibibytes: UInt32 = 19 * 1024
   private static let saltBytes = 16
   private static let hashBytes = 32
-  /// Of version 2 of a `SecretBox`.
+  /// The size in `SecretBox` format version 2.
   private static let sealedBytes = 33 + hashBytes
 
   fileprivate var passes = Self.passes
@@ -25,10 +25,10 @@ public struct PasswordVerifier: Hashable, Sendable {
   fileprivate var salt: [UInt8]
   private(set) var sealed: [UInt8]
 
-  /// Takes the place of one that there is not. No password fits it.
+  /// A placeholder for a missing verifier. No password matches it.
   public static let nobody = PasswordVerifier(
     salt: [UInt8](repeating: 0, count: saltBytes),
-    // Looks like one that names no secret, so that keys are tried.
+    // Resembles a value without a fingerprint, so decryption is attempted as usual.
     sealed: [UInt8](repeating: 1, count: sealedBytes))
 
   private init(salt: [UInt8], sealed: [UInt8]) {
@@ -36,7 +36,7 @@ public struct PasswordVerifier: Hashable, Sendable {
     self.sealed = sealed
   }
 
-  /// `nil` for what is none, such as the empty one of who has no password yet.
+  /// Fails for invalid data, including the empty value of a user without a password.
   public init?(stored: [UInt8]) {
     var r = ByteReader(stored)
     guard (try? r.u8()) == 1, let passes = try? r.u8(), let memory = try? r.u32(),
@@ -45,7 +45,7 @@ public struct PasswordVerifier: Hashable, Sendable {
     (self.passes, kibibytes, self.salt, self.sealed) = (UInt32(passes), memory, salt, sealed)
   }
 
-  /// A new one, from the hash that `PasswordJob.fresh` has made.
+  /// Creates a verifier from the hash computed by a `PasswordJob.fresh` job.
   public init(_ job: PasswordJob, hash: [UInt8], _ vault: Vault) {
     self.init(salt: job.salt, sealed: vault.people.seal(hash))
   }
@@ -61,13 +61,13 @@ public struct PasswordVerifier: Hashable, Sendable {
     return w.bytes
   }
 
-  /// Whether `hash`, which `PasswordJob` made for this verifier, is the password's. In constant time.
+  /// Returns whether `hash`, computed by `PasswordJob`, matches. Compares in constant time.
   public func fits(_ hash: [UInt8], _ vault: Vault) -> Bool {
     guard let known = vault.people.open(sealed), known.count == Self.hashBytes else { return false }
     return ConstantTime.equal(known, hash)
   }
 
-  /// The same under the secret that seals now; `nil`: nobody can open it any more.
+  /// Returns the verifier re-encrypted with the current secret, or `nil` if decryption fails.
   func renewed(_ vault: Vault) -> PasswordVerifier? {
     guard let sealed = vault.people.renewed(sealed) else { return nil }
     var new = self
@@ -76,16 +76,16 @@ public struct PasswordVerifier: Hashable, Sendable {
   }
 }
 
-/// A password that waits to be hashed, on a thread of its own.
+/// A password to be hashed on a dedicated thread.
 public struct PasswordJob: Sendable {
   private let password: [UInt8]
   fileprivate let salt: [UInt8]
   private let passes: UInt32
   private let kibibytes: UInt32
-  /// Given back with the job.
+  /// Released when the job is deallocated.
   private let place: VaultPlace
 
-  /// To compare `password` with `verifier`.
+  /// Creates a job for checking `password` against `verifier`.
   public init(_ password: String, against verifier: PasswordVerifier, _ place: VaultPlace) {
     self.password = Array(password.utf8)
     salt = verifier.salt
@@ -94,14 +94,14 @@ public struct PasswordJob: Sendable {
     self.place = place
   }
 
-  /// To keep `password`.
+  /// Creates a job for storing `password` with a new salt.
   public static func fresh(_ password: String, _ place: VaultPlace) -> PasswordJob {
     var verifier = PasswordVerifier.nobody
     verifier.salt = Random.bytes(verifier.salt.count)
     return PasswordJob(password, against: verifier, place)
   }
 
-  /// The hash, 32 bytes; empty if there is no memory for it. Takes a core for some 40 ms.
+  /// Returns the 32-byte hash, or an empty array if memory runs out. Takes about 40 ms.
   public func run() -> [UInt8] {
     var hash = [UInt8](repeating: 0, count: 32)
     let result = argon2id_hash_raw(
@@ -110,27 +110,28 @@ public struct PasswordJob: Sendable {
   }
 }
 
-/// How many logins may be under way on this node: what reaches the log is bounded by what can be compared.
+/// Limits concurrent logins on this node, so that attempts reach the log no faster than passwords
+/// can be checked.
 public final class VaultPlaces: Sendable {
-  /// Two and a half seconds of work.
+  /// About 2.5 seconds of hashing.
   private static let most = 64
 
   private static let mailsPerSecond: Int64 = 50
 
   private let taken = Atomic<Int>(0)
-  /// The present second, in microseconds, plus how many mails were asked for in it.
+  /// The start of the current second in microseconds, plus the emails requested in it.
   private let mails = Atomic<Int64>(0)
 
   public init() {}
 
-  /// Whether a stranger may ask for a mail now. No password slows that down, and each counts in the log, where too many
-  /// would push out the tries that are remembered.
+  /// Returns whether an anonymous client may request an email now. No password hash slows these
+  /// requests, and too many would evict recorded login attempts.
   func takeMail(at time: Int64) -> Bool {
     mails.max(time / 1_000_000 * 1_000_000, ordering: .relaxed)
     return mails.add(1, ordering: .relaxed).newValue % 1_000_000 <= Self.mailsPerSecond
   }
 
-  /// A place, or `nil` if none is free. Devices that are known find one when half of all are taken, too.
+  /// Acquires a slot, or returns `nil`. Half of the slots are reserved for known devices.
   public func take(isKnown: Bool) -> VaultPlace? {
     let limit = isKnown ? Self.most : Self.most / 2
     guard taken.add(1, ordering: .relaxed).newValue <= limit else {
@@ -141,7 +142,7 @@ public final class VaultPlaces: Sendable {
   }
 }
 
-/// One of them, free again when nobody holds this any more.
+/// A login slot, released on deallocation.
 public final class VaultPlace: Sendable {
   private let free: @Sendable () -> Void
 

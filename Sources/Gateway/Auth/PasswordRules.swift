@@ -1,21 +1,21 @@
-// PasswordRules: which passwords are taken: long ones that are not among those that everybody tries first.
+// PasswordRules: requires passwords to be long and not commonly used.
 //
-// Length counts, composition does not, and none expires (NIST SP 800-63B).
-// Not here: how they are kept (Password).
+// There are no composition rules and no expiry (NIST SP 800-63B).
+// Not here: storage (Password).
 
 import Schema
 import Wire
 
 /// The rules for new passwords.
 public enum PasswordRules {
-  /// The fewest characters, for customers and for operators.
+  /// The minimum length in characters.
   public static let shortest = (customer: 12, operator: 15)
   public static let bytesMax = 256
   private static let differentMin = 5
   /// The fewest freely chosen digits and signs that make a common word acceptable.
   private static let choicesMin = 8
 
-  /// What is wrong with it, as a sentence; `nil` if it can be taken.
+  /// Returns an error message for the user, or `nil` if the password is acceptable.
   public static func objection(
     to password: String, of name: LoginName?, isOperator: Bool = false
   ) -> String? {
@@ -68,7 +68,8 @@ public enum PasswordRules {
     return Array(text.prefix(length ?? text.count))
   }
 
-  /// Of a mail address what stands before the `@` counts; names of three letters are in many words.
+  /// Checks only the local part of an email address. Names under four characters are ignored,
+  /// because they occur in many words.
   private static func contains(_ password: String, _ name: LoginName) -> Bool {
     let own = name.text.prefix { $0 != "@" }
     return own.count >= 4 && password.contains(own)
@@ -79,8 +80,8 @@ public enum PasswordRules {
     return common.contains(mark)
   }
 
-  /// The first four bytes of the SHA-256 of each, in lower case: the long ones of zxcvbn's list of common passwords
-  /// (MIT), and runs over the keyboard.
+  /// The first four bytes of the SHA-256 of each lower-case password: the long entries in zxcvbn's
+  /// list (MIT), and keyboard sequences.
   private static let common: Set<UInt32> = [
     0x0025_f757, 0x0054_a7de, 0x00a6_b72d, 0x00cf_e46d, 0x0150_00f4, 0x01f7_1c9a, 0x024b_4c2f,
     0x02f5_1482,

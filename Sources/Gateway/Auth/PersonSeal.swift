@@ -1,23 +1,24 @@
-// PersonSeal: what tells who a person is, sealed under a key of that person's own.
+// PersonSeal: encrypts personal data with a per-user key.
 //
-// The key stands sealed in the person's row. Once it is deleted nobody can read any of it, in old logs and trails too.
-// Not here: which rows hold what (Schema), erasing (Engine).
+// The key is stored encrypted in the user's row. Deleting it makes the data unreadable, even in old
+// Raft and audit logs.
+// Not here: row layouts (Schema), erasure (Engine).
 
 import Schema
 
-/// A person's own key.
+/// A user's encryption key.
 public struct PersonSeal: Sendable {
   private let box: SecretBox
 
   private init(key: [UInt8]) { box = SecretBox(clusterKey: key) }
 
-  /// A new one, and how it is kept (`PersonSecrets.key`).
+  /// Generates a key and returns it with its stored form (`PersonSecrets.key`).
   public static func draw(_ vault: Vault) -> (seal: PersonSeal, sealedKey: [UInt8]) {
     let key = Random.bytes(32)
     return (PersonSeal(key: key), vault.people.seal(key))
   }
 
-  /// `nil` if the person is erased, or another secret has sealed the key.
+  /// Fails if the user was erased, or the key was encrypted with an unavailable secret.
   public init?(_ secrets: PersonSecrets?, _ vault: Vault) {
     guard let secrets, let key = vault.people.open(secrets.key), key.count == 32 else { return nil }
     self.init(key: key)
@@ -26,29 +27,29 @@ public struct PersonSeal: Sendable {
   public func seal(_ profile: Profile) -> [UInt8] { box.seal(profile.bytes) }
   public func seal(_ device: Device) -> [UInt8] { box.seal(device.bytes) }
 
-  /// What a customer calls something, in at most 171 bytes.
+  /// Encrypts a customer's label of at most 171 bytes.
   public func seal(text: String) -> [UInt8] { box.seal(Array(text.utf8)) }
-  /// Empty where nothing can be read.
+  /// Decrypts a label, or returns an empty string on failure.
   public func text(_ sealed: [UInt8]) -> String {
     String(decoding: box.open(sealed) ?? [], as: UTF8.self)
   }
 
-  /// Empty fields where nothing can be read.
+  /// Decrypts a profile. Its fields are empty on failure.
   public func profile(_ sealed: [UInt8]) -> Profile { Profile(box.open(sealed) ?? []) }
   public func device(_ sealed: [UInt8]) -> Device { Device(box.open(sealed) ?? []) }
 }
 
-/// Who a person is, for people.
+/// A user's personal details and preferences.
 public struct Profile: Hashable, Sendable {
-  /// The most bytes of `bytes`, which leaves room for the seal (`PersonSecrets.profileMax`).
+  /// The maximum size of `bytes`: `PersonSecrets.profileMax` less the encryption overhead.
   static let bytesMax = PersonSecrets.profileMax - 29
-  /// What they log in with, as they typed it: an e-mail address for customers.
+  /// The login name. For customers this is an email address.
   public var login: String
-  /// What they are called on the page.
+  /// The display name.
   public var name = ""
-  /// A word of their own in each mail, which nobody else can know.
+  /// The anti-phishing word, chosen by the user and included in emails.
   public var phishingWord = ""
-  /// In which asset values are shown; empty: the venue's choice.
+  /// The asset in which values are shown; empty for the exchange's default.
   public var quote = ""
 
   public static let nameMax = 60
@@ -69,14 +70,14 @@ public struct Profile: Hashable, Sendable {
   }
 }
 
-/// From where a session was opened, or something sensitive was done.
+/// The client that opened a session or performed a sensitive action.
 public struct Device: Hashable, Sendable {
   public var address: String
-  /// What the program says of itself, the first 80 bytes.
+  /// The first 80 bytes of the user agent.
   public var program: String
-  /// The login name that this act has ended, or nothing.
+  /// The login name that this action replaced, or empty.
   public var formerLogin = ""
-  /// Nobody has logged in to the account from there before.
+  /// Whether this is the account's first login from the device.
   public var isNew = false
 
   private static let programMax = 80
@@ -104,7 +105,7 @@ public struct Device: Hashable, Sendable {
   }
 }
 
-/// Texts by name, as a JSON object: more can be added later, and older ones still read.
+/// Named strings stored as a JSON object, so that fields can be added compatibly.
 private struct SealedFields {
   private let value: JSONValue
 
@@ -112,7 +113,7 @@ private struct SealedFields {
 
   subscript(name: String) -> String { value[name]?.text ?? "" }
 
-  /// Without those that are empty.
+  /// Encodes the fields, omitting empty ones.
   static func write(_ fields: [(String, String)]) -> [UInt8] {
     var writer = JSONWriter(capacity: 256)
     writer.object { w in

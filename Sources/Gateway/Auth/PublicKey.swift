@@ -1,33 +1,33 @@
-// PublicKey: Ed25519 and RSA keys as people hand them over, and signatures that they check.
+// PublicKey: parses Ed25519 and RSA public keys and verifies signatures.
 //
-// Invariants: what is no public key is refused with one sentence that repeats nothing of it; checking never runs on an
-// event loop, as it costs 0.03 to 0.15 ms, and the first one with a key as much again.
-// Not here: HMAC (SHA256), which bytes are signed (SignedBytes).
+// Invariants: errors never quote the rejected input; verification never runs on an event loop,
+// because it takes 0.03 to 0.15 ms, and twice that on a key's first use.
+// Not here: HMAC (SHA256), selecting the signed bytes (SignedBytes).
 
 import COpenSSL
 import Schema
 import Synchronization
 import Wire
 
-/// A public key that can sign requests.
+/// A public key that verifies request signatures.
 public struct PublicKey: Hashable, Sendable {
   /// Never `.hmac`.
   public let kind: KeyKind
   /// SubjectPublicKeyInfo.
   public let der: [UInt8]
-  /// A text that `init` reads.
+  /// The key in a form that `init(text:)` accepts.
   public var text: String { Base64.encode(der) }
 
-  /// Why a text is no public key that can be used: one sentence.
+  /// The reason a public key was rejected.
   public struct Refusal: Error, Sendable { public let reason: String }
 
   private static let begin = Array("-----BEGIN ".utf8)
   private static let dashes = Array("-----".utf8)
-  /// An RSA key of 4096 bits with text around it takes less.
+  /// Enough for a 4096-bit RSA key with surrounding text.
   public static let textMax = 16_384
 
-  /// Reads a PEM text as `openssl pkey -pubout` writes it, with any line ends and blanks around it, or its Base64 part
-  /// alone.
+  /// Parses PEM as written by `openssl pkey -pubout`, or its Base64 body alone. Accepts any line
+  /// endings and surrounding white space.
   public init(text: [UInt8]) throws(Refusal) {
     guard text.count <= Self.textMax else { throw Refusal(reason: "is too long for a public key") }
     let plain = (try? PlainText(text))?.bytes ?? []
@@ -49,7 +49,7 @@ public struct PublicKey: Hashable, Sendable {
     try self.init(der: Base64.decode(Self.body(plain)) ?? [])
   }
 
-  /// What stands between the first line and the last; the whole text if it has none.
+  /// Returns the text between the PEM markers, or all of it if there are none.
   private static func body(_ text: [UInt8]) -> ArraySlice<UInt8> {
     guard let start = text.firstRange(of: begin) else { return text[...] }
     var rest = text[start.upperBound...]
@@ -70,7 +70,7 @@ public struct PublicKey: Hashable, Sendable {
       kind = .rsa
     default: throw Refusal(reason: "is neither an Ed25519 key nor an RSA key")
     }
-    // Written anew, so that one key has one form.
+    // Re-encode the key so that its stored form is canonical.
     self.der = key.der
     guard !self.der.isEmpty, self.der.count <= CommandCodec.Limit.publicKey else {
       throw Refusal(reason: "is an RSA key with an exponent that is too long")
@@ -78,7 +78,7 @@ public struct PublicKey: Hashable, Sendable {
   }
 }
 
-/// A signature and all that it takes to check it.
+/// A signature with the key and message needed to verify it.
 public struct PublicSignature: Sendable {
   let keys: PublicKeys
   let kind: KeyKind
@@ -86,7 +86,7 @@ public struct PublicSignature: Sendable {
   let message: [UInt8]
   let signature: [UInt8]
 
-  /// `sent`: Base64, percent-encoded where it came in a URL. `nil`: it is no signature at all.
+  /// Decodes `sent`, which is Base64 and may be percent-encoded. Fails if it is malformed.
   init?(
     _ sent: ArraySlice<UInt8>, over bytes: SignedBytes, by terms: KeyTerms, _ keys: PublicKeys
   ) {
@@ -106,7 +106,7 @@ public struct PublicSignature: Sendable {
     self.signature = signature
   }
 
-  /// A plus sign stays one: it is a letter of Base64, and many clients leave it as it is.
+  /// Percent-decodes the text but keeps `+`, a Base64 character that many clients do not escape.
   private static func unescaped(_ text: ArraySlice<UInt8>) -> [UInt8]? {
     var bytes: [UInt8] = []
     var rest = text
@@ -123,18 +123,18 @@ public struct PublicSignature: Sendable {
     return bytes
   }
 
-  /// True if the holder of the key signed the message. Not for an event loop.
+  /// Returns whether the signature is valid. Do not call this on an event loop.
   public func holds() -> Bool {
     guard let key = keys.open(publicKey), let context = EVP_MD_CTX_new() else { return false }
     defer { EVP_MD_CTX_free(context) }
-    // Ed25519 brings its own digest.
+    // Ed25519 has a built-in digest.
     let digest = kind == .rsa ? EVP_sha256() : nil
     return EVP_DigestVerifyInit(context, nil, digest, nil, key.pointer) == 1
       && EVP_DigestVerify(context, signature, signature.count, message, message.count) == 1
   }
 }
 
-/// Keys that were used lately, ready to check: to read one costs more than a check.
+/// A cache of parsed keys. Parsing a key costs more than verifying a signature.
 final class PublicKeys: Sendable {
   private static let keysMax = 4096
   private let opened = Mutex<[[UInt8]: OpenedKey]>([:])
@@ -150,7 +150,7 @@ final class PublicKeys: Sendable {
   }
 }
 
-/// libcrypto's form of a key.
+/// A key parsed by libcrypto.
 private final class OpenedKey: @unchecked Sendable {  // libcrypto counts its users under a lock
   let pointer: OpaquePointer
 

@@ -1,15 +1,15 @@
-// QRCode: a text as a picture that phones read (ISO/IEC 18004, by libqrencode).
+// QRCode: encodes text as a QR code (ISO/IEC 18004) using libqrencode.
 //
-// Not here: how a page draws it.
+// Not here: drawing it (the web page).
 
 import CQR
 
 /// The squares of a QR code.
 public struct QRCode: Sendable {
-  /// Row by row, `1` for a dark square. Without the white border, which is to be four squares wide.
+  /// The rows, with `1` for a dark square. The caller adds a white border four squares wide.
   public let rows: [String]
 
-  /// `nil` if the text is too long for any.
+  /// Fails if the text is too long to encode.
   public init?(_ text: String) {
     guard let code = QRcode_encodeString8bit(text, 0, QR_ECLEVEL_M) else { return nil }
     defer { QRcode_free(code) }

@@ -1,12 +1,12 @@
-// Random: unpredictable bytes from libcrypto, for ids and secrets that are drawn at the edge.
+// Random: random bytes from libcrypto, for ids and secrets generated in the gateway.
 //
-// Not here: randomness inside replicated state (there is none).
+// Not here: randomness in the replicated state (there is none).
 
 import COpenSSL
 
 /// Cryptographic randomness.
 public enum Random {
-  /// `count` random bytes. Ends the process if the generator fails: no secret may ever be weak.
+  /// Returns `count` random bytes. Traps if the generator fails, to avoid weak secrets.
   public static func bytes(_ count: Int) -> [UInt8] {
     guard count > 0 else { return [] }
     return [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
@@ -29,7 +29,7 @@ public enum Random {
     var letters: [UInt8] = []
     letters.reserveCapacity(count)
     while letters.count < count {
-      // 62 * 4 = 248: the bytes above would favour the first letters.
+      // Discard bytes of 248 (62 * 4) and above, which would bias the result.
       for byte in bytes(count + count / 8 + 1) where byte < 248 && letters.count < count {
         letters.append(alphabet[Int(byte % 62)])
       }

@@ -1,6 +1,6 @@
-// RequestWindow: when a signed request may run, from `timestamp` and `recvWindow`.
+// RequestWindow: the period in which a signed request is valid, from `timestamp` and `recvWindow`.
 //
-// Not here: the third check, just before execution: `apply` makes it, with `deadline`, on every replica.
+// Not here: the final deadline check, which `apply` makes on every replica just before execution.
 
 /// The interval in which a signed request is valid.
 public struct RequestWindow: Equatable, Sendable {
@@ -12,7 +12,7 @@ public struct RequestWindow: Equatable, Sendable {
   /// 2017-01-01, in microseconds: no market data is older.
   static let earliest: Int64 = 1_483_228_800_000_000
   private static let standardWindow: Int64 = 5_000_000
-  /// How long after the deadline the replicas still know a request's outcome (they keep it a little longer).
+  /// The minimum time for which replicas retain a request's outcome after its deadline.
   private static let outcomesKept: Int64 = 55_000_000
   private static let longestWindow: Int64 = 60_000_000
 
@@ -29,32 +29,34 @@ public struct RequestWindow: Equatable, Sendable {
     deadline = end
   }
 
-  /// Of a page, whose requests say no time: from now on.
+  /// Creates a window starting now, for browser requests, which have no timestamp.
   init(from now: Int64) {
     timestamp = now
     deadline = now + Self.standardWindow
   }
 
-  /// Refuses a request from the future or past its window.
+  /// Rejects a request that is dated in the future or has expired.
   ///
-  /// - Throws: -1021 with Binance's two texts.
+  /// - Throws: -1021.
   func check(at now: Int64) throws(APIError) {
     guard timestamp < now + 1_000_000 else { throw .timestampAhead }
     guard now <= deadline else { throw .outsideWindow }
   }
 
-  /// Refuses a write from the future, or so late that its outcome is no longer kept. One that is only past its window
-  /// goes on to the replicas: if it is the repetition of an executed request it gets the first answer, otherwise
-  /// `apply` refuses it with the same -1021. Refusing it here would call a request failed that may have been executed.
+  /// Rejects a write that is dated in the future, or so old that its outcome is no longer retained.
   ///
-  /// - Throws: -1021 with Binance's two texts.
+  /// Other expired writes go to the replicas. A retry of an executed request then gets the original
+  /// response, and `apply` rejects the rest with -1021. Rejecting them here could report an
+  /// executed request as failed.
+  ///
+  /// - Throws: -1021.
   func checkWrite(at now: Int64) throws(APIError) {
     guard timestamp < now + 1_000_000 else { throw .timestampAhead }
     guard now <= deadline + Self.outcomesKept else { throw .outsideWindow }
   }
 
-  /// A client's time in microseconds. Clients send milliseconds or microseconds; what would be beyond the year 5138 in
-  /// milliseconds is microseconds.
+  /// Converts a client's timestamp to microseconds. It is read as milliseconds unless that would
+  /// put it after the year 5138.
   static func microseconds(_ sent: Int64) -> Int64 {
     sent >= 100_000_000_000_000 ? sent : sent * 1000
   }

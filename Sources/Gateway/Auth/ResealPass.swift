@@ -1,28 +1,29 @@
-// ResealPass: looks through what is sealed, a part at a time, and seals anew what another secret has sealed.
+// ResealPass: scans encrypted values in batches and re-encrypts them with the current secret.
 //
-// Links in mails and the cookies of known browsers are not stored: they end with their secret.
-// Not here: taking the new values over (Engine), which secret seals (ClusterSecrets).
+// Email links and device cookies are not stored, so they become invalid when their secret is
+// removed.
+// Not here: storing the new values (Engine), selecting the secret (ClusterSecrets).
 
 import Market
 import Schema
 import Wire
 
-/// One part of all keys and persons, in the order of their numbers.
+/// One batch of keys and users, in id order.
 public struct ResealPass: Sendable {
-  /// After which key and which person to go on.
+  /// The last key and user scanned. The next batch starts after them.
   public var key: KeyID
   public var person: PersonID
   public var isLast = false
-  /// What moves.
+  /// The re-encrypted values.
   public var moved = Reseal()
-  /// What no secret opens that this node knows: these keys sign nothing any more, and these persons cannot log in.
+  /// Keys and users that this node cannot decrypt. They can no longer sign requests or log in.
   public var lostKeys: [KeyID] = []
   public var lostPersons: [PersonID] = []
 
-  /// As many as are looked at in a moment.
+  /// The maximum number of keys, and of users, scanned per batch.
   private static let looksMax = 512
 
-  /// Looks at what follows after `key` and `person`.
+  /// Scans the batch that follows `key` and `person`.
   public init(
     after key: KeyID, _ person: PersonID, in model: ReadModel, _ vault: Vault, _ secrets: SecretBox
   ) throws {
@@ -56,7 +57,7 @@ public struct ResealPass: Sendable {
     else { return lostPersons.append(person.id) }
     let hash = vault.hash(of: name)
     guard new != old || hash != person.name else { return }
-    // Somebody has come under the same name while it was moving.
+    // Another user may have registered the same name during the rotation.
     let owner = model.catalog.directory.person(named: hash)
     guard owner == nil || owner?.id == person.id else { return lostPersons.append(person.id) }
     moved.logins.append(
@@ -65,7 +66,7 @@ public struct ResealPass: Sendable {
 }
 
 extension PersonSecrets {
-  /// The same under the secret that seals now; `nil`: no secret opens all of it.
+  /// Returns the values re-encrypted with the current secret, or `nil` if any decryption fails.
   fileprivate func renewed(_ vault: Vault) -> PersonSecrets? {
     guard let key = vault.people.renewed(key) else { return nil }
     var new = self
@@ -82,9 +83,9 @@ extension PersonSecrets {
   }
 }
 
-// What is under way while values move comes in under the secret in force, or is refused.
+// During rotation, a new command either uses the current secret or is rejected.
 extension SetCredentials {
-  /// With all of the person's secrets, of which some may have moved since they were read.
+  /// Re-encrypts all of the user's secrets, since rotation may have begun after they were read.
   init(person: PersonID, version: UInt32, change: Change, _ vault: Vault) {
     let secret = vault.secrets.named
     func renewed(_ secrets: PersonSecrets) -> PersonSecrets { secrets.renewed(vault) ?? secrets }
@@ -100,7 +101,7 @@ extension SetCredentials {
 }
 
 extension AddPerson {
-  /// Somebody new, and the key of their own.
+  /// Creates the command that adds a user, and generates the user's encryption key.
   public static func draw(
     _ name: LoginName, _ owner: Owner, _ state: PersonState, _ roles: Roles, level: UInt8,
     password: PasswordVerifier? = nil, _ vault: Vault

@@ -1,35 +1,37 @@
-// SecretBox: keeps API secrets encrypted (AES-256-GCM) in the replicated state, under a key that only nodes hold.
+// SecretBox: encrypts API secrets (AES-256-GCM) for the replicated state, with a key that only the
+// nodes hold.
 //
-// Sealed form: version 2, name of the cluster's secret (4 bytes), nonce (12 bytes), ciphertext, tag (16 bytes).
-// Version 1, which earlier programs write and persons' own keys, has no name: each key is tried.
-// Invariant: the plain secret never leaves the edge; opened keys are cached, and their number is bounded.
-// Not here: where the cluster key comes from (Node).
+// Format: version 2, cluster secret fingerprint (4 bytes), nonce (12 bytes), ciphertext, tag (16
+// bytes). Version 1, used by older releases and per-user keys, has no fingerprint, so every key is
+// tried.
+// Invariants: plaintext secrets never leave the gateway; the cache of decrypted keys is bounded.
+// Not here: loading the cluster secret (Node).
 
 import COpenSSL
 import Schema
 import Synchronization
 import Wire
 
-/// Seals and opens secrets. Shared by all event loops.
+/// Encrypts and decrypts secrets. Shared by all event loops.
 public final class SecretBox: Sendable {
   private static let nonceCount = 12
   private static let tagCount = 16
   private static let keysMax = 65_536
 
   private let keys: [[UInt8]]
-  /// Whose the keys are; `nil`: there is one, for ever.
+  /// The source of `keys`; `nil` for a single fixed key.
   private let secrets: ClusterSecrets?
-  /// Public keys are no secrets, but opened in the same way.
+  /// Public keys are not secret, but are cached in the same way.
   let publicKeys = PublicKeys()
   private let opened = Mutex<[[UInt8]: HMACKey]>([:])
 
-  /// With a key for ever, of at least 16 bytes; it is hashed into the encryption key.
+  /// Derives a fixed encryption key from `clusterKey`, which must have at least 16 bytes.
   public init(clusterKey: [UInt8]) {
     keys = [Self.key(from: clusterKey)]
     secrets = nil
   }
 
-  /// With the keys of the cluster's secrets for one purpose.
+  /// Derives a key for `purpose` from each cluster secret.
   public init(_ secrets: ClusterSecrets, for purpose: String) {
     keys = secrets.keys(for: purpose).map(Self.key)
     self.secrets = secrets
@@ -43,8 +45,8 @@ public final class SecretBox: Sendable {
     return hash.finish()
   }
 
-  /// Encrypts a secret of at most 451 bytes. Every call gives another result. `isKept`: it may have to outlive the
-  /// cluster's secret, and names it.
+  /// Encrypts up to 451 bytes with a random nonce. If `isKept`, the result may have to survive a
+  /// rotation, and includes the cluster secret's fingerprint.
   public func seal(_ secret: [UInt8], isKept: Bool = true) -> [UInt8] {
     precondition(secret.count <= 451, "secrets have at most 451 bytes")
     let nonce = Random.bytes(Self.nonceCount)
@@ -56,7 +58,7 @@ public final class SecretBox: Sendable {
     return [2] + withUnsafeBytes(of: name.value.bigEndian) { Array($0) } + nonce + sealed
   }
 
-  /// The secret, or `nil` if `sealed` was made under another key, or changed since.
+  /// Decrypts `sealed`. Returns `nil` if it was modified or encrypted with an unknown key.
   public func open(_ sealed: [UInt8]) -> [UInt8]? {
     let start = sealed.first == 2 ? 1 + SecretName.bytes : 1
     guard sealed.count >= start + Self.nonceCount + Self.tagCount, (1...2).contains(sealed[0])
@@ -71,14 +73,13 @@ public final class SecretBox: Sendable {
     return nil
   }
 
-  /// The same value under the secret that seals now; as it is if that has sealed it. `nil`: no secret that this node
-  /// knows opens it.
+  /// Re-encrypts a value with the current secret if necessary. Returns `nil` if decryption fails.
   func renewed(_ sealed: [UInt8]) -> [UInt8]? {
     if let secrets, SecretName(in: sealed) == secrets.names[secrets.present.index] { return sealed }
     return open(sealed).map { seal($0) }
   }
 
-  /// The keyed HMAC state of a sealed secret, cached; `nil` as for `open`.
+  /// Returns the cached HMAC key for an encrypted secret, or `nil` if decryption fails.
   ///
   /// - Complexity: about 0.1 us when cached, 10 us otherwise.
   public func signer(_ sealed: [UInt8]) -> HMACKey? {

@@ -1,13 +1,14 @@
-// SessionKey: a customer's session in the place of an API key, so that a page trades over the same routes as programs.
+// SessionKey: treats a customer's session as an API key, so that the web page can trade through the
+// same routes as API clients.
 //
-// Not here: what a session may do beside trading (Engine's Permits), cookies (People/Browser).
+// Not here: other session permissions (Engine's Permits), cookies (People/Browser).
 
 import Market
 import Schema
 
 extension Directory {
-  /// The key, or the customer's session, with this number. A session may do what its account may;
-  /// only look, where the policy asks for a second factor and there is none yet.
+  /// Returns the API key or customer session with this id. A session has its account's permissions,
+  /// but is read-only until the user sets up a required second factor.
   public func credential(_ id: KeyID) -> KeyInfo? {
     guard id.isSession else { return key(id) }
     guard let session = session(id), session.scope == .customer,
@@ -20,7 +21,7 @@ extension Directory {
       terms: KeyTerms(end: session.end))
   }
 
-  /// What somebody listens with. The number of a session alone opens nothing: it takes the secret of its token.
+  /// Returns a listener's credential. For a session, the token's secret must match too.
   public func credential(of listener: UserDataListener) -> KeyInfo? {
     switch listener {
     case .key(let name): key(named: name)

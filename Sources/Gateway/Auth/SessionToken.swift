@@ -1,28 +1,28 @@
-// SessionToken: what the holder of a session has, and what a browser keeps to be known again.
+// SessionToken: session tokens and device cookies.
 //
-// A token is made at login and nowhere else: nobody can plant one before.
-// Not here: headers and cookies (People/Browser), sessions themselves (Schema's Session).
+// The server generates each token at login, which prevents session fixation.
+// Not here: HTTP headers (People/Browser), session state (Schema's Session).
 
 import Schema
 import Wire
 
-/// The number of a session and 24 random bytes, as 43 characters. Where a service may use it from certain addresses
-/// only, their ranges follow: they are part of the secret, so whoever has the token cannot change them.
+/// A session id and 24 random bytes, encoded as 43 characters. A service's allowed address ranges
+/// are appended to the secret, so the token's holder cannot change them.
 public struct SessionToken: Hashable, Sendable {
   public static let secretBytes = 24
-  /// An address of 16 bytes and a length.
+  /// A 16-byte address and a prefix length.
   private static let rangeBytes = 17
 
   public let session: KeyID
   let secret: [UInt8]
 
-  /// For a session that was opened with `hash(of: secret)`.
+  /// Creates the token for a session that was opened with `hash(of: secret)`.
   public init(session: KeyID, secret: [UInt8]) {
     self.session = session
     self.secret = secret
   }
 
-  /// `nil` for what cannot be one.
+  /// Fails if the text is malformed.
   public init?(_ text: some StringProtocol) {
     let most = 8 + Self.secretBytes + KeyTerms.rangesMax * Self.rangeBytes
     guard text.utf8.count <= most * 4 / 3 + 1, let bytes = Base64URL.decode(text),
@@ -34,14 +34,14 @@ public struct SessionToken: Hashable, Sendable {
     secret = Array(bytes[8...])
   }
 
-  /// A new secret, for use from these addresses; from everywhere without any.
+  /// Generates a secret restricted to `addresses`, or unrestricted if there are none.
   static func drawSecret(for addresses: [AddressRange] = []) -> [UInt8] {
     addresses.reduce(into: Random.bytes(secretBytes)) { bytes, range in
       bytes += withUnsafeBytes(of: range.first.bits.bigEndian) { Array($0) } + [range.length]
     }
   }
 
-  /// Whether it may be used from there.
+  /// Returns whether the token may be used from `address`.
   public func admits(_ address: IPAddress?) -> Bool {
     var rest = secret.dropFirst(Self.secretBytes)
     guard !rest.isEmpty else { return true }
@@ -58,22 +58,22 @@ public struct SessionToken: Hashable, Sendable {
     Base64URL.encode(withUnsafeBytes(of: session.value.bigEndian) { Array($0) } + secret)
   }
 
-  /// `Session.token` for the random bytes of a token.
+  /// Returns the `Session.token` value for a secret.
   public static func hash(of secret: [UInt8]) -> ShortHash { ShortHash(SHA256.of(secret)) }
 
-  /// Whether it is the token of this session. What is compared is a hash: how long it takes tells nothing.
+  /// Returns whether this is the session's token. Hashes are compared, so timing reveals nothing.
   public func opens(_ session: Session) -> Bool {
     session.id == self.session && Self.hash(of: secret) == session.token
   }
 
-  /// What a page sends along with whatever changes something, 22 characters: a page from elsewhere cannot read it.
+  /// The 22-character CSRF token that the page sends with every write. Other sites cannot read it.
   public var csrf: String {
     Base64URL.encode(Array(SHA256.of(Array("castle csrf".utf8) + secret).prefix(16)))
   }
 }
 
-/// By what a browser is known in which somebody has logged in completely (OWASP, "device cookies"): its tries count by
-/// themselves, so that nobody can lock a customer out by wrong passwords.
+/// Identifies a browser that has completed a login (OWASP "device cookies"). Its attempts are
+/// counted separately, so an attacker cannot lock the customer out with wrong passwords.
 struct DeviceCookie {
   private static let numberBytes = 16
   private static let codeBytes = 16
@@ -81,14 +81,14 @@ struct DeviceCookie {
   let text: String
   private let number: [UInt8]
 
-  /// A new one for this name.
+  /// Generates a cookie for this name.
   init(for name: LoginName, _ vault: Vault) {
     number = Random.bytes(Self.numberBytes)
     let code = vault.devices.make(number, Array(name.text.utf8)).prefix(Self.codeBytes)
     text = Base64URL.encode(number + code)
   }
 
-  /// `nil` unless it was made here for this name.
+  /// Fails unless this cluster issued the cookie for this name.
   init?(_ text: String, for name: LoginName, _ vault: Vault) {
     guard let bytes = Base64URL.decode(text), bytes.count == Self.numberBytes + Self.codeBytes
     else { return nil }
@@ -99,6 +99,6 @@ struct DeviceCookie {
     self.text = text
   }
 
-  /// Whose tries count together.
+  /// The key under which this device's attempts are counted.
   var subject: ShortHash { ShortHash(SHA256.of(Array("castle device".utf8) + number)) }
 }

@@ -1,33 +1,32 @@
-// SignedBytes: the raw bytes that a signature covers, which name the request too; and who vouches for it.
+// SignedBytes: the raw bytes that a signature covers, which also identify the request.
 //
-// Of HTTP they are query and body as sent, without the signature pair: Binance signs the bytes themselves, with nothing
-// between the two. Nothing is decoded or sorted here.
-// Not here: decoded parameters (Binance/Frame/Parameters), whether a signature holds (SHA256, PublicKey).
+// For HTTP these are the query and body as sent, concatenated without the signature parameter. As
+// at Binance, nothing is decoded or sorted.
+// Not here: decoded parameters (Binance/Frame/Parameters), verification (SHA256, PublicKey).
 
 import Schema
 import Wire
 
-/// Who vouches for a request.
+/// The credential that authenticates a request.
 enum Voucher {
-  /// Nobody has to: what is asked for is open to all.
+  /// None: the endpoint is public.
   case nobody
-  /// The holder of the key that the request names, by a signature over these bytes.
+  /// A signature over these bytes, made with the request's API key.
   case signature(SignedBytes)
-  /// A session that has logged on with this key; the bytes are what the request would sign.
+  /// A WebSocket session that has logged on with this key, and the bytes it would otherwise sign.
   case session(KeyID, SignedBytes)
-  /// A browser in which somebody has logged in. The bytes name a request that is the same when it is sent again;
-  /// `nil`: each is one of its own.
+  /// A logged-in browser. The bytes identify retries; if `nil`, every request is distinct.
   case person(SessionToken, SignedBytes?)
 }
 
-/// The signature of a request, and what it signs.
+/// A request's signature and the bytes it covers.
 struct SignedBytes {
-  /// The parts to hash one after another.
+  /// The parts to hash, in order.
   let parts: [ArraySlice<UInt8>]
   /// The value of `signature` as sent (the query's, if both have one), or `nil`.
   let signature: ArraySlice<UInt8>?
 
-  /// Bytes that a surface put together itself.
+  /// Wraps bytes that a transport has assembled.
   init(parts: [ArraySlice<UInt8>], signature: ArraySlice<UInt8>?) {
     self.parts = parts
     self.signature = signature
@@ -40,7 +39,7 @@ struct SignedBytes {
     signature = first.signature ?? second.signature
   }
 
-  /// Of a request that its page calls by a name.
+  /// Identifies a browser request by its contents and idempotency key.
   init(_ request: HTTPRequest, under name: String) {
     parts = [request.query[...], request.body[...], Array(name.utf8)[...]]
     signature = nil
@@ -65,8 +64,8 @@ struct SignedBytes {
     return (raw[...], [], nil)
   }
 
-  /// Names a request that is the same whenever it is sent again (`Repetition`): SHA-256 of key, method, path and the
-  /// signed bytes. The lengths keep the fields apart.
+  /// Returns the id used to detect retries (`Repetition`): the SHA-256 of the key, method, path and
+  /// signed bytes. Length prefixes keep the fields distinct.
   func requestID(key: UInt64, method: String, path: String) -> [UInt8] {
     var hash = SHA256()
     hash.update(key)

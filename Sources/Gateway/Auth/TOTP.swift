@@ -1,6 +1,6 @@
-// TOTP: the six digits of an authenticator app (RFC 6238: SHA-1, 30 seconds), and the secret as apps take it.
+// TOTP: authenticator codes (RFC 6238: six digits, SHA-1, 30-second steps).
 //
-// Not here: that a code works once (Engine), recovery codes (LoginCode).
+// Not here: enforcing single use (Engine), recovery codes (LoginCode).
 
 import COpenSSL
 import Wire
@@ -15,10 +15,10 @@ public struct TOTP: Hashable, Sendable {
 
   public init(secret: [UInt8]) { self.secret = secret }
 
-  /// A new one.
+  /// Generates a new secret.
   public static func draw() -> TOTP { TOTP(secret: Random.bytes(20)) }
 
-  /// The code of the time step with this number.
+  /// Returns the code for a time step.
   func code(of step: Int64) -> UInt32 {
     let message = withUnsafeBytes(of: step.bigEndian) { Array($0) }
     var digest = [UInt8](repeating: 0, count: 20)
@@ -30,16 +30,17 @@ public struct TOTP: Hashable, Sendable {
     return (number & 0x7FFF_FFFF) % Self.codes
   }
 
-  /// The newest time step around `time` (microseconds) whose code this is. Clocks may differ by half a minute.
+  /// Returns the latest time step that matches `code`, allowing 30 seconds of clock skew around
+  /// `time` (microseconds).
   public func step(of code: UInt32, at time: Int64) -> Int64? {
     let now = time / Self.step
     return [now + 1, now, now - 1].first { self.code(of: $0) == code }
   }
 
-  /// The secret as people type it into an app.
+  /// The secret in Base32, for manual entry into an app.
   public var text: String { Base32.encode(secret) }
 
-  /// The link that apps read, as a QR code too.
+  /// Returns the `otpauth` URI for authenticator apps, usually shown as a QR code.
   public func uri(venue: String, name: String) -> String {
     let (venue, name) = (Self.escaped(venue), Self.escaped(name))
     return "otpauth://totp/\(venue):\(name)?secret=\(text)&issuer=\(venue)"

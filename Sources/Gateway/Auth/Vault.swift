@@ -1,15 +1,15 @@
-// Vault: the keys of the venue by which persons are known, one for each purpose.
+// Vault: the keys that protect user data, one for each purpose.
 //
-// All come from the cluster's secret, so that every node has them, and no log, snapshot or backup does. While that
-// secret changes, what is older is still recognized.
-// Not here: where the secret comes from (Node), what the keys of API secrets are (SecretBox).
+// All are derived from the cluster secret, so every node has them but no log, snapshot or backup
+// contains them. During rotation, values under the old secret remain valid.
+// Not here: loading the secret (Node), keys for API secrets (SecretBox).
 
 import Schema
 import Wire
 
-/// The keys for persons. A node without a cluster secret has none, and so no persons.
+/// The keys for user data. Without a cluster secret there is no vault, and users cannot log in.
 public struct Vault: Sendable {
-  /// Codes over something, by keys of one purpose.
+  /// Computes message authentication codes (MACs) for one purpose.
   struct Codes: Sendable {
     private let keys: [HMACKey]
     private let secrets: ClusterSecrets
@@ -19,12 +19,12 @@ public struct Vault: Sendable {
       keys = secrets.keys(for: purpose).map(HMACKey.init)
     }
 
-    /// The code, 32 bytes, by the key of the secret in force.
+    /// Returns the 32-byte MAC under the current secret.
     func make(_ parts: [UInt8]...) -> [UInt8] {
       keys[secrets.present.index].sign(parts.map { $0[...] })
     }
 
-    /// Whether `code`, or the beginning that is left of it, is over `parts`.
+    /// Returns whether `code`, which may be truncated, is a valid MAC of `parts`.
     func hold(_ code: [UInt8], _ parts: [UInt8]...) -> Bool {
       !code.isEmpty
         && keys.contains {
@@ -32,11 +32,12 @@ public struct Vault: Sendable {
         }
     }
 
-    /// The codes by all keys.
+    /// Returns the MAC under each secret.
     func all(_ parts: [UInt8]...) -> [[UInt8]] { keys.map { $0.sign(parts.map { $0[...] }) } }
   }
 
-  /// Seals persons' own keys, the secrets of second factors, and hashes of passwords: who has a backup can guess none.
+  /// Encrypts per-user keys, TOTP secrets and password hashes, so that a stolen backup does not
+  /// allow offline guessing.
   let people: SecretBox
   public let secrets: ClusterSecrets
   let names: Codes
@@ -52,7 +53,7 @@ public struct Vault: Sendable {
   }
 }
 
-/// Base64 with the alphabet for links and cookies, without padding (RFC 4648, section 5).
+/// URL-safe Base64 without padding (RFC 4648, section 5).
 enum Base64URL {
   static func encode(_ bytes: [UInt8]) -> String {
     String(

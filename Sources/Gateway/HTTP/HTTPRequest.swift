@@ -1,9 +1,9 @@
-// HTTPRequest: what the edge needs of one HTTP request, as plain values.
+// HTTPRequest: the parts of an HTTP request that the gateway needs.
 //
-// Invariant: query and body are the raw bytes as sent; signatures cover them, so nobody decodes them on the way here.
-// Not here: sockets and HTTP syntax (Node), the meaning of parameters (Binance/Frame/Parameters).
+// Invariant: the query and body are the raw bytes as sent, because signatures cover them.
+// Not here: sockets and HTTP parsing (Node), parameters (Binance/Frame/Parameters).
 
-/// One HTTP request, as the socket side hands it over.
+/// An HTTP request received from the network layer.
 public struct HTTPRequest: Sendable {
   /// Upper case, for example "POST".
   public var method: String
@@ -20,7 +20,7 @@ public struct HTTPRequest: Sendable {
   /// Header `Authorization` (the admin port).
   public var authorization: String?
   public var address: ClientAddress
-  /// Of requests with a cookie, and of those to `/castle/`.
+  /// Set for requests that have a cookie or a path under `/castle/`.
   public var browser: BrowserHeaders?
 
   public init(

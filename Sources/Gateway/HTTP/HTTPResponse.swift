@@ -1,7 +1,9 @@
-// HTTPResponse: an answer in the form of HTTP. Content-Length and Connection are the socket side's business.
-// Not here: what is answered (Actions/Response).
+// HTTPResponse: a response with its HTTP headers. The network layer adds Content-Length and
+// Connection.
+//
+// Not here: the response contents (Actions/Response).
 
-/// An HTTP answer.
+/// An HTTP response.
 public struct HTTPResponse: Sendable {
   /// The status code, for example 200.
   public var status: Int
@@ -20,7 +22,7 @@ public struct HTTPResponse: Sendable {
     status = answer.status
     body = answer.body
     headers = []
-    // All that an answer to an order has: the array never grows.
+    // Enough for an order response, to avoid reallocation.
     headers.reserveCapacity(8)
     headers.append(("Content-Type", answer.type))
     headers.append(("Cache-Control", "no-store"))

@@ -1,36 +1,35 @@
-// TrustedProxies: for whom the balancers in front of the client port speak.
+// TrustedProxies: finds the client's address behind trusted load balancers.
 //
-// Invariant: nothing that a stranger sends names another address than his own: a header counts only behind an address
-// that is trusted, and what such a one wrote last counts first.
-// Not here: which connections come from where (Node).
+// Invariant: a client cannot spoof its address. Forwarding headers are honoured only from trusted
+// addresses, and are read from right to left.
+// Not here: accepting connections (Node).
 
 import Wire
 
-/// The addresses of balancers that are believed.
+/// The address ranges of trusted proxies.
 public struct TrustedProxies: Sendable {
   private let ranges: [AddressRange]
 
-  /// Nobody is trusted.
+  /// Creates an empty set.
   public init() { ranges = [] }
 
-  /// Whether nobody is trusted.
   public var isEmpty: Bool { ranges.isEmpty }
 
-  /// Addresses and ranges between commas; `nil` if one is neither.
+  /// Parses comma-separated addresses and ranges. Fails if any is invalid.
   public init?(_ list: String) {
     let parts = list.split(separator: ",").map { PlainText.trimmed($0) }.filter { !$0.isEmpty }
     ranges = parts.compactMap { AddressRange($0) }
     guard ranges.count == parts.count else { return nil }
   }
 
-  /// Whether whoever sends from there may speak for others.
+  /// Returns whether `address` is a trusted proxy.
   public func contains(_ address: ClientAddress) -> Bool {
     guard let ip = address.ip else { return false }
     return ranges.contains { $0.contains(ip) }
   }
 
-  /// Who sent a request: the last address of `forwarded` (values of X-Forwarded-For, in order) that is not trusted
-  /// itself. What cannot be read ends the search: the address before it counts.
+  /// Returns the client: the last untrusted address in `forwarded` (the X-Forwarded-For values, in
+  /// order). At a malformed entry, returns the last valid address examined.
   public func sender(behind address: ClientAddress, forwarded: [String]) -> ClientAddress {
     var sender = address
     let hops = forwarded.flatMap { $0.split(separator: ",") }
@@ -41,7 +40,7 @@ public struct TrustedProxies: Sendable {
     return sender
   }
 
-  /// Some write a port after the address.
+  /// Parses an address, ignoring the port that some proxies append.
   private static func address(_ text: String) -> IPAddress? {
     if let ip = IPAddress(text) { return ip }
     if text.hasPrefix("["), text.hasSuffix("]") { return IPAddress(text.dropFirst().dropLast()) }
@@ -49,14 +48,15 @@ public struct TrustedProxies: Sendable {
   }
 }
 
-/// What a connection may begin with to say for whom it stands (PROXY protocol, versions 1 and 2).
+/// The result of parsing a PROXY protocol header (version 1 or 2) at the start of a connection.
 public enum ProxyHeader: Equatable, Sendable {
-  /// There is none.
+  /// The connection has no header.
   case absent
-  /// More bytes have to come.
+  /// More bytes are needed.
   case incomplete
   case malformed
-  /// It takes so many bytes. `nil`: the balancer speaks for itself, as when it looks whether the node is well.
+  /// A header of `length` bytes. `source` is `nil` for the proxy's own connections, such as health
+  /// checks.
   case present(length: Int, source: IPAddress?)
 
   private static let mark: [UInt8] = [
@@ -64,9 +64,9 @@ public enum ProxyHeader: Equatable, Sendable {
   ]
   private static let word = Array("PROXY ".utf8)
   private static let lineMax = 107
-  /// Addresses take 36 bytes; balancers add some facts of their own.
+  /// Addresses need 36 bytes, and proxies may add extension fields.
   private static let factsMax = 4096
-  /// No header is longer.
+  /// The maximum size of a header.
   public static let bytesMax = 16 + factsMax
 
   /// Reads the first bytes of a connection.

@@ -1,6 +1,6 @@
-// CivilTime: dates and times of day, in UTC, as people and some routes write them.
+// CivilTime: formats and parses calendar dates and times.
 //
-// Not here: the grids of candles (Market's Interval).
+// Not here: candle intervals (Market's Interval).
 
 /// Calendar time in UTC.
 public enum CivilTime {
@@ -21,7 +21,7 @@ public enum CivilTime {
       + "\(two(clock / 3600)):\(two(clock / 60 % 60)):\(two(clock % 60))"
   }
 
-  /// As HTTP has it (RFC 9110, 5.6.7): `Sun, 06 Nov 1994 08:49:37 GMT`.
+  /// Formats an HTTP date (RFC 9110, 5.6.7), such as `Sun, 06 Nov 1994 08:49:37 GMT`.
   public static func header(_ microseconds: Int64) -> String {
     let text = text(microseconds)
     // 1970-01-01 was a Thursday.
@@ -37,8 +37,8 @@ public enum CivilTime {
 
   private static func two(_ number: Int64) -> String { number < 10 ? "0\(number)" : "\(number)" }
 
-  /// The time that `text` names: `YYYY-MM-DD`, which lasts until the end of that day, or with `hh:mm` or `hh:mm:ss`
-  /// after a blank or a `T`, all in UTC, with or without a `Z`. `nil` for anything else.
+  /// Parses `YYYY-MM-DD` in UTC, optionally followed by a space or `T`, `hh:mm` or `hh:mm:ss`, and
+  /// `Z`. A date alone means the end of that day. Returns `nil` for other input.
   public static func end(_ text: some StringProtocol) -> Int64? {
     var words = text.split { $0 == " " || $0 == "T" || $0 == "t" }
     if words.count == 2, words[1].last == "Z" || words[1].last == "z" { words[1].removeLast() }
@@ -51,16 +51,18 @@ public enum CivilTime {
     let inYear = (153 * (date[1] + (date[1] > 2 ? -3 : 9)) + 2) / 5 + date[2] - 1
     let day = year * 365 + year / 4 - year / 100 + year / 400 + inYear - 719_468
     let midnight = day * 86_400_000_000
-    // Only days that exist come back as they were written.
+    // A date that does not exist fails the round trip.
     guard self.text(midnight).hasPrefix("\(date[0])-\(two(date[1]))-\(two(date[2])) "),
       words.count == 1 || clock[0] < 24, clock[1] < 60, clock[2] < 60
     else { return nil }
     return midnight + (clock[0] * 3600 + clock[1] * 60 + clock[2]) * 1_000_000
   }
 
-  /// The moment that `text` names, in microseconds: as `end` reads it, with a fraction of the second if there is one,
-  /// and with the zone after it: `Z`, `UTC`, `GMT` or what the clocks there are ahead (`+01:00`, `+0100`, `-5`).
-  /// Without a zone it is UTC. Or the seconds, milliseconds or microseconds since 1970. `nil` for anything else.
+  /// Parses a time into microseconds, or returns `nil`.
+  ///
+  /// Accepts the formats of `end` with optional fractional seconds and a time zone: `Z`, `UTC` (the
+  /// default), `GMT` or an offset such as `+01:00`, `+0100` or `-5`. Also accepts seconds,
+  /// milliseconds or microseconds since 1970.
   public static func moment(_ text: some StringProtocol) -> Int64? {
     let text = text.uppercased()
     if let number = Int64(text), number > 0,
@@ -68,7 +70,7 @@ public enum CivilTime {
     {
       return number * Int64(unit)
     }
-    // The date has signs of its own.
+    // Split off the date, so that its hyphens are not read as an offset.
     let day = text.prefix(10)
     var clock = text.dropFirst(10)
     var ahead: Int64 = 0
@@ -106,7 +108,7 @@ public enum CivilTime {
     return (hours * 60 + minutes) * 60_000_000
   }
 
-  /// Parts of so many digits; the last one may be missing where there are three of two.
+  /// Parses three fixed-width numbers. In a time of day, the seconds are optional.
   private static func numbers(
     _ text: some StringProtocol, _ separator: Character, lengths: [Int]
   ) -> [Int64]? {

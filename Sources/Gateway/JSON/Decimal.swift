@@ -1,21 +1,21 @@
-// Decimal: integers to decimal text and back, exactly.
+// Decimal: exact conversion between integers and decimal text.
 //
-// Invariants: no floating point; text is `[0-9]{1,20}(\.[0-9]{1,20})?` as Binance takes it.
-// Not here: which precision a parameter may have (Binance/Frame/Parameters).
+// Invariants: no floating point; text matches Binance's `[0-9]{1,20}(\.[0-9]{1,20})?`.
+// Not here: each parameter's precision (Binance/Frame/Parameters).
 
 /// Decimal text of integers in units of 10^-scale.
 public enum Decimal {
-  /// Why a text is no amount.
+  /// The reason an amount could not be parsed.
   public enum Failure: Error, Equatable, Sendable {
     /// Not `[0-9]{1,20}(\.[0-9]{1,20})?`.
     case malformed
     /// Digits other than zero beyond the scale.
     case tooPrecise
-    /// Above what 63 bits hold.
+    /// The value exceeds 63 bits.
     case overflow
   }
 
-  /// The units of 10^-scale that `text` names. Trailing zeros beyond the scale are accepted.
+  /// Parses `text` into units of 10^-scale. Trailing zeros beyond the scale are accepted.
   public static func parse(_ text: some Sequence<UInt8>, scale: Int) throws(Failure) -> Int64 {
     var units: Int64 = 0
     var whole = 0

@@ -1,7 +1,8 @@
-// JSONValue: a strict, bounded JSON reader (RFC 8259) that keeps the literal text of numbers.
+// JSONValue: a strict, bounded JSON parser (RFC 8259) that keeps the literal text of numbers.
 //
-// Invariants: depth and size are bounded; duplicate keys, lone surrogates and trailing bytes are refused.
-// Not here: writing (JSONWriter), and which fields a message has.
+// Invariants: depth and size are bounded; duplicate keys, lone surrogates and trailing bytes are
+// rejected.
+// Not here: writing JSON (JSONWriter), message schemas.
 
 /// A parsed JSON value. Numbers stay text, because signatures cover the literal characters.
 public indirect enum JSONValue: Hashable, Sendable {
@@ -23,9 +24,9 @@ public indirect enum JSONValue: Hashable, Sendable {
     }
   }
 
-  /// Where and why a text is not JSON.
+  /// A parse error.
   public struct Failure: Error, Equatable, Sendable {
-    /// Byte offset of the offence.
+    /// The byte offset of the error.
     public var offset: Int
     public var reason: String
   }
@@ -42,7 +43,7 @@ public indirect enum JSONValue: Hashable, Sendable {
     return value
   }
 
-  /// The integer that a number (or a string of digits) spells, or `nil`.
+  /// The integer value of a number or a string of digits, or `nil`.
   public var integer: Int64? {
     switch self {
     case .number(let text), .string(let text): return Int64(text)
@@ -72,7 +73,7 @@ public indirect enum JSONValue: Hashable, Sendable {
   }
 }
 
-/// The reader's place in a text. For messages of which only some values are wanted, in a form of their own.
+/// A cursor over JSON text, for callers that parse a message into their own representation.
 struct JSONParser {
   let bytes: [UInt8]
   var offset = 0
@@ -209,7 +210,7 @@ struct JSONParser {
     return valid
   }
 
-  /// Appends what a string spells. Whoever has not looked at the whole text checks that it is UTF-8.
+  /// Appends a string's decoded bytes. The caller must validate them as UTF-8.
   mutating func string(into text: inout [UInt8]) throws(JSONValue.Failure) {
     offset += 1
     while true {

@@ -1,7 +1,7 @@
-// JSONWriter: writes JSON into a byte array, without reflection and without intermediate values.
+// JSONWriter: writes JSON into a byte array, without reflection or intermediate values.
 //
-// Invariant: the caller opens and closes in pairs; commas are placed by the writer.
-// Not here: reading JSON (JSONValue), and which fields an answer has.
+// Invariant: the writer inserts commas, and every opened container is closed.
+// Not here: parsing JSON (JSONValue), response schemas.
 
 import Schema
 
@@ -86,7 +86,7 @@ public struct JSONWriter: Sendable {
     needsComma = true
   }
 
-  /// JSON that was written before.
+  /// Appends already encoded JSON.
   public mutating func raw(_ json: [UInt8]) {
     comma()
     bytes.append(contentsOf: json)

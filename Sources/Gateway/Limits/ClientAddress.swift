@@ -1,17 +1,16 @@
-// ClientAddress: where a request comes from: the address itself, and the name under which limits count it.
+// ClientAddress: a client's IP address and the group under which it is rate limited.
 //
-// Whoever rents one machine gets 2^64 IPv6 addresses with it: counted one by one they would be no limit at all. An
-// IPv4 address counts alone, also when it is written as an IPv6 one.
-// Not here: counting (RateLimiter), which addresses a key allows (KeyInfo).
+// A single host often has 2^64 IPv6 addresses, so these are grouped by /64 prefix. IPv4 addresses
+// are counted individually, even in IPv4-mapped form.
+// Not here: counting (RateLimiter), a key's allowed addresses (KeyInfo).
 
 import Wire
 
 /// A client's address, without its port.
 public struct ClientAddress: Hashable, Sendable {
-  /// `nil` if it is none of the Internet's.
+  /// `nil` if the address is not an IP address.
   public let ip: IPAddress?
-  /// The IPv4 address, or the first 64 bits of the IPv6 address as `xxxx:xxxx:xxxx:xxxx::/64`. What is no address is
-  /// its own group.
+  /// The IPv4 address, the IPv6 prefix as `xxxx:xxxx:xxxx:xxxx::/64`, or else the original text.
   public let group: String
 
   public init(_ text: String) {

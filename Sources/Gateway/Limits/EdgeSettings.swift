@@ -1,5 +1,6 @@
-// EdgeSettings: the numbers of the edge that an operator can change.
-// Not here: limits of accounts (replicated, Engine's OrderLimits).
+// EdgeSettings: the gateway's configurable limits.
+//
+// Not here: account limits, which are replicated (Engine's OrderLimits).
 
 /// Settings of the client-facing edge of one node.
 public struct EdgeSettings: Sendable {
@@ -11,16 +12,16 @@ public struct EdgeSettings: Sendable {
   public var socketsPer5Minutes = 300
   /// Messages a client of market streams may send per second (Binance: 5).
   public var messagesPerSecond = 5
-  /// How many addresses are tracked at once; the ones silent for longest are forgotten first.
+  /// The maximum number of tracked addresses. The least recently seen are evicted first.
   public var addressesMax: Int
-  /// Requests within one minute after the first 429 that turn into a ban (418).
+  /// The number of 429 responses in one minute that triggers a ban (418).
   public var strikesUntilBan: Int
   /// Milliseconds of the first ban; doubled for each further one (Binance: 2 minutes to 3 days).
   public var firstBanMilliseconds: Int64
   public var longestBanMilliseconds: Int64
-  /// Whether persons may log in at this port.
+  /// Whether users may log in on this port.
   public var login = LoginAccess.refused
-  /// Where customers reach the exchange, if the operator has said it.
+  /// The exchange's public URL, if configured.
   public var publicURL: PublicURL?
 
   public init(
@@ -40,8 +41,8 @@ public struct EdgeSettings: Sendable {
 }
 
 extension EdgeSettings {
-  /// How often an address may try what could be guessed (passwords, codes, links): ten times a minute, or more where
-  /// addresses may use more weight than usual, since many people share them.
+  /// The limits for attempts at passwords, codes and links: ten per minute and address. A higher
+  /// weight limit raises this too, since it suggests that many users share an address.
   public var tries: EdgeSettings {
     EdgeSettings(weightPerMinute: max(10, weightPerMinute / 600), strikesUntilBan: .max)
   }

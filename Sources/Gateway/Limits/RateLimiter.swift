@@ -1,9 +1,9 @@
-// RateLimiter: what addresses may use, in calendar windows, and who is banned.
+// RateLimiter: per-address rate limits and bans, in calendar-aligned windows.
 //
-// State is local to a node. Time is cluster time in microseconds, passed in.
-// Invariants: at most `addressesMax` addresses are tracked, the ones silent for longest are forgotten
+// State is local to a node. Callers pass cluster time in microseconds.
+// Invariants: at most `addressesMax` addresses are tracked, and the least recently seen are evicted
 // first; every call is O(1).
-// Not here: ORDERS limits (replicated state of the account, Engine).
+// Not here: ORDERS limits, which are replicated (Engine).
 
 /// Counts request weight and raw requests per address.
 public struct RateLimiter: Sendable {
@@ -12,7 +12,7 @@ public struct RateLimiter: Sendable {
     var weight = 0
     var rawWindow: Int64 = 0
     var raw = 0
-    /// Requests refused with 429 in this minute.
+    /// Requests rejected with 429 in this minute.
     var strikes = 0
     var bannedUntil: Int64 = 0
     var bans: Int64 = 0
@@ -20,7 +20,7 @@ public struct RateLimiter: Sendable {
 
   /// The configured limits.
   public var settings: EdgeSettings
-  // Two generations: an address that returns moves to the young one; when that is full the old one is forgotten.
+  // Active addresses move to `young`. When it is full, it replaces `old`.
   private var young: [String: Usage] = [:]
   private var old: [String: Usage] = [:]
 
@@ -48,9 +48,9 @@ public struct RateLimiter: Sendable {
     }
   }
 
-  /// Uses `weight` if the minute has room for it, otherwise counts a strike towards a ban.
+  /// Consumes `weight` if it fits this minute's limit; otherwise counts a strike towards a ban.
   ///
-  /// - Throws: 429 (then 418) with Retry-After.
+  /// - Throws: 429, or 418 once banned, with Retry-After.
   public mutating func use(_ weight: Int, _ address: String, at time: Int64) throws(APIError) {
     var usage = take(address, at: time)
     defer { young[address] = usage }
@@ -67,7 +67,7 @@ public struct RateLimiter: Sendable {
       retryAfter: Self.seconds(Self.minute - time % Self.minute))
   }
 
-  /// Adds weight that is owed whatever the limit says, and tells the weight used in this minute.
+  /// Adds weight regardless of the limit, and returns the total used in this minute.
   public mutating func charge(_ weight: Int, _ address: String, at time: Int64) -> Int {
     var usage = take(address, at: time)
     usage.weight += weight

@@ -1,22 +1,21 @@
-// Letters: what the exchange writes to people who wait for a mail: links to sign up, to choose a password, to prove an
-// address.
+// Letters: emails with links to sign up, reset a password or confirm an address.
 //
-// Invariants: links begin with the address that the operator has set, never with one out of a request; a token stands
-// after `#`, so it reaches no server's log.
-// Not here: mails that tell what happened (Notices), sending (Node).
+// Invariants: links use the configured public URL, never a host from a request; tokens follow `#`,
+// so they do not reach server logs.
+// Not here: notifications (Notices), sending (Node).
 
 import Schema
 
-/// Writes mails. A value: share it freely.
+/// Composes emails. Safe to share.
 public struct Letters: Sendable {
-  /// The exchange's name, as people read it.
+  /// The exchange's display name.
   public let venue: String
-  /// Where customers reach it.
+  /// The exchange's public URL.
   public let site: PublicURL
   let vault: Vault
 
   public init(venue: String, site: PublicURL, vault: Vault) {
-    // It stands in subjects.
+    // The name appears in subject lines, so keep only printable ASCII.
     self.venue = String(venue.unicodeScalars.filter { (0x20..<0x7F).contains($0.value) })
     self.site = site
     self.vault = vault
@@ -26,7 +25,7 @@ public struct Letters: Sendable {
     "\(site.origin)/#\(link.purpose.word)=\(link.token(vault))"
   }
 
-  /// To who asked for an account, and has none.
+  /// Returns the sign-up email for a new address.
   func signUp(_ name: LoginName, at time: Int64) -> Mail {
     let link = Link(.signUp, named: name, at: time)
     return letter(
@@ -41,7 +40,7 @@ public struct Letters: Sendable {
       """)
   }
 
-  /// To who asked for an account, and has one.
+  /// Returns the sign-up email for an address that already has an account.
   func known(_ name: LoginName, at time: Int64) -> Mail {
     letter(
       to: name.text, "You have an account", end: time + Link.Purpose.signUp.life,
@@ -55,7 +54,7 @@ public struct Letters: Sendable {
       """)
   }
 
-  /// To who has forgotten the password.
+  /// Returns the password reset email.
   public func password(_ profile: Profile, _ person: Person, at time: Int64) -> Mail {
     let link = Link(.password, for: person, at: time)
     return letter(
@@ -70,11 +69,11 @@ public struct Letters: Sendable {
       """)
   }
 
-  /// To the address that a customer wants to log in with from now on.
+  /// Returns the email that confirms a new login address.
   func address(
     _ name: LoginName, _ person: Person, at time: Int64
   ) -> Mail {
-    // Without the customer's own word: the address may be a stranger's.
+    // Omit the anti-phishing word, because the address may belong to someone else.
     let link = Link(.address, for: person, named: name, at: time)
     return letter(
       to: name.text, "Confirm your address", end: link.end,
@@ -88,7 +87,7 @@ public struct Letters: Sendable {
       """)
   }
 
-  /// To a customer whom an operator has invited.
+  /// Returns the email for a customer invited by an operator.
   public func invitation(_ profile: Profile, _ person: Person, at time: Int64) -> Mail {
     let link = Link(.invitation, for: person, at: time)
     return letter(
@@ -100,14 +99,14 @@ public struct Letters: Sendable {
       """)
   }
 
-  /// By which an operator sees that mails arrive.
+  /// Returns a test email for checking delivery.
   public func test(_ name: LoginName, at time: Int64) -> Mail {
     letter(
       to: name.text, "A test", end: time + 600_000_000,
       "An operator of \(venue) has sent this to see whether mails arrive. They do.")
   }
 
-  /// `word`: the customer's own, which nobody else can write into a mail.
+  /// Composes an email. `word` is the recipient's anti-phishing word.
   func letter(
     to address: String, word: String = "", _ subject: String, record: UInt64? = nil, end: Int64,
     _ text: String

@@ -1,22 +1,23 @@
-// Mail: one mail to one person, and its bytes as servers take them (RFC 5322).
+// Mail: an email to one recipient, and its wire format (RFC 5322).
 //
-// Invariant: no header holds what somebody else chose but the address, which `LoginName.isMailAddress` has checked.
-// Not here: what mails say (Letters), sending (Node).
+// Invariant: the only user input in the headers is the address, which `LoginName.isMailAddress` has
+// validated.
+// Not here: the contents (Letters), sending (Node).
 
 import Schema
 import Wire
 
-/// A mail in plain text.
+/// A plain-text email.
 public struct Mail: Hashable, Sendable {
   public var to: String
   /// ASCII, without line breaks.
   public var subject: String
   public var text: String
-  /// The record of the trail that it tells of; `nil`: somebody waits for it.
+  /// The audit record that it reports; `nil` for an email that a user requested.
   public var record: UInt64?
-  /// Whom that concerns.
+  /// The recipient of a notification.
   public var person = PersonID.nobody
-  /// Of no use from this time on, in microseconds since 1970.
+  /// The expiry, in microseconds since 1970.
   public var end: Int64
 
   public init(to: String, subject: String, text: String, record: UInt64? = nil, end: Int64) {
@@ -27,7 +28,8 @@ public struct Mail: Hashable, Sendable {
     self.end = end
   }
 
-  /// Headers and text with CRLF line ends. `name` tells two mails apart; the same one again is the same mail.
+  /// Returns the headers and body with CRLF line endings. `name` forms the Message-ID, so a resent
+  /// email must reuse it.
   public func message(from sender: String, name: String, at time: Int64) -> [UInt8] {
     let domain = sender.split(separator: "@").last ?? "castle"
     var lines = [

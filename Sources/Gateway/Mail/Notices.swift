@@ -1,19 +1,21 @@
-// Notices: mails that tell people what happened to their account, and operators what waits for them, out of the trail.
+// Notices: emails, derived from the audit log, that notify users of account activity and operators
+// of pending work.
 //
-// The first kind holds the reader's own word, the time, from where it was done, and a link that locks the account.
-// Invariant: what a mail says comes from the trail alone, so any node writes the same one.
-// Not here: which records were mailed (MailThread), links that somebody waits for (Letters).
+// A user's notification includes the anti-phishing word, time, device and a link that locks the
+// account.
+// Invariant: the contents come from the audit log alone, so every node writes the same email.
+// Not here: tracking sent records (MailThread), requested links (Letters).
 
 import Market
 import Schema
 
 extension Letters {
-  /// The mails about a record; none where it is not worth one.
+  /// Returns the emails to send for an audit record, if any.
   public func notices(_ record: AuditRecord, _ model: ReadModel, at time: Int64) throws -> [Mail] {
     try owners(record, model, at: time) + duties(record, model)
   }
 
-  /// To whom it concerns.
+  /// Returns the notifications for the affected user.
   private func owners(_ record: AuditRecord, _ model: ReadModel, at time: Int64) throws -> [Mail] {
     guard let person = model.catalog.directory.person(record.note.subject),
       let seal = PersonSeal(try model.secrets(of: person.id), vault),
@@ -62,7 +64,8 @@ extension Letters {
     }.joined()
   }
 
-  /// What a program says of itself comes from whoever tries a password: no mail program is to make a link of it.
+  /// Strips URL punctuation from a user agent. An attacker controls it, so mail clients must not
+  /// turn it into a link.
   static func unlinked(_ program: String) -> String {
     let bytes = Array(program.utf8)
     return String(
@@ -73,7 +76,7 @@ extension Letters {
       }, as: UTF8.self)
   }
 
-  /// To operators whose role it is to do something now.
+  /// Returns the notifications for operators whose roles require them to act.
   private func duties(_ record: AuditRecord, _ model: ReadModel) throws -> [Mail] {
     guard let (roles, event, verb) = try Self.duty(record, model) else { return [] }
     // The holder of the token may have locked the operators who would object to a delayed invitation.
@@ -97,7 +100,7 @@ extension Letters {
       }
   }
 
-  /// Who has to look at what, and by which verb; `nil`: nobody.
+  /// Returns the roles to notify, the subject and the command to run, or `nil`.
   private static func duty(
     _ record: AuditRecord, _ model: ReadModel
   ) throws -> (Roles, event: String, verb: String)? {
@@ -141,7 +144,7 @@ extension Letters {
       }, uniquingKeysWith: { first, _ in first })
   }
 
-  /// What happened, as its owner reads it; `nil`: that is told on the page alone.
+  /// Returns the subject line for the user, or `nil` if the event appears only on the web page.
   private static func event(_ note: AuditNote, _ device: Device) -> String? {
     let details = details(of: note)
     let sum = [details["amount"], details["asset"]].compactMap { $0 }.joined(separator: " ")

@@ -1,16 +1,16 @@
-// Outbox: the mails that wait for the server: who is next, and when one is tried again.
+// Outbox: the queue of unsent emails and their retry schedule.
 //
-// Invariants: while the server is away nothing is tried but one mail, a minute later, then after twice as long, up to
-// an hour; a mail that it turns down three times is given up, and holds up no other; links that strangers ask for,
-// `countMax` at most, hold up nothing that the trail tells.
-// Not here: sending (Node), which records are mailed (Notices).
+// Invariants: while the server is unreachable, one email is retried after a minute, with the delay
+// doubling up to an hour; an email rejected three times is dropped and blocks no others; link
+// requests are capped at `countMax` and cannot crowd out notifications.
+// Not here: sending (Node), choosing notifications (Notices).
 
-/// How the server took a mail.
+/// The result of an attempt to send an email.
 public enum MailOutcome: Sendable {
   case taken, refused, away
 }
 
-/// The mails of a node that are not sent yet.
+/// A node's unsent emails.
 public struct Outbox: Sendable {
   private struct Entry {
     var mail: Mail
@@ -20,7 +20,7 @@ public struct Outbox: Sendable {
 
   public static let countMax = 1_000
   static let triesMax = 3
-  /// So many links go before what the trail tells; further ones wait behind it.
+  /// The number of link emails that may be queued ahead of notifications.
   private static let firstMax = 20
   private static let minute: Int64 = 60_000_000
   private static let hour: Int64 = 60 * minute
@@ -32,30 +32,30 @@ public struct Outbox: Sendable {
   public init() {}
 
   public var count: Int { entries.count }
-  /// Those of them that tell of a record.
+  /// The number of queued notifications.
   public var recordCount: Int { entries.filter { $0.mail.record != nil }.count }
 
-  /// `false`: there is no room.
+  /// Queues an email. Returns `false` if the queue is full.
   public mutating func add(_ mail: Mail, at time: Int64) -> Bool {
     guard entries.count < Self.countMax || mail.record != nil else { return false }
-    // Who waits for a link goes before what only tells something, unless strangers ask for many.
+    // Users are waiting for links, so these go first unless there is a flood of them.
     let isFirst = mail.record == nil && entries.count - recordCount < Self.firstMax
     let place = isFirst ? entries.firstIndex { $0.mail.record != nil } : nil
     entries.insert(Entry(mail: mail, due: time), at: place ?? entries.count)
     return true
   }
 
-  /// When there is something to do next, in microseconds; `nil`: nothing waits.
+  /// The time of the next attempt in microseconds, or `nil` if the queue is empty.
   public var due: Int64? { entries.map(\.due).min().map { max($0, awayUntil) } }
 
-  /// Takes out the next mail that can be sent now.
+  /// Drops expired links and returns the next email that is due. It stays queued until `note`.
   public mutating func next(at time: Int64) -> Mail? {
     entries.removeAll { $0.mail.end <= time && $0.mail.record == nil }
     guard time >= awayUntil else { return nil }
     return entries.first { $0.due <= time }?.mail
   }
 
-  /// Notes how the mail that `next` gave ended. Returns whether it is given up.
+  /// Records the outcome for the email from `next`. Returns whether it was abandoned.
   public mutating func note(_ outcome: MailOutcome, of mail: Mail, at time: Int64) -> Bool {
     guard let place = entries.firstIndex(where: { $0.mail == mail }) else { return false }
     if outcome != .away { wake() }
@@ -64,12 +64,12 @@ public struct Outbox: Sendable {
     case .away:
       pause = min(max(Self.minute, 2 * pause), Self.hour)
       awayUntil = time + pause
-      // It may be this mail alone that the server does not answer: the next try is another one.
+      // The failure may be specific to this email, so try a different one next.
       let entry = entries.remove(at: place)
       entries.append(entry)
     case .refused:
       entries[place].tries += 1
-      // Servers that put strangers off want to see them again some minutes later.
+      // Greylisting servers expect a retry after several minutes.
       entries[place].due = time + (entries[place].tries == 1 ? 1 : 15) * Self.minute
       guard entries[place].tries >= Self.triesMax else { return false }
       entries.remove(at: place)
@@ -78,12 +78,12 @@ public struct Outbox: Sendable {
     return false
   }
 
-  /// The server is there: what waits for it can go at once.
+  /// Clears the backoff once the server is reachable.
   public mutating func wake() { (pause, awayUntil) = (0, 0) }
 
-  /// The first record that is not mailed yet; `nil`: none waits.
+  /// The oldest audit record with an unsent email, if any.
   public var firstRecord: UInt64? { entries.compactMap(\.mail.record).min() }
 
-  /// Forgets what the trail tells: another node sends it.
+  /// Drops all notifications, when another node takes over sending them.
   public mutating func dropRecords() { entries.removeAll { $0.mail.record != nil } }
 }

@@ -1,10 +1,11 @@
-// Allowances: how much a customer may still take out now.
-// Not here: counting (Engine/Money).
+// Allowances: a customer's daily withdrawal limits and their usage.
+//
+// Not here: enforcement (Engine/Money).
 
 import Market
 import Schema
 
-/// The allowances of an account at one time.
+/// An account's daily withdrawal limits at a given time.
 struct Allowances {
   private let model: ReadModel
   private let account: AccountID
@@ -18,7 +19,7 @@ struct Allowances {
     level = model.catalog.directory.person(owning: account)?.level(at: time) ?? 0
   }
 
-  /// In 24 hours; 0 where nobody has set one.
+  /// Returns the limit per 24 hours, or 0 if none is configured.
   func whole(_ asset: AssetID) throws -> Int64 { try model.allowance(asset, level: level) }
 
   func used(_ asset: AssetID) throws -> Int64 { try model.withdrawn(account, asset, at: time) }

@@ -1,6 +1,7 @@
-// Forecast: for what a withdrawal would be refused now, so that nobody is asked for a code in vain.
+// Forecast: predicts whether a withdrawal would be rejected, so that the user is not asked for a
+// code needlessly.
 //
-// Not here: the decision, which is the engine's alone (Engine/Money), in the same order.
+// Not here: the actual decision, which applies the same checks in the same order (Engine/Money).
 
 import Market
 import Schema
@@ -18,7 +19,7 @@ struct Forecast {
     self.time = time
   }
 
-  /// `nil`: it looks good.
+  /// Returns the expected error, or `nil` if all checks pass.
   func refusal() throws -> MoneyRefusal? {
     try rejection().flatMap { try MoneyRefusal($0, of: pay, model, at: time) }
   }

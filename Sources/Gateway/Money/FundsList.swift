@@ -1,8 +1,8 @@
-// FundsList: an account's deposits or withdrawals, whichever way they came about, the newest first.
+// FundsList: an account's deposits or withdrawals from all sources, newest first.
 //
-// A customer's stand in the list from the moment in which they were seen or asked for. Of an account without a person
-// it has what was booked. Money that moved between accounts of the venue was neither deposited nor withdrawn.
-// Not here: their forms (Binance's in FundsHistory, the page's in People), the rows (Market).
+// A customer's entries appear as soon as they are detected or requested. Accounts without a user
+// list only booked movements. Internal transfers are excluded.
+// Not here: response formats (FundsHistory, People), storage (Market).
 
 import Market
 import Schema
@@ -11,20 +11,20 @@ import Schema
 struct FundsEntry {
   var id: String
   var asset: AssetInfo
-  /// What arrives.
+  /// The amount received, excluding fees.
   var amount: Int64
-  /// When it was seen or asked for.
+  /// The time at which it was detected or requested.
   var time: Int64
   /// When it was booked.
   var doneAt: Int64?
-  /// `nil` for what an operator booked by hand.
+  /// `nil` if an operator booked it manually.
   var deposit: Deposit?
   var withdrawal: Withdrawal?
 
   var network: String { deposit?.network ?? withdrawal?.network ?? "" }
   var address: String { deposit?.address ?? withdrawal?.address ?? "" }
   var tag: String { deposit?.tag ?? withdrawal?.tag ?? "" }
-  /// What was booked by hand is named by its evidence.
+  /// The transaction id, or the evidence reference for a manual booking.
   var transaction: String { deposit?.transaction ?? withdrawal?.hashOnChain ?? id }
 }
 
@@ -45,22 +45,22 @@ extension FundsEntry {
 }
 
 struct FundsList {
-  /// Rows that one answer looks at.
+  /// The maximum number of rows scanned per query.
   private static let looksMax = 10_000
   private static let page = 500
 
   let model: ReadModel
   let account: AccountID
   let areDeposits: Bool
-  /// Only of this asset.
+  /// An optional asset filter.
   var asset: AssetID?
-  /// Not before and not after.
+  /// The inclusive time range.
   var start = Int64.min
   var end = Int64.max
   /// A further condition that entries must meet.
   var filter: (FundsEntry) -> Bool = { _ in true }
 
-  /// At least `limit`, if there are so many: those of one moment come together.
+  /// Returns up to `limit` entries, plus any with the same timestamp as the last.
   func entries(limit: Int) throws -> [FundsEntry] {
     let isCustomer = model.catalog.directory.owner(of: account) != nil
     let entries = try booked(limit: limit, byHand: isCustomer)
@@ -76,11 +76,11 @@ struct FundsList {
       && filter(entry)
   }
 
-  /// What moved the balance; `byHand`: only what an operator booked.
+  /// Returns the entries that changed the balance; only manual bookings if `byHand`.
   private func booked(limit: Int, byHand: Bool) throws -> [FundsEntry] {
     var entries: [FundsEntry] = []
     for transfer in try model.transfers(account, limit: Self.looksMax).reversed() {
-      // Nothing is asked for after it was booked.
+      // A request always precedes its booking, so older transfers cannot match.
       guard transfer.time >= start else { break }
       if entries.count >= limit, transfer.time != entries.last?.doneAt { break }
       guard areDeposits == (transfer.amount > 0), let asset = model.catalog.asset(transfer.asset)
@@ -102,7 +102,7 @@ struct FundsList {
     return entries
   }
 
-  /// What a chain brought, or was asked for, in whatever state it is.
+  /// Returns on-chain deposits or requested withdrawals, in any state.
   private func listed(limit: Int) throws -> [FundsEntry] {
     var entries: [FundsEntry] = []
     var before = end == .max ? nil : end + 1
@@ -130,7 +130,7 @@ struct FundsList {
 }
 
 extension Directory {
-  /// The person whose money is in the account, or in the one above it; `nil` before an invitation was accepted.
+  /// Returns the user who owns the account or its parent; `nil` until the invitation is accepted.
   func owner(of id: AccountID) -> Person? {
     if let person = person(owning: id) { return person.state == .invited ? nil : person }
     guard let parent = account(id)?.parent, parent != .operator else { return nil }

@@ -1,16 +1,16 @@
-// MoneyRefusal: why money cannot leave, or an address not be used: one sentence, for people and programs alike.
+// MoneyRefusal: withdrawal and address errors, shared by the web page and the API.
 //
-// The numbers are those by which clients of Binance know the cause.
-// Not here: when it is refused (Engine/Money), errors of parameters (APIError).
+// The codes are those that Binance clients expect.
+// Not here: the rules (Engine/Money), parameter errors (APIError).
 
 import Market
 import Schema
 
-/// A refusal with all that its reader needs.
+/// An error with its Binance code, page code and message.
 public struct MoneyRefusal: Error, Hashable, Sendable {
-  /// Binance's number.
+  /// Binance's error code.
   var code: Int
-  /// What the page goes by.
+  /// The error code used by the web page.
   var name: String
   var sentence: String
 
@@ -20,7 +20,7 @@ public struct MoneyRefusal: Error, Hashable, Sendable {
     self.sentence = sentence
   }
 
-  /// 400 where another amount or address may do, else 409.
+  /// 400 if a different amount or address might succeed, otherwise 409.
   var status: Int { name == "amount" || name == "input" ? 400 : 409 }
 
   var error: APIError { APIError(400, code, sentence) }
@@ -28,7 +28,7 @@ public struct MoneyRefusal: Error, Hashable, Sendable {
 
 // Withdrawals.
 extension MoneyRefusal {
-  /// Why the engine refuses this withdrawal; `nil` for what has nothing to do with money.
+  /// Explains a rejected withdrawal. Fails if the rejection is unrelated to funds.
   init?(_ rejection: Rejection, of pay: PayOut, _ model: ReadModel, at time: Int64) throws {
     guard let asset = model.catalog.asset(pay.asset) else { return nil }
     switch rejection {
@@ -82,12 +82,12 @@ extension MoneyRefusal {
         : "The amount must be between \(least) and \(Self.amount(network.withdrawalMax, asset)).")
   }
 
-  /// `2026-11-21 09:12 UTC`, and never earlier than it is.
+  /// Formats a time as `2026-11-21 09:12 UTC`, rounding up to the minute.
   static func moment(_ time: Int64) -> String {
     CivilTime.text(time + 59_999_999).dropLast(3) + " UTC"
   }
 
-  /// Without zeros at the end.
+  /// Formats an amount without trailing zeros.
   static func amount(_ units: Int64, _ asset: AssetInfo) -> String {
     var text = Decimal.text(units, scale: Int(asset.scale), decimals: Int(asset.scale))
     while text.contains("."), text.last == "0" || text.last == "." {

@@ -1,7 +1,7 @@
-// NetworkPatterns: whether an address and a tag can exist on a network.
+// NetworkPatterns: checks the format of an address and tag for a network.
 //
-// A first look that catches slips; the wallets' connector has the last word.
-// Not here: the patterns, which operators set (Network).
+// This only catches typing mistakes; the wallet connector makes the final check.
+// Not here: the patterns, which operators configure (Network).
 
 import Schema
 
@@ -9,7 +9,7 @@ extension Network {
   /// Whether the text is a regular expression that `check` can use.
   public static func isPattern(_ text: String) -> Bool { (try? Regex(text)) != nil }
 
-  /// Refuses what can be no address here, and a tag that is missing or not taken.
+  /// Rejects a malformed address, and a tag that is missing, malformed or unsupported.
   func check(address: String, tag: String) throws(MoneyRefusal) {
     let isPlain = address.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
     guard isPlain, (1...CommandCodec.Limit.address).contains(address.utf8.count),

@@ -1,27 +1,27 @@
-// PastedText: amounts and addresses as people type and paste them, in the form that is meant.
+// PastedText: normalises amounts and addresses that users type or paste.
 //
-// Invariant: what can be read in two ways is refused with both; nothing is guessed.
-// Not here: the parameters of programs, which have one form (Binance/Frame/Parameters).
+// Invariant: ambiguous input is rejected with both readings, never guessed.
+// Not here: API parameters, which have a fixed format (Binance/Frame/Parameters).
 
 import Wire
 
-/// Reads what people type.
+/// Parses user input.
 public enum PastedText {
-  /// Why a text is no amount.
+  /// The reason an amount could not be parsed.
   public enum Failure: Error, Equatable {
     case malformed
-    /// It can mean either.
+    /// The text has two possible readings.
     case ambiguous(String, String)
     case tooPrecise
     case overflow
   }
 
-  /// The name of an asset or a market, as `btc/usdt` for BTCUSDT.
+  /// Normalises an asset or market name, for example `btc/usdt` to `BTCUSDT`.
   public static func name(_ typed: String) -> String {
     word(typed).uppercased().filter { $0 != "/" && $0 != "-" && $0 != "_" }
   }
 
-  /// An address or a tag without the blanks that came with it, and with plain letters and digits. None holds blanks.
+  /// Removes white space from an address or tag, and converts full-width characters to ASCII.
   static func word(_ typed: String) -> String {
     var word = String.UnicodeScalarView()
     for scalar in typed.unicodeScalars where !PlainText.isBlank(scalar) {
@@ -30,8 +30,8 @@ public enum PastedText {
     return String(word)
   }
 
-  /// The units of 10^-scale that an amount names. `1.5`, `1,5`, `1 500.25`, `1,500.25` and `1.500,25` have one meaning;
-  /// `1,500` has two. `1.5e-3` is what programs make of small ones.
+  /// Parses an amount into units of 10^-scale. Accepts `1.5`, `1,5`, `1 500.25`, `1,500.25`,
+  /// `1.500,25` and `1.5e-3`, but rejects `1,500` as ambiguous.
   public static func units(_ typed: String, scale: Int) throws(Failure) -> Int64 {
     let text = try moved(typed)
     do {
@@ -45,7 +45,7 @@ public enum PastedText {
     }
   }
 
-  /// The same for an amount of a customer, with the sentence that he gets.
+  /// Parses an amount like `units`, but throws errors worded for customers.
   static func amount(_ typed: String, scale: UInt8) throws(PeopleError) -> Int64 {
     do throws(Failure) {
       return try units(typed, scale: Int(scale))
@@ -61,7 +61,7 @@ public enum PastedText {
     }
   }
 
-  /// Without an exponent: the point stands where that says.
+  /// Removes any exponent by moving the decimal point.
   private static func moved(_ typed: String) throws(Failure) -> String {
     let halves = typed.split(omittingEmptySubsequences: false) { $0 == "e" || $0 == "E" }
     let text = try decimal(String(halves[0]))
@@ -79,9 +79,9 @@ public enum PastedText {
     return (start.isEmpty ? "0" : start) + (rest.isEmpty ? "" : "." + rest)
   }
 
-  /// With a point before the decimals, and nothing else but digits.
+  /// Removes thousands separators and uses `.` as the decimal point.
   private static func decimal(_ typed: String) throws(Failure) -> String {
-    // Blanks and apostrophes only ever part thousands.
+    // Spaces and apostrophes are always thousands separators.
     let text = String(
       String.UnicodeScalarView(
         PlainText.trimmed(typed).unicodeScalars.map { scalar in
@@ -101,7 +101,7 @@ public enum PastedText {
     return try whole(halves[0]) + (halves.count > 1 ? "." + halves[1] : "")
   }
 
-  /// Digits, without the one kind of mark that may part thousands.
+  /// Validates and removes the thousands separators in the integer part.
   private static func whole(_ text: Substring) throws(Failure) -> String {
     guard let mark = text.first(where: { "',.".contains($0) }) else {
       return text.isEmpty ? "0" : String(text)
@@ -115,8 +115,7 @@ public enum PastedText {
 }
 
 extension Unicode.Scalar {
-  /// The form that a keyboard for Chinese or Japanese gives to a letter, digit or sign, as the plain one; digits of
-  /// other scripts, too.
+  /// The ASCII equivalent of a full-width character or a digit in another script.
   var plain: Unicode.Scalar {
     guard (0xFF01...0xFF5E).contains(value) else {
       guard !isASCII, properties.numericType == .decimal, let digit = properties.numericValue else {

@@ -1,24 +1,25 @@
-// WithdrawalID: under which id a withdrawal stands for ever.
+// WithdrawalID: generates the permanent id of a withdrawal.
 //
-// What a customer chooses leads to it by a hash over the account: nobody can take an id that another will need.
-// Not here: that an id is booked once (Engine).
+// A client's own id is hashed with the account, so no client can claim an id that another will
+// need.
+// Not here: enforcing uniqueness (Engine).
 
 import Schema
 import Wire
 
 /// 32 hexadecimal digits.
 enum WithdrawalID {
-  /// For a program's `withdrawOrderId`.
+  /// Derives the id from an API client's `withdrawOrderId`.
   static func of(_ account: AccountID, program name: String) -> String {
     of(account, "withdrawOrderId", name)
   }
 
-  /// For the `Idempotency-Key` of a page.
+  /// Derives the id from the web page's `Idempotency-Key`.
   static func of(_ account: AccountID, page name: String) -> String {
     of(account, "Idempotency-Key", name)
   }
 
-  /// One that nobody has.
+  /// Generates a random id.
   static func draw() -> String { Hex.encode(Random.bytes(16)) }
 
   private static func of(_ account: AccountID, _ kind: StaticString, _ name: String) -> String {

@@ -1,12 +1,12 @@
-// Browser: what a browser sends beside its request, and the cookies that it gets.
+// Browser: browser headers, cookies and CSRF protection.
 //
-// Invariants: cookies are for this host alone, no script reads them, and no request from another site carries them
-// (`SameSite=Strict`); whatever changes something needs a header that a foreign page cannot send.
-// Not here: what the cookies hold (SessionToken, DeviceCookie), reading HTTP (Node).
+// Invariants: cookies are host-only, `HttpOnly` and `SameSite=Strict`; every write requires a
+// header that other sites cannot send.
+// Not here: cookie contents (SessionToken, DeviceCookie), HTTP parsing (Node).
 
 import Wire
 
-/// The headers that count for persons. Of requests with a cookie, and of those to `/castle/`.
+/// The headers used for sessions, from requests with a cookie or a path under `/castle/`.
 public struct BrowserHeaders: Sendable {
   /// All cookies, as sent.
   public var cookies: [String]
@@ -20,7 +20,7 @@ public struct BrowserHeaders: Sendable {
   public var idempotencyKey: String?
   /// `User-Agent`
   public var program: String
-  /// `X-Castle-Code`, with which an operator proves who sends a command.
+  /// `X-Castle-Code`: an operator's second-factor code for a command.
   public var code: String?
 
   public init(
@@ -36,7 +36,7 @@ public struct BrowserHeaders: Sendable {
     self.program = program
   }
 
-  /// The value of a cookie. Two of one name are none: somebody has planted one.
+  /// Returns a cookie's value. Duplicates yield `nil`, because one may have been injected.
   func cookie(_ name: String) -> String? {
     var found: String?
     for line in cookies {
@@ -51,19 +51,19 @@ public struct BrowserHeaders: Sendable {
   }
 }
 
-/// The cookies of a port.
+/// Reads and writes the cookies of one port.
 struct Cookies: Sendable {
   private static let deviceSeconds = 400 * 86_400
 
   private let isSecure: Bool
 
-  /// `nil` where there is no login.
+  /// Fails if logins are disabled.
   init?(_ access: LoginAccess) {
     guard access.isAllowed else { return nil }
     isSecure = access == .secure
   }
 
-  /// With the prefix a browser takes them from this very host alone, and only over TLS.
+  /// Browsers accept `__Host-` cookies only from the exact host, and only over TLS.
   private var prefix: String { isSecure ? "__Host-" : "" }
   private var terms: String {
     "; Path=/; HttpOnly; SameSite=Strict" + (isSecure ? "; Secure" : "")
@@ -75,7 +75,7 @@ struct Cookies: Sendable {
 
   func device(_ headers: BrowserHeaders) -> String? { headers.cookie(prefix + "castle-device") }
 
-  /// The headers that give them out.
+  /// Returns the headers that set the session and device cookies.
   func given(_ token: SessionToken, _ device: DeviceCookie) -> [(String, String)] {
     [
       ("Set-Cookie", "\(prefix)castle=\(token.text)\(terms)"),
@@ -86,7 +86,7 @@ struct Cookies: Sendable {
     ]
   }
 
-  /// The headers that take the session away, and whatever the browser has kept of the page.
+  /// The headers that delete the session cookie and the page's cached data.
   var taken: [(String, String)] {
     [
       ("Set-Cookie", "\(prefix)castle=\(terms); Max-Age=0"),
@@ -95,12 +95,12 @@ struct Cookies: Sendable {
   }
 }
 
-/// Whether a request came from the exchange's own page.
+/// Checks that a request came from the exchange's own page.
 struct SiteCheck: Sendable {
   let publicURL: PublicURL?
 
-  /// Refuses what a foreign page may have sent: whatever is not GET needs the header, and each request the right
-  /// origin if it names one. `token`: of the session that the request uses; `nil`: the header may hold anything.
+  /// Rejects possible cross-site requests. Methods other than GET need the CSRF header, and any
+  /// `Origin` must match. If `token` is `nil`, the CSRF header may have any value.
   func check(
     _ method: String, _ headers: BrowserHeaders, _ token: SessionToken?
   ) throws(PeopleError) {
@@ -112,7 +112,7 @@ struct SiteCheck: Sendable {
     if let origin = headers.origin, !isOwn(origin, headers.host) { throw .csrf }
   }
 
-  /// Whether a browser names the exchange's own page as where it stands.
+  /// Returns whether `origin` is the exchange's own.
   func isOwn(_ origin: String, _ host: String?) -> Bool {
     let origin = origin.lowercased()
     if let publicURL { return origin == publicURL.origin }
@@ -121,28 +121,29 @@ struct SiteCheck: Sendable {
   }
 }
 
-/// Lets a page trade with the cookie of its login.
+/// Authenticates trading requests by session cookie.
 struct BrowserDoor: Sendable {
   private let cookies: Cookies
   private let site: SiteCheck
 
-  /// `nil` where nobody can log in.
+  /// Fails if logins are disabled.
   init?(_ settings: EdgeSettings) {
     guard let cookies = Cookies(settings.login) else { return nil }
     self.cookies = cookies
     site = SiteCheck(publicURL: settings.publicURL)
   }
 
-  /// The token that came with a request; `nil` without one.
+  /// Returns the request's session token, if any.
   ///
-  /// - Throws: 403 if a foreign page may have sent it.
+  /// - Throws: 403 if the request may be cross-site.
   func token(_ method: String, _ headers: BrowserHeaders) throws(APIError) -> SessionToken? {
     guard let token = cookies.token(headers) else { return nil }
     do throws(PeopleError) { try site.check(method, headers, token) } catch { throw .foreignPage }
     return token
   }
 
-  /// The same of a request for a WebSocket, which browsers let any page send: it has to name its own.
+  /// Returns the session token of a WebSocket upgrade. Any page can send one, so `Origin` is
+  /// required and must match.
   func webSocketToken(_ headers: BrowserHeaders) throws(APIError) -> SessionToken? {
     guard let token = cookies.token(headers) else { return nil }
     guard let origin = headers.origin, site.isOwn(origin, headers.host) else { throw .foreignPage }

@@ -1,14 +1,15 @@
-// LoginFlow: from a name and a password to an open session, for customers and operators alike.
+// LoginFlow: logs in customers and operators.
 //
-// Order: a place in the queue for hashing, the try is counted in the log, the person is looked up, the password hashed
-// and compared, then the code, and last the session is opened; `apply` uses the code up.
-// Invariant: a name that nobody has takes the same steps and gets the same answer as one with a wrong password.
-// Not here: cookies and bearer tokens (the ports), waits between tries (Engine).
+// The steps are: acquire a hashing slot, record the attempt in the log, look up the user, verify
+// the password, verify the code, and open the session. `apply` consumes the code.
+// Invariant: an unknown name goes through the same steps and gets the same response as a wrong
+// password.
+// Not here: cookies and bearer tokens (PeopleAPI, Admin), delays between attempts (Engine).
 
 import Market
 import Schema
 
-/// Checks who somebody is. A value without state of its own but the places: share it freely.
+/// Authenticates users. Safe to share; its only state is the concurrency limit.
 public struct LoginFlow: Sendable {
   public let vault: Vault
   public let places: VaultPlaces
@@ -18,16 +19,16 @@ public struct LoginFlow: Sendable {
     self.places = places
   }
 
-  /// What somebody sent to log in.
+  /// A login request.
   public struct Entry: Sendable {
     public var name: LoginName
     public var password: String
     public var code: LoginCode?
     public var scope: SessionScope
     public var device: Device
-    /// The cookie by which the browser may be known.
+    /// The browser's device cookie, if any.
     var knownAs: String?
-    /// The session that the browser had.
+    /// The browser's previous session, if any.
     var before: SessionToken?
 
     public init(
@@ -45,13 +46,13 @@ public struct LoginFlow: Sendable {
   public struct Opened: Sendable {
     public var person: Person
     public var token: SessionToken
-    /// When it ends at the latest while it is used, in microseconds.
+    /// The session's absolute expiry, in microseconds.
     public var end: Int64
-    /// By what the browser is known from now on.
+    /// The new device cookie.
     var device: DeviceCookie
   }
 
-  /// Logs in, and answers what `answer` makes of the session.
+  /// Logs in, and responds with the result of `answer`.
   public func login(
     _ entry: Entry, at time: Int64, answer: @escaping @Sendable (Opened) -> Response
   ) -> Action {
@@ -59,7 +60,7 @@ public struct LoginFlow: Sendable {
     let device = entry.knownAs.flatMap { DeviceCookie($0, for: entry.name, vault) }
     guard let place = places.take(isKnown: device != nil) else { return PeopleSteps.fail(.busy) }
     var entry = entry
-    // Operators' programs keep no cookie.
+    // Operators' clients keep no device cookie.
     entry.device.isNew = device == nil && entry.scope == .customer
     let name = vault.hash(of: entry.name)
     let subject = device?.subject ?? (entry.scope == .customer ? name : name.ofOperator)
@@ -99,9 +100,9 @@ public struct LoginFlow: Sendable {
     person.isOperator == (scope != .customer)
   }
 
-  /// What the second factor proves, or that there is none.
+  /// Verifies the second factor, if the user has one, and returns the proof.
   ///
-  /// - Throws: `.code` if there is one and no code was sent, `.wrong` for a wrong code, `.used` for one that was used.
+  /// - Throws: `.code` if a code is missing, `.wrong` if it is incorrect, `.used` if it was used.
   public func proof(
     _ code: LoginCode?, of person: Person, _ secrets: PersonSecrets, at time: Int64
   ) throws(PeopleError) -> Proof {
@@ -125,7 +126,7 @@ public struct LoginFlow: Sendable {
     }
   }
 
-  /// Opens a session for who has proven to be the person.
+  /// Opens a session for an authenticated user.
   func open(
     _ person: Person, _ secrets: PersonSecrets, _ proof: Proof, _ entry: Entry, subject: ShortHash,
     replaced: KeyID, _ steps: PeopleSteps, _ answer: @escaping @Sendable (Opened) -> Response
@@ -146,7 +147,7 @@ public struct LoginFlow: Sendable {
     }
   }
 
-  /// Somebody knows the password and not the code: the person is to learn of that.
+  /// Records a correct password with a wrong code, so that the user is warned.
   private func tellOfWrongCode(
     _ person: Person, _ secrets: PersonSecrets, _ device: Device, _ steps: PeopleSteps
   ) -> Action {

@@ -1,21 +1,21 @@
-// OperatorAcceptance: how an operator takes a link: a password, and a second factor that a code has confirmed.
+// OperatorAcceptance: lets an operator use a link to set a password and a confirmed second factor.
 //
-// Invariants: an operator never has a password without a second factor; until the last step nothing is stored, and what
-// was drawn stands sealed in the hands of who accepts; a link for another password takes a code, since who has the link
-// may have nothing else.
-// Not here: customers' links, which the page takes (PeopleCall+Login), who makes links (Admin).
+// Invariants: an operator never has a password without a second factor; nothing is stored before
+// the last step, and the client holds the new secret in encrypted form until then; a password reset
+// also requires a code, because the link alone may be stolen.
+// Not here: customers' links (PeopleCall+Login), issuing links (Admin).
 
 import Market
 import Schema
 import Wire
 
 extension OperatorDoor {
-  /// What somebody sends who has a link.
+  /// A request to accept a link.
   public struct Acceptance: Sendable {
     public var token: String
     public var password: String
     public var code: LoginCode?
-    /// What the first answer said, to be confirmed by `code`.
+    /// The `setup` value from the first response, which `code` confirms.
     public var setup: String?
 
     public init(token: String, password: String, code: LoginCode?, setup: String?) {
@@ -26,8 +26,9 @@ extension OperatorDoor {
     }
   }
 
-  /// First answers `{name, secret, uri, qr, setup}` for an authenticator app; with `setup` and a code of that app
-  /// `{name, recoveryCodes}`. Who only chose another password gets `{name}`.
+  /// Accepts a link. The first call returns `{name, secret, uri, qr, setup}` for an authenticator
+  /// app. A second call with `setup` and a code returns `{name, recoveryCodes}`. A password reset
+  /// returns `{name}`.
   public func accept(_ sent: Acceptance, at time: Int64) -> Action {
     let steps = PeopleSteps(time: time)
     guard let link = Link(sent.token, vault, at: time), link.purpose != .freeze else {
@@ -70,7 +71,7 @@ extension OperatorDoor {
     }
   }
 
-  /// Who accepts a link.
+  /// The operator who is accepting a link.
   private struct Applicant: Sendable {
     var person: Person
     var secrets: PersonSecrets
@@ -79,7 +80,7 @@ extension OperatorDoor {
     var behaviour: UInt32
   }
 
-  /// Draws a second factor and shows it.
+  /// Generates a second factor and returns it for setup.
   private func begin(_ applicant: Applicant, at time: Int64) -> Action {
     let factor = TOTP.draw()
     let uri = factor.uri(venue: venue, name: applicant.name.text)
@@ -145,11 +146,11 @@ extension OperatorDoor {
 }
 
 extension PeopleError {
-  /// Of who has logged in, or has a link: there is no name to keep quiet about.
+  /// A specific error for users with a session or link, where there is no account name to conceal.
   static let wrongCode = PeopleError.input("This code is wrong or over: enter the newest one.")
 }
 
-/// A second factor that no code has confirmed yet, as its owner keeps it: sealed.
+/// An unconfirmed second factor, which the client holds in encrypted form.
 private struct OperatorFactor {
   /// Half an hour: long enough to install an app.
   private static let life: Int64 = 1_800_000_000

@@ -1,23 +1,23 @@
-// OperatorDoor: operators at the admin port: whose bearer token it is, and codes for what takes a fresh one.
+// OperatorDoor: authenticates operators on the admin port by bearer token and second-factor code.
 //
-// Not here: routes and their JSON (Admin), what which role may do (Engine's Permits).
+// Not here: routes (Admin), role permissions (Engine's Permits).
 
 import Market
 import Schema
 import Wire
 
-/// An operator, or a service, who is logged in.
+/// A logged-in operator or service.
 public struct OperatorLogin: Sendable {
   public let session: Session
   public let person: Person
 }
 
-/// The way in for operators. A value without state of its own but the places of the login: share it freely.
+/// Authenticates operators. Safe to share; its only state is the login concurrency limit.
 public struct OperatorDoor: Sendable {
   public let flow: LoginFlow
-  /// What authenticator apps show, such as the name of the exchange.
+  /// The issuer name shown in authenticator apps.
   public let venue: String
-  /// Where customers reach the exchange: links for them lead there.
+  /// The exchange's public URL, used in links for customers.
   public let site: String
   /// `nil` without a mail server.
   public var letters: Letters?
@@ -30,7 +30,7 @@ public struct OperatorDoor: Sendable {
     self.site = site
   }
 
-  /// Whose session the token opens at `time`; `nil`: nobody's that this node knows.
+  /// Returns the login for a token, or `nil` if this node knows no valid session for it.
   public func login(_ token: SessionToken, _ directory: Directory, at time: Int64) -> OperatorLogin?
   {
     guard let session = directory.session(token.session), session.scope != .customer,
@@ -39,13 +39,13 @@ public struct OperatorDoor: Sendable {
     return OperatorLogin(session: session, person: person)
   }
 
-  /// Does one read index and publisher pass, after it was said that the session is in use, if that is due.
+  /// Extends the session's idle timeout if due, then waits for a read index and publisher pass.
   public func refresh(_ login: OperatorLogin?, at time: Int64) -> Action {
     guard let login, login.session.isStale(at: time) else { return .barrier }
     return .submit(login.session.id.use(at: time)) { _ in .barrier }
   }
 
-  /// Compares a code, after the try was counted, and goes on with a proof that one command can use.
+  /// Records an attempt, verifies the code, and continues with a single-use proof.
   public func prove(
     _ code: LoginCode, _ login: OperatorLogin, at time: Int64,
     then: @escaping @Sendable (Proof) -> Action

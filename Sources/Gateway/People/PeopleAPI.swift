@@ -1,23 +1,23 @@
-// PeopleAPI: `/castle/v1/`, the exchange's own interface for its page: logins, and what belongs to a person.
+// PeopleAPI: the `/castle/v1/` API that the web page uses for logins and account management.
 //
-// Invariants: API keys do not count here, so a stolen one touches no login; each read looks at the session again after
-// a read index.
-// Not here: trading, which the page does over `/api/v3` with the same cookie (CallFrame).
+// Invariants: API keys are not accepted, so a stolen key cannot affect a login; every read checks
+// the session again after a read index.
+// Not here: trading, which uses `/api/v3` with the same cookie (CallFrame).
 
 import Market
 import Schema
 import Wire
 
-/// The interface for persons. A value without state of its own but the places of the login: share it freely.
+/// The API for logged-in users. Safe to share; its only state is the login concurrency limit.
 public struct PeopleAPI: Sendable {
   public static let prefix = "/castle/v1/"
 
-  /// Whether a path is a person's. Programs have some under the same prefix, which stand in the route table.
+  /// Returns whether this API handles the path. Some REST routes share its prefix.
   public static func serves(_ path: String) -> Bool {
     path.hasPrefix(prefix) && RouteTable.standard.place(path) == nil
   }
 
-  /// What is answered where persons cannot log in.
+  /// The response when logins are disabled.
   public static let refusal = PeopleError.unavailable(
     "Logins need a cluster secret, and TLS where others can read along."
   ).response
@@ -26,13 +26,13 @@ public struct PeopleAPI: Sendable {
   let cookies: Cookies
   let site: SiteCheck
   let venue: String
-  /// `nil` without a mail server: operators hand links over.
+  /// `nil` without a mail server, in which case operators deliver links themselves.
   let letters: Letters?
 
-  /// `nil` where persons cannot log in.
+  /// Fails if logins are disabled.
   ///
   /// - Parameters:
-  ///   - venue: what authenticator apps show, such as the name of the exchange.
+  ///   - venue: the issuer name shown in authenticator apps.
   ///   - letters: `nil` without a mail server.
   public init?(
     _ flow: LoginFlow, settings: EdgeSettings, venue: String, letters: Letters? = nil
@@ -45,12 +45,13 @@ public struct PeopleAPI: Sendable {
     site = SiteCheck(publicURL: settings.publicURL)
   }
 
-  /// What a request asks for.
+  /// Returns the action for a request.
   ///
   /// - Parameters:
   ///   - time: cluster time in microseconds.
-  ///   - limiter: of requests in all; `tries`: of logins, codes and links.
-  ///   - isRetry: after a `barrier`: the session is as new as the request.
+  ///   - limiter: limits all requests.
+  ///   - tries: limits attempts at passwords, codes and links.
+  ///   - isRetry: true after a `barrier`, when the catalog is up to date.
   public func handle(
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, time: Int64,
     limiter: inout RateLimiter, tries: inout RateLimiter, isRetry: Bool
@@ -82,14 +83,14 @@ public struct PeopleAPI: Sendable {
   }
 }
 
-/// Who sends a request, by the cookie.
+/// The user identified by a session cookie.
 struct Visitor: Sendable {
   let session: Session
   let person: Person
   let token: SessionToken
 }
 
-/// One request with everything that answering it needs.
+/// A request with the context needed to handle it.
 struct PeopleCall: Sendable {
   let api: PeopleAPI
   let request: HTTPRequest
@@ -108,7 +109,7 @@ struct PeopleCall: Sendable {
     }
     guard let token = api.cookies.token(headers) else { throw .login }
     guard let visitor = visitor(token) else {
-      // Another node may have opened it just now.
+      // Another node may have just opened the session.
       if !isRetry, catalog.directory.session(token.session) == nil { return .barrier }
       throw .login
     }
@@ -118,7 +119,7 @@ struct PeopleCall: Sendable {
     return .submit(visitor.use(at: time)) { _ in action }
   }
 
-  /// Whose session the token opens now.
+  /// Returns the token's user, or `nil` if its session is not valid.
   func visitor(_ token: SessionToken) -> Visitor? {
     guard let session = catalog.directory.session(token.session), session.scope == .customer,
       token.opens(session), time < session.end,
@@ -127,7 +128,7 @@ struct PeopleCall: Sendable {
     return Visitor(session: session, person: person, token: token)
   }
 
-  /// What anybody may ask for.
+  /// Handles the routes that need no login.
   private func open(_ route: PeopleRoute) throws(PeopleError) -> Action {
     switch route {
     case .venue: showVenue()
@@ -141,7 +142,7 @@ struct PeopleCall: Sendable {
     }
   }
 
-  /// What belongs to the person.
+  /// Handles the routes that need a login.
   private func own(_ route: PeopleRoute, _ visitor: Visitor) throws(PeopleError) -> Action {
     switch route {
     case .logout: logout(visitor)
@@ -185,7 +186,7 @@ struct PeopleCall: Sendable {
 
   // MARK: Steps
 
-  /// Answers out of the state, if the session still lives there.
+  /// Responds from the current state, if the session is still valid.
   func read(
     _ visitor: Visitor, _ answer: @escaping @Sendable (ReadModel, Person) throws -> Response
   ) -> Action {
@@ -196,7 +197,7 @@ struct PeopleCall: Sendable {
     }
   }
 
-  /// Goes on with the state, if the session still lives there.
+  /// Continues with the current state, if the session is still valid.
   func look(
     _ visitor: Visitor, _ then: @escaping @Sendable (ReadModel, Person) throws -> Action
   ) -> Action {
@@ -209,7 +210,7 @@ struct PeopleCall: Sendable {
     }
   }
 
-  /// Does something as the person. `Idempotency-Key` makes it one request, however often it is sent.
+  /// Submits a command as the user. Requests with the same `Idempotency-Key` execute once.
   func write(
     _ command: Command, _ visitor: Visitor,
     _ answer: @escaping @Sendable (Reply) -> Response
@@ -219,8 +220,8 @@ struct PeopleCall: Sendable {
     }
   }
 
-  /// As `write`, for an answer with a secret that was drawn for this request. If an earlier one with the same
-  /// `Idempotency-Key` was executed in its place, `isStored` finds another secret, and this one is not shown.
+  /// Submits a command whose response contains a newly generated secret. If it duplicates an
+  /// earlier request, `isStored` finds a different secret, and an error is returned instead.
   func write(
     _ command: Command, _ visitor: Visitor, showing answer: Response,
     if isStored: @escaping @Sendable (ReadModel, Reply) throws -> Bool
@@ -245,7 +246,7 @@ struct PeopleCall: Sendable {
 }
 
 extension Session {
-  /// Whether it is time to say that it is in use.
+  /// Returns whether the session's last-used time is due for an update.
   public func isStale(at time: Int64) -> Bool {
     scope.life.map { time - usedAt >= $0.idle / 10 } ?? false
   }
@@ -256,7 +257,7 @@ extension Visitor {
 }
 
 extension KeyID {
-  /// Says that the session is in use. Whether it arrives does not matter to the request that brings it.
+  /// Returns a request that marks the session as used. Callers ignore its outcome.
   public func use(at time: Int64) -> Request {
     Request(
       header: CommandHeader(

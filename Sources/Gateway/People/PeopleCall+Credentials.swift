@@ -1,14 +1,14 @@
-// PeopleCall+Credentials: password, second factor and recovery codes, changed by their owner.
+// PeopleCall+Credentials: lets users change their password, second factor and recovery codes.
 //
-// Invariant: each change takes a proof of the moment, and ends all other sessions; what is to become the second factor
-// counts only once a code of it was shown.
-// Not here: holds on withdrawals that follow (Engine).
+// Invariants: each change requires fresh authentication and ends all other sessions; a new second
+// factor takes effect only after a code confirms it.
+// Not here: the resulting withdrawal holds (Engine).
 
 import Market
 import Schema
 import Wire
 
-/// What somebody who is logged in sends along to prove who it is.
+/// The credentials with which a logged-in user re-authenticates.
 struct ProofFields: Sendable {
   var password: String?
   var code: LoginCode?
@@ -25,14 +25,14 @@ struct ProofFields: Sendable {
 }
 
 extension PeopleCall {
-  /// Compares what was sent, after the try was counted, and goes on with a proof that one command can use.
+  /// Records an attempt, verifies the credentials, and continues with a single-use proof.
   ///
-  /// - Parameter needsPassword: also of who has a second factor.
+  /// - Parameter needsPassword: require the password even if the user has a second factor.
   func prove(
     _ sent: ProofFields, _ visitor: Visitor, needsPassword: Bool = false,
     then: @escaping @Sendable (Proof, Person, PersonSecrets) throws(PeopleError) -> Action
   ) throws(PeopleError) -> Action {
-    // What is missing is no try.
+    // A missing field does not count as an attempt.
     let needsCode = visitor.person.needsCode(at: time)
     if needsCode, sent.code == nil { throw .code }
     let needsPassword = needsPassword || !needsCode
@@ -61,7 +61,7 @@ extension PeopleCall {
     }
   }
 
-  /// A command with its proof, and from where it comes: notices tell that.
+  /// Wraps a command with its proof, and with the device for notifications.
   func proven(_ command: Command, _ proof: Proof, _ secrets: PersonSecrets) -> Command {
     .proven(
       ProvenCommand(
@@ -106,8 +106,8 @@ extension PeopleCall {
 
   // MARK: Second factor
 
-  /// `{password, code?}` -> `{secret, uri, qr, setup}`. Nothing is stored: `setup` holds it, sealed, until a code of
-  /// the new secret comes with it.
+  /// `{password, code?}` -> `{secret, uri, qr, setup}`. Nothing is stored yet: `setup` holds the
+  /// encrypted secret until the client confirms it with a code.
   func beginFactor(_ visitor: Visitor) throws(PeopleError) -> Action {
     let sent = try PeopleFields.read(request.body, ProofFields.init)
     return try prove(sent, visitor, needsPassword: true) {
@@ -182,7 +182,7 @@ extension PeopleCall {
     }
   }
 
-  /// `{password, code}` -> `{recoveryCodes}`; the older ones end.
+  /// `{password, code}` -> `{recoveryCodes}`. Invalidates the previous codes.
   func drawCodes(_ visitor: Visitor) throws(PeopleError) -> Action {
     let sent = try PeopleFields.read(request.body, ProofFields.init)
     guard visitor.person.hasFactor else { throw .state }
@@ -195,7 +195,7 @@ extension PeopleCall {
     }
   }
 
-  /// Stores new recovery codes with what `change` makes of the secrets, and shows them.
+  /// Generates recovery codes, stores them through `change`, and returns them.
   private func replace(
     _ visitor: Visitor, _ proof: Proof, confirmedStep: Int64 = 0,
     _ change: @escaping @Sendable (inout PersonSecrets, RecoveryCodes) -> SetCredentials.Change
@@ -224,13 +224,13 @@ extension PeopleCall {
   }
 }
 
-/// A second factor that is not confirmed yet, as the page keeps it: sealed, for the session that asked.
+/// An unconfirmed second factor, encrypted and bound to the requesting session.
 private struct FactorSetup {
   /// Ten minutes.
   static let life: Int64 = 600_000_000
 
   var session: KeyID
-  /// What was proven before it was shown.
+  /// The proof given when the setup began.
   var proof: Proof
   var end: Int64
   var secret: [UInt8]

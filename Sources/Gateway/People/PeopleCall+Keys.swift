@@ -1,22 +1,22 @@
-// PeopleCall+Keys: the API keys that customers make for themselves.
+// PeopleCall+Keys: lets customers manage their API keys.
 //
-// Invariants: a secret is shown once; a key that is bound to no addresses ends after a month and moves no money: a
-// stolen one does little harm.
-// Not here: how many a person may make (Engine), operators' ways to make keys (Admin).
+// Invariants: a secret is shown once; a key without an IP restriction expires within 30 days and
+// cannot withdraw, which limits the harm of theft.
+// Not here: the limit on key creation (Engine), keys created by operators (Admin).
 
 import Market
 import Schema
 import Wire
 
 extension PeopleCall {
-  /// The most keys that can be used at a time.
+  /// The maximum number of active keys.
   private static let livingMax = 30
   private static let letters = 64
   private static let daysMax: Int64 = 3650
   private static let daysUnbound: Int64 = 30
   private static let day: Int64 = 86_400_000_000
 
-  /// `{keys: [{apiKey, label, permissions, addresses, until, created}]}`: those that can be used.
+  /// Lists active keys as `{keys: [{apiKey, label, permissions, addresses, until, created}]}`.
   func listKeys(_ visitor: Visitor) -> Action {
     read(visitor) { [time] model, person in
       let keys = model.catalog.directory.keys(of: person.account).filter { $0.isLiving(at: time) }
@@ -37,8 +37,8 @@ extension PeopleCall {
     }
   }
 
-  /// `{label?, permissions?, addresses?, days?, publicKey?, code}` (`password` of who has no second factor) ->
-  /// `{apiKey, secretKey, ...}`, without a secret where the holder has it.
+  /// `{label?, permissions?, addresses?, days?, publicKey?, code}` -> `{apiKey, secretKey, ...}`.
+  /// Users without a second factor send `password`. With `publicKey` there is no `secretKey`.
   func createKey(_ visitor: Visitor) throws(PeopleError) -> Action {
     let (permissions, terms, sent) = try PeopleFields.read(request.body) {
       fields throws(PeopleError) in
@@ -71,7 +71,7 @@ extension PeopleCall {
     }
   }
 
-  /// Ends a key, without any code: whoever fears that it was stolen is in a hurry.
+  /// Revokes a key. No code is required, so that a stolen key can be disabled quickly.
   func revokeKey(_ name: String, _ visitor: Visitor) -> Action {
     write(.revokeKey(RevokeKey(apiKey: String(name.prefix(Self.letters)))), visitor) { _ in
       Self.done

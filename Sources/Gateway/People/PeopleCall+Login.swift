@@ -1,7 +1,8 @@
-// PeopleCall+Login: logging in and out, and what works by a link alone.
+// PeopleCall+Login: login, logout and actions authorised by a link.
 //
-// A link is a page's business until its button is pressed: mail scanners that open it change nothing.
-// Not here: the steps of a login (LoginFlow), who makes links (Admin, PeopleCall+SignUp).
+// A link has no effect until the user presses a button on its page, so email scanners cannot
+// trigger it.
+// Not here: the login steps (LoginFlow), issuing links (Admin, PeopleCall+SignUp).
 
 import Market
 import Schema
@@ -18,7 +19,7 @@ extension PeopleCall {
       fields throws(PeopleError) in
       (try fields.text("name"), try fields.text("password"), try fields.code())
     }
-    // What can be nobody's is as wrong as what is nobody's.
+    // A malformed name gets the same error as an unknown one.
     guard let name = LoginName(typed), password.utf8.count <= PasswordRules.bytesMax else {
       throw .wrong
     }
@@ -60,9 +61,10 @@ extension PeopleCall {
 
   // MARK: By a link
 
-  /// `{token, password, code?}` -> as a login. Of who was invited, and of who has forgotten the password: that takes a
-  /// code if there is a second factor, since the mailbox alone must not be enough. The code is used up then, so the
-  /// answer is `{}`, and a login takes the next one.
+  /// `{token, password, code?}`: sets the password from an invitation or reset link, and logs in.
+  ///
+  /// With a second factor, a code is required, so that the mailbox alone is not enough. That
+  /// consumes the code, so the response is `{}` and the user logs in with the next one.
   func choosePassword() throws(PeopleError) -> Action {
     let (token, password, code) = try PeopleFields.read(request.body) {
       fields throws(PeopleError) in
@@ -104,7 +106,7 @@ extension PeopleCall {
     return steps.book(BookAttempt(subject: link.subject), then: choose)
   }
 
-  /// Opens a session for who has just chosen a password, and has no second factor.
+  /// Opens a session for a user who has just set a password and has no second factor.
   func enter(_ id: PersonID, _ entry: LoginFlow.Entry, _ subject: ShortHash) -> Action {
     steps.look { [flow = api.flow, steps, greet] model in
       guard let person = model.catalog.directory.person(id),
@@ -116,20 +118,20 @@ extension PeopleCall {
     }
   }
 
-  /// `{token}` of a notice: locks the account at once, without a login.
+  /// `{token}` from a notification: locks the account immediately, without a login.
   func freeze() throws(PeopleError) -> Action {
     let token = try PeopleFields.read(request.body) { fields throws(PeopleError) in
       try fields.text("token")
     }
     guard let link = Link(token, vault, at: time), link.purpose == .freeze else { throw .link }
-    // Whoever took the account over may have changed its credentials: this link counts all the same.
+    // Skip the version check, because an attacker may already have changed the credentials.
     let lock = SetPerson(person: link.person, change: .state(.locked))
     return steps.submit(.people(.setPerson(lock)), as: .edge) { _, _ in .respond(Self.done) }
   }
 }
 
 extension PersonSecrets {
-  /// With another password. A second factor that has ended goes, or it would count again.
+  /// Replaces the password. Removes an expired second factor, which would otherwise apply again.
   func with(_ verifier: PasswordVerifier, of person: Person, at time: Int64) -> PersonSecrets {
     var secrets = self
     if !person.needsCode(at: time) { (secrets.factor, secrets.codes) = ([], []) }

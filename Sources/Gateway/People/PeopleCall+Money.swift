@@ -1,8 +1,8 @@
 // PeopleCall+Money: a customer's deposits and withdrawals.
 //
-// Invariant: what a withdrawal would be refused for is told before its code is compared: five refusals would end the
-// session otherwise.
-// Not here: addresses of the book (PeopleCall+Payees), sentences of refusals (MoneyRefusal), programs
+// Invariant: a withdrawal is prechecked before its code is verified, because five rejections would
+// otherwise end the session.
+// Not here: the address book (PeopleCall+Payees), error messages (MoneyRefusal), API clients
 // (Binance/Handlers).
 
 import Market
@@ -13,8 +13,8 @@ extension PeopleCall {
 
   // MARK: Lists
 
-  /// `{deposits: [{id, asset, network, amount, address, tag, txId, confirmations, needed, state, time}], next}`, the
-  /// newest first; `?before=next` goes on.
+  /// Returns `{deposits: [{id, asset, network, amount, address, tag, txId, confirmations, needed,
+  /// state, time}], next}`, newest first. Pass `?before=next` for the next page.
   func listDeposits(_ visitor: Visitor) throws(PeopleError) -> Action {
     try list("deposits", visitor) { entry, w in
       w.field("amount", decimal: entry.amount, scale: Int(entry.asset.scale))
@@ -24,8 +24,8 @@ extension PeopleCall {
     }
   }
 
-  /// `{withdrawals: [{id, asset, network, address, tag, txId, amount, arrives, fee, state, time, updated}], next}`, as
-  /// `listDeposits`. `amount` is what leaves the balance.
+  /// Returns `{withdrawals: [{id, asset, network, address, tag, txId, amount, arrives, fee, state,
+  /// time, updated}], next}`, paged like `listDeposits`. `amount` includes the fee.
   func listWithdrawals(_ visitor: Visitor) throws(PeopleError) -> Action {
     try list("withdrawals", visitor) { entry, w in
       let (scale, fee) = (Int(entry.asset.scale), entry.withdrawal?.fee ?? 0)
@@ -79,8 +79,8 @@ extension PeopleCall {
 
   // MARK: Deposits
 
-  /// `?asset=&network=` -> `{asset, network, address, tag, qr}` (rows of squares, `1` is dark). The first call takes an
-  /// address.
+  /// `?asset=&network=` -> `{asset, network, address, tag, qr}`, where `qr` is `QRCode.rows`. The
+  /// first call assigns an address.
   func depositAddress(_ visitor: Visitor) throws(PeopleError) -> Action {
     let parameters = try parameters()
     let names: (asset: String?, network: String?)
@@ -118,8 +118,8 @@ extension PeopleCall {
 
   // MARK: Withdrawals
 
-  /// `{payee, amount, asset?, code}` -> `{id, state, arrives, fee}`. `amount` is what leaves the balance; without an
-  /// asset it is that for which the address was entered.
+  /// `{payee, amount, asset?, code}` -> `{id, state, arrives, fee}`. `amount` includes the fee, and
+  /// `asset` defaults to the payee's.
   func withdraw(_ visitor: Visitor) throws(PeopleError) -> Action {
     let (number, amount, name, sent) = try PeopleFields.read(request.body) {
       fields throws(PeopleError) in
@@ -131,7 +131,7 @@ extension PeopleCall {
         try ProofFields(&fields)
       )
     }
-    // Using one holds withdrawals back, this one too.
+    // Using a recovery code puts withdrawals on hold, including this one.
     if case .recovery = sent.code {
       throw .input("code must be the 6 digits of your app: a recovery code moves no money.")
     }
@@ -150,7 +150,7 @@ extension PeopleCall {
         account: account, asset: asset.id,
         amount: try PastedText.amount(amount, scale: asset.scale),
         network: payee.network, address: payee.address, tag: payee.tag, id: id)
-      // Who did not hear the answer sends the same again, with a code that is used up.
+      // A retry after a lost response carries a code that is already consumed.
       if let known = try model.withdrawal(id) {
         guard known.isSame(as: pay) else { throw PeopleError(.fundsIDReused) }
         return .respond(Self.answer(known, asset))
@@ -201,7 +201,7 @@ extension PeopleCall {
     return steps.submit(
       .moveWithdrawal(cancel), as: visitor.session.id,
       refused: { [steps] rejection in
-        // Who did not hear the answer asks again.
+        // This may be a retry of a cancel that succeeded.
         steps.look { model in
           let known = try model.withdrawal(cancel.id)
           return known?.account == cancel.account && known?.state == .cancelled
@@ -212,7 +212,7 @@ extension PeopleCall {
 }
 
 extension Withdrawal {
-  /// Whether it is what `pay` asks for.
+  /// Returns whether this withdrawal matches the request `pay`.
   fileprivate func isSame(as pay: PayOut) -> Bool {
     (account, asset, amount + fee) == (pay.account, pay.asset, pay.amount)
       && (network, address, tag) == (pay.network, pay.address, pay.tag)

@@ -1,7 +1,7 @@
-// PeopleCall+Payees: over which networks a customer's money comes and goes, and to which addresses it may.
+// PeopleCall+Payees: a customer's available networks and address book.
 //
-// Invariant: an address is entered here alone, with a fresh code: whoever has stolen an API key cannot.
-// Not here: money that moves (PeopleCall+Money).
+// Invariant: payees can be added only here, with a fresh code, so a stolen API key cannot add one.
+// Not here: deposits and withdrawals (PeopleCall+Money).
 
 import Market
 import Schema
@@ -9,9 +9,9 @@ import Schema
 extension PeopleCall {
   private static let labelMax = 60
 
-  /// `{networks: [{asset, network, default, deposits, withdrawals, fee, min, max, step, confirmations, depositMin,
-  /// addressPattern, tagPattern, needsTag, allowance, left}]}`: `max` 0 is none; the last two in 24 hours, for all
-  /// networks of the asset together.
+  /// Returns `{networks: [{asset, network, default, deposits, withdrawals, fee, min, max, step,
+  /// confirmations, depositMin, addressPattern, tagPattern, needsTag, allowance, left}]}`. A `max`
+  /// of 0 is unlimited. `allowance` and `left` are per asset and 24 hours, across all networks.
   func listNetworks(_ visitor: Visitor) -> Action {
     read(visitor) { [time] model, person in
       let allowances = Allowances(of: person.account, model, at: time)
@@ -124,7 +124,7 @@ extension PeopleCall {
     }
   }
 
-  /// The asset and the terms of its network, as somebody names them; without a network the asset's default one.
+  /// Looks up an asset and network from user input, defaulting to the asset's default network.
   func terms(
     of asset: String, over network: String?
   ) throws(PeopleError) -> (AssetInfo, Network) {

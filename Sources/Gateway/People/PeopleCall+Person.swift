@@ -1,12 +1,13 @@
-// PeopleCall+Person: who is logged in, from where, and what happened to the account.
-// Not here: credentials (PeopleCall+Credentials), money (PeopleCall+Wallet).
+// PeopleCall+Person: a user's profile, sessions and account activity.
+//
+// Not here: credentials (PeopleCall+Credentials), balances (PeopleCall+Wallet).
 
 import Market
 import Schema
 import Wire
 
 extension PeopleCall {
-  /// The profile, opened.
+  /// Returns the decrypted profile.
   func profile(of person: Person, _ model: ReadModel) throws -> Profile {
     guard let seal = PersonSeal(try model.secrets(of: person.id), vault),
       let sealed = try model.profile(of: person.id)
@@ -42,7 +43,7 @@ extension PeopleCall {
     }
   }
 
-  /// `{name?, phishingWord?, quote?}` -> `{}`; what is absent stays.
+  /// `{name?, phishingWord?, quote?}` -> `{}`. Absent fields are unchanged.
   func setProfile(_ visitor: Visitor) throws(PeopleError) -> Action {
     let (name, word, quote) = try PeopleFields.read(request.body) { fields throws(PeopleError) in
       (
@@ -68,7 +69,7 @@ extension PeopleCall {
     }
   }
 
-  /// One line of text, without blanks around it.
+  /// Reads a single-line field and trims its white space.
   static func line(
     _ name: String, _ most: Int, _ fields: inout PeopleFields
   ) throws(PeopleError) -> String? {
@@ -138,7 +139,7 @@ extension PeopleCall {
     return steps.submit(
       .people(.endSessions(end)), as: visitor.session.id,
       refused: { rejection in
-        // Of one's own session, or of the one that is to end.
+        // The unknown session is either the caller's or the one to be ended.
         rejection == .sessionUnknown ? PeopleSteps.fail(.unknown("session")) : nil
       }, then: { _, _ in .respond(Self.done) })
   }
@@ -147,8 +148,8 @@ extension PeopleCall {
 
   private static let linesMax: Int64 = 100
 
-  /// `{records: [{number, time, action, details, address, program, byOther}], next}`, the newest first; `?before=next`
-  /// goes on.
+  /// Returns `{records: [{number, time, action, details, address, program, byOther}], next}`,
+  /// newest first. Pass `?before=next` for the next page.
   func activity(_ visitor: Visitor) throws(PeopleError) -> Action {
     let parameters = try parameters()
     let before = try Self.integer("before", parameters).map { UInt64($0) }

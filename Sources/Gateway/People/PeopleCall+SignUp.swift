@@ -1,18 +1,18 @@
-// PeopleCall+SignUp: who wants an account, has forgotten the password, or has another address.
+// PeopleCall+SignUp: sign-up, password recovery and changes of email address.
 //
-// Invariants: what is answered does not depend on whose name it is; there is no row of who has not opened the link; a
-// name gets three mails an hour, however many nodes are asked.
-// Not here: what the mails say (Letters), the links of operators (Admin).
+// Invariants: responses do not reveal whether a name is registered; no user is stored until the
+// link is opened; a name gets at most three emails an hour across all nodes.
+// Not here: email contents (Letters), links issued by operators (Admin).
 
 import Market
 import Schema
 import Wire
 
 extension PeopleCall {
-  /// Done, or not: the mailbox tells.
+  /// The response whether or not an email was sent.
   private static let accepted = Response(status: 202, body: Array("{}".utf8))
 
-  /// `{signUp, mail, notice}`: what a page has to know before a login.
+  /// Returns `{signUp, mail, notice}`, which the page needs before login.
   func showVenue() -> Action {
     let (policy, notice) = (catalog.directory.policy, catalog.directory.notice)
     return .respond(
@@ -27,7 +27,7 @@ extension PeopleCall {
       })
   }
 
-  /// Sends what `write` makes of the state, if the name may get a mail now, and answers 202 in any case.
+  /// Sends the email from `write` unless the name is rate limited. Responds with 202 either way.
   private func mail(
     to name: LoginName, _ write: @escaping @Sendable (ReadModel) throws -> Mail?
   ) -> Action {
@@ -52,8 +52,8 @@ extension PeopleCall {
 
   // MARK: An account
 
-  /// `{name}` -> 202: a link goes there, by which its reader chooses a password. Without a mail server `{name,
-  /// password}`: nobody has proven the address, so an operator looks at each.
+  /// `{name}` -> 202, and emails a link for choosing a password. Without a mail server the body is
+  /// `{name, password}`, and an operator must approve the unverified account.
   func signUp() throws(PeopleError) -> Action {
     let (typed, password) = try PeopleFields.read(request.body) { fields throws(PeopleError) in
       (try fields.text("name"), try fields.optionalText("password"))
@@ -82,14 +82,15 @@ extension PeopleCall {
   private func signUp(_ name: LoginName, _ password: String) throws(PeopleError) -> Action {
     if let objection = PasswordRules.objection(to: password, of: name) { throw .input(objection) }
     guard let place = api.flow.places.take(isKnown: false) else { throw .busy }
-    // Counted in the log, so that asking other nodes opens no more accounts.
+    // Counted in the log, so that the limit applies across all nodes.
     let subject = ShortHash(SHA256.of("castle signup \(request.address.group)".utf8))
     return steps.book(BookAttempt(subject: subject)) { [self] in
       add(name, password, place, .pending, level: 0) { _ in .respond(Self.accepted) }
     }
   }
 
-  /// `{token, password}` of the mailed link -> as a login. Who reads the mails of an address has proven it: level 1.
+  /// `{token, password}` from the emailed link: opens the account and logs in. The link verifies
+  /// the address, which grants verification level 1.
   func openAccount(_ link: Link, _ password: String) throws(PeopleError) -> Action {
     try checkSignUp()
     guard let name = LoginName(link.name), name.isMailAddress else { throw .link }
@@ -110,14 +111,14 @@ extension PeopleCall {
     }
   }
 
-  /// Adds a customer with an account; `then` gets `nil` if somebody has the name.
+  /// Adds a customer and an account. `then` receives `nil` if the name is taken.
   private func add(
     _ name: LoginName, _ password: String, _ place: VaultPlace, _ state: PersonState,
     level: UInt8, then: @escaping @Sendable (PersonID?) -> Action
   ) -> Action {
     let job = PasswordJob.fresh(password, place)
     return steps.hash(job) { [steps, vault, catalog] hash in
-      // While the cluster's secret changes, `apply` may know the name under the other one.
+      // During secret rotation, the name may be stored under a hash that `apply` does not check.
       guard vault.person(named: name, in: catalog.directory) == nil else { return then(nil) }
       let verifier = PasswordVerifier(job, hash: hash, vault)
       let (add, _) = AddPerson.draw(
@@ -133,7 +134,8 @@ extension PeopleCall {
 
   // MARK: A password
 
-  /// `{name}` -> 202: who has the name gets a link. It takes a code, too, if there is a second factor.
+  /// `{name}` -> 202, and emails a reset link if the name is registered. Using the link also
+  /// requires any second factor.
   func recover() throws(PeopleError) -> Action {
     let typed = try PeopleFields.read(request.body) { fields throws(PeopleError) in
       try fields.text("name")
@@ -153,8 +155,8 @@ extension PeopleCall {
 
   // MARK: An address
 
-  /// `{name, password, code?}` -> 202: a link goes to the new address. Without a mail server nobody can prove one: it
-  /// counts at once, and the answer is `{}`.
+  /// `{name, password, code?}` -> 202, and emails a link to the new address. Without a mail server
+  /// the change applies immediately, unverified, and the response is `{}`.
   func setAddress(_ visitor: Visitor) throws(PeopleError) -> Action {
     let (typed, sent) = try PeopleFields.read(request.body) { fields throws(PeopleError) in
       (try fields.text("name"), try ProofFields(&fields))
@@ -163,13 +165,13 @@ extension PeopleCall {
     return try prove(sent, visitor, needsPassword: true) {
       [self] proof, person, secrets throws(PeopleError) in
       guard let letters = api.letters else { return rename(visitor, name, proof) }
-      // Uses the code up, and is told to the old address.
+      // Consumes the code and notifies the old address.
       let note = AuditNote(subject: person.id, action: "person.address", details: "")
       let command = proven(.people(.note(note)), proof, secrets)
       return steps.submit(command, as: visitor.session.id) { [self] _, _ in
         mail(to: name) { [self] model in
           let directory = model.catalog.directory
-          // Whoever has changed the credentials since has ended this, too.
+          // A credentials change in the meantime cancels this request.
           guard let person = directory.person(person.id), person.version == proof.version,
             vault.person(named: name, in: directory) == nil
           else { return nil }
@@ -179,7 +181,7 @@ extension PeopleCall {
     }
   }
 
-  /// Three tries an hour, or a customer could ask who else is one.
+  /// Changes the name, at most three times an hour, so that customers cannot probe for other users.
   private func rename(_ visitor: Visitor, _ name: LoginName, _ proof: Proof) -> Action {
     let subject = ShortHash(SHA256.of("castle address \(visitor.person.id.value)".utf8))
     return steps.submit(.people(.bookMail(subject)), as: .edge) { [self] reply, stamp in
@@ -194,8 +196,8 @@ extension PeopleCall {
     }
   }
 
-  /// `{token, password?}` of the mailed link -> `{}`. All sessions end. Whoever reads the mail may be a stranger to
-  /// whom a mistyped address belongs: it takes the browser in which its person is logged in, or the password.
+  /// `{token, password?}` from the emailed link -> `{}`. Ends all sessions. A mistyped address may
+  /// belong to a stranger, so this requires the user's session or password.
   func confirmAddress() throws(PeopleError) -> Action {
     let (token, password) = try PeopleFields.read(request.body) { fields throws(PeopleError) in
       (try fields.text("token"), try fields.optionalText("password"))
@@ -218,7 +220,7 @@ extension PeopleCall {
     return try compare(password, of: link, then: confirm)
   }
 
-  /// Goes on if it is the password of whom the link is for.
+  /// Continues if `password` belongs to the link's user.
   private func compare(
     _ password: String, of link: Link, then: @escaping @Sendable () -> Action
   ) throws(PeopleError) -> Action {
@@ -235,7 +237,7 @@ extension PeopleCall {
     }
   }
 
-  /// Goes on with the command by which the person logs in with another name.
+  /// Builds the command that changes the login name, and passes it to `then`.
   private func change(
     _ id: PersonID, at version: UInt32, to name: LoginName,
     then: @escaping @Sendable (Command) -> Action
@@ -261,7 +263,7 @@ extension PeopleCall {
 }
 
 extension VenueNotice {
-  /// As customers' pages and operators read it.
+  /// Writes the notice as JSON, for the web page and the admin API.
   public func write(to w: inout JSONWriter) {
     w.object {
       $0.field("text", text)

@@ -1,5 +1,6 @@
-// PeopleCall+Wallet: what the account holds, and its statement as a table.
-// Not here: the sums behind the statement (Market's Statement), moving money.
+// PeopleCall+Wallet: an account's balances and CSV statement.
+//
+// Not here: computing the statement (Market's Statement), moving funds (PeopleCall+Money).
 
 import Market
 import Schema
@@ -17,7 +18,7 @@ extension PeopleCall {
     }
   }
 
-  /// A whole number of the query, `nil` if not sent.
+  /// Returns an integer query parameter, or `nil` if absent.
   static func integer(
     _ name: StaticString, _ parameters: Parameters
   ) throws(PeopleError) -> Int64? {
@@ -26,8 +27,9 @@ extension PeopleCall {
     }
   }
 
-  /// `{quote, total, balances: [{asset, free, locked, withdrawing, value}]}`. `?quote=`: in which asset values are;
-  /// without it that of the profile, or the first market's. A value is null where no market tells it.
+  /// Returns `{quote, total, balances: [{asset, free, locked, withdrawing, value}]}`. Values are in
+  /// `?quote=`, defaulting to the profile's quote asset and then the first market's. A value is
+  /// null if there is no price.
   func wallet(_ visitor: Visitor) throws(PeopleError) -> Action {
     let parameters = try parameters()
     let name: String?
@@ -73,8 +75,8 @@ extension PeopleCall {
 
   private static let month: Int64 = 31 * 86_400_000_000
 
-  /// A table (RFC 4180) of each change of each balance: `?from=&to=` in microseconds (the last 31 days without them).
-  /// After 5,000 lines `X-Castle-Next` holds the query that goes on.
+  /// Returns all balance changes as CSV (RFC 4180). `?from=&to=` are in microseconds and default to
+  /// the last 31 days. After 5,000 lines, `X-Castle-Next` holds the query for the next page.
   func statement(_ visitor: Visitor) throws(PeopleError) -> Action {
     let parameters = try parameters()
     let to = min(try Self.integer("to", parameters) ?? time, time)

@@ -1,29 +1,28 @@
-// PeopleError: what persons are told when something is refused: one sentence each, the same for a name that exists and
-// one that does not.
+// PeopleError: the errors shown to users. They do not reveal whether a login name exists.
 //
-// Not here: when it is refused (the flows), Binance's errors (APIError).
+// Not here: the checks that raise them (the flows), Binance's errors (APIError).
 
 import Schema
 
-/// Why a person's request is refused.
+/// The reason a user's request was rejected.
 public enum PeopleError: Error, Hashable, Sendable {
-  /// A whole sentence that names the field.
+  /// Invalid input, with a complete sentence that names the field.
   case input(String)
   case wrong, code, password, login, locked, csrf, forbidden, factor
-  /// There is no such thing, or it is somebody else's.
+  /// The object does not exist or belongs to another user.
   case unknown(String)
   case used, outdated, taken, full, state, shown, link
-  /// Why money cannot move.
+  /// A withdrawal or address error.
   case money(MoneyRefusal)
-  /// For so many seconds.
+  /// Rate limited for this many seconds.
   case wait(Int64)
   case busy, unclear
-  /// There are no logins at this port; why, as a sentence.
+  /// The feature is unavailable, for the given reason.
   case unavailable(String)
 }
 
 extension PeopleError {
-  /// Why the engine refused a command.
+  /// Converts an engine rejection.
   public init(_ rejection: Rejection) {
     self =
       switch rejection {
@@ -49,7 +48,7 @@ extension PeopleError {
       }
   }
 
-  /// `{"code": ..., "error": one sentence}`.
+  /// The response, with the body `{"code": ..., "error": message}`.
   public var response: Response {
     let (status, code, sentence) = terms
     var answer = Response.json(status: status, capacity: 160) {
@@ -95,7 +94,7 @@ extension PeopleError {
     }
   }
 
-  /// A duration as people say it, rounded up.
+  /// Formats a duration in seconds, minutes or hours, rounded up.
   private static func span(_ seconds: Int64) -> String {
     let (length, unit): (Int64, String) =
       seconds <= 90 ? (1, "second") : seconds <= 5400 ? (60, "minute") : (3600, "hour")

@@ -1,13 +1,13 @@
-// PeopleFields: the members of the JSON object that a page sends.
+// PeopleFields: reads the JSON body of a request from the web page.
 //
-// Invariant: a member that nobody took is refused, so a misspelt name never passes in silence.
-// Not here: which members a request has (the routes).
+// Invariant: unread fields are rejected, so a misspelt name is never silently ignored.
+// Not here: each request's fields (the routes).
 
 /// The members of one JSON object, with errors that name them.
 struct PeopleFields {
   private var members: [JSONValue.Field]
 
-  /// What `read` makes of a body. An empty one is an empty object.
+  /// Parses a body and passes it to `read`. An empty body counts as an empty object.
   static func read<Result>(
     _ body: [UInt8], _ read: (inout PeopleFields) throws(PeopleError) -> Result
   ) throws(PeopleError) -> Result {
@@ -33,7 +33,7 @@ struct PeopleFields {
     return value == .null ? nil : value
   }
 
-  /// A text; a number counts as its digits, as codes are sent.
+  /// Reads a string. Numbers are accepted too, because clients may send codes as numbers.
   mutating func optionalText(_ name: String) throws(PeopleError) -> String? {
     switch value(name) {
     case nil: return nil
@@ -48,7 +48,7 @@ struct PeopleFields {
     return text
   }
 
-  /// A code of the second factor; an empty one is none.
+  /// Reads a second-factor code. An empty code counts as absent.
   mutating func code() throws(PeopleError) -> LoginCode? {
     guard let text = try optionalText("code"), !text.isEmpty else { return nil }
     guard let code = LoginCode(text) else {

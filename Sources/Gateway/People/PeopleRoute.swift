@@ -1,7 +1,8 @@
-// PeopleRoute: the paths of `/castle/v1/`.
-// Not here: what they do (PeopleAPI and the files beside it).
+// PeopleRoute: the routes under `/castle/v1/`.
+//
+// Not here: the handlers (PeopleAPI, PeopleCall).
 
-/// What a method and a path ask for.
+/// The operation selected by a method and path.
 enum PeopleRoute: Equatable {
   case venue, login, signUp, confirmInvitation, recover, confirmRecovery, confirmAddress, freeze
   case logout, me, setProfile, close, setPassword, setAddress
@@ -63,7 +64,7 @@ enum PeopleRoute: Equatable {
     }
   }
 
-  /// Open to who has not logged in.
+  /// Whether the route is available without a login.
   var isOpen: Bool {
     switch self {
     case .venue, .login, .signUp, .confirmInvitation, .recover, .confirmRecovery, .confirmAddress,
@@ -73,11 +74,11 @@ enum PeopleRoute: Equatable {
     }
   }
 
-  /// What a request costs its address; `usualWeight` where there is no such path.
+  /// The request weight. Unknown paths cost `usualWeight`.
   var weight: Int { self == .statement ? 100 : Self.usualWeight }
   static let usualWeight = 5
 
-  /// Something is compared that could be guessed.
+  /// Whether the route counts towards the limit on password, code and link attempts.
   var isTry: Bool {
     switch self {
     case .venue: false

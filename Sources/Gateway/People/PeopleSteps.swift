@@ -1,24 +1,24 @@
-// PeopleSteps: the steps of a person's request, with the answers for when one cannot be taken.
+// PeopleSteps: building blocks for multi-step user requests, with their error handling.
 //
-// Not here: what the steps are for (LoginFlow and the routes), who takes them (Node).
+// Not here: the flows (LoginFlow and the routes), running the steps (Node).
 
 import Market
 import Schema
 
 /// One request that takes several steps.
 public struct PeopleSteps: Sendable {
-  /// How long a command may wait for its execution, counted from the first step, in microseconds.
+  /// The timeout for commands, measured from the first step, in microseconds.
   private static let patience: Int64 = 20_000_000
 
-  /// Cluster time at which the request came, microseconds.
+  /// The cluster time at which the request arrived, in microseconds.
   public let time: Int64
 
   public init(time: Int64) { self.time = time }
 
   public static func fail(_ error: PeopleError) -> Action { .respond(error.response) }
 
-  /// Submits a command as `actor`, and goes on with its reply and the time of its execution. `id` names the request
-  /// that is the same when it is sent again; drawn without it. `refused` may say how a refusal goes on.
+  /// Submits a command as `actor`, and continues with its reply and execution time. `id` identifies
+  /// retries and defaults to a random value. `refused` can override how a rejection is handled.
   public func submit(
     _ command: Command, as actor: KeyID, id: [UInt8]? = nil,
     refused: @escaping @Sendable (Rejection) -> Action? = { _ in nil },
@@ -28,7 +28,7 @@ public struct PeopleSteps: Sendable {
       requestID: RequestID(bytes: id ?? Random.bytes(32)), key: actor, timestamp: 0,
       deadline: time + Self.patience)
     let request = Request(header: header, command: command)
-    // A command in the log that cannot be read back would end `apply` on every node for good.
+    // An undecodable command in the log would permanently stop `apply` on every node.
     guard CommandCodec.reads(request) else { return Self.fail(.input("A field is too long.")) }
     return .submit(request) { outcome in
       switch outcome {
@@ -42,7 +42,7 @@ public struct PeopleSteps: Sendable {
     }
   }
 
-  /// Goes on with what `then` makes of the state, which is as new as the request.
+  /// Continues with `then` after a linearizable read.
   public func look(_ then: @escaping @Sendable (ReadModel) throws -> Action) -> Action {
     .look(
       then: { model in
@@ -64,7 +64,7 @@ public struct PeopleSteps: Sendable {
       job, then: { $0.isEmpty ? Self.fail(.busy) : then($0) }, failure: PeopleError.busy.response)
   }
 
-  /// Counts a try before anything is compared, and goes on only if it may be.
+  /// Records an attempt before credentials are checked, and continues unless it is rate limited.
   public func book(_ attempt: BookAttempt, then: @escaping @Sendable () -> Action) -> Action {
     submit(.people(.bookAttempt(attempt)), as: .edge) { reply, stamp in
       guard case .wait(let until) = reply, until > stamp else { return then() }

@@ -1,12 +1,12 @@
-// StatementTable: a statement as a table (RFC 4180), for its customer and for operators.
+// StatementTable: writes a statement as CSV (RFC 4180), for customers and operators.
 //
-// Invariant: text that somebody chose is never taken for a formula.
-// Not here: the sums behind it (Market's Statement).
+// Invariant: spreadsheets never interpret user-supplied text as a formula.
+// Not here: computing the statement (Market's Statement).
 
 import Market
 import Schema
 
-/// A statement as text.
+/// A statement in CSV format.
 public struct StatementTable {
   private let catalog: Catalog
   private(set) var bytes: [UInt8]
@@ -17,10 +17,11 @@ public struct StatementTable {
       "time,kind,asset,in,out,symbol,price,order,trade,network,address,tx,reference\r\n".utf8)
   }
 
-  /// Reads a piece of a page, and the next one after what others wait for.
+  /// Reads a page in chunks, yielding to other reads between them.
+  ///
   /// - Parameters:
-  ///   - next: the query that goes on at a time, for `X-Castle-Next`.
-  ///   - again: comes back with the state.
+  ///   - next: returns the `X-Castle-Next` query that resumes at a given time.
+  ///   - again: schedules the next read.
   public static func page(
     _ reader: StatementReader, _ model: ReadModel, next: @escaping @Sendable (Int64) -> String,
     again: @escaping @Sendable (@escaping @Sendable (ReadModel) throws -> Action) -> Action
@@ -71,7 +72,7 @@ public struct StatementTable {
       + String(repeating: "0", count: 6 - rest.utf8.count) + rest + "Z"
   }
 
-  /// Text that somebody chose is never taken for a formula by a spreadsheet: no number here begins so.
+  /// Escapes a cell, including against formula injection. No number here starts with a sign.
   static func cell(_ text: String) -> String {
     var text = text
     if let first = text.utf8.first, "=+-@\t\r\0".utf8.contains(first) { text = "'" + text }

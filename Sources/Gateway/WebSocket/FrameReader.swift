@@ -1,23 +1,23 @@
-// FrameReader: the frames of a WebSocket client (RFC 6455, section 5) as whole messages.
+// FrameReader: assembles a WebSocket client's frames into messages (RFC 6455, section 5).
 //
-// Invariants: a message of more than `messageBytesMax` is refused by its length, before its bytes are kept; after the
-// first break of the protocol nothing more is looked at.
-// Not here: sockets (Node), frames to the client (ServerFrame), what a message asks for (sessions).
+// Invariants: a message over `messageBytesMax` is rejected from its length, before it is buffered;
+// all input after a protocol error is ignored.
+// Not here: sockets (Node), outgoing frames (ServerFrame), handling messages (the sessions).
 
-/// Puts the bytes of a connection together to messages.
+/// Parses a connection's bytes into messages.
 public struct FrameReader: Sendable {
-  /// Bytes of a message, its fragments taken together.
+  /// The maximum size of a message, across all fragments.
   public static let messageBytesMax = 65_536
-  /// Frames of a message. Empty ones cost work and count for no bytes.
+  /// The maximum number of frames per message. Empty frames cost work but no bytes.
   static let fragmentsMax = 1024
 
-  /// What the client says, its fragments put together.
+  /// A complete message from the client.
   public enum Message: Equatable, Sendable {
     /// UTF-8.
     case text([UInt8])
     case ping([UInt8])
     case pong([UInt8])
-    /// The client ends the connection; `nil`: it gave no code.
+    /// The client is closing the connection, with an optional status code.
     case close(code: UInt16?)
     /// The client broke the protocol: close with this code. Always the last message.
     case failure(code: UInt16, reason: String)
@@ -36,18 +36,18 @@ public struct FrameReader: Sendable {
 
   private var bytes: [UInt8] = []
   private var start = 0
-  /// The text of a message that goes on in another frame.
+  /// The fragments of an incomplete message.
   private var begun: [UInt8] = []
-  /// How many frames it has by now.
+  /// The number of frames in `begun`.
   private var fragments = 0
   private var isOver = false
 
   public init() {}
 
-  /// True if nothing waits that could be part of a message.
+  /// Whether all buffered bytes have been consumed.
   public var isEmpty: Bool { start == bytes.count }
 
-  /// Takes in what came from the client.
+  /// Buffers bytes received from the client.
   public mutating func append(_ new: UnsafeRawBufferPointer) {
     if isOver { return }
     if start > 0 {
@@ -74,14 +74,15 @@ public struct FrameReader: Sendable {
 
   // MARK: Frames
 
-  /// `nil`: not all of it is there. Its head is judged as soon as it is.
+  /// Returns the next frame, or `nil` if it is incomplete. Validates the header as soon as it
+  /// arrives.
   private mutating func frame() throws(Failure) -> Frame? {
     let ready = bytes.count - start
     guard ready >= 2 else { return nil }
     let (first, second) = (bytes[start], bytes[start + 1])
     let isFinal = first & 0x80 != 0
     let opcode = first & 0x0F
-    // No extension was agreed on that could use these bits.
+    // No extension that uses these bits was negotiated.
     guard first & 0x70 == 0 else { throw Failure(reason: "Reserved bits are set") }
     guard second & 0x80 != 0 else { throw Failure(reason: "Frames of a client are masked") }
     guard opcode <= 2 || (8...10).contains(opcode) else { throw Failure(reason: "Unknown opcode") }
@@ -128,7 +129,7 @@ public struct FrameReader: Sendable {
 
   // MARK: Messages
 
-  /// `nil`: the message goes on in another frame.
+  /// Returns `nil` if the message continues in another frame.
   private mutating func message(_ frame: Frame) throws(Failure) -> Message? {
     switch frame.opcode {
     case 8: return .close(code: try Self.code(frame.payload))
@@ -143,7 +144,7 @@ public struct FrameReader: Sendable {
     guard fragments <= Self.fragmentsMax else {
       throw Failure(code: 1009, reason: "Message of too many frames")
     }
-    // In place: a copy for each frame would make them cost the square of their number.
+    // Append in place; copying for each frame would take quadratic time.
     begun += frame.payload
     guard frame.isFinal else { return nil }
     let text = begun

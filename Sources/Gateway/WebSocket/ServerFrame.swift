@@ -1,13 +1,14 @@
-// ServerFrame: frames to a WebSocket client, and the answer to its handshake (RFC 6455, sections 4.2.2 and 5.2).
+// ServerFrame: outgoing WebSocket frames and the handshake response (RFC 6455, sections 4.2.2 and
+// 5.2).
 //
-// Not here: frames from the client (FrameReader), who may open a connection (Node).
+// Not here: incoming frames (FrameReader), admitting connections (Node).
 
 import COpenSSL
 import Wire
 
-/// What a server writes.
+/// Encodes server frames.
 public enum ServerFrame {
-  /// The first byte of a whole frame.
+  /// The first byte of an unfragmented frame.
   public enum Kind: UInt8, Sendable {
     case text = 0x81
     case close = 0x88
@@ -15,7 +16,7 @@ public enum ServerFrame {
     case pong = 0x8A
   }
 
-  /// What stands before a payload of `count` bytes. Servers mask nothing and split nothing.
+  /// Returns the header for a payload of `count` bytes. Frames are never masked or fragmented.
   public static func head(_ kind: Kind, _ count: Int) -> [UInt8] {
     switch count {
     case ..<126: return [kind.rawValue, UInt8(count)]

@@ -1,11 +1,11 @@
-// APIError: an error answer in Binance's numbers and words.
+// APIError: errors with Binance's codes and messages.
 //
-// Clients match on code and text, so both are the protocol; the texts are Binance's, to the letter.
-// Not here: engine refusals (ErrorCode).
+// Clients match on both, so Binance's messages are reproduced exactly.
+// Not here: engine rejections (ErrorCode).
 
-/// What a client reads when a request fails.
+/// An error returned to an API client.
 public struct APIError: Error, Equatable, Sendable {
-  /// The status, which surfaces of other protocols than HTTP tell too.
+  /// The HTTP status code. Other transports report it too.
   public var status: Int
   /// Binance's negative code.
   public var code: Int
@@ -111,7 +111,7 @@ extension APIError {
 extension APIError {
   static let unexpected = APIError(
     500, -1000, "An unknown error occurred while processing the request.")
-  // Not -1000: ccxt takes that for a failure that passes, and asks again.
+  // Avoids -1000, which ccxt treats as transient and retries.
   static let notFound = APIError(404, -1020, "Path not found.")
   static let wrongMethod = APIError(405, -1020, "Request method is not supported for this path.")
   static let notSupported = APIError(400, -1020, "This operation is not supported.")

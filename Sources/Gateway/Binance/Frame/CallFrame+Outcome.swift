@@ -1,8 +1,8 @@
-// CallFrame+Outcome: from a handler's draft, whose sender is proved, to the action, and from what became of it to the
-// answer. A write gets its request id here.
+// CallFrame+Outcome: turns an authenticated handler's draft into an action, and its outcome into a
+// response. Assigns request ids to writes.
 //
-// Invariant: a failure still costs what success would have been free of.
-// Not here: the checks before (CallFrame), Binance's codes (ErrorCode).
+// Invariant: an endpoint that is free on success is still charged on failure.
+// Not here: request checks (CallFrame), error codes (ErrorCode).
 
 import Market
 import Schema
@@ -30,15 +30,15 @@ extension CallFrame {
         .read(
           linearizable: linearizable,
           answer: Self.shielded { model in
-            // The model stands after the read index, the catalog of the check before perhaps not: a revoked key must
-            // not read through a node that lags.
+            // The earlier check may have used a stale catalog. Check again after the read index, so
+            // that a revoked key cannot read through a lagging node.
             guard let now = model.catalog.directory.credential(key), now.isLiving(at: time) else {
               return .error(.keyRefused)
             }
             return try answer(model)
           }))
     case .write(let command, let asked, let success):
-      // Drawn here, once for each request: the node sends the command again under this id if the leader dies.
+      // Generated once per request: if the leader fails, the node resubmits under the same id.
       let id =
         Self.isOne(call)
         ? bytes.requestID(key: caller.key.id.value, method: call.method, path: call.name)
@@ -56,7 +56,8 @@ extension CallFrame {
     }
   }
 
-  /// Why money did not move takes a look at the state: when, how much, and so on. `answer` is for all else.
+  /// Reads the state to add details, such as times and amounts, to a rejected withdrawal's error.
+  /// Falls back to `answer`.
   private static func explain(
     _ outcome: WriteOutcome, _ pay: PayOut, _ answer: Response
   ) -> Action {
@@ -74,7 +75,8 @@ extension CallFrame {
       }, failure: answer)
   }
 
-  /// Whether the same bytes mean the same request. A page's hold no time, so it says so itself.
+  /// Returns whether identical bytes mean a retry. Browser requests have no timestamp, so they need
+  /// an idempotency key.
   private static func isOne(_ call: Call) -> Bool {
     if case .person(_, let bytes) = call.voucher { return bytes != nil }
     return call.operation.endpoint.repetition.isOne(call.parameters)
@@ -91,7 +93,7 @@ extension CallFrame {
       answer.index = index
     case .reply(let reply, let index, _):
       if var done = success(reply) {
-        // Of a cancel-replace a half may have failed.
+        // One half of a cancel-replace may have failed.
         if done.status != 200 { done.weight = owed }
         done.index = index
         done.limits = limits
@@ -101,7 +103,7 @@ extension CallFrame {
     case .expired: answer = .error(ErrorCode.expired)
     case .unknown: answer = .error(ErrorCode.unknown)
     case .overloaded: answer = .error(ErrorCode.overloaded)
-    // Of what the operator asks only.
+    // Occurs only for operator commands.
     case .refused: answer = .error(.notSupported)
     case .noLeader: answer = .error(ErrorCode.noLeader)
     }
@@ -109,7 +111,7 @@ extension CallFrame {
     return answer
   }
 
-  /// Every read says which log index it reflects.
+  /// Adds the applied log index to a read's response.
   static func indexed(_ action: Action) -> Action {
     guard case .read(let linearizable, let answer) = action else { return action }
     return .read(linearizable: linearizable) { model in
@@ -119,7 +121,7 @@ extension CallFrame {
     }
   }
 
-  /// A store that cannot be read is an error answer, not the end of the process.
+  /// Converts storage errors into an error response, so that they do not stop the process.
   static func shielded(
     _ answer: @escaping @Sendable (ReadModel) throws -> Response
   ) -> @Sendable (ReadModel) -> Response {

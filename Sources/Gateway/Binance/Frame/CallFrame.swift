@@ -1,36 +1,36 @@
-// CallFrame: what surrounds every handler, whichever surface a request came through, in Binance's order of checks.
+// CallFrame: runs the checks common to all handlers and transports, in Binance's order.
 //
-// Order: address limits, key, parameters, time, signature; then the handler's draft becomes an action. What a handler
-// refuses with -11xx is told before the signature is looked at, everything else after.
-// Invariants: no clock, no sockets; nothing that a stranger can send traps; a request is charged once.
-// Not here: how a surface reads requests (REST), the endpoints (Handlers), request ids and outcomes
-// (CallFrame+Outcome).
+// The order is: address limits, key, parameters, time, signature. The handler's draft then becomes
+// an action. A handler's -11xx errors are returned before the signature is checked, and its other
+// errors afterwards.
+// Invariants: no clock or sockets; untrusted input never traps; each request is charged once.
+// Not here: parsing (REST), endpoints (Handlers), request ids and outcomes (CallFrame+Outcome).
 
 import Market
 import Schema
 
-/// A request as its surface has read it; nothing of it is checked yet.
+/// A parsed request that has not been validated or authenticated.
 struct Call {
   let operation: Operation
-  /// How the surface names what is asked: HTTP by method and path.
+  /// The transport's name for the operation; for HTTP, the method and path.
   let method: String
   let name: String
   let parameters: Parameters
-  /// The API key that the sender names. A session that has logged on needs none.
+  /// The request's API key. A session that has logged on needs none.
   let apiKey: String?
   let voucher: Voucher
 }
 
-/// Checks calls and gives them to the handlers. A value without state of its own: share it freely.
+/// Checks calls and dispatches them to handlers. Stateless and safe to share.
 struct CallFrame: Sendable {
   let general: General
 
-  /// What a request asks for. `read` makes the call of it; what it throws is charged as a request too.
+  /// Returns the action for the request that `read` parses. Parse errors are charged too.
   ///
   /// - Parameters:
-  ///   - address: where it comes from, for the limits and for keys that are bound to addresses.
+  ///   - address: the client's address, for rate limits and IP-restricted keys.
   ///   - time: cluster time in microseconds.
-  ///   - isRetry: true when it is handled again after a `barrier`; it is not charged twice.
+  ///   - isRetry: true after a `barrier`, so that the request is not charged twice.
   func action(
     from address: ClientAddress, at time: Int64, catalog: Catalog, secrets: SecretBox,
     limiter: inout RateLimiter, isRetry: Bool, read: () throws(APIError) -> Call
@@ -53,7 +53,7 @@ struct CallFrame: Sendable {
     }
     do throws(APIError) {
       if let action = try checked(call, address, catalog, secrets, owed: owed) { return action }
-      // Looking for a key that may be newer than this node costs the cluster a round: it is not free.
+      // The key may be too new for this node. Looking it up costs a round trip, so charge for it.
       if isRetry { throw APIError.keyRefused }
       try limiter.use(1, address.group, at: time)
       return .barrier
@@ -70,7 +70,7 @@ struct CallFrame: Sendable {
 
   // MARK: Checks
 
-  /// `nil` if the key is unknown here.
+  /// Returns `nil` if this node does not know the key.
   private func checked(
     _ call: Call, _ address: ClientAddress, _ catalog: Catalog, _ secrets: SecretBox, owed: Int
   ) throws(APIError) -> Action? {
@@ -89,7 +89,7 @@ struct CallFrame: Sendable {
     return .submit(session.id.use(at: call.parameters.now)) { _ in action }
   }
 
-  /// The caller that the key names, or `nil` if the key is unknown here.
+  /// Returns the key's owner, or `nil` if this node does not know the key.
   private func caller(
     _ call: Call, _ address: ClientAddress, _ catalog: Catalog
   ) throws(APIError) -> Caller? {
@@ -163,7 +163,7 @@ struct CallFrame: Sendable {
     return .check(claim, then: then, refusal: Self.refusal(.signature, owed))
   }
 
-  /// The bytes that name the request, and the signature over them if there has to be one.
+  /// Returns the bytes that identify the request, and the signature if one is required.
   private static func proof(
     _ call: Call
   ) throws(APIError) -> (SignedBytes, signature: ArraySlice<UInt8>?) {
@@ -200,6 +200,6 @@ struct CallFrame: Sendable {
 }
 
 extension APIError {
-  /// -1100 to -1199: wrong with the parameters alone.
+  /// Whether this is a parameter error (-1100 to -1199).
   fileprivate var isAboutParameters: Bool { code <= -1100 && code >= -1199 }
 }

@@ -1,15 +1,19 @@
-// ErrorCode: what a client reads when a command was refused, or when its outcome is not known.
+// ErrorCode: the errors for rejected commands and unknown outcomes.
 //
-// Invariant: 4xx says that the command will never take effect; an unknown outcome is 503 with -1007 and nothing else.
-// Not here: errors of the request itself (APIError, Parameters).
+// Invariant: 4xx means that the command will never take effect; an unknown outcome is always 503
+// with code -1007.
+// Not here: malformed requests (APIError, Parameters).
 
 import Schema
 
-/// Engine refusals and failed submissions as Binance's errors.
+/// Maps engine rejections and failed submissions to Binance's errors.
 public enum ErrorCode {
-  /// The answer to a refused new order. `limits` are those of the account, `stamp` the entry's time.
+  /// Returns the error for a rejected new order.
   ///
-  /// - Parameter type: the type of the order, for the refusals that name it.
+  /// - Parameters:
+  ///   - type: the order type, which some messages include.
+  ///   - limits: the account's order limits.
+  ///   - stamp: the entry timestamp.
   public static func error(
     _ rejection: Rejection, type: OrderType = .limit, limits: OrderLimits = .standard,
     stamp: Int64 = 0
@@ -17,7 +21,7 @@ public enum ErrorCode {
     error(rejection, asked: .order(type, .none), limits: limits, stamp: stamp)
   }
 
-  /// The answer to a refused command, in the words that fit what was asked.
+  /// Returns the error for a rejected command, worded for the kind of request.
   static func error(
     _ rejection: Rejection, asked: Asked, limits: OrderLimits = .standard, stamp: Int64 = 0
   ) -> APIError {
@@ -52,7 +56,7 @@ public enum ErrorCode {
     }
   }
 
-  /// What this exchange does not serve, or the operator switched off.
+  /// Returns the error for a feature that is unsupported or disabled.
   private static func unsupported(_ asked: Asked) -> APIError {
     switch asked {
     case .order(let type, let terms):
@@ -75,22 +79,22 @@ public enum ErrorCode {
 
   // MARK: Outcomes without a reply
 
-  /// Never executed: its deadline passed first.
+  /// The command was not executed because its deadline passed.
   public static let expired = APIError.outsideWindow
 
-  /// It may or may not have been executed. The second sentence makes hummingbot keep tracking the order instead of
-  /// counting it as failed; ccxt reads a timeout from the code.
+  /// The command may or may not have been executed. The last sentence makes hummingbot keep
+  /// tracking the order; ccxt recognises a timeout from the code.
   public static let unknown = APIError(
     503, -1007,
     "Timeout waiting for response from backend server. Send status unknown; execution status "
       + "unknown. Unknown error, please check your request or try again later.")
 
-  /// Refused before it was taken.
+  /// The command was not submitted because the node is overloaded.
   public static let overloaded = APIError(
     503, -1008,
     "Server is currently overloaded with other requests. Please try again in a few minutes.")
 
-  /// Refused before it was taken: no leader.
+  /// The command was not submitted because there is no leader.
   public static let noLeader = APIError(
     503, -1001, "Internal error; unable to process your request. Please try again.")
 
@@ -126,7 +130,7 @@ public enum ErrorCode {
     }
   }
 
-  /// What the matching engine says.
+  /// Returns the error for a rejection during matching.
   private static func matching(_ rejection: Rejection) -> APIError {
     switch rejection {
     case .insufficientBalance:
@@ -177,18 +181,18 @@ public enum ErrorCode {
   }
 }
 
-/// What a refused command had asked for.
+/// The kind of request behind a command, used to word its errors.
 enum Asked: Sendable {
   case order(OrderType, ConditionalTerms)
   case cancel
   case cancelReplace
   case amendment
   case list(OrderListKind)
-  /// A switch of the account.
+  /// An account setting.
   case setting
   /// A withdrawal.
   case money(PayOut)
-  /// An address for deposits.
+  /// A deposit address.
   case address
 }
 

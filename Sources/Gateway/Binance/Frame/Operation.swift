@@ -1,8 +1,9 @@
-// Operation: one thing that clients can ask for, whichever surface offers it: who may, what it weighs, and which
-// parameters Binance lists for it.
-// Not here: under which names surfaces offer it (REST/RouteTable), what it answers (the handlers).
+// Operation: an API operation with its security level, weight and parameters, independent of the
+// transport.
+//
+// Not here: paths (REST/RouteTable), responses (the handlers).
 
-/// Which handler answers.
+/// Identifies the handler of an operation.
 public enum Endpoint: Sendable, Hashable, CaseIterable {
   // General
   case ping, time, exchangeInfo, openAPI
@@ -24,21 +25,21 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
   // User data by listen key
   case startListening, extendListening, endListening
   case userAssets, fundingAssets, walletBalance, assetDetail
-  // Asked by clients that look for other markets
+  // Requested by clients that probe for futures markets.
   case noSymbols
-  /// About the connection through which it is asked; the surface knows the answer.
+  /// Concerns the WebSocket session. The transport builds the response.
   case session
-  /// About the user data that the connection gets; as above.
+  /// Concerns the connection's user data subscriptions. The transport builds the response.
   case userStream
-  /// Known to Binance, not served here.
+  /// Offered by Binance but not by Castle.
   case unsupported
-  /// Known to Binance once, and gone there too.
+  /// Removed by Binance.
   case retired
 }
 
-/// An endpoint with its terms.
+/// An endpoint with its security level, weight and parameters.
 public struct Operation: Sendable {
-  /// What a request must prove.
+  /// The authentication that a request requires.
   public enum Security: Sendable {
     case none
     /// A valid key, and no signature.
@@ -55,13 +56,13 @@ public struct Operation: Sendable {
   public let weight: Int
   /// Every parameter that Binance lists, without timestamp, recvWindow and signature.
   public let parameters: [StaticString]
-  /// True if unknown parameters are refused. Beside the trading API they are ignored, as at Binance.
+  /// Whether unknown parameters are rejected. As at Binance, only the trading API does so.
   let isStrict: Bool
 }
 
 extension Endpoint {
-  /// What Binance asks for whatever else is sent, in the order in which it misses them. What only some types of order
-  /// need is checked where they are read.
+  /// The parameters that are always required, in the order in which Binance checks them. The
+  /// parsers check those that depend on the order type.
   var mandatory: [StaticString] {
     switch self {
     case .depth, .trades, .historicalTrades, .aggTrades, .avgPrice, .cancelOrder, .cancelOpenOrders,
@@ -90,7 +91,7 @@ extension Endpoint {
     "symbol", "workingType", "workingSide", "workingQuantity",
   ]
 
-  /// True for market data and what goes with it: nothing of it belongs to an account.
+  /// Whether the endpoint returns only public data, such as market data.
   var isOpenData: Bool {
     switch self {
     case .ping, .time, .exchangeInfo, .openAPI: true
@@ -98,7 +99,7 @@ extension Endpoint {
     }
   }
 
-  /// True if `MarketRoutes` answers it.
+  /// Whether `MarketRoutes` handles the endpoint.
   public var isMarketData: Bool {
     switch self {
     case .depth, .trades, .historicalTrades, .aggTrades, .klines, .uiKlines, .avgPrice, .ticker24h,

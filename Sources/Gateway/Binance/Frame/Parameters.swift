@@ -1,18 +1,17 @@
-// Parameters: the named values of a request, checked on reading.
+// Parameters: a request's named values, validated as they are read.
 //
-// Invariants: a name occurs once; sizes and counts are bounded.
-// Not here: how a surface sends them (REST/QueryString), the signature (Auth), which values make sense together (the
-// handlers).
+// Invariants: names are unique; sizes and counts are bounded.
+// Not here: decoding (REST/QueryString), signatures (Auth), valid combinations (the handlers).
 
 import Market
 import Schema
 import Wire
 
-/// The parameters of one request. Reading one that is there but empty throws -1105.
+/// The parameters of one request. Reading an empty parameter throws -1105.
 public struct Parameters: Sendable {
-  /// Bytes of query and body together that are accepted.
+  /// The maximum combined size of the query and body.
   public static let bytesMax = 16_384
-  /// Pairs that are accepted.
+  /// The maximum number of parameters.
   public static let pairsMax = 64
 
   struct Pair {
@@ -23,9 +22,9 @@ public struct Parameters: Sendable {
   /// Decoded names and values, one after another.
   var text: [UInt8] = []
   var pairs: [Pair] = []
-  /// Names of markets are taken in any case, as everywhere but in Binance's API.
+  /// Whether symbol names are case-insensitive, as they are outside the Binance API.
   var takesAnyCase = false
-  /// The unit in which the answer prints times.
+  /// The unit of times in the response.
   public let timeUnit: TimeUnit
   /// Cluster time at which the request was read, microseconds.
   public let now: Int64
@@ -59,7 +58,7 @@ public struct Parameters: Sendable {
     return value.isEmpty ? nil : value
   }
 
-  /// A word of an enumeration in upper case, `nil` if not sent. Binance takes them in any case.
+  /// Returns an enumerated value in upper case, or `nil` if absent. Binance accepts any case.
   public func word(_ name: StaticString) throws(APIError) -> String? {
     try text(name)?.uppercased()
   }
@@ -78,7 +77,7 @@ public struct Parameters: Sendable {
     return value
   }
 
-  /// `limit`: `standard` if not sent; one above `most` means `most`.
+  /// Returns `limit`, capped at `most`, or `standard` if it is absent.
   public func limit(standard: Int = 500, most: Int = 1000) throws(APIError) -> Int {
     guard let value = try integer("limit", in: 1...Int64.max) else { return standard }
     return Int(min(value, Int64(most)))
@@ -91,7 +90,7 @@ public struct Parameters: Sendable {
     return min(max(RequestWindow.microseconds(value), RequestWindow.earliest), now + 10_000_000)
   }
 
-  /// A switch: `true` or `false` in any case.
+  /// Parses `true` or `false`, ignoring case.
   public func flag(_ name: StaticString) throws(APIError) -> Bool? {
     switch try text(name)?.lowercased() {
     case nil: return nil
@@ -101,9 +100,9 @@ public struct Parameters: Sendable {
     }
   }
 
-  /// An amount in units of 10^-scale, `nil` if not sent.
+  /// Returns an amount in units of 10^-scale, or `nil` if absent.
   ///
-  /// - Throws: -1100 if it is no decimal, -1111 beyond the scale, -1108 beyond 63 bits.
+  /// - Throws: -1100 if malformed, -1111 if too precise, -1108 if it exceeds 63 bits.
   public func decimal(_ name: StaticString, scale: UInt8) throws(APIError) -> Int64? {
     guard let bytes = try bytes(name) else { return nil }
     do {
@@ -119,9 +118,9 @@ public struct Parameters: Sendable {
 
   // MARK: Symbols
 
-  /// The symbol that `symbol` names, `nil` if not sent.
+  /// Looks up the `symbol` parameter, or returns `nil` if absent.
   ///
-  /// - Throws: -1100 for letters that no symbol has (lower case too), -1121 if there is none.
+  /// - Throws: -1100 for invalid characters (including lower case), -1121 for an unknown symbol.
   public func symbolIfSent(_ catalog: Catalog) throws(APIError) -> SymbolInfo? {
     guard let sent = try text("symbol") else { return nil }
     let name = takesAnyCase ? PastedText.name(sent) : sent
@@ -130,13 +129,13 @@ public struct Parameters: Sendable {
     return symbol
   }
 
-  /// The symbol that `symbol` names. Not sent: -1102.
+  /// Looks up the `symbol` parameter. Throws -1102 if it is absent.
   public func symbol(_ catalog: Catalog) throws(APIError) -> SymbolInfo {
     guard let symbol = try symbolIfSent(catalog) else { throw .missing("symbol") }
     return symbol
   }
 
-  /// The symbols that `symbols` lists as a JSON array, `nil` if not sent. Repetitions: -1151.
+  /// Looks up the JSON array `symbols`, or returns `nil` if absent. Throws -1151 for duplicates.
   public func symbolList(_ catalog: Catalog) throws(APIError) -> [SymbolInfo]? {
     guard let names = try nameList("symbols") else { return nil }
     var symbols: [SymbolInfo] = []
@@ -149,7 +148,7 @@ public struct Parameters: Sendable {
     return symbols
   }
 
-  /// The strings of a JSON array, `nil` if not sent. Empty or something else: -1100.
+  /// Parses a non-empty JSON array of strings, or returns `nil` if absent. Otherwise throws -1100.
   public func nameList(_ name: StaticString) throws(APIError) -> [String]? {
     guard let bytes = try bytes(name) else { return nil }
     let refused = APIError.illegal(name, range: Self.symbolListRange)
@@ -165,7 +164,7 @@ public struct Parameters: Sendable {
     return names
   }
 
-  /// The market state that `symbolStatus` names, `nil` if not sent. Unknown: -1122.
+  /// Parses `symbolStatus`, or returns `nil` if absent. Throws -1122 for an unknown status.
   public func symbolStatus() throws(APIError) -> SymbolStatus? {
     guard let text = try word("symbolStatus") else { return nil }
     guard let status = SymbolStatus(text: text) else { throw .invalidSymbolStatus }
@@ -193,8 +192,8 @@ public struct Parameters: Sendable {
 
   // MARK: Names
 
-  /// Refuses a request that lacks what `operation` always needs (-1102), and then one with names that Binance does
-  /// not list for it: -1101 if more came than it has, -1104 otherwise.
+  /// Rejects missing mandatory parameters (-1102), then unknown ones: with -1101 if there are more
+  /// parameters than the operation has, and otherwise with -1104.
   func checkNames(_ operation: Operation) throws(APIError) {
     for name in operation.endpoint.mandatory where !has(name) { throw .missing(name) }
     let known = operation.parameters
@@ -225,7 +224,7 @@ public struct Parameters: Sendable {
     equal("timestamp", name) || equal("recvWindow", name) || equal("signature", name)
   }
 
-  /// `nil`: not digits; `.some(nil)`: beyond 63 bits.
+  /// Returns `nil` for non-digits, and `.some(nil)` on overflow.
   private static func digits(_ bytes: ArraySlice<UInt8>) -> Int64?? {
     var value: Int64 = 0
     var overflow = false

@@ -1,13 +1,13 @@
-// Repetition: which writes are one when their signed bytes are the same, and which are executed each by itself.
+// Repetition: decides whether writes with identical signed bytes are deduplicated.
 //
-// The same bytes come twice in two ways: a client repeats a request whose answer was lost, or it means two equal ones
-// in one millisecond. Only an id of the sender's own tells them apart. Without one, each request is executed, as
-// at Binance, unless doing it twice is no more than doing it once.
-// Invariant: whatever is not in the table is executed each time.
-// Not here: the ids themselves (Auth/SignedBytes, CallFrame+Outcome), answering the second with the first result
+// Identical bytes may be a retry after a lost response, or two equal requests in the same
+// millisecond. Only a client-supplied id distinguishes these cases. Without one, each request is
+// executed, as at Binance, unless the operation is idempotent.
+// Invariant: endpoints not listed here are executed every time.
+// Not here: request ids (Auth/SignedBytes, CallFrame+Outcome), returning the stored outcome
 // (Replica).
 
-/// When requests with the same signed bytes are one request.
+/// The condition under which requests with identical signed bytes are deduplicated.
 enum Repetition: Sendable {
   /// Never: each is executed.
   case each
@@ -16,7 +16,7 @@ enum Repetition: Sendable {
   /// If one of these parameters is sent.
   case oneUnder([StaticString])
 
-  /// True if whoever sends these parameters again means the same request.
+  /// Returns whether a second request with these parameters is a retry.
   func isOne(_ parameters: Parameters) -> Bool {
     switch self {
     case .each: false
@@ -27,24 +27,24 @@ enum Repetition: Sendable {
 }
 
 extension Endpoint {
-  /// The table of all signed writes.
+  /// The deduplication rule for this endpoint's signed writes.
   var repetition: Repetition {
     switch self {
-    // The order's id. The one for the cancel (cancelNewClientOrderId) names no order.
+    // Only the new order's id counts. cancelNewClientOrderId does not identify an order.
     case .newOrder, .cancelReplace: .oneUnder(["newClientOrderId"])
-    // One leg's id is enough: a second list with it would be refused as a duplicate.
+    // One leg's id is enough: a second list with it would be rejected as a duplicate.
     case .newOCO: .list(.above, .below)
     case .newOTO, .newOPO: .list(.working, .pending)
     case .newOTOCO, .newOPOCO: .list(.working, .pendingAbove, .pendingBelow)
     case .oldOCO: .list(.oldLimit, .oldStop)
-    // What was cancelled once stays so.
+    // Cancelling is idempotent.
     case .cancelOrder, .cancelOpenOrders, .cancelOrderList: .one
-    // The quantity is told, not the difference, and never rises again.
+    // The new quantity is absolute and can never increase.
     case .amendOrder: .one
-    // Nobody waits for longer because a call was repeated.
+    // A retry must not extend the countdown.
     case .countdownCancelAll: .one
     case .withdraw: .oneUnder(["withdrawOrderId"])
-    // A switch stands where it was put.
+    // Setting a flag is idempotent.
     case .setDiscountSwitch: .one
     default: .each
     }

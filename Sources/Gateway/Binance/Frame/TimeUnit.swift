@@ -1,12 +1,13 @@
-// TimeUnit: in which unit the times of an answer are printed (HTTP: header X-MBX-TIME-UNIT).
-// Not here: times in requests, which may be in either unit (Parameters.time).
+// TimeUnit: the unit of times in responses (HTTP header X-MBX-TIME-UNIT).
+//
+// Not here: times in requests, which may use either unit (Parameters.time).
 
-/// The unit of printed times. Inside, all times are microseconds.
+/// The unit of times in responses. Internally, all times are microseconds.
 public enum TimeUnit: Sendable {
   case millisecond
   case microsecond
 
-  /// The unit that the sender names; milliseconds if he names none.
+  /// Parses the requested unit, defaulting to milliseconds.
   init(named name: String?) throws(APIError) {
     switch name?.uppercased() {
     case nil, "MILLISECOND": self = .millisecond

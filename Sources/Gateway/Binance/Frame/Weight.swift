@@ -1,13 +1,13 @@
-// Weight: what a request costs its address, where that depends on its parameters.
+// Weight: request weights that depend on the parameters.
 //
-// Malformed parameters weigh as the plain form: they are refused later.
-// Not here: fixed weights (REST/RouteTable), counting (Limits/RateLimiter).
+// Malformed parameters get the default weight and are rejected later.
+// Not here: fixed weights (REST/RouteTable), accounting (Limits/RateLimiter).
 
 import Market
 
 /// Request weights.
 enum Weight {
-  /// The weight of a request, before anything else is known of it.
+  /// Returns a request's weight. The parameters need not be valid.
   static func of(_ operation: Operation, _ parameters: Parameters) -> Int {
     switch operation.endpoint {
     case .depth: depth(parameters)
@@ -23,7 +23,8 @@ enum Weight {
     }
   }
 
-  /// True if success costs nothing (Binance since 2026-04-02): only failures of trade calls are charged.
+  /// Returns whether only failed requests are charged, as for Binance's trading calls since
+  /// 2026-04-02.
   static func isFreeOnSuccess(_ endpoint: Endpoint) -> Bool {
     switch endpoint {
     case .newOrder, .cancelOrder, .cancelOpenOrders, .cancelReplace, .amendOrder, .newOCO,
@@ -33,7 +34,7 @@ enum Weight {
     }
   }
 
-  /// What an amendment costs unless it ends its order.
+  /// The weight of an amendment that leaves its order open.
   static let amendment = 4
 
   private static func depth(_ parameters: Parameters) -> Int {
@@ -46,7 +47,8 @@ enum Weight {
     }
   }
 
-  /// Binance's 2, and as much again for each further 5,000 stored candles that a moved grid costs.
+  /// Returns 2, as at Binance, plus 2 for each further 5,000 stored candles that must be read to
+  /// apply a time zone.
   private static func candles(_ parameters: Parameters) -> Int {
     guard let name = try? parameters.text("interval"), let interval = Interval(name: name),
       let offset = try? MarketRoutes.timeZone(parameters), offset != 0,
@@ -55,10 +57,10 @@ enum Weight {
     return 2 * (1 + (limit * interval.rowsPerCandle(offset: offset) - 1) / 5000)
   }
 
-  /// What an answer owes beyond its request's weight: one for each 500 items above 1,000.
+  /// Returns the extra weight of a large response: 1 for each 500 items above 1,000.
   static func owed(items: Int) -> Int { max(0, items - 1000) / 500 }
 
-  /// How many symbols are asked for by name.
+  /// Returns the number of symbols requested.
   private static func symbols(_ parameters: Parameters) -> Int {
     guard let list = try? parameters.bytes("symbols") else { return 1 }
     return list.count(where: { $0 == UInt8(ascii: ",") }) + 1

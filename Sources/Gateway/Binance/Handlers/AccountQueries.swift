@@ -4,7 +4,7 @@
 import Market
 import Schema
 
-/// GET of the account itself.
+/// Handlers for account queries.
 enum AccountQueries {
   static func account(_ parameters: Parameters, _ caller: Caller) throws(APIError) -> Draft {
     let omitZero = try parameters.flag("omitZeroBalances") ?? false
@@ -73,7 +73,7 @@ enum AccountQueries {
     }
   }
 
-  /// Everything that bounds orders on a symbol, the bounds of its two assets too.
+  /// Returns all filters that apply to a symbol's orders, including those of its assets.
   static func filters(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Draft {
     let known = try parameters.symbol(catalog)
     return .read(linearizable: false) { model in
@@ -114,8 +114,8 @@ enum AccountQueries {
     }
   }
 
-  /// Terms belong to symbols here; the account shows the highest of its own standard rates, each by itself, so that
-  /// nobody reckons too little.
+  /// Returns the account's highest standard rates across all symbols. Rates are set per symbol, and
+  /// reporting the maximum keeps clients from underestimating fees.
   private static func highestRates(_ account: AccountID, _ catalog: Catalog) -> Rates {
     var highest = Rates(.none)
     for symbol in catalog.symbols {
@@ -128,7 +128,7 @@ enum AccountQueries {
     return highest
   }
 
-  /// The old whole-number fields (10 is 0.10 %) and the decimals.
+  /// Writes the legacy integer fields (10 is 0.10 %) and the decimal rates.
   private static func writeRates(_ rates: Rates, into json: inout JSONWriter) {
     json.field("makerCommission", rates.maker / 10_000)
     json.field("takerCommission", rates.taker / 10_000)
@@ -137,7 +137,7 @@ enum AccountQueries {
     rates.write("commissionRates", sides: true, into: &json)
   }
 
-  /// Every asset, those without a balance row as zero.
+  /// Writes a balance for every asset, using zero if there is no row.
   private static func write(
     _ balances: [BalanceChange], _ catalog: Catalog, omitZero: Bool, into json: inout JSONWriter
   ) {

@@ -1,15 +1,15 @@
-// Capital: money that programs move out, and where theirs comes in, in Binance's form.
+// Capital: Binance's endpoints for withdrawals and deposit addresses.
 //
-// Invariants: it is for accounts that a person owns; the others' money is moved by operators. Money goes to known
-// addresses only: none can be entered here.
-// Not here: what moved (FundsHistory), the coins with their networks (SAPI), who may withdraw (Engine/Money).
+// Invariants: only accounts owned by a user can use them; operators move funds for other accounts.
+// Withdrawals go only to saved payees, which cannot be added here.
+// Not here: history (FundsHistory), coins and networks (Coins), withdrawal rules (Engine/Money).
 
 import Market
 import Schema
 
 /// The paths below `/sapi/v1/capital/`.
 enum Capital {
-  /// `withdraw/apply`. Under one `withdrawOrderId` there is one withdrawal.
+  /// `withdraw/apply`. Each `withdrawOrderId` creates at most one withdrawal.
   static func withdraw(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
@@ -37,7 +37,7 @@ enum Capital {
     }
   }
 
-  /// `withdraw/address/list`: the address book. What its owner calls an address is for people only.
+  /// `withdraw/address/list`: the address book. Labels are not exposed to API clients.
   static func payees(_ catalog: Catalog, _ caller: Caller) throws(APIError) -> Draft {
     try checkOwner(caller, catalog)
     return .read(linearizable: true) { model in
@@ -61,7 +61,8 @@ enum Capital {
     }
   }
 
-  /// `withdraw/quota`: what may leave in 24 hours and what has, in the quote asset of the first market.
+  /// `withdraw/quota`: the daily withdrawal limit and the amount used, in the first market's quote
+  /// asset.
   static func quota(_ catalog: Catalog, _ caller: Caller) throws(APIError) -> Draft {
     try checkOwner(caller, catalog)
     return .read(linearizable: true) { model in
@@ -86,7 +87,7 @@ enum Capital {
     }
   }
 
-  /// `deposit/address`. The first call takes one.
+  /// `deposit/address`. The first call assigns an address.
   static func depositAddress(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
@@ -122,7 +123,7 @@ enum Capital {
     guard catalog.directory.owner(of: caller.account.id) != nil else { throw .notSupported }
   }
 
-  /// The asset that `coin` names, on the network that `network` names or on its default one.
+  /// Returns the asset `coin` and the network `network`, or the asset's default network.
   private static func network(
     _ parameters: Parameters, _ catalog: Catalog
   ) throws(APIError) -> (AssetInfo, Network) {

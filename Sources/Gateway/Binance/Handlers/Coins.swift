@@ -1,7 +1,7 @@
-// Coins: every asset with what the caller has of it, and the networks over which it comes and goes.
+// Coins: lists each asset with the caller's balance and its deposit and withdrawal networks.
 //
-// Networks are for accounts that a person owns: the others' money is moved by operators.
-// Not here: moving money (Capital), filters of orders (General).
+// Only accounts owned by a user see networks; operators move funds for other accounts.
+// Not here: withdrawals (Capital), order filters (General).
 
 import Market
 import Schema
@@ -76,21 +76,21 @@ enum Coins {
   }
 }
 
-/// What an account has, apart by what it is for.
+/// An account's balances, split into free, locked and withdrawing amounts.
 struct Holdings {
   struct Amounts {
     var free: Int64 = 0
-    /// In orders.
+    /// Locked in open orders.
     var locked: Int64 = 0
-    /// In open withdrawals, fees included. Of an account without a person it is part of `locked`.
+    /// Locked in open withdrawals, including fees. Part of `locked` if no user owns the account.
     var withdrawing: Int64 = 0
 
     var total: Int64 { free + locked + withdrawing }
   }
 
-  /// Whether a person owns the account.
+  /// Whether a user owns the account.
   let isCustomer: Bool
-  /// In the order of assets, without those of which there is nothing.
+  /// The non-zero balances, in asset order.
   private(set) var all: [(asset: AssetID, amounts: Amounts)] = []
 
   init(of account: AccountID, _ model: ReadModel) throws {

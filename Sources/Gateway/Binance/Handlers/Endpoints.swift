@@ -1,6 +1,6 @@
-// Endpoints: which handler answers which endpoint.
+// Endpoints: dispatches each endpoint to its handler.
 //
-// Not here: the checks before and the frame after (CallFrame), market data (MarketRoutes).
+// Not here: common checks (CallFrame), market data (MarketRoutes).
 
 import Market
 

@@ -1,8 +1,8 @@
-// FundsHistory: what a customer reads of his deposits and withdrawals, in Binance's form.
+// FundsHistory: a customer's deposit and withdrawal history in Binance's format.
 //
-// `amount` is what arrives at the address, `transactionFee` what the venue takes besides.
-// Times are milliseconds here whatever X-MBX-TIME-UNIT says, as at Binance.
-// Not here: which of them there are (Money/FundsList).
+// `amount` is the amount received at the address, and `transactionFee` is charged in addition. As
+// at Binance, times are in milliseconds regardless of X-MBX-TIME-UNIT.
+// Not here: selecting the entries (Money/FundsList).
 
 import Market
 import Schema
@@ -136,7 +136,7 @@ struct FundsHistory: Sendable {
 }
 
 extension FundsEntry {
-  /// Binance's number. What was too small is "wrong deposit" there.
+  /// Binance's status code. A deposit below the minimum is reported as "wrong deposit".
   fileprivate var depositStatus: Int64 {
     switch deposit?.state {
     case .pending: 0

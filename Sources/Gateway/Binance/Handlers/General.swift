@@ -1,4 +1,5 @@
-// General: ping, time, and exchangeInfo, which advertises exactly what works here.
+// General: ping, time and exchangeInfo, which advertises only supported features.
+//
 // Not here: market data (MarketRoutes).
 
 import Market
@@ -15,7 +16,7 @@ struct General {
       })
   }
 
-  /// 1 while an operator's notice says that the exchange stands still.
+  /// Returns status 1 during a maintenance notice that announces downtime.
   func systemStatus(_ parameters: Parameters, _ catalog: Catalog) -> Draft {
     let notice = catalog.directory.notice
     let isStopped =
@@ -123,7 +124,7 @@ struct General {
 /// Writes a symbol as exchangeInfo shows it.
 struct SymbolJSON {
   let symbol: SymbolInfo
-  /// What the operator switched off.
+  /// The features that an operator has disabled.
   let refused: Features
   let base: AssetInfo?
   let quote: AssetInfo?
@@ -178,7 +179,7 @@ struct SymbolJSON {
   private func serves(_ feature: Features) -> Bool { refused.isDisjoint(with: feature) }
 
   private func switches(into json: inout JSONWriter) {
-    // Every OCO has a leg that waits for a price.
+    // Every OCO has a leg with a trigger price.
     let pairs = serves([.orderLists, .stopOrders])
     json.field("icebergAllowed", serves(.icebergs))
     json.field("ocoAllowed", pairs)
@@ -235,7 +236,8 @@ struct SymbolJSON {
     }
   }
 
-  /// An upper bound that is switched off is printed as the largest number: ccxt and freqtrade take 0 literally.
+  /// Returns the maximum value for a disabled upper bound, because ccxt and freqtrade take 0
+  /// literally.
   private func upper(_ bound: Int64) -> Int64 { bound == 0 ? Int64.max : bound }
 
   private func strings(_ name: StaticString, _ values: [String], into json: inout JSONWriter) {

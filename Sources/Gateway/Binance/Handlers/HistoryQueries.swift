@@ -1,7 +1,7 @@
-// HistoryQueries: the account's closed orders and its trades on all markets, page by page, which Binance has by market
-// only.
+// HistoryQueries: pages through an account's closed orders and trades across all markets. Binance
+// offers these only per market.
 //
-// Not here: Binance's lists (OrderQueries), how markets are joined (Market's HistoryPages).
+// Not here: Binance's queries (OrderQueries), merging markets (Market's HistoryPages).
 
 import Market
 import Schema
@@ -9,7 +9,8 @@ import Wire
 
 /// GET of `/castle/v1/orders` and `/castle/v1/trades`.
 enum HistoryQueries {
-  /// `{orders: [as Binance shows them], next}`, the newest first by when they were placed; `before=next` goes on.
+  /// Returns `{orders, next}` with orders in Binance's format, most recently placed first. Pass
+  /// `before=next` for the next page.
   static func orders(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
@@ -25,7 +26,7 @@ enum HistoryQueries {
     }
   }
 
-  /// `{trades: [as Binance shows them], next}`, as `orders`.
+  /// Returns `{trades, next}`, paged like `orders`.
   static func trades(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
@@ -84,10 +85,10 @@ enum HistoryQueries {
 }
 
 extension HistoryPlace {
-  /// Bytes that follow the account in a row's key: those of an order, or of a trade with its side.
+  /// The size of a row key after the account id, for an order or for a trade with its side.
   private static let rowSizes = 12...13
 
-  /// What clients send back as it is.
+  /// The opaque cursor that clients send back.
   var text: String { Hex.encode(UInt64(bitPattern: time)) + Hex.encode(row) }
 
   init?(text: String) {

@@ -1,7 +1,7 @@
-// LegNames: how the parameters of one order are called, alone or as a leg of a list.
+// LegNames: the parameter names of a single order or of one leg of an order list.
 //
-// Names that no route lists can stand for "has none": they are refused before anything is read.
-// Not here: what they mean (OrderParser), which of them a route takes (RouteTable).
+// A name that no route lists is a placeholder: requests containing it are rejected before parsing.
+// Not here: parsing (OrderParser), each route's parameters (RouteTable).
 
 /// The parameter names of one order.
 struct LegNames: Sendable {
@@ -18,7 +18,7 @@ struct LegNames: Sendable {
   let pegOffsetType: StaticString
   let pegOffsetValue: StaticString
 
-  /// All that an order without a stop can have, for a route's list.
+  /// The parameters of an order without a stop, for the route table.
   var plain: [StaticString] {
     [
       type, clientOrderID, iceberg, price, timeInForce, strategyID, strategyType, pegPrice,
@@ -26,7 +26,7 @@ struct LegNames: Sendable {
     ]
   }
 
-  /// All of them, for a route's list.
+  /// All parameters, for the route table.
   var all: [StaticString] {
     plain + [stopPrice, trailingDelta]
   }
@@ -54,7 +54,7 @@ struct LegNames: Sendable {
     strategyType: "belowStrategyType", pegPrice: "belowPegPriceType",
     pegOffsetType: "belowPegOffsetType", pegOffsetValue: "belowPegOffsetValue")
 
-  /// The first order of an OTO and its kin. It takes no stop price.
+  /// The working order of an OTO, OTOCO, OPO or OPOCO. It has no stop price.
   static let working = LegNames(
     type: "workingType", clientOrderID: "workingClientOrderId", iceberg: "workingIcebergQty",
     price: "workingPrice", stopPrice: "workingStopPrice", trailingDelta: "workingTrailingDelta",

@@ -1,5 +1,6 @@
-// MarketJSON: pieces of market data that REST answers and streams share.
-// Not here: whole answers (MarketRoutes) and payloads (StreamPayload).
+// MarketJSON: JSON fragments shared by REST market data and streams.
+//
+// Not here: complete responses (MarketRoutes) and payloads (StreamPayload).
 
 import Market
 import Schema
@@ -40,7 +41,7 @@ extension JSONWriter {
     field("M", true)
   }
 
-  /// Binance's candle: twelve elements, the last one without meaning.
+  /// Writes a candle as Binance's twelve-element array. The last element is unused.
   mutating func candle(
     _ candle: Candle, closeTime: Int64, base: Int, quote: Int, _ unit: TimeUnit
   ) {

@@ -1,18 +1,18 @@
-// MarketRoutes: the market data endpoints: parameters in, a read of the model out.
+// MarketRoutes: the market data endpoints.
 //
-// Invariant: everything is checked before the read is queued; the read itself refuses nothing but a
-// store that fails.
-// Not here: tickers (MarketTickers), the other endpoints (Endpoints).
+// Invariant: all validation happens before the read is queued, so the read fails only on a storage
+// error.
+// Not here: tickers (MarketTickers), other endpoints (Endpoints).
 
 import Market
 import Schema
 
 /// Market data over REST.
 enum MarketRoutes {
-  /// What a market data route has to do. Market data is not linearizable; it says how fresh it is
-  /// by `X-Castle-Index`.
+  /// Returns the action for a market data request. These reads are not linearizable;
+  /// `X-Castle-Index` reports how fresh they are.
   ///
-  /// - Throws: what is wrong with the parameters.
+  /// - Throws: an error for invalid parameters.
   static func handle(
     _ endpoint: Endpoint, _ parameters: Parameters, catalog: Catalog
   ) throws(APIError) -> Action {
@@ -33,7 +33,7 @@ enum MarketRoutes {
     }
   }
 
-  /// A read whose failure is an error answer.
+  /// Returns a read that converts failures into an error response.
   static func read(
     _ answer: @escaping @Sendable (ReadModel) throws -> Response
   ) -> Action {
@@ -114,8 +114,8 @@ enum MarketRoutes {
     }
   }
 
-  /// An end in whole milliseconds includes that millisecond: clients take it from printed times,
-  /// which are cut.
+  /// Extends an end time in whole milliseconds to include that millisecond, because clients copy it
+  /// from truncated timestamps.
   static func inclusive(_ end: Int64?) -> Int64? {
     end.map { $0 % 1000 == 0 ? $0 + 999 : $0 }
   }
@@ -150,8 +150,8 @@ enum MarketRoutes {
     }
   }
 
-  /// `timeZone`: hours with an optional sign and optional minutes, -12:00 to +14:00. In
-  /// microseconds east; 0 if not sent.
+  /// Parses `timeZone` (-12:00 to +14:00; sign and minutes optional) as microseconds east of UTC.
+  /// Defaults to 0.
   static func timeZone(_ parameters: Parameters) throws(APIError) -> Int64 {
     guard let text = try parameters.text("timeZone") else { return 0 }
     var digits = text[...]

@@ -1,8 +1,8 @@
-// MarketTickers: the ticker endpoints, for one symbol, a list of them or all.
+// MarketTickers: the ticker endpoints, for one symbol, a list or all symbols.
 //
-// `symbol` answers an object, everything else an array. `symbolStatus` refuses a single symbol and
-// filters a list.
-// Not here: how the numbers come about (Market).
+// `symbol` returns an object; other forms return an array. `symbolStatus` filters a list, and
+// rejects a single symbol that does not match.
+// Not here: computing the statistics (Market).
 
 import Market
 import Schema
@@ -37,7 +37,7 @@ enum MarketTickers {
 
   // MARK: Other spans of time
 
-  /// The minute in which a window of `windowSize` begins, until now.
+  /// Returns statistics for the last `windowSize`, starting on a whole minute.
   static func window(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
     let size = try parameters.text("windowSize") ?? "1d"
     guard let length = length(size) else { throw .invalid("windowSize") }
@@ -150,11 +150,11 @@ enum MarketTickers {
 }
 
 extension TickerStatistics {
-  /// Which fields are told.
+  /// The set of fields to write.
   fileprivate enum Fields {
-    /// FULL of the last 24 hours, with the book beside it.
+    /// FULL for the last 24 hours, including the best bid and ask.
     case full
-    /// FULL of other spans of time.
+    /// FULL for other windows.
     case span
     case mini
   }

@@ -1,8 +1,9 @@
-// OrderChanges: cancel-replace, and lowering a quantity in place.
+// OrderChanges: cancel-replace, and amendments that reduce an order's quantity.
 //
-// A cancel-replace has two halves, and its status tells how many of them succeeded; a failed half is the error
-// that it would have been alone. In the mode ALL_OR_NOTHING, which Binance does not have, a failure is a plain error.
-// Not here: what the halves do (Engine), parsing a new order (OrderParser).
+// A cancel-replace has two halves, and its status reports how many succeeded. A failed half
+// contains the error it would have returned alone. Castle's own ALL_OR_NOTHING mode returns a plain
+// error.
+// Not here: execution (Engine), parsing the new order (OrderParser).
 
 import Market
 import Schema
@@ -66,7 +67,7 @@ enum OrderChanges {
           OrderListJSON(orders).status(list, amendment.order, into: &$0)
         }
       }
-      // Free only if it ended the order.
+      // An amendment is free only if it closes the order.
       if amendment.order.status != .expired { response.weight = Weight.amendment }
       return response
     }
@@ -100,7 +101,7 @@ extension APIError {
       + "Use STOP_ON_FAILURE until the exchange has been upgraded.")
 }
 
-/// The answer to a cancel-replace.
+/// Renders the response to a cancel-replace.
 private struct ReplaceAnswer: Sendable {
   let orders: OrderJSON
   let response: ResponseType
@@ -154,7 +155,7 @@ private struct ReplaceAnswer: Sendable {
     _ replaced: Replaced, _ cancelError: APIError?, _ orderError: APIError?,
     into json: inout JSONWriter
   ) {
-    // After a cancel that failed, STOP_ON_FAILURE tries no order, whatever it would have met.
+    // STOP_ON_FAILURE does not attempt the new order after a failed cancel.
     let isAttempted = cancelError == nil || mode == .allowFailure
     json.object {
       $0.field("cancelResult", cancelError == nil ? "SUCCESS" : "FAILURE")

@@ -1,14 +1,14 @@
-// OrderFilters: the filters that need nothing but the order and its symbol, for order/test.
+// OrderFilters: the filters that depend only on the order and its symbol, for order/test.
 //
-// Such an order never reaches the engine. A test holds these verdicts against the engine's.
-// Not here: filters of real orders (the engine decides), balances and open orders (order/test does not look at them).
+// Test orders never reach the engine, so a unit test checks that both give the same results.
+// Not here: filters for real orders (Engine), balances and open orders (order/test ignores them).
 
 import Market
 import Schema
 
-/// Dry checks of an order.
+/// Validates an order without placing it.
 enum OrderFilters {
-  /// The engine's order of checks: status, price, quantity, notional.
+  /// Checks status, price, quantity and notional, in the same order as the engine.
   static func check(
     _ order: PlaceOrder, _ symbol: SymbolInfo, baseScale: Int
   ) throws(Rejection) {
@@ -29,7 +29,7 @@ enum OrderFilters {
     }
   }
 
-  /// What stop price, trailing delta, iceberg and peg must pass.
+  /// Checks the stop price, trailing delta, iceberg quantity and peg.
   private static func special(
     _ order: PlaceOrder, _ filters: SymbolFilters
   ) throws(Rejection) {
@@ -115,7 +115,7 @@ enum OrderFilters {
     else { throw .filterLotSize }
   }
 
-  /// A bound or step of 0 is switched off.
+  /// A bound or step of 0 is disabled.
   private static func fits(_ value: Int64, least: Int64, most: Int64, step: Int64) -> Bool {
     value > 0 && value >= least && (most == 0 || value <= most)
       && (step == 0 || value.isMultiple(of: step))

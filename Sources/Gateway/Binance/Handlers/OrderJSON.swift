@@ -1,6 +1,6 @@
-// OrderJSON: orders, fills and trades in Binance's field order (the O-* shapes of its documentation).
+// OrderJSON: writes orders, fills and trades in Binance's field order.
 //
-// Not here: when which shape is sent (Orders, OrderQueries).
+// Not here: choosing the format (Orders, OrderQueries).
 
 import Market
 import Schema
@@ -153,7 +153,7 @@ struct OrderJSON: Sendable {
     conditional(order, into: &json)
   }
 
-  /// A pegged order shows the price that its client sent, and the one that it was given.
+  /// A pegged order shows both the client's price and the assigned price.
   private func price(_ order: OrderView, into json: inout JSONWriter) {
     guard let peg = order.extras.terms.peg.text else {
       json.field("price", decimal: order.price, scale: quoteScale)
@@ -168,7 +168,7 @@ struct OrderJSON: Sendable {
     if order.price > 0 { json.field("peggedPrice", decimal: order.price, scale: quoteScale) }
   }
 
-  /// Nothing for an order that sells what another one has yet to buy.
+  /// Omits the quantity of a pending order that will sell the proceeds of another.
   private func quantity(_ order: OrderView, into json: inout JSONWriter) {
     if order.quantity == 0, order.quoteOrderQuantity == 0, order.extras.list != .none { return }
     json.field("origQty", decimal: order.quantity, scale: baseScale)
@@ -181,10 +181,10 @@ struct OrderJSON: Sendable {
     json.field("side", order.side.text)
   }
 
-  /// What answers to writes show only of orders that have it.
+  /// Writes the fields that write responses include only when they apply.
   private func conditional(_ order: OrderView, into json: inout JSONWriter) {
     let terms = order.extras.terms
-    // Of a trailing order without one it is 0.
+    // The stop price is 0 for a trailing order without one.
     if order.type.waitsForPrice {
       json.field("stopPrice", decimal: terms.stopPrice, scale: quoteScale)
     }
@@ -237,7 +237,7 @@ struct OrderJSON: Sendable {
     }
   }
 
-  /// What each side lost, if it lost anything.
+  /// Writes each side's prevented quantity, unless it is zero.
   func preventedQuantities(taker: Int64, maker: Int64, into json: inout JSONWriter) {
     if taker != 0 { json.field("takerPreventedQuantity", decimal: taker, scale: baseScale) }
     if maker != 0 { json.field("makerPreventedQuantity", decimal: maker, scale: baseScale) }

@@ -1,7 +1,7 @@
-// OrderListJSON: order lists in Binance's field order (the L-* shapes of its documentation).
+// OrderListJSON: writes order lists in Binance's field order.
 //
-// OTOCO, OPO and OPOCO are all called "OTO", and the stop of a pair stands before its partner, as at Binance.
-// Not here: one leg's report (OrderJSON).
+// As at Binance, OTOCO, OPO and OPOCO are reported as "OTO", and a pair's stop order comes first.
+// Not here: individual orders (OrderJSON).
 
 import Market
 import Schema
@@ -28,7 +28,7 @@ struct OrderListJSON: Sendable {
       $0.array {
         for leg in list.legs {
           guard let order = placed.orders.first(where: { $0.id == leg.order }) else { continue }
-          // Only the first order of the command can trade before the answer.
+          // Only the command's first order can trade before the response.
           let isFirst = order.id == placed.orders.first?.id
           let report = Placed(
             order: order, fills: isFirst ? placed.fills : [], counts: placed.counts,
@@ -39,7 +39,7 @@ struct OrderListJSON: Sendable {
     }
   }
 
-  /// A list that a cancel ended, with the orders that it closed.
+  /// Writes a cancelled list and the orders that were closed.
   func cancelled(
     _ list: OrderListView, _ reports: [Cancelled], into json: inout JSONWriter
   ) {
@@ -56,14 +56,14 @@ struct OrderListJSON: Sendable {
     }
   }
 
-  /// A list as queries show it, its legs in the order in which they stand in `list`.
+  /// Writes a list for a query, keeping the order of its legs.
   func queried(_ list: OrderListView, into json: inout JSONWriter) {
     json.object { fields(list, into: &$0) }
   }
 
-  /// A list as the answer to the amendment of `order` shows it.
+  /// Writes a list for the response to an amendment of `order`.
   func status(_ list: OrderListView, _ order: OrderView, into json: inout JSONWriter) {
-    // What trades once a working order is filled ends its position: it goes the other way.
+    // Pending orders close the working order's position, so they are on the opposite side.
     let isWorking = list.kind.hasPendingLegs && order.id == list.legs.first?.order
     let list = list.stopFirst { _ in isWorking ? order.side.opposite : order.side }
     json.object {
@@ -101,10 +101,10 @@ struct OrderListJSON: Sendable {
 }
 
 extension OrderListView {
-  /// With the stop of its pair before its partner. The engine keeps the upper leg first, and the stop of a pair that
-  /// sells is the lower one.
+  /// Returns the list with the pair's stop order first. The engine stores the upper leg first, but
+  /// a sell pair's stop is the lower leg.
   ///
-  /// - Parameter side: the side of a leg.
+  /// - Parameter side: returns the side of a leg.
   func stopFirst(_ side: (OrderID) throws -> Side?) rethrows -> OrderListView {
     guard kind.hasPair, let last = legs.last, try side(last.order) == .sell else { return self }
     var list = self

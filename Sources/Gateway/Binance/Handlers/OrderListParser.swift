@@ -1,8 +1,8 @@
-// OrderListParser: parameters of new order lists to commands.
+// OrderListParser: converts the parameters of a new order list into a command.
 //
-// Which types may stand on which side of an OCO is checked here, as Binance has a code for each; prices and the
-// market are the engine's business.
-// Not here: one leg's own parameters (OrderParser), the answer (OrderListJSON).
+// The order types allowed on each side of an OCO are checked here, because Binance has a code for
+// each violation. The engine checks prices and market state.
+// Not here: individual legs (OrderParser), the response (OrderListJSON).
 
 import Market
 import Schema
@@ -19,7 +19,7 @@ struct OrderListParser {
   let order: OrderParser
   private var parameters: Parameters { order.parameters }
 
-  /// The list that the parameters of `POST /api/v3/orderList/...` spell.
+  /// Parses the parameters of `POST /api/v3/orderList/...`.
   func parse(_ kind: OrderListKind) throws(APIError) -> NewOrderList {
     let symbol = try parameters.symbol(order.catalog)
     switch kind {
@@ -45,8 +45,7 @@ struct OrderListParser {
     }
   }
 
-  /// The OCO that the parameters of the old `POST /api/v3/order/oco` spell: a LIMIT_MAKER, and a
-  /// STOP_LOSS, or a STOP_LOSS_LIMIT if it has a limit.
+  /// Parses the legacy `POST /api/v3/order/oco`: a LIMIT_MAKER with a STOP_LOSS or STOP_LOSS_LIMIT.
   func parseOld() throws(APIError) -> NewOrderList {
     let symbol = try parameters.symbol(order.catalog)
     let side = try order.side("side")
@@ -104,7 +103,7 @@ struct OrderListParser {
     ]
   }
 
-  /// One leg takes a profit, the other stops a loss, each on its side of the market.
+  /// Checks that the take-profit and stop-loss legs are on the correct sides of the market.
   private static func check(
     _ side: Side, above: OrderType, below: OrderType
   ) throws(APIError) {

@@ -1,10 +1,11 @@
-// OrderListQueries: the account's order lists, prevented matches and amendments, read after a read index.
-// Not here: the shapes of lists (OrderListJSON), the windows (Market's ReadModel).
+// OrderListQueries: linearizable queries for order lists, prevented matches and amendments.
+//
+// Not here: list formats (OrderListJSON), range selection (Market's ReadModel).
 
 import Market
 import Schema
 
-/// GET of order lists and of what happened to orders beside trading.
+/// Handlers for order list, prevented match and amendment queries.
 enum OrderListQueries {
   static func list(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller

@@ -1,5 +1,6 @@
-// OrderLists: the endpoints that place and cancel lists of orders.
-// Not here: parsing (OrderListParser), the shapes of answers (OrderListJSON), queries (OrderListQueries).
+// OrderLists: the endpoints that place and cancel order lists.
+//
+// Not here: parsing (OrderListParser), responses (OrderListJSON), queries (OrderListQueries).
 
 import Market
 import Schema
@@ -46,12 +47,12 @@ enum OrderLists {
   }
 }
 
-/// The list that a cancel or a query names: by id, by client id, or by both.
+/// Identifies a list by id, client id or both.
 struct OrderListName: Sendable {
   var id: OrderListID?
   var clientID: ShortText?
 
-  /// `text`: how the client id is called; Binance has two names for it.
+  /// `text` is the name of the client id parameter, which varies by endpoint.
   init(_ parser: OrderParser, text: StaticString) throws(APIError) {
     id = try parser.parameters.integer("orderListId").map { OrderListID($0) }
     clientID = try parser.clientOrderID(text)

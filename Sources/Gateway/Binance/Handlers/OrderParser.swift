@@ -1,13 +1,13 @@
-// OrderParser: parameters of new orders to commands.
+// OrderParser: converts the parameters of a new order into a command.
 //
-// Syntax, precision and which parameters belong together are checked here, without looking at any state but the
-// catalog; filters, balances and the book are the engine's business.
-// Not here: lists (OrderListParser), the answer (OrderJSON).
+// Checks syntax, precision and parameter combinations using only the catalog. The engine checks
+// filters, balances and the book.
+// Not here: lists (OrderListParser), the response (OrderJSON).
 
 import Market
 import Schema
 
-/// How much of a placed order the answer tells.
+/// The level of detail in the response to a new order.
 enum ResponseType: Sendable {
   case ack, result, full
 }
@@ -28,9 +28,9 @@ struct OrderParser {
   let catalog: Catalog
   let account: AccountID
 
-  /// The single order that the parameters spell.
+  /// Parses a single order.
   ///
-  /// - Throws: -11xx for parameters, -1013 and -1014 for terms that no order can have.
+  /// - Throws: -11xx for invalid parameters, -1013 or -1014 for terms that are never valid.
   func parse() throws(APIError) -> NewOrder {
     let symbol = try parameters.symbol(catalog)
     let side = try side("side")
@@ -48,7 +48,7 @@ struct OrderParser {
     return NewOrder(command: order, symbol: symbol, response: response)
   }
 
-  /// One leg of a list. `quantity` 0: it sells what another leg buys.
+  /// Parses one leg of a list. A `quantity` of 0 sells the proceeds of another leg.
   func leg(
     _ names: LegNames, side: Side, type: OrderType, quantity: Int64, _ symbol: SymbolInfo
   ) throws(APIError) -> PlaceOrder {
@@ -71,7 +71,7 @@ struct OrderParser {
 
   // MARK: Single parameters
 
-  /// A client order id as Binance takes it, `nil` if not sent.
+  /// Parses a client order id, or returns `nil` if absent.
   func clientOrderID(_ name: StaticString) throws(APIError) -> ShortText? {
     guard let bytes = try parameters.bytes(name) else { return nil }
     guard bytes.allSatisfy(Self.isClientOrderIDByte), let id = ShortText(bytes) else {
@@ -80,14 +80,15 @@ struct OrderParser {
     return id
   }
 
-  /// The id that the client gave, or a drawn one.
+  /// Returns the client's id, or generates one.
   func newClientOrderID(_ name: StaticString) throws(APIError) -> ShortText {
     try clientOrderID(name) ?? Self.drawClientOrderID()
   }
 
-  /// 22 random alphanumerics, for a client that gave no id.
+  /// Generates a client order id of 22 alphanumeric characters.
   ///
-  /// The first is always an x: nautilus_trader takes a cancel's id for one of its own orders if it begins with an O.
+  /// It starts with `x`, because nautilus_trader mistakes a cancel id starting with `O` for one of
+  /// its own orders.
   static func drawClientOrderID() -> ShortText {
     guard let id = ShortText([UInt8(ascii: "x")] + Random.letters(21)) else {
       preconditionFailure("22 alphanumerics fit a client order id")
@@ -105,7 +106,7 @@ struct OrderParser {
     return type
   }
 
-  /// A quantity in base units that must be sent, and be above 0.
+  /// Parses a required, positive quantity in base units.
   func quantity(_ name: StaticString, _ symbol: SymbolInfo) throws(APIError) -> Int64 {
     let scale = UInt8(catalog.baseScale(symbol))
     guard let quantity = try parameters.decimal(name, scale: scale) else { throw .missing(name) }
@@ -113,7 +114,7 @@ struct OrderParser {
     return quantity
   }
 
-  /// What `newOrderRespType` asks for, `nil` if not sent.
+  /// Parses `newOrderRespType`, or returns `nil` if absent.
   func responseType() throws(APIError) -> ResponseType? {
     switch try parameters.word("newOrderRespType") {
     case nil: nil
@@ -145,7 +146,7 @@ struct OrderParser {
     }
   }
 
-  /// LIMIT forms need one, all others refuse one.
+  /// Parses the time in force, which the LIMIT types require and all others reject.
   private func timeInForce(
     _ names: LegNames, _ type: OrderType
   ) throws(APIError) -> TimeInForce {
@@ -216,7 +217,7 @@ struct OrderParser {
       guard stop != nil || trailing != nil else {
         throw .missing(names.stopPrice, or: names.trailingDelta)
       }
-      // To the engine 0 means "none", to Binance it is out of range.
+      // The engine treats 0 as "none", but Binance rejects it as out of range.
       guard stop != 0 else { throw ErrorCode.error(.filterPrice) }
       guard trailing != 0, let delta = UInt32(exactly: trailing ?? 0) else {
         throw ErrorCode.error(.filterTrailingDelta)

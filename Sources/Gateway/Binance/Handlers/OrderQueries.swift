@@ -1,5 +1,7 @@
-// OrderQueries: the account's orders and trades, read after a read index, so that a client sees its own writes.
-// Not here: the shapes (OrderJSON), the windows of the lists (Market's ReadModel).
+// OrderQueries: queries for an account's orders and trades. They are linearizable, so a client sees
+// its own writes.
+//
+// Not here: formats (OrderJSON), range selection (Market's ReadModel).
 
 import Market
 import Schema
@@ -7,7 +9,7 @@ import Schema
 /// GET of orders and trades.
 enum OrderQueries {
   private static let day: Int64 = 86_400_000_000
-  /// Open orders in one answer. An account cannot have more on one symbol.
+  /// The maximum number of open orders in one response, equal to the limit per symbol.
   static let openOrdersMax = Int(SymbolFilters.openOrdersMax)
 
   static func order(
@@ -41,7 +43,7 @@ enum OrderQueries {
     let unit = parameters.timeUnit
     return .read(linearizable: true) { model in
       let orders = try model.openOrders(account, symbol?.id, limit: openOrdersMax + 1)
-      // A list that is cut in silence would look like orders that are gone.
+      // Silently truncating the list would make open orders appear closed.
       guard orders.count <= openOrdersMax else { return .error(.tooManyOpenOrders) }
       var response = Response.json(capacity: 16 + 640 * orders.count) {
         $0.array {

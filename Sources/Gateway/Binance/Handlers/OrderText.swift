@@ -1,11 +1,11 @@
-// OrderText: orders and lists as operators read them: what a customer's query shows, with times in microseconds.
+// OrderText: writes orders and lists for operators, in the customer format with microsecond times.
 //
 // Not here: the fields (OrderJSON, OrderListJSON).
 
 import Market
 import Schema
 
-/// Writes orders for other surfaces than Binance's.
+/// Writes orders outside the Binance API.
 public enum OrderText {
   /// An order as `GET /api/v3/order` shows it. An unknown symbol has an empty object.
   public static func write(_ order: OrderView, _ catalog: Catalog, into json: inout JSONWriter) {

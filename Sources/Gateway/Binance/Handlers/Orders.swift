@@ -1,5 +1,6 @@
-// Orders: the endpoints that change orders, and order/test.
-// Not here: parsing a new order (OrderParser), the shapes of answers (OrderJSON), failures (CallFrame).
+// Orders: the endpoints that place, test and cancel orders.
+//
+// Not here: parsing (OrderParser), responses (OrderJSON), error handling (CallFrame).
 
 import Market
 import Schema
@@ -92,7 +93,7 @@ enum Orders {
     }
   }
 
-  /// The dead man's switch, with the answer of Binance's futures.
+  /// Sets the dead man's switch. The response follows Binance Futures.
   static func countDown(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
@@ -114,7 +115,7 @@ enum Orders {
     }
   }
 
-  /// Orders one by one; the orders of a list together, in the place of the first of them.
+  /// Writes the cancelled orders, grouping each list's orders at the position of its first.
   private static func write(
     _ all: [Cancelled], _ lists: [OrderListView], _ json: OrderJSON, into writer: inout JSONWriter
   ) {
@@ -143,7 +144,7 @@ enum Orders {
   }
 }
 
-/// The order that a cancel or a query names: by id, by client order id, or by both.
+/// Identifies an order by id, client order id or both.
 struct OrderName: Sendable {
   var id: OrderID?
   var clientID: ShortText?
@@ -158,8 +159,8 @@ struct OrderName: Sendable {
   }
 }
 
-/// The assets that commission may be charged in: all, because the discount asset can be another one when the order is
-/// applied than when it came.
+/// The assets in which commission may be charged. Includes all assets, because the discount asset
+/// may change before the order is applied.
 struct CommissionAssets: Sendable {
   private let assets: [AssetInfo]
 
@@ -192,7 +193,7 @@ package struct Rates: Sendable {
     seller = layer.seller
   }
 
-  /// What an order of `side` pays in this layer.
+  /// Computes the rates that an order on `side` pays in this commission layer.
   init(_ layer: CommissionRates, _ side: Side) {
     let own = side == .buy ? layer.buyer : layer.seller
     self.init(maker: layer.maker + own, taker: layer.taker + own)
@@ -211,8 +212,8 @@ package struct Rates: Sendable {
   }
 }
 
-/// Binance's `discount`, which it always prints: whether commission may be paid in the discount asset,
-/// and what the standard commission is multiplied by then.
+/// Binance's `discount` object: whether commission can be paid in the discount asset, and the
+/// factor then applied to the standard commission.
 struct DiscountJSON: Sendable {
   private let isUsed: Bool
   private let isOffered: Bool

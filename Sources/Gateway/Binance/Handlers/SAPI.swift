@@ -1,15 +1,16 @@
-// SAPI: the wallet endpoints that ccxt, freqtrade and python-binance ask for at start or on demand.
+// SAPI: the account endpoints under /sapi that ccxt, freqtrade and python-binance call.
 //
-// Times are milliseconds here whatever X-MBX-TIME-UNIT says, as at Binance.
-// Not here: coins and networks (Coins), money that moves (Capital, FundsHistory), interest (there is none).
+// As at Binance, times are in milliseconds regardless of X-MBX-TIME-UNIT.
+// Not here: coins and networks (Coins), funds movements (Capital, FundsHistory), interest (none is
+// charged).
 
 import Market
 import Schema
 
 /// The /sapi/v1 paths.
 enum SAPI {
-  /// What the account's orders pay in all, on the dearer side, without a discount: the endpoint knows no layers and no
-  /// sides, and nobody is to reckon too little.
+  /// Returns total commission rates for the more expensive side, without discount. The format has
+  /// no layers or sides, and clients must not underestimate fees.
   static func tradeFees(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
@@ -67,7 +68,8 @@ enum SAPI {
     }
   }
 
-  /// Binance's BNB burn. Interest is never charged here, so only `false` is taken for it.
+  /// Sets Binance's "BNB burn" flag. Castle charges no interest, so `interestBNBBurn` must be
+  /// false.
   static func setDiscount(_ parameters: Parameters, _ caller: Caller) throws(APIError) -> Draft {
     let isUsed = try parameters.flag("spotBNBBurn")
     let interest = try parameters.flag("interestBNBBurn")

@@ -1,7 +1,7 @@
-// SymbolRulesForm: the filters of a symbol beyond the grid, as exchangeInfo shows them.
+// SymbolRulesForm: writes a symbol's additional filters for exchangeInfo.
 //
-// Invariant: what is enforced is shown. The engine has bounds of its own, which hold where the operator sets none or
-// wider ones; filters without such a bound are left out while they are switched off.
+// Invariant: every enforced limit is shown. The engine's built-in limits apply unless the operator
+// sets tighter ones. Disabled filters without a built-in limit are omitted.
 // Not here: PRICE_FILTER, LOT_SIZE, NOTIONAL (General).
 
 import Schema
@@ -44,7 +44,7 @@ struct SymbolRulesForm {
     }
   }
 
-  /// What holds where the operator's bound is `own` (0: none) and the engine's `most`.
+  /// Returns the effective limit, given the operator's (`own`, 0 for none) and the engine's.
   static func bound(_ own: UInt32, _ most: UInt32) -> UInt32 { own == 0 ? most : min(own, most) }
 
   private func bands(into json: inout JSONWriter) {
@@ -68,20 +68,20 @@ struct SymbolRulesForm {
     }
   }
 
-  // A bound that is switched off is the widest that there is: clients take 0 literally.
+  // Returns the maximum for a disabled bound, because clients take 0 literally.
   private static func up(_ band: PriceBand) -> UInt32 {
     band.up == 0 ? PriceBand.multiplierMax : band.up
   }
 
   private func multiplier(_ name: StaticString, _ value: UInt32, into json: inout JSONWriter) {
     var text = Decimal.text(Int64(value), scale: 4, decimals: 4)
-    // Binance prints multipliers without zeros at the end.
+    // Binance omits trailing zeros in multipliers.
     while text.hasSuffix("0") { text.removeLast() }
     if text.hasSuffix(".") { text.removeLast() }
     json.field(name, text)
   }
 
-  /// The bounds over all symbols.
+  /// Writes the exchange-wide limits.
   static func write(_ limits: ExchangeLimits, into json: inout JSONWriter) {
     count("EXCHANGE_MAX_NUM_ORDERS", "maxNumOrders", limits.maxOrders, into: &json)
     count("EXCHANGE_MAX_NUM_ALGO_ORDERS", "maxNumAlgoOrders", limits.maxAlgoOrders, into: &json)

@@ -1,5 +1,6 @@
-// Terms: the engine's words in Binance's spelling, and back.
-// Not here: what they mean (Schema/Values/Terms).
+// Terms: converts the engine's enumerations to and from Binance's strings.
+//
+// Not here: their meaning (Schema/Values/Terms).
 
 import Schema
 
@@ -49,7 +50,7 @@ extension OrderType {
   /// True for TAKE_PROFIT forms.
   var isTakeProfit: Bool { self == .takeProfit || self == .takeProfitLimit }
 
-  /// How Binance's messages name orders of this type, in the plural.
+  /// The name of this order type in Binance's error messages.
   var plural: String {
     switch self {
     case .limit, .limitMaker: "Limit"
@@ -158,10 +159,10 @@ extension SymbolStatus {
 }
 
 extension OrderListKind {
-  /// Binance's `contingencyType`, which knows only two.
+  /// Binance's `contingencyType`, which has only two values.
   var contingency: String { self == .oco ? "OCO" : "OTO" }
 
-  /// What its legs are called in messages.
+  /// The name of this kind of list in error messages.
   var text: String {
     switch self {
     case .oco: "OCO"

@@ -1,14 +1,14 @@
-// Wallet: what an account holds, as Binance's wallet endpoints tell it.
+// Wallet: Binance's wallet balance endpoints.
 //
-// There is one wallet, "Spot"; the funding wallet is always empty.
-// Not here: the coins with their networks (Coins), deposits and withdrawals (FundsHistory).
+// There is one wallet, "Spot". The funding wallet is always empty.
+// Not here: coins and networks (Coins), deposits and withdrawals (FundsHistory).
 
 import Market
 import Schema
 
 /// `asset/getUserAsset`, `asset/wallet/balance` and `asset/assetDetail`.
 enum Wallet {
-  /// Every asset that the account has some of, or the one that is asked for.
+  /// Returns the account's non-zero balances, optionally for one asset.
   static func assets(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
@@ -43,7 +43,7 @@ enum Wallet {
     }
   }
 
-  /// What all of it is worth in `quoteAsset` (BTC if not sent), by last prices.
+  /// Returns the account's total value at last prices, in `quoteAsset` (default BTC).
   static func worth(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
@@ -72,7 +72,8 @@ enum Wallet {
     }
   }
 
-  /// The terms of each asset's default network. Of an account without a person only operators move money.
+  /// Returns the terms of each asset's default network. Deposits and withdrawals are shown as
+  /// disabled if no user owns the account.
   static func details(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
@@ -106,7 +107,7 @@ enum Wallet {
   }
 }
 
-/// What amounts are worth in one asset by last prices: over its own markets, else over one further asset.
+/// Converts amounts to a target asset at last prices, directly or through one intermediate asset.
 struct Valuation {
   private let model: ReadModel
   private let target: AssetID
@@ -128,16 +129,16 @@ struct Valuation {
     }
   }
 
-  /// What two values make, at most the largest number.
+  /// Adds two values, saturating on overflow.
   static func sum(_ a: Int64, _ b: Int64) -> Int64 {
     let (sum, isAbove) = a.addingReportingOverflow(b)
     return isAbove ? .max : sum
   }
 
-  /// Whether a market tells what the asset is worth.
+  /// Returns whether the asset can be valued.
   func knows(_ asset: AssetID) -> Bool { asset == target || steps[asset] != nil }
 
-  /// In units of the target, rounded down; 0 where no market tells.
+  /// Returns the value in units of the target, rounded down, or 0 if there is no price.
   func value(of amount: Int64, _ asset: AssetID) -> Int64 {
     if asset == target { return amount }
     guard let symbol = steps[asset], let price = model.lastPrice(symbol.id) else { return 0 }

@@ -1,10 +1,10 @@
-// AnswerForms: what each endpoint answers with status 200.
+// AnswerForms: the schema of each endpoint's successful response.
 //
-// Here stand names and types for those who generate clients; clients of the tests compare them with real answers.
-// Not here: writing the answers (Handlers), the forms that several of them share (SharedForms).
+// The schemas are used to generate clients, and tests validate real responses against them.
+// Not here: writing responses (Handlers), shared schemas (SharedForms).
 
 extension Endpoint {
-  /// The answer; `nil` for what is known and not served.
+  /// The response schema; `nil` if the endpoint is not served over REST.
   var answer: Form? {
     switch self {
     case .unsupported, .retired, .session, .userStream: nil
@@ -60,7 +60,7 @@ extension Endpoint {
     }
   }
 
-  /// One symbol answers an object, more of them a list.
+  /// One symbol returns an object, and several return an array.
   private static func oneOrMore(_ name: String) -> Form {
     .either([.shared(name), .list(.shared(name))])
   }
@@ -100,7 +100,7 @@ extension Endpoint {
     }
   }
 
-  /// The cancel of a list's leg ends the list.
+  /// Cancelling one leg cancels its entire list.
   private static let cancelled = Form.either([
     .shared("CancelledOrder"), .shared("OrderListReport"),
   ])

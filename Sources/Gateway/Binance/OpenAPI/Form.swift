@@ -1,25 +1,25 @@
-// Form: what a parameter or a part of an answer can be, in the words of JSON Schema.
+// Form: the JSON Schema of a parameter or response field.
 //
-// Not here: which parameter has which form (ParameterForms), which answer (AnswerForms).
+// Not here: the schemas of specific parameters (ParameterForms) and responses (AnswerForms).
 
-/// A JSON Schema, as far as this API needs it.
+/// The subset of JSON Schema that this API needs.
 indirect enum Form: Sendable {
   case text
   /// Text that matches a regular expression.
   case pattern(String)
   case integer(from: Int64 = .min)
-  /// A decimal number in a string: nothing is lost in floating point.
+  /// A decimal number sent as a string, to avoid floating-point rounding.
   case decimal
   case flag
   case choice([String])
   case list(Form)
-  /// A name that ends in `?` may be missing.
+  /// A name ending in `?` is optional.
   case object(KeyValuePairs<String, Form>)
-  /// An object whose names are data.
+  /// An object with arbitrary keys.
   case map(Form)
   case either([Form])
   case nullable(Form)
-  /// One of `AnswerForms.shared`.
+  /// A reference to an entry in `SharedForms.all`.
   case shared(String)
 
   func write(into json: inout JSONWriter) {

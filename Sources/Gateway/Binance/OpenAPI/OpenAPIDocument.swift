@@ -1,11 +1,11 @@
-// OpenAPIDocument: the REST surface as an OpenAPI 3.0 description, made from the route table.
+// OpenAPIDocument: generates the OpenAPI 3.0 description of the REST API from the route table.
 //
-// Invariant: every route of the table stands in it, and nothing else, so it cannot promise what is not there.
-// Not here: the forms of parameters and answers (ParameterForms, AnswerForms).
+// Invariant: it lists exactly the routes in the table.
+// Not here: parameter and response schemas (ParameterForms, AnswerForms).
 
-/// Writes the description.
+/// Writes the OpenAPI document.
 enum OpenAPIDocument {
-  /// The description of everything that this program serves; made once.
+  /// The document for the standard route table, generated once.
   static let standard = json(of: .standard)
 
   static func json(of table: RouteTable) -> [UInt8] {
@@ -73,7 +73,7 @@ enum OpenAPIDocument {
     }
   }
 
-  /// What generated clients call it: several routes may lead to one endpoint, so method and path name it.
+  /// Returns the `operationId`. It uses the method and path because routes can share an endpoint.
   private static func name(of route: Route) -> String {
     let words = route.path.split { !$0.isLetter && !$0.isNumber }
     return ([route.method.lowercased()] + words.map(String.init)).joined(separator: "_")

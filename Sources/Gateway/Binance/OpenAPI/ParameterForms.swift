@@ -1,15 +1,15 @@
-// ParameterForms: what the parameters of the route table can be.
+// ParameterForms: the schemas of the parameters in the route table.
 //
-// The legs of order lists call their parameters as a single order does, after a prefix: the end of a name says what it
-// is. Where the same name means two things, the endpoint decides.
-// Not here: reading them (Frame/Parameters and the handlers).
+// The legs of order lists use a single order's parameter names with a prefix, so the suffix
+// determines the schema. The endpoint resolves ambiguous names.
+// Not here: parsing (Frame/Parameters and the handlers).
 
 import Market
 import Schema
 
-/// Finds the form of a parameter.
+/// Looks up parameter schemas.
 enum ParameterForms {
-  /// `nil`: nobody has said yet what the parameter is.
+  /// Returns `nil` if the parameter has no schema.
   static func form(_ name: String, of endpoint: Endpoint) -> Form? {
     switch (name, endpoint) {
     case ("type", .ticker24h), ("type", .tickerWindow), ("type", .tradingDay):
@@ -65,7 +65,7 @@ enum ParameterForms {
     "orderRateLimitExceededMode": .choice(["DO_NOTHING", "CANCEL_ONLY"]),
   ]
 
-  /// In the order in which they are tried.
+  /// Schemas by name suffix. The first match wins.
   private static let endings: KeyValuePairs<String, Form> = [
     "pegpricetype": .choice(PegPrice.allCases.compactMap(\.text)),
     "pegoffsettype": .choice(["PRICE_LEVEL"]),

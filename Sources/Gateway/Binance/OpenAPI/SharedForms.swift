@@ -1,11 +1,11 @@
-// SharedForms: the parts of answers that the description names once and refers to.
+// SharedForms: the named schemas that responses refer to.
 //
-// Not here: which endpoint answers with them (AnswerForms).
+// Not here: each endpoint's response (AnswerForms).
 
 import Schema
 
 enum SharedForms {
-  /// In the order in which the description lists them.
+  /// The schemas, in document order.
   static let all: KeyValuePairs<String, Form> = [
     "Error": .object(["code": .integer(), "msg": .text]),
     "RateLimit": .object([

@@ -1,13 +1,13 @@
-// CrossOrigin: lets web pages of any origin read open data (the Fetch standard's CORS protocol).
+// CrossOrigin: CORS headers that let pages on any origin read public data.
 //
-// Invariant: nothing that needs a key is ever readable by a page that came from elsewhere.
-// Not here: which data is open (Frame/Operation).
+// Invariant: responses that require a key are never readable from another origin.
+// Not here: which data is public (Frame/Operation).
 
 /// The headers of the CORS protocol.
 enum CrossOrigin {
   private static let anyone = ("Access-Control-Allow-Origin", "*")
 
-  /// What a browser hears that asks before it reads.
+  /// The response to a preflight request.
   static var permission: Response {
     var response = Response(body: Array("{}".utf8))
     response.headers = [
@@ -18,7 +18,7 @@ enum CrossOrigin {
     return response
   }
 
-  /// The action with an answer that every page may read, refusals too.
+  /// Makes the action's response, including errors, readable from any origin.
   static func readable(_ action: Action) -> Action {
     action.answering { response in
       var response = response

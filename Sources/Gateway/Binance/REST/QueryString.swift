@@ -1,7 +1,7 @@
-// QueryString: parameters as HTTP sends them, in the query and in the body, decoded once.
+// QueryString: decodes parameters from an HTTP query and body.
 //
-// Invariant: the query wins over the body.
-// Not here: reading the values (Parameters), the signature over the raw bytes (Auth/SignedBytes).
+// Invariant: the query takes precedence over the body.
+// Not here: parsing values (Parameters), signatures over the raw bytes (Auth/SignedBytes).
 
 import Wire
 

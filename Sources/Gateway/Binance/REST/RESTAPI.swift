@@ -1,14 +1,14 @@
-// RESTAPI: HTTP requests as calls, and answers as HTTP responses.
+// RESTAPI: converts HTTP requests into calls, and their results into HTTP responses.
 //
-// Not here: the checks around every call (Frame/CallFrame), the endpoints (Handlers), sockets (Node).
+// Not here: common checks (Frame/CallFrame), endpoints (Handlers), sockets (Node).
 
 import Market
 
-/// The REST surface. A value without state of its own: share it freely.
+/// The REST API. Stateless and safe to share.
 public struct RESTAPI: Sendable {
   private let routes = RouteTable.standard
   private let frame: CallFrame
-  /// `nil` where nobody can log in.
+  /// `nil` if logins are disabled.
   private let door: BrowserDoor?
 
   public init(settings: EdgeSettings = EdgeSettings()) {
@@ -16,12 +16,11 @@ public struct RESTAPI: Sendable {
     door = BrowserDoor(settings)
   }
 
-  /// What a request asks for. Every answer, also those that `render` and `answer` produce later, must
-  /// go through `finish` before it is sent.
+  /// Returns the action for a request. Every resulting response must pass through `finish`.
   ///
   /// - Parameters:
   ///   - time: cluster time in microseconds.
-  ///   - isRetry: true when it is handled again after a `barrier`; it is not charged twice.
+  ///   - isRetry: true after a `barrier`, so that the request is not charged twice.
   public func handle(
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, time: Int64,
     limiter: inout RateLimiter, isRetry: Bool = false
@@ -63,7 +62,7 @@ public struct RESTAPI: Sendable {
       voucher: try voucher(request, route.operation))
   }
 
-  /// A key that the request names counts for more than the browser's login.
+  /// Selects the credential. An API key takes precedence over a session cookie.
   private func voucher(
     _ request: HTTPRequest, _ operation: Operation
   ) throws(APIError) -> Voucher {
@@ -76,14 +75,13 @@ public struct RESTAPI: Sendable {
     return .signature(SignedBytes(query: request.query, body: request.body))
   }
 
-  /// The response to send. Charges what the answer still costs, and tells the weight used: call it once for each
-  /// answer.
+  /// Charges the remaining weight and returns the HTTP response. Call it once per response.
   public func finish(
     _ answer: Response, address: ClientAddress, time: Int64, limiter: inout RateLimiter
   ) -> HTTPResponse {
     let used = String(limiter.charge(answer.weight, address.group, at: time))
     var response = HTTPResponse(answer)
-    // The same number under Binance's old name and its present one: clients read either.
+    // Clients read either Binance's old header or its current one.
     response.headers.append(("X-MBX-USED-WEIGHT", used))
     response.headers.append(("X-MBX-USED-WEIGHT-1M", used))
     return response

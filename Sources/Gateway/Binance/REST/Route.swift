@@ -1,7 +1,8 @@
-// Route: the method and path under which REST offers an operation.
-// Not here: the list of them (RouteTable), what they answer (the handlers).
+// Route: the HTTP method and path of an operation.
+//
+// Not here: the list of routes (RouteTable), responses (the handlers).
 
-/// An operation at its place in the REST surface.
+/// An operation with its HTTP method and path.
 public struct Route: Sendable {
   public let method: String
   public let path: String

@@ -1,22 +1,23 @@
-// RouteTable: every path that is known, whether served or not, with its weight and parameters.
+// RouteTable: all known paths, including unsupported ones, with their weights and parameters.
 //
-// Parameters are those of Binance's documentation, so that nothing a real client sends is refused as unknown.
-// Not here: weights that depend on parameters (Frame/Weight), what the endpoints do (Handlers).
+// The parameters follow Binance's documentation, so real clients are not rejected for unknown
+// parameters.
+// Not here: variable weights (Frame/Weight), endpoint behaviour (Handlers).
 
 /// Finds the route of a request.
 public struct RouteTable: Sendable {
-  /// A path and all that it offers.
+  /// The routes that share a path.
   struct Place: Sendable {
     let routes: [Route]
-    /// True for what everybody may read without a key: web pages of others, too.
+    /// Whether the path is public and readable from any origin.
     let isOpenData: Bool
 
-    /// What the path takes, for the header `Allow`.
+    /// The methods for the `Allow` header.
     var methods: [String] {
       routes.flatMap { $0.method == "GET" ? ["GET", "HEAD"] : [$0.method] }
     }
 
-    /// - Throws: 405 if the path takes other methods.
+    /// - Throws: 405 if the path does not support `method`.
     func route(_ method: String) throws(APIError) -> Route {
       guard let route = routes.first(where: { $0.method == method || $0.method == "*" }) else {
         throw .wrongMethod
@@ -27,7 +28,7 @@ public struct RouteTable: Sendable {
 
   private let places: [String: Place]
 
-  /// The table of everything this exchange knows.
+  /// The table of all known routes.
   public static let standard = RouteTable(
     general + market + trading + lists + account + listening + sapi + own + elsewhere)
 
@@ -169,7 +170,7 @@ private let account: [Route] = [
   Route("GET", "/api/v3/myFilters", .myFilters, .userData, weight: 40, ["symbol"]),
 ]
 
-/// Clients from before 2026 ask under either version.
+/// Clients from before 2026 use either version of the path.
 private let listening: [Route] = ["/api/v3/userDataStream", "/api/v1/userDataStream"].flatMap {
   [
     Route("POST", $0, .startListening, .key, weight: 2),
@@ -182,7 +183,8 @@ private let historyParameters: [StaticString] = [
   "coin", "status", "startTime", "endTime", "offset", "limit",
 ]
 
-/// Beside the trading API. Unknown parameters are ignored here, as clients send many that mean nothing to a spot venue.
+/// Routes outside the trading API. They ignore unknown parameters, because clients send many that
+/// do not apply to spot trading.
 private let sapi: [Route] = [
   Route("GET", "/sapi/v1/system/status", .systemStatus),
   Route("GET", "/sapi/v1/capital/config/getall", .allCoins, .userData, weight: 10),
@@ -228,7 +230,7 @@ private let pastParameters: [StaticString] = [
   "symbol", "side", "startTime", "endTime", "before", "limit",
 ]
 
-/// What Binance Spot has not. The countdown is called as that of its futures.
+/// Castle's extensions. The countdown uses the name from Binance Futures.
 private let own: [Route] = [
   Route(
     "POST", "/castle/v1/countdownCancelAll", .countdownCancelAll, .trade,
@@ -247,7 +249,7 @@ private let elsewhere: [Route] =
   [
     Route("GET", "/fapi/v1/exchangeInfo", .noSymbols),
     Route("GET", "/dapi/v1/exchangeInfo", .noSymbols),
-    // By methods that it never had.
+    // Matches all other methods.
     Route("*", "/api/v3/userDataStream", .retired),
   ]
   + unsupported(

@@ -1,30 +1,30 @@
-// DepthSeconds: the windows of each book put together to seconds, for the streams that tell of them so often.
+// DepthSeconds: merges each book's depth windows into diffs for the one-second streams.
 //
-// Thousands of clients of one stream are not all told in one moment: there are ten phases, each with seconds that end
-// at another tenth.
-// Invariants: seconds of a phase follow each other without gap or overlap, on the grid of stamps; a level stands in a
-// diff once, with its last quantity; no diff spans windows that were not seen, as while nobody listened.
-// Not here: windows (Market's DepthWindow), who listens (StreamRenderer).
+// To spread the load, clients are divided into ten phases, 100 ms apart.
+// Invariants: a phase's seconds are contiguous and aligned to entry timestamps; a diff lists each
+// level once, with its final quantity; no diff spans missed windows, such as those without
+// subscribers.
+// Not here: windows (Market's DepthWindow), subscribers (StreamRenderer).
 
 import Market
 import Schema
 
-/// What changed of each symbol in its last windows.
+/// The recent depth windows of each symbol.
 struct DepthSeconds {
   private static let second: Int64 = 1_000_000
-  /// How many phases there are: one for each window of a second.
+  /// The number of phases: one for each window in a second.
   static let phases = Int(second / DepthWindow.length)
 
-  /// Oldest first, each following the one before.
+  /// Contiguous windows, oldest first.
   private var windows: [SymbolID: [DepthDiff]] = [:]
 
   /// The phase whose seconds end at `time`, a multiple of a window's length.
   static func phase(endingAt time: Int64) -> Int { Int(time % second / DepthWindow.length) }
 
-  /// The symbols of which there are windows, in id order.
+  /// The symbols that have windows, in id order.
   var symbols: [SymbolID] { windows.keys.sorted { $0.value < $1.value } }
 
-  /// Takes the diff of the next window.
+  /// Appends the next window, discarding earlier ones if there is a gap.
   mutating func add(_ window: DepthDiff) {
     if windows[window.symbol]?.last.map({ $0.lastUpdateID + 1 }) != window.firstUpdateID {
       windows[window.symbol] = []
@@ -32,7 +32,8 @@ struct DepthSeconds {
     windows[window.symbol, default: []].append(window)
   }
 
-  /// The ends of those seconds that were over when time went on from one stamp to another, and that may have windows.
+  /// Returns the end times of the seconds that completed between two timestamps and may contain
+  /// windows.
   func ends(from: Int64, to: Int64) -> StrideThrough<Int64> {
     let first = windows.values.lazy.compactMap(\.first?.time).min() ?? .max
     let last = windows.values.lazy.compactMap(\.last?.time).max() ?? 0
@@ -42,7 +43,7 @@ struct DepthSeconds {
       by: Int(length))
   }
 
-  /// What changed of a symbol in the second until `end`; `nil`: nothing.
+  /// Returns a symbol's changes in the second ending at `end`, or `nil` if there are none.
   func diff(of symbol: SymbolID, until end: Int64) -> DepthDiff? {
     let parts = (windows[symbol] ?? []).filter { $0.time > end - Self.second && $0.time <= end }
     guard var diff = parts.first else { return nil }
@@ -55,7 +56,7 @@ struct DepthSeconds {
     return diff
   }
 
-  /// Time has come to `stamp`, and every second that ended by then was told.
+  /// Discards the windows that every phase has published by `stamp`.
   mutating func forget(upTo stamp: Int64) {
     for symbol in symbols {
       windows[symbol]?.removeAll { $0.time + Self.second - DepthWindow.length <= stamp }
@@ -63,7 +64,7 @@ struct DepthSeconds {
     }
   }
 
-  /// Both lists in the order of `isBetter`; where they name the same price, `later` counts.
+  /// Merges two lists sorted by `isBetter`. For equal prices, `later` wins.
   private static func merged(
     _ earlier: [PriceLevel], _ later: [PriceLevel], by isBetter: (Int64, Int64) -> Bool
   ) -> [PriceLevel] {

@@ -1,15 +1,15 @@
-// StreamInterest: which renderings somebody waits for, so that nothing is rendered for nobody.
+// StreamInterest: tracks subscriptions, so that only streams with subscribers are rendered.
 //
 // Invariant: a key is listed under its symbol if and only if its count is above 0.
 // Not here: connections (Node), payloads (StreamRenderer).
 
-/// Counts the subscriptions of each rendering.
+/// Counts the subscriptions to each stream key.
 public struct StreamInterest: Sendable {
-  /// One rendering that is wanted.
+  /// A stream that has subscribers.
   struct Wanted: Sendable {
     let key: StreamKey
     let kind: StreamName.Kind
-    /// The phase of the seconds that it waits for (`StreamKey.phase`); `nil`: it is told at once.
+    /// The phase of a one-second depth stream (`StreamKey.phase`); `nil` for other streams.
     var secondPhase: Int? { kind.pace == .everySecond ? key.phase : nil }
   }
 
@@ -18,13 +18,13 @@ public struct StreamInterest: Sendable {
 
   public init() {}
 
-  /// True if nobody waits for anything that is served.
+  /// Whether no supported stream has subscribers.
   public var isEmpty: Bool { bySymbol.isEmpty }
 
-  /// How many subscriptions a rendering has.
+  /// Returns the number of subscriptions to `key`.
   public func count(_ key: StreamKey) -> Int { counts[key] ?? 0 }
 
-  /// `count` more connections subscribed, or fewer if it is negative. Removing what was not added changes nothing.
+  /// Adjusts the number of subscriptions by `count`, never going below zero.
   public mutating func change(_ key: StreamKey, by count: Int) {
     let old = counts[key] ?? 0
     let new = max(0, old + count)
@@ -38,15 +38,15 @@ public struct StreamInterest: Sendable {
     }
   }
 
-  /// One more connection subscribed.
+  /// Adds one subscription.
   public mutating func add(_ key: StreamKey) { change(key, by: 1) }
 
-  /// One connection less. Removing what was not added changes nothing.
+  /// Removes one subscription, if there is any.
   public mutating func remove(_ key: StreamKey) { change(key, by: -1) }
 
-  /// Calls `body` with each symbol's renderings that speak because time has passed, if it has any.
+  /// Calls `body` for each symbol that has subscriptions to time-driven streams.
   ///
-  /// - Complexity: O(renderings).
+  /// - Complexity: O(subscribed streams).
   func eachTimed(_ body: (_ symbol: String, _ wanted: [Wanted]) -> Void) {
     for (symbol, all) in bySymbol {
       let timed = all.filter(\.kind.isTimed)
@@ -54,6 +54,7 @@ public struct StreamInterest: Sendable {
     }
   }
 
-  /// The renderings wanted of a symbol (its name in lower case; empty: of all symbols).
+  /// Returns the subscribed streams of a lower-case symbol. An empty name selects all-market
+  /// streams.
   func wanted(_ symbol: String) -> [Wanted] { bySymbol[symbol] ?? [] }
 }

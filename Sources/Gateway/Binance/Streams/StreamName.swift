@@ -1,15 +1,15 @@
-// StreamName: what a market stream's name asks for, for example `btcusdt@depth@100ms`.
+// StreamName: parses market stream names such as `btcusdt@depth@100ms`.
 //
-// Invariant: a name that parses prints as it was written; a well-formed name that nothing serves is
-// no error (Binance accepts it and never sends anything).
-// Not here: who subscribed (StreamSession, StreamInterest), payloads (StreamRenderer).
+// Invariants: a parsed name is echoed as written; as at Binance, a well-formed but unknown name is
+// accepted and never produces data.
+// Not here: subscriptions (StreamSession, StreamInterest), payloads (StreamRenderer).
 
 import Market
 import Schema
 
 /// A parsed stream name.
 public struct StreamName: Hashable, Sendable {
-  /// What is streamed.
+  /// The kind of data in a stream.
   public enum Kind: Hashable, Sendable {
     case trade
     case aggregateTrade
@@ -18,7 +18,7 @@ public struct StreamName: Hashable, Sendable {
     case depth(Pace)
     /// The best levels.
     case partialDepth(levels: Int, Pace)
-    /// `offset`: how far east of Greenwich its days begin, in microseconds.
+    /// `offset` is the time zone, in microseconds east of UTC.
     case candle(Interval, offset: Int64)
     case miniTicker
     case ticker
@@ -27,16 +27,16 @@ public struct StreamName: Hashable, Sendable {
     case averagePrice
     /// `!miniTicker@arr`: the mini tickers of all symbols that traded. All speeds are served every second.
     case allMiniTickers
-    /// `!ticker_1h@arr`: the same of statistics over a window.
+    /// `!ticker_1h@arr`: the rolling-window tickers of all symbols that traded.
     case allWindowTickers(Interval)
 
-    /// How often a book is told that changes.
+    /// How often depth updates are sent.
     public enum Pace: Sendable {
       case everyWindow
       case everySecond
     }
 
-    /// How often it tells of the book; `nil`: it does not.
+    /// The update frequency of a depth stream; `nil` for other streams.
     var pace: Pace? {
       switch self {
       case .depth(let pace), .partialDepth(_, let pace): pace
@@ -44,11 +44,11 @@ public struct StreamName: Hashable, Sendable {
       }
     }
 
-    /// True if it speaks because time has passed, also while nothing happens.
+    /// Whether the stream is driven by time, even when the market is idle.
     var isTimed: Bool {
       switch self {
       case .trade, .aggregateTrade, .bookTicker: false
-      // The end of a second has to come, though nobody may change the book any more.
+      // The last second must be published even if the book stops changing.
       case .depth(let pace), .partialDepth(_, let pace): pace == .everySecond
       case .candle, .miniTicker, .ticker, .windowTicker, .averagePrice, .allMiniTickers,
         .allWindowTickers:
@@ -61,7 +61,7 @@ public struct StreamName: Hashable, Sendable {
   public let symbol: String
   public let kind: Kind
 
-  /// `nil` if nothing is served under this name.
+  /// Fails if the stream is not supported.
   public init?(_ text: String) {
     if text.hasPrefix("!") {
       guard let kind = Self.kindOfAll(text) else { return nil }
@@ -111,7 +111,7 @@ public struct StreamName: Hashable, Sendable {
     }
   }
 
-  /// `depth`, `depth5` and so on, each perhaps with its speed.
+  /// Parses `depth`, `depth5` and so on, with an optional update speed.
   private static func book(_ text: String) -> Kind? {
     let parts = text.split(separator: "@", omittingEmptySubsequences: false)
     let pace: Kind.Pace
@@ -129,8 +129,8 @@ public struct StreamName: Hashable, Sendable {
     }
   }
 
-  /// True if `text` can stand in a SUBSCRIBE at all: 1 to 128 printable characters without spaces,
-  /// quotes and backslashes.
+  /// Returns whether `text` is valid in a SUBSCRIBE: 1 to 128 printable characters, without spaces,
+  /// quotes or backslashes.
   static func isWellFormed(_ text: String) -> Bool {
     let bytes = text.utf8
     guard !bytes.isEmpty, bytes.count <= 128 else { return false }
@@ -138,14 +138,14 @@ public struct StreamName: Hashable, Sendable {
   }
 }
 
-/// One rendering of a stream: the name as subscribed, the unit of its times, and where its seconds begin.
+/// Identifies one variant of a stream by its name, time unit and phase.
 public struct StreamKey: Hashable, Sendable {
   public var name: String
   public var unit: TimeUnit
-  /// At which tenth its seconds end, if it tells of the book once a second; else 0.
+  /// The tenth of a second at which a one-second depth stream publishes; 0 for other streams.
   public let phase: Int
 
-  /// `phase`: that of the connection, any number.
+  /// `phase` is the connection's number, which is reduced to the range of phases.
   public init(name: String, unit: TimeUnit, phase: Int = 0) {
     self.name = name
     self.unit = unit
@@ -153,6 +153,6 @@ public struct StreamKey: Hashable, Sendable {
     self.phase = isSpread ? phase % DepthSeconds.phases : 0
   }
 
-  /// True if it speaks because time has passed, also while nothing happens.
+  /// Whether the stream is driven by time, even when the market is idle.
   public var isTimed: Bool { StreamName(name)?.kind.isTimed ?? false }
 }

@@ -1,10 +1,9 @@
-// StreamPath: the address of a market stream connection: which names it carries and whether
-// payloads are wrapped.
+// StreamPath: parses the URL of a market stream connection into stream names and a payload format.
 //
-// `/ws`, `/ws/<name>/...` are raw; `/stream?streams=<name>/...` is combined. ccxt opens `/ws/0`,
-// `/ws/1` and so on, so any tail is taken as a name. `/stream/ws/...` means `/ws/...` (ccxt pro
-// recognises a spot address by `/stream`).
-// Not here: what the names mean (StreamName).
+// `/ws` and `/ws/<name>/...` are raw; `/stream?streams=<name>/...` is combined. ccxt opens `/ws/0`,
+// `/ws/1` and so on, so any suffix is accepted as a name. `/stream/ws/...` is an alias of
+// `/ws/...`, because ccxt pro recognises spot URLs by `/stream`.
+// Not here: parsing the names (StreamName).
 
 import Wire
 
@@ -12,7 +11,7 @@ struct StreamPath {
   let combined: Bool
   let names: [String]
 
-  /// `nil` if the path (as sent) is no stream endpoint.
+  /// Fails if the raw path is not a stream endpoint.
   init?(_ path: String) {
     let isStream = path.hasPrefix("/stream")
     let rest = isStream ? path.dropFirst("/stream".count) : path[...]

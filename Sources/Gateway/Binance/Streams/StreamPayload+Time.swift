@@ -1,14 +1,14 @@
-// StreamPayload+Time: what streams say because time has passed: candles, tickers and averages.
+// StreamPayload+Time: payloads of the time-driven streams (candles, tickers and average prices).
 //
-// Invariants: every period of a candle's interval is told closed once, also one without trades, and with its final
-// numbers; after a gap only the latest of them are told (clients ask `klines` for the others).
-// Not here: who passes the time while nobody trades (Replica).
+// Invariants: each candle is sent as closed exactly once, with its final values, even without
+// trades; after a gap only the latest are sent, and clients fetch the rest from `klines`.
+// Not here: advancing time in an idle market (Replica).
 
 import Market
 import Schema
 
 extension StreamPayload {
-  /// Closed candles that a stream tells at once.
+  /// The maximum number of closed candles sent at once.
   private static let closedMax = 10
 
   /// The candles that closed after `from` and up to `to`, oldest first.
@@ -28,7 +28,7 @@ extension StreamPayload {
     return closed.reversed()
   }
 
-  /// What the stream says of the present at `time`; `nil` if there is nothing to say.
+  /// Returns the stream's current payload at `time`, or `nil` if there is none.
   func present(_ kind: StreamName.Kind, time: Int64, _ unit: TimeUnit) -> [UInt8]? {
     switch kind {
     case .candle(let interval, let offset):
@@ -45,7 +45,7 @@ extension StreamPayload {
     }
   }
 
-  // A row that cannot be read ends the node with the next query that wants it.
+  // Ignores read errors. The next query for an unreadable row stops the node.
   private func candle(
     _ interval: Interval, _ offset: Int64, _ openTime: Int64, closed: Bool, time: Int64,
     _ unit: TimeUnit

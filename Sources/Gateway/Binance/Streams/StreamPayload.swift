@@ -1,8 +1,8 @@
 // StreamPayload: the JSON of each market stream, in Binance's field order.
 //
-// Invariants: a removed level's quantity is printed as 0.00000000 (clients compare the text);
-// bookTicker has no `e` and no `E` (ccxt tells it apart by that); partial depth has no symbol.
-// Not here: candles and tickers (StreamPayload+Time), which of them are wanted (StreamRenderer).
+// Invariants: a removed level's quantity is 0.00000000, because clients compare the text;
+// bookTicker has no `e` or `E`, which is how ccxt recognises it; partial depth has no symbol.
+// Not here: candles and tickers (StreamPayload+Time), subscriptions (StreamRenderer).
 
 import Market
 import Schema
@@ -21,7 +21,7 @@ struct StreamPayload {
     quote = model.catalog.quoteScale(symbol)
   }
 
-  /// The payload of an update for a kind of stream, `nil` if it is of no concern to it.
+  /// Renders an update for a kind of stream, or returns `nil` if it does not apply.
   func render(
     _ update: MarketUpdate, _ kind: StreamName.Kind, _ unit: TimeUnit
   ) -> [UInt8]? {

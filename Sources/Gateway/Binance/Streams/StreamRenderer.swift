@@ -1,10 +1,8 @@
-// StreamRenderer: market updates as the payloads of streams, each rendered once for all its
-// subscribers.
+// StreamRenderer: renders each market update once for all subscribers of a stream.
 //
-// Invariants: closed candles are told for every second that the log's time has passed; what is told of the present
-// (tickers, averages, running candles) once a run, because `model` stands at its end.
-// Not here: field orders (StreamPayload), who gets it (Node), combining with the stream's name for
-// `/stream` (StreamMessage).
+// Invariants: closed candles are sent for every second that log time passes; tickers, averages and
+// open candles are sent once per batch, because `model` reflects only the end of the batch.
+// Not here: field order (StreamPayload), delivery (Node), the `/stream` wrapper (StreamMessage).
 
 import Market
 import Schema
@@ -12,9 +10,9 @@ import Schema
 /// One payload of one stream.
 public struct StreamMessage: Sendable {
   public let key: StreamKey
-  /// What connections under `/ws` get.
+  /// The raw payload, as sent on `/ws`.
   public let payload: [UInt8]
-  /// Of a message of user data: what names it.
+  /// The event number, for user data messages.
   public let number: EventNumber?
 
   public init(key: StreamKey, payload: [UInt8], number: EventNumber? = nil) {
@@ -23,8 +21,8 @@ public struct StreamMessage: Sendable {
     self.number = number
   }
 
-  /// What combined connections get: `{"stream":"...","data":...}`. O(payload); render it once for
-  /// all of them.
+  /// Wraps the payload as `{"stream":"...","data":...}`. This copies it, so call it once for all
+  /// combined connections.
   public func combined() -> [UInt8] {
     var json = JSONWriter(capacity: payload.count + 64)
     json.object {
@@ -36,22 +34,22 @@ public struct StreamMessage: Sendable {
   }
 }
 
-/// Renders what somebody waits for. Owned by the publisher thread.
+/// Renders the streams that have subscribers. Owned by the publisher thread.
 public struct StreamRenderer: Sendable {
-  /// How often running candles are told; those of a second are told when it is over.
+  /// The interval between open candle updates. One-second candles are sent only when closed.
   private static let candlePause: Int64 = 2_000_000
   private static let second: Int64 = 1_000_000
 
   private var names: [SymbolID: String] = [:]
   private var seconds = DepthSeconds()
-  /// Up to which stamp the streams over all symbols have told.
+  /// The timestamp up to which the all-market streams have been published.
   private var told: Int64 = 0
 
   public init() {}
 
-  /// Renders the updates of a run, in their order. `model` stands at the end of the run.
+  /// Renders a batch of updates in order. `model` is the state after the batch.
   ///
-  /// - Complexity: O(updates), plus the payloads that are wanted.
+  /// - Complexity: O(updates), plus the rendered payloads.
   public mutating func render(
     _ updates: [MarketUpdate], interest: StreamInterest, model: ReadModel,
     deliver: (StreamMessage) -> Void
@@ -70,14 +68,14 @@ public struct StreamRenderer: Sendable {
       end = to
     }
     guard let start else { return }
-    // A second has many runs. All of its trades count, but for those that were told.
+    // A second spans many batches. Include all of its trades that are not yet published.
     let since = max(told, Interval.second1.start(of: start) - 1)
     told = model.stamp
     tellPresent(from: start, to: end, since: since, interest, model, deliver)
   }
 
-  /// Tells an update to those who wait for it. `phase`: of the streams of the book only those whose seconds end so;
-  /// `nil`: only those that wait for no second.
+  /// Delivers an update to the one-second depth streams in `phase`, or to the immediate streams if
+  /// `phase` is `nil`.
   private mutating func tell(
     _ update: MarketUpdate, _ phase: Int?, _ interest: StreamInterest, _ model: ReadModel,
     _ deliver: (StreamMessage) -> Void
@@ -93,7 +91,7 @@ public struct StreamRenderer: Sendable {
     }
   }
 
-  /// Tells of the books to those whose seconds ended in between.
+  /// Publishes the one-second depth diffs that ended between `from` and `to`.
   private mutating func tellSeconds(
     from: Int64, to: Int64, _ interest: StreamInterest, _ model: ReadModel,
     _ deliver: (StreamMessage) -> Void
@@ -149,7 +147,7 @@ public struct StreamRenderer: Sendable {
     }
   }
 
-  /// The streams over all symbols: those that traded after `since`.
+  /// Publishes the all-market streams, with the symbols that traded after `since`.
   private func tellAll(
     _ wanted: [StreamInterest.Wanted], since: Int64, to: Int64, _ model: ReadModel,
     _ deliver: (StreamMessage) -> Void

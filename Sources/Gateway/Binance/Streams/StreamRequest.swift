@@ -1,9 +1,9 @@
-// StreamRequest: a control message of a market stream connection, and the refusal that it may earn.
+// StreamRequest: parses control messages on a market stream connection.
 //
-// Invariant: `id` is kept as JSON text, so that it is echoed as it was sent, whatever its type.
-// Not here: what the methods do (StreamSession).
+// Invariant: `id` is kept as JSON text, so that it is echoed exactly as sent.
+// Not here: executing the methods (StreamSession).
 
-/// Why a control message was refused, as JSON: `{"error":{"code":2,"msg":"..."},"id":1}`.
+/// The error for a control message, as JSON: `{"error":{"code":2,"msg":"..."},"id":1}`.
 struct StreamRefusal: Error {
   let json: [UInt8]
 
@@ -87,7 +87,7 @@ struct StreamRequest {
     return names
   }
 
-  /// The first parameter must name the only property there is.
+  /// Checks that the first parameter is `combined`, the only property.
   func checkProperty(parameters count: Int) throws(StreamRefusal) {
     guard let first = parameters.first else {
       throw refusal(2, "Invalid request: missing field `params` at line 1 column \(bytes)")
@@ -103,8 +103,8 @@ struct StreamRequest {
 
   // MARK: Parts
 
-  /// JSON text of an id: a 64-bit integer, a string of at most 36 characters, or null. `nil`:
-  /// something else.
+  /// Returns the JSON text of a valid id: a 64-bit integer, a string of up to 36 characters, or
+  /// null.
   private static func id(_ value: JSONValue?) -> [UInt8]? {
     switch value {
     case nil, .null?: return Array("null".utf8)
@@ -136,7 +136,7 @@ struct StreamRequest {
         + "at line \(line) column \(column)", id: id)
   }
 
-  /// Offset of the quotation mark after a string that stands in the text.
+  /// Returns the offset of the closing quote of the string `name` in `text`.
   private static func end(of name: String, in text: [UInt8]) -> Int {
     let quoted = Array("\"\(name)\"".utf8)
     guard quoted.count <= text.count else { return text.count }

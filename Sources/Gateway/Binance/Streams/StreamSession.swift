@@ -1,24 +1,24 @@
-// StreamSession: one WebSocket connection to the market streams, as pure state.
+// StreamSession: the state of one market stream connection, without I/O.
 //
-// Invariants: at most 1,024 streams; a name under which nothing is served is accepted, as Binance
-// does, and forgotten at once: nothing is ever sent for it, so nothing needs to remember it; every
-// control message gets exactly one answer that carries its `id` as it was sent; a refused message
-// changes nothing.
-// Not here: sockets, PING and PONG frames (Node), payloads (StreamRenderer), wording of refusals
+// Invariants: there are at most 1,024 streams; unknown names are accepted, as at Binance, but not
+// stored, since they never produce data; each control message gets exactly one response with its
+// `id`; a rejected message changes nothing.
+// Not here: sockets, PING and PONG (Node), payloads (StreamRenderer), error messages
 // (StreamRefusal).
 
 import Schema
 
 /// The subscriptions and properties of a connection. Time is passed in.
 public struct StreamSession: Sendable {
-  /// Streams of one connection.
+  /// The maximum number of streams per connection.
   public static let streamsMax = 1024
-  /// Incoming frames in one second, PING and PONG included; one more ends the connection.
+  /// The limit on incoming frames per second, including PING and PONG. Exceeding it closes the
+  /// connection.
   public let framesPerSecondMax: Int
-  /// Bytes of an incoming message.
+  /// The maximum size of an incoming message.
   public static let messageBytesMax = FrameReader.messageBytesMax
 
-  /// What the connection's owner has to do, in order.
+  /// An action for the connection's owner. Outputs must be handled in order.
   public enum Output: Equatable, Sendable {
     case subscribe(StreamKey)
     case unsubscribe(StreamKey)
@@ -32,9 +32,9 @@ public struct StreamSession: Sendable {
   public private(set) var combined: Bool
   /// The unit of the times in payloads.
   public let unit: TimeUnit
-  /// Where the seconds of its streams begin, so that not all clients are told in one moment.
+  /// Staggers the one-second streams, so that clients are not all served at once.
   private let phase: Int
-  /// The last event of user data that the client has; `nil`: it wants what happens from now on.
+  /// The last user data event that the client received; `nil` for new events only.
   public let after: EventMark?
   /// Names of served streams as subscribed, oldest first.
   public private(set) var streams: [String] = []
@@ -43,11 +43,10 @@ public struct StreamSession: Sendable {
   private var second: Int64 = 0
   private var frames = 0
 
-  /// Opens a session for a request's path (as sent) and query.
+  /// Opens a session from a request's raw path and query.
   ///
-  /// - Throws: 404 for a path that is no stream endpoint, -1194 for a bad `timeUnit`, -1100 and
-  /// -1101 for bad or too many
-  ///   names.
+  /// - Throws: 404 for an unknown path, -1194 for an invalid `timeUnit`, -1100 for an invalid name,
+  ///   -1101 for too many names.
   public init(
     path: String, query: [UInt8], framesPerSecondMax: Int = 5, phase: Int = 0
   ) throws(APIError) {
@@ -71,21 +70,21 @@ public struct StreamSession: Sendable {
   /// True if a WebSocket upgrade of this path belongs to the market streams.
   public static func serves(path: String) -> Bool { StreamPath(path) != nil }
 
-  /// The renderings that the connection waits for now.
+  /// The market streams to which the connection is subscribed.
   public var keys: [StreamKey] {
     streams.filter { !ListenKey.isName($0) }.map(key)
   }
 
   private func key(_ name: String) -> StreamKey { StreamKey(name: name, unit: unit, phase: phase) }
 
-  /// Those of its streams whose names look like listen keys.
+  /// The subscribed names that have the format of a listen key.
   public var listenKeys: [String] { streams.filter { ListenKey.isName($0) } }
 
   private static func isServed(_ name: String) -> Bool {
     StreamName(name) != nil || ListenKey.isName(name)
   }
 
-  /// What the connection is told before its server ends. `time`: microseconds since 1970.
+  /// Returns the notice sent before the server shuts down. `time` is in microseconds since 1970.
   public func shutdownNotice(at time: Int64) -> [UInt8] {
     var json = JSONWriter(capacity: 64)
     json.object {
@@ -97,10 +96,10 @@ public struct StreamSession: Sendable {
     return combined ? message.combined() : message.payload
   }
 
-  /// Counts a frame that is no message: PING or PONG. `time` in microseconds.
+  /// Counts a PING or PONG frame towards the rate limit. `time` is in microseconds.
   public mutating func receivedControlFrame(time: Int64) -> [Output] { count(time) }
 
-  /// Takes a text message in. `time` in microseconds.
+  /// Handles a text message. `time` is in microseconds.
   public mutating func receive(_ text: [UInt8], time: Int64) -> [Output] {
     let over = count(time)
     guard over.isEmpty else { return over }
@@ -144,7 +143,7 @@ public struct StreamSession: Sendable {
 
   private mutating func subscribe(_ request: StreamRequest) throws(StreamRefusal) -> [Output] {
     var fresh: [String] = []
-    // A message holds ten thousand names: comparing each with all before it would hold the event loop for a second.
+    // A message can hold 10,000 names, so a quadratic search would block the event loop.
     var seen = known
     for name in try request.names() where Self.isServed(name) && seen.insert(name).inserted {
       fresh.append(name)

@@ -1,12 +1,13 @@
-// ExecutionReport: the fields of Binance's executionReport, in its order.
+// ExecutionReport: writes Binance's executionReport event.
 //
-// Invariant: `C` is empty on anything but cancels and amendments: clients take it for the order's id otherwise.
-// Not here: which events are reported (UserDataRenderer).
+// Invariant: `C` is empty except for cancels and amendments, because clients would otherwise use it
+// as the order's id.
+// Not here: selecting the events (UserDataRenderer).
 
 import Market
 import Schema
 
-/// What happened to an order.
+/// A change to an order.
 struct ExecutionReport {
   enum Kind {
     case new
@@ -30,7 +31,7 @@ struct ExecutionReport {
     }
   }
 
-  /// The order as it stands afterwards.
+  /// The order after the change.
   let order: OrderView
   let kind: Kind
 
@@ -121,14 +122,14 @@ struct ExecutionReport {
     if case .trade(_, let isMaker) = kind { isMaker } else { false }
   }
 
-  /// A new order counts as being there before its first trade, whatever it is.
+  /// A new order of any type counts as on the book until its first trade.
   private var isOnBook: Bool {
     guard order.workingAt >= 0, order.status.isOpen else { return false }
     if case .new = kind { return true }
     return order.type.working != .market && order.timeInForce == .gtc
   }
 
-  /// The same id as a query of amendments shows, and else one that is drawn from the event's place.
+  /// Returns an amendment's stored execution id, or else derives one from the event number.
   private func executionID(_ number: EventNumber) -> Int64 {
     if case .replaced(let amendment) = kind { return amendment.execution.value }
     return Int64(truncatingIfNeeded: number.index << 16 &+ UInt64(number.ordinal))

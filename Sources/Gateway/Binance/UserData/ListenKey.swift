@@ -1,7 +1,8 @@
-// ListenKey: what the old user data routes hand out: a sealed note of who listens, and until when.
+// ListenKey: an encrypted token for the legacy user data stream, holding an API key id and an
+// expiry.
 //
-// Any node reads it, also after a failover, and no node has to remember it.
-// Not here: the routes (ListenKeyRoutes), the connection that carries the events (Node).
+// Any node can validate it without stored state, even after a failover.
+// Not here: the routes (ListenKeyRoutes), the connection (Node).
 
 import Schema
 import Wire
@@ -13,12 +14,12 @@ extension StreamKey {
 
 /// Permission to listen to an account's events.
 public struct ListenKey: Equatable, Sendable {
-  /// How long one is good for, in microseconds: as long as a connection lives.
+  /// The lifetime in microseconds, equal to that of a connection.
   static let life: Int64 = 24 * 3_600_000_000
 
-  /// The API key that asked for it: whatever ends that key ends this one.
+  /// The API key that requested it. The listen key is valid only while that key is.
   public var key: KeyID
-  /// Cluster time at which it ends, microseconds since 1970.
+  /// The expiry in cluster time, in microseconds since 1970.
   public var end: Int64
 
   init(key: KeyID, end: Int64) {
@@ -26,18 +27,18 @@ public struct ListenKey: Equatable, Sendable {
     self.end = end
   }
 
-  /// When it was made.
+  /// The time at which it was issued.
   public var made: Int64 { end - Self.life }
 
   private static let mark = UInt8(ascii: "L")
 
-  /// True if a stream's name has the form of a listen key. It may still be none.
+  /// Returns whether `text` has the format of a listen key, without validating it.
   static func isName(_ text: String) -> Bool {
     text.utf8.count == 92
       && text.utf8.allSatisfy { (0x30...0x39).contains($0) || (0x61...0x66).contains($0) }
   }
 
-  /// Reads what `text` made; `nil` for anything else.
+  /// Decrypts a listen key produced by `text`, or fails.
   public init?(_ text: String, _ secrets: SecretBox) {
     guard Self.isName(text), let sealed = Hex.decode(text.utf8),
       let plain = secrets.open(sealed)
@@ -49,7 +50,7 @@ public struct ListenKey: Equatable, Sendable {
     self.init(key: KeyID(key), end: end)
   }
 
-  /// The name of a stream that only its owner knows: 92 hexadecimal digits.
+  /// Returns the secret stream name: 92 hexadecimal digits.
   func text(_ secrets: SecretBox) -> String {
     var writer = ByteWriter()
     writer.u8(Self.mark)

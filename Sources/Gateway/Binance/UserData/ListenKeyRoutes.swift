@@ -1,17 +1,17 @@
-// ListenKeyRoutes: the old way to user data, which Binance has taken back and many bots still ask for.
+// ListenKeyRoutes: the legacy user data routes, which Binance has removed but many bots still use.
 //
-// A listen key is good for a day however often it is extended, so nothing needs to be remembered but that it was ended.
-// An extension promises an hour: where less is left it is refused, and the client asks for another key before the
-// events end.
-// Not here: the key itself (ListenKey), the connection under `/ws/<listenKey>` (Node).
+// A listen key is valid for one day regardless of keepalives, so only revocations are stored. A
+// keepalive promises another hour. If less remains it is rejected, so that the client gets a new
+// key before events stop.
+// Not here: the token (ListenKey), the `/ws/<listenKey>` connection (Node).
 
 import Schema
 
 /// POST, PUT and DELETE of `/api/v3/userDataStream`.
 enum ListenKeyRoutes {
-  /// What a client counts on after PUT, in microseconds.
+  /// The validity that a client expects after a PUT, in microseconds.
   private static let hour: Int64 = 3_600_000_000
-  /// How long the end of a key may take to be written, in microseconds.
+  /// The timeout for committing a revocation, in microseconds.
   private static let patience: Int64 = 5_000_000
 
   static func action(
@@ -30,14 +30,14 @@ enum ListenKeyRoutes {
     return endpoint == .endListening ? end(key, parameters.now) : .respond(done)
   }
 
-  /// Ends the key on every node, with those that the API key got before it.
+  /// Revokes this listen key, and earlier ones of the same API key, on every node.
   private static func end(_ key: ListenKey, _ now: Int64) -> Action {
     let header = CommandHeader(
       requestID: RequestID(bytes: Random.bytes(32)), key: key.key, timestamp: now,
       deadline: now + patience)
     let command = Command.endListening(EndListening(until: key.made))
     return .write(Request(header: header, command: command)) { outcome in
-      // While the exchange is at an older behaviour version, a listen key ends by time alone.
+      // At older behaviour versions, listen keys cannot be revoked and only expire.
       if case .refused = outcome { return done }
       return CallFrame.render(outcome, asked: .setting, limits: .standard, owed: 0) { _ in done }
     }

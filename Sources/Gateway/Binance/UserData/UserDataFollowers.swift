@@ -1,24 +1,26 @@
-// UserDataFollowers: which accounts are listened to on this node, so that nothing is rendered for nobody.
+// UserDataFollowers: tracks the accounts with subscribers on this node, so that only their events
+// are rendered.
 //
-// Not here: connections (Node), what is told (UserDataRenderer).
+// Not here: connections (Node), rendering (UserDataRenderer).
 
 import Market
 import Schema
 
 extension StreamKey {
-  /// The user data of an account. No client can name it: names that they send have no spaces.
+  /// Creates the key for an account's user data. It contains a space, so clients cannot subscribe
+  /// to it by name.
   public init(account: AccountID, unit: TimeUnit) {
     self.init(name: "account \(account.value)", unit: unit)
   }
 
-  /// The account whose user data it stands for.
+  /// The account, if this is a user data key.
   var account: AccountID? {
     guard name.hasPrefix("account ") else { return nil }
     return UInt64(name.dropFirst("account ".count)).map { AccountID($0) }
   }
 }
 
-/// Counts the subscriptions of each account, and renders for those that have some. Owned by the publisher thread.
+/// Counts subscriptions per account and renders their events. Owned by the publisher thread.
 public struct UserDataFollowers: Sendable {
   private struct Count {
     var milliseconds = 0
@@ -33,10 +35,10 @@ public struct UserDataFollowers: Sendable {
 
   public init() {}
 
-  /// True if nobody listens.
+  /// Whether there are no subscribers.
   public var isEmpty: Bool { counts.isEmpty }
 
-  /// `count` more connections subscribed, or fewer if it is negative. Keys of other streams change nothing.
+  /// Adjusts an account's subscriptions by `count`. Ignores market stream keys.
   public mutating func change(_ key: StreamKey, by count: Int) {
     guard let account = key.account else { return }
     var own = counts[account] ?? Count()
@@ -47,10 +49,10 @@ public struct UserDataFollowers: Sendable {
     counts[account] = own.units.isEmpty ? nil : own
   }
 
-  /// Renders the events of a run for everybody who listens, in their order. `revoke` is called at the position of each
-  /// revocation that may concern a listener.
+  /// Renders a batch of events in order for all subscribed accounts. Calls `revoke` in sequence for
+  /// each revocation that may affect a subscriber.
   ///
-  /// - Complexity: O(events), plus what is told, however many accounts are listened to.
+  /// - Complexity: O(events) plus the rendered messages, regardless of the number of accounts.
   public func render(
     _ events: EventBatch, _ catalog: Catalog, deliver: @escaping (StreamMessage) -> Void,
     revoke: @escaping (Revocation) -> Void = { _ in }

@@ -1,26 +1,26 @@
-// UserDataPermit: what lets a connection listen to an account, and how the client is told that it is over.
+// UserDataPermit: a connection's authorisation to receive an account's events.
 //
-// Invariant: whatever ends the API key behind it ends the permit.
-// Not here: what is told meanwhile (UserDataSubscription), reading listen keys (ListenKey).
+// Invariant: a permit ends when its API key expires or is revoked.
+// Not here: delivering events (UserDataSubscription), parsing listen keys (ListenKey).
 
 import Market
 import Schema
 
-/// A permission to listen. A subscription lives as long as one of its permits.
+/// Permission to receive user data. A subscription lasts while any of its permits is valid.
 public struct UserDataPermit: Equatable, Sendable {
-  /// How the client got it.
+  /// How the client obtained the permit.
   public enum Origin: Equatable, Sendable {
-    /// A signature of its own: it outlives a logout.
+    /// A signed request. The permit survives a logout.
     case signature
-    /// The logon of the session: it ends with that.
+    /// The session's logon. The permit ends at logout.
     case logon
     case listenKey(String)
   }
 
   public let origin: Origin
-  /// The API key that stands behind it.
+  /// The API key on which the permit depends.
   let key: KeyID
-  /// Cluster time at which it ends, whatever the key does; `Int64.max`: never.
+  /// The permit's own expiry in cluster time; `Int64.max` for none.
   let end: Int64
 
   public init(_ origin: Origin, key: KeyID, end: Int64 = .max) {
@@ -29,7 +29,7 @@ public struct UserDataPermit: Equatable, Sendable {
     self.end = end
   }
 
-  /// Whether it still holds at a cluster time.
+  /// Returns whether the permit is valid at the given cluster time.
   public func holds(_ catalog: Catalog, at time: Int64) -> Bool {
     guard time < end, let key = catalog.directory.credential(key), key.isLiving(at: time)
     else { return false }
@@ -63,7 +63,7 @@ public struct Revocation: Equatable, Sendable {
 }
 
 extension UserDataPermit.Origin {
-  /// The event that says that the permit is over. `time`: microseconds since 1970.
+  /// Returns the event announcing the end of the permit. `time` is in microseconds since 1970.
   public func ending(at time: Int64, _ unit: TimeUnit) -> [UInt8] {
     var json = JSONWriter(capacity: 192)
     json.object {

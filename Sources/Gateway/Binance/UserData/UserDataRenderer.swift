@@ -1,9 +1,10 @@
-// UserDataRenderer: what customers are told of the events of a log entry, in Binance's words.
+// UserDataRenderer: converts a log entry's events into Binance's user data messages.
 //
-// Invariants: the same entry gives an account the same messages with the same numbers on every node, live and when they
-// are read again; a command's reports come first, then one outboundAccountPosition with all balances that it changed.
-// Clients add each balanceUpdate to their free balance, so one is sent exactly when funds enter or leave that.
-// Not here: fields of a report (ExecutionReport), who is subscribed (Node).
+// Invariants: an entry produces the same messages and numbers on every node, both live and on
+// replay; a command's reports come first, then one outboundAccountPosition with all changed
+// balances. Clients add each balanceUpdate to their free balance, so one is sent exactly when funds
+// enter or leave it.
+// Not here: report fields (ExecutionReport), subscriptions (Node).
 
 import Market
 import Schema
@@ -12,7 +13,7 @@ import Schema
 public struct UserDataMessage: Sendable {
   public let account: AccountID
   public let unit: TimeUnit
-  /// Names the message: a subscriber goes on after it.
+  /// Identifies the message, so that a subscriber can resume after it.
   public let number: EventNumber
   /// The event as JSON.
   public let json: [UInt8]
@@ -27,7 +28,7 @@ public struct UserDataRenderer {
   }
 
   private let catalog: Catalog
-  /// The units in which an account is to be told; empty: it is not.
+  /// Returns the time units that an account's subscribers use; empty if it has none.
   private let units: (AccountID) -> [TimeUnit]
   private let deliver: (UserDataMessage) -> Void
   /// Receives revocations, in log order with the messages.
@@ -42,7 +43,7 @@ public struct UserDataRenderer {
   /// own, so the account's later numbers in the entry are raised by their count.
   private var doubled: [AccountID] = []
 
-  /// `units`: who wants to be told, and in which units of time.
+  /// `units` returns the time units that an account's subscribers use.
   public init(
     _ catalog: Catalog, units: @escaping (AccountID) -> [TimeUnit],
     deliver: @escaping (UserDataMessage) -> Void
@@ -52,7 +53,8 @@ public struct UserDataRenderer {
     self.deliver = deliver
   }
 
-  /// Tells the events of one entry, all of them in their order; level changes may be left out.
+  /// Renders one entry. `events` must be complete and in order, except that price level changes may
+  /// be omitted.
   public mutating func render(index: UInt64, stamp: Int64, _ events: some Sequence<Event>) {
     self.stamp = stamp
     var number = EventNumber(index: index, ordinal: 0)
@@ -81,7 +83,7 @@ public struct UserDataRenderer {
     case .orderAccepted(let order), .orderTriggered(let order):
       report(ExecutionReport(order, .new), number)
     case .orderClosed(let order, let cancelID):
-      // What self-trade prevention ended was told with the match that it prevented.
+      // An order expired by self-trade prevention was reported with the prevented match.
       guard order.status != .expiredInMatch else { return }
       report(ExecutionReport(order, cancelID.isEmpty ? .expired : .canceled(by: cancelID)), number)
     case .orderAmended(let amendment):
@@ -151,7 +153,7 @@ public struct UserDataRenderer {
       tell(funds.account, "balanceUpdate", funds.asset, funds.amount, number)
     case (.withdrawalChanged(let ended), _) where !ended.state.isOpen:
       tell(ended, locking: -ended.amount - ended.fee, number)
-    // Only its request changes a balance while a withdrawal is open.
+    // While a withdrawal is open, only the initial request changes a balance.
     case (.withdrawalChanged(let new), .balanceChanged?):
       tell(new, locking: new.amount + new.fee, number)
     default: return

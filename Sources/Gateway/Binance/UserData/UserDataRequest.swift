@@ -1,28 +1,28 @@
-// UserDataRequest: what a message of the WebSocket API wants of the connection's user data.
+// UserDataRequest: the WebSocket API requests that manage user data subscriptions.
 //
-// Not here: who may (Frame/CallFrame checks a signature first), the streams themselves (Node).
+// Not here: authentication (Frame/CallFrame), the streams (Node).
 
 import Schema
 
-/// As whom somebody listens.
+/// The identity of a subscriber.
 public enum UserDataListener: Sendable {
-  /// As the owner of an API key whose signature was checked, by its name.
+  /// An API key whose signature has been verified.
   case key(String)
-  /// As the person whose cookie opened the connection. Nobody has compared its secret yet.
+  /// The session cookie that opened the connection. Its secret has not been checked yet.
   case person(SessionToken)
 }
 
-/// A request about user data whose signature, if it needs one, holds.
+/// A user data request that has passed any required signature check.
 public enum UserDataRequest: Sendable {
-  /// The listener is `nil` where nobody has logged on. `after`: the last event that the client has, as it wrote it.
+  /// Subscribes. The listener is `nil` without a logon; `after` is the client's last event.
   case begin(UserDataPermit.Origin, UserDataListener?, after: String?)
-  /// `nil`: all of them.
+  /// Ends one subscription, or all if `number` is `nil`.
   case end(number: String?)
   case list
-  /// The logon is over, and what it opened ends with it.
+  /// Ends the subscriptions that depend on the logon.
   case endLogon
 
-  /// `nil` for a request about something else.
+  /// Fails if the request does not concern user data.
   init?(_ request: WebSocketRequest, loggedOn: UserDataListener?) {
     switch request.method {
     case "userDataStream.subscribe.signature":
@@ -39,7 +39,7 @@ public enum UserDataRequest: Sendable {
   }
 }
 
-/// Binance's words about subscriptions.
+/// Binance's subscription errors.
 extension APIError {
   public static let notLoggedOn = APIError(
     401, -2015, "Invalid API-key, IP, or permissions for action.")

@@ -1,30 +1,31 @@
-// UserDataSubscription: one account's events on one connection, from now on or after a number that the client names.
+// UserDataSubscription: delivers one account's events on one connection, live or from a given event
+// number.
 //
-// Events that are past come in pages, which the publisher thread reads; those that happen come live. Both leave that
-// thread in one order, so live events are left out until a page says that it was the last: no gap and no repetition.
-// A client that does not keep up gets pages again, so however slow it is, it misses nothing.
-// Invariants: numbers only grow; a subscription without permits is over.
-// Not here: who may listen (UserDataPermit), sockets (Node), the form of frames (the surfaces).
+// Past events are read in pages. The publisher thread emits pages and live events in one order, so
+// dropping live events until the last page causes no gaps or duplicates. A slow client falls back
+// to pages and misses nothing.
+// Invariants: event numbers only increase; a subscription ends with its last permit.
+// Not here: authorisation (UserDataPermit), sockets (Node), message formats (the transports).
 
 import Market
 import Schema
 
-/// What a connection remembers of an account that it listens to.
+/// A connection's subscription to one account.
 public struct UserDataSubscription: Sendable {
   public let account: AccountID
   public let unit: TimeUnit
-  /// What allows it, the newest last. A client may come with several listen keys of one account.
+  /// The permits, oldest first. A client may use several listen keys for one account.
   public private(set) var permits: [UserDataPermit]
   /// The last event that was sent.
   private var last: EventNumber
-  /// What the client said it has, until the first page has shown that it is right.
+  /// The client's resume position, until the first page validates it.
   private var claim: EventMark?
-  /// The client has named where it begins, and no page has shown yet that there is such a place.
+  /// Whether the client's resume position has yet to be validated.
   public var isClaimed: Bool { claim != nil }
-  /// Pages are still to come.
+  /// Whether the subscription is catching up from pages.
   public private(set) var isBehind: Bool
 
-  /// `after`: the last event that the client has; `nil`: it wants what happens from now on.
+  /// `after` is the last event that the client received; `nil` for new events only.
   public init(
     account: AccountID, permit: UserDataPermit, unit: TimeUnit, after: EventMark? = nil
   ) {
@@ -36,11 +37,11 @@ public struct UserDataSubscription: Sendable {
     isBehind = after != nil
   }
 
-  /// What has to be subscribed, before the first page is asked for.
+  /// The key to subscribe to before requesting the first page.
   public var streamKey: StreamKey { StreamKey(account: account, unit: unit) }
 
-  /// Whether a live event is to be sent. If so, it counts as sent. `hasRoom`: whether the client takes what it is sent;
-  /// else pages tell this event and those after it.
+  /// Returns whether to send a live event, and if so records it as sent. If `hasRoom` is false, the
+  /// client is too slow, and the subscription switches to pages from this event on.
   public mutating func takes(_ number: EventNumber, hasRoom: Bool = true) -> Bool {
     guard !isBehind, number > last else { return false }
     if hasRoom {
@@ -56,10 +57,10 @@ public struct UserDataSubscription: Sendable {
     return false
   }
 
-  /// A further permit of the same account carries the subscription too.
+  /// Adds another permit for the same account.
   public mutating func add(_ permit: UserDataPermit) { permits.append(permit) }
 
-  /// Takes back the permits that `isOver` names, and answers them.
+  /// Removes and returns the permits that match `isOver`.
   public mutating func revoke(_ isOver: (UserDataPermit) -> Bool) -> [UserDataPermit] {
     let gone = permits.filter(isOver)
     permits.removeAll(where: isOver)
@@ -68,16 +69,18 @@ public struct UserDataSubscription: Sendable {
 
   // MARK: Pages
 
-  /// Events that are read at once. A page has at least one log entry, so it may be longer.
+  /// The target number of events per page. A page has at least one log entry, so it may be longer.
   private static let pageEvents = 500
 
-  /// Reads the next page, on the publisher thread after a read index: a number that the log does not reach then is
-  /// none, whatever another node has told. Its lines are events; give the answer to `take`.
+  /// Reads the next page, with one event per line. Pass the result to `take`.
+  ///
+  /// Run it on the publisher thread after a read index. A number beyond the log is then known to be
+  /// invalid, whichever node the client used before.
   public var nextPage: @Sendable (ReadModel) -> Response {
     let (account, unit, last, claim) = (account, unit, last, claim)
     return { model in
       guard last.index <= model.appliedIndex else { return .error(.eventAhead(last)) }
-      // Of the entry that the client names, it may have only a part.
+      // The client may have received only part of its last entry.
       let start = last.ordinal == .max ? last.index + 1 : last.index
       guard start >= model.oldestEvent else {
         return .error(.eventsGone(oldest: model.oldestEvent))
@@ -96,7 +99,7 @@ public struct UserDataSubscription: Sendable {
       for entry in entries {
         renderer.render(index: entry.index, stamp: entry.stamp, entry.events.map(\.event))
       }
-      // The last page reaches the end of the log: also whoever is in every entry comes to it.
+      // Stop at the end of the log, so that even an account active in every entry catches up.
       let isLast = entries.last.map { $0.index >= model.appliedIndex } ?? true
       var answer = Response(status: isLast ? 200 : 206, body: lines)
       let end = entries.last.map { EventNumber(index: $0.index, ordinal: .max) } ?? last
@@ -105,7 +108,7 @@ public struct UserDataSubscription: Sendable {
     }
   }
 
-  /// Takes a page in. Answers its events, or throws what is wrong as JSON.
+  /// Advances past a page and returns its events, or throws the page's error response.
   public mutating func take(_ page: Response) throws(PageFailure) -> [ArraySlice<UInt8>] {
     guard page.status == 200 || page.status == 206,
       let next = page.headers.first.flatMap({ EventNumber($0.1) })
@@ -116,21 +119,21 @@ public struct UserDataSubscription: Sendable {
     return page.body.split(separator: UInt8(ascii: "\n"))
   }
 
-  /// There is no such page: the subscription ends.
+  /// A page could not be read, which ends the subscription.
   public struct PageFailure: Error {
     public let answer: Response
   }
 }
 
 extension APIError {
-  /// The client asks for events that are no longer kept.
+  /// The requested events are outside the retention period.
   static func eventsGone(oldest: UInt64) -> APIError {
     APIError(
       410, -1130,
       "Data sent for parameter 'after' is not valid: events before \(oldest)-0 are no longer kept.")
   }
 
-  /// The exchange was put back to an older state, and has come to the number again.
+  /// The exchange was rolled back, and the number now identifies a different event.
   static func eventReplaced(_ number: EventNumber) -> APIError {
     APIError(
       400, -1130,
@@ -138,7 +141,7 @@ extension APIError {
     )
   }
 
-  /// The exchange was put back to an older state, or the number was never one.
+  /// The exchange was rolled back, or the number never existed.
   static func eventAhead(_ number: EventNumber) -> APIError {
     APIError(
       400, -1130, "Data sent for parameter 'after' is not valid: \(number) has not happened.")

@@ -1,7 +1,8 @@
-// MethodTable: the methods of the WebSocket API, each with the operation that it names.
+// MethodTable: maps WebSocket API methods to operations.
 //
-// Invariant: what REST serves too is one operation: its weight and parameters stand in RouteTable alone.
-// Not here: how a message is read (WebSocketRequest), what a session does with its own methods (WebSocketAPISession).
+// Invariant: operations shared with REST have their weight and parameters defined only in
+// RouteTable.
+// Not here: parsing (WebSocketRequest), session methods (WebSocketAPISession).
 
 /// Finds the operation of a method.
 struct MethodTable: Sendable {
@@ -24,7 +25,7 @@ struct MethodTable: Sendable {
     self.operations = operations
   }
 
-  /// - Throws: -1135 for a name that Binance does not have either.
+  /// - Throws: -1135 for an unknown method.
   func operation(_ method: String) throws(APIError) -> Operation {
     guard let operation = operations[method] else {
       throw .invalidJSON("method", "the name of a method")
@@ -38,7 +39,7 @@ struct MethodTable: Sendable {
     "session.logout": session(),
     "session.subscriptions": session(),
     "userDataStream.subscribe.signature": session(.userStream, .userData, ["after"]),
-    // Who has logged on needs neither signature nor time.
+    // After a logon, no signature or timestamp is needed.
     "userDataStream.subscribe": session(.userStream, .none, ["after"]),
     "userDataStream.unsubscribe": session(.userStream, .none, ["subscriptionId"]),
   ]

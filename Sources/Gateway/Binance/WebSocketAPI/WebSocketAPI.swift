@@ -1,15 +1,15 @@
-// WebSocketAPI: messages of the WebSocket API as calls.
+// WebSocketAPI: converts WebSocket API messages into calls.
 //
-// Not here: the checks around every call (Frame/CallFrame), the endpoints (Handlers), answers and their ids
-// (WebSocketAPISession), sockets (Node).
+// Not here: common checks (Frame/CallFrame), endpoints (Handlers), responses (WebSocketAPISession),
+// sockets (Node).
 
 import Market
 import Schema
 
-/// What a connection lends each of its requests.
+/// The connection state that applies to each request.
 public struct WebSocketSender: Sendable {
   public var address: ClientAddress
-  /// The unit of the times in answers.
+  /// The unit of times in responses.
   public var unit: TimeUnit
   /// The API key under which the connection has logged on.
   public var apiKey: String?
@@ -17,9 +17,9 @@ public struct WebSocketSender: Sendable {
   var person: SessionToken?
 }
 
-/// The WebSocket API's surface. A value without state of its own: share it freely.
+/// The WebSocket API. Stateless and safe to share.
 public struct WebSocketAPI: Sendable {
-  /// What it costs an address to connect.
+  /// The request weight of opening a connection.
   public static let connectionWeight = 2
 
   private let methods = MethodTable.standard
@@ -31,18 +31,18 @@ public struct WebSocketAPI: Sendable {
     door = BrowserDoor(settings)
   }
 
-  /// The login of the browser that asks for a connection; `nil` without one.
+  /// Returns the session token in an upgrade request, if any.
   ///
-  /// - Throws: 403 if a foreign page asks.
+  /// - Throws: 403 for a cross-origin request.
   public func login(_ headers: BrowserHeaders) throws(APIError) -> SessionToken? {
     try door?.webSocketToken(headers)
   }
 
-  /// What a request asks for. Its answer goes through the session's `end`.
+  /// Returns the action for a request. Pass its response to the session's `end`.
   ///
   /// - Parameters:
   ///   - time: cluster time in microseconds.
-  ///   - isRetry: true when it is handled again after a `barrier`; it is not charged twice.
+  ///   - isRetry: true after a `barrier`, so that the request is not charged twice.
   public func handle(
     _ request: WebSocketRequest, of sender: WebSocketSender, catalog: Catalog, secrets: SecretBox,
     time: Int64, limiter: inout RateLimiter, isRetry: Bool = false
@@ -62,7 +62,8 @@ public struct WebSocketAPI: Sendable {
     }
   }
 
-  /// What a request brings of its own counts for more than the session's logon, which vouches for no other logon.
+  /// Selects the credential. A request's own key or signature takes precedence over the logon, and
+  /// a logon cannot authenticate another logon.
   private func voucher(
     _ request: WebSocketRequest, _ operation: Operation, _ sender: WebSocketSender,
     _ catalog: Catalog
@@ -75,7 +76,7 @@ public struct WebSocketAPI: Sendable {
     guard let apiKey = sender.apiKey else {
       return sender.person.map { .person($0, nil) } ?? .signature(bytes)
     }
-    // A key that is not known here is looked for like any other.
+    // An unknown key triggers the usual barrier and retry.
     return .session(catalog.directory.key(named: apiKey)?.id ?? KeyID(0), bytes)
   }
 }

@@ -1,15 +1,14 @@
-// WebSocketAPISession: one connection to the WebSocket API, as pure state: who has logged on, and which requests wait
-// for their answers.
+// WebSocketAPISession: the logon and pending requests of one WebSocket API connection, without I/O.
 //
-// Invariants: each request gets exactly one answer, whenever it comes, with its id as it was sent; a logon is over
-// before the next message is taken, so what follows it is already under its key.
-// Not here: sockets (Node), the checks of a request (WebSocketAPI, Frame/CallFrame).
+// Invariants: each request gets exactly one response, with its id as sent; a logon completes before
+// the next message is read, so that message uses the new key.
+// Not here: sockets (Node), request checks (WebSocketAPI, Frame/CallFrame).
 
 import Schema
 
 /// The state of a connection. Times are cluster time in microseconds.
 public struct WebSocketAPISession: Sendable {
-  /// Requests that may wait for their answers at once.
+  /// The maximum number of pending requests.
   static let unansweredMax = 1024
 
   private enum Kind {
@@ -29,7 +28,7 @@ public struct WebSocketAPISession: Sendable {
     var since: Int64
   }
 
-  /// Whether the connection gets user data, which its owner knows.
+  /// Whether the connection has user data subscriptions. Set by its owner.
   public var hasUserData = false
 
   private let connectedSince: Int64
@@ -38,7 +37,7 @@ public struct WebSocketAPISession: Sendable {
   private let address: ClientAddress
   private var logon: Logon?
   private let person: SessionToken?
-  /// By number; the numbers of those that were answered are used again.
+  /// Pending requests by number. Numbers are reused after the response.
   private var unanswered: [Unanswered?] = []
   private var free: [Int] = []
   private var isLoggingOn = false
@@ -47,10 +46,10 @@ public struct WebSocketAPISession: Sendable {
   public static func serves(path: String) -> Bool { path == "/ws-api/v3" || path == "/ws-api/v3/" }
 
   /// - Parameters:
-  ///   - query: `returnRateLimits` and `timeUnit`.
-  ///   - address: the client's.
-  ///   - person: the login of the browser that opens it.
-  /// - Throws: -1194 and -1100 for wrong values of them.
+  ///   - query: may contain `returnRateLimits` and `timeUnit`.
+  ///   - address: the client's address.
+  ///   - person: the browser's session token, if any.
+  /// - Throws: -1194 or -1100 for invalid query values.
   public init(
     query: [UInt8], address: ClientAddress, person: SessionToken? = nil, at time: Int64
   ) throws(APIError) {
@@ -62,18 +61,18 @@ public struct WebSocketAPISession: Sendable {
     self.address = address
   }
 
-  /// True if requests wait for their answers.
+  /// Whether any requests are pending.
   public var isBusy: Bool { free.count < unanswered.count }
 
-  /// True while no further message may be taken.
+  /// Whether reading further messages must pause.
   public var isFull: Bool { isLoggingOn || unanswered.count - free.count >= Self.unansweredMax }
 
-  /// What its requests are checked with at the moment.
+  /// The current context for checking requests.
   public var sender: WebSocketSender {
     WebSocketSender(address: address, unit: unit, apiKey: logon?.apiKey, person: person)
   }
 
-  /// Notes a request, and numbers it.
+  /// Records a pending request and returns its number.
   public mutating func begin(_ request: WebSocketRequest) -> UInt64 {
     let kind: Kind
     switch request.method {
@@ -96,7 +95,7 @@ public struct WebSocketAPISession: Sendable {
     return UInt64(unanswered.count - 1)
   }
 
-  /// What a request that is not answered yet wants of the connection's user data, if anything.
+  /// Returns the user data change that a pending request implies, if any.
   public func userData(_ number: UInt64) -> UserDataRequest? {
     guard number < UInt64(unanswered.count), let entry = unanswered[Int(number)] else { return nil }
     switch entry.kind {
@@ -107,11 +106,11 @@ public struct WebSocketAPISession: Sendable {
     }
   }
 
-  /// The message that answers a request; `nil` if that was answered already.
+  /// Completes a request and returns the message to send, or `nil` if it is not pending.
   ///
   /// - Parameters:
-  ///   - used: request weight of the address in this minute.
-  ///   - weightMax: what it may use.
+  ///   - used: the address's request weight in this minute.
+  ///   - weightMax: the weight limit per minute.
   public mutating func end(
     _ number: UInt64, _ answer: Response, at time: Int64, used: Int, weightMax: Int
   ) -> [UInt8]? {
@@ -148,7 +147,7 @@ public struct WebSocketAPISession: Sendable {
     return json.bytes
   }
 
-  /// What the connection is told before its server ends. `time`: microseconds since 1970.
+  /// Returns the notice sent before the server shuts down. `time` is in microseconds since 1970.
   public func shutdownNotice(at time: Int64) -> [UInt8] {
     .init("{\"event\":{\"e\":\"serverShutdown\",\"E\":\(unit.print(time))}}".utf8)
   }
@@ -184,14 +183,14 @@ public struct WebSocketAPISession: Sendable {
 
   // MARK: Forms
 
-  /// Binance's error; one that tells to wait says until when.
+  /// Returns the error body, adding `retryAfter` if the client must wait.
   private static func error(_ answer: Response, at time: Int64) -> [UInt8] {
     guard let seconds = answer.retryAfter, answer.body.last == UInt8(ascii: "}") else {
       return answer.body
     }
     let now = time / 1000
     let times = "\"serverTime\":\(now),\"retryAfter\":\(now + seconds * 1000)}}"
-    // The halves of a cancel-replace stand in `data` already; nothing else ends with an object.
+    // Only a cancel-replace error ends with an object, which is its existing `data`.
     let hasData = answer.body.suffix(2).elementsEqual("}}".utf8)
     return answer.body.dropLast(hasData ? 2 : 1) + (hasData ? "," : ",\"data\":{").utf8 + times.utf8
   }
@@ -219,7 +218,7 @@ public struct WebSocketAPISession: Sendable {
 }
 
 extension WebSocketRequest {
-  /// A parameter of the request as a whole.
+  /// Returns a parameter as text.
   func text(_ name: StaticString) -> String? {
     value(name).map { String(decoding: $0, as: UTF8.self) }
   }

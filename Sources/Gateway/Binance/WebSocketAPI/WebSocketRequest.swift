@@ -1,20 +1,19 @@
-// WebSocketRequest: one message of a client of the WebSocket API, read once:
-// `{"id":...,"method":"...","params":{...}}`.
+// WebSocketRequest: parses a WebSocket API message, `{"id":...,"method":"...","params":{...}}`.
 //
-// Invariants: the id is kept as JSON text, so that it is echoed as it was sent; numbers and booleans keep the
-// characters that the client wrote and signed; a message that cannot be read is a request too, whose answer says why.
-// Not here: what the methods mean (MethodTable), the values (Frame/Parameters), the signature (Auth).
+// Invariants: the id is kept as JSON text and echoed as sent; numbers and booleans keep the
+// characters that the client signed; a malformed message yields a request that carries its error.
+// Not here: methods (MethodTable), parsing values (Frame/Parameters), signatures (Auth).
 
-/// A request as its client wrote it.
+/// A parsed WebSocket API request.
 public struct WebSocketRequest: Sendable {
-  /// Bytes of an id.
+  /// The maximum size of an id, in bytes.
   private static let idMax = 256
 
   /// JSON text of the id; `null` if none was sent.
   private(set) var id = Array("null".utf8)
-  /// Without the `v3/` that may stand before it. Empty if it could not be read.
+  /// The method without its optional `v3/` prefix. Empty if it could not be parsed.
   public private(set) var method = ""
-  /// Why it cannot be served, if its form is wrong.
+  /// The error, if the message is malformed.
   private(set) var refusal: APIError?
   /// Names and values, one after another.
   private var text: [UInt8] = []
@@ -98,8 +97,8 @@ public struct WebSocketRequest: Sendable {
     }
   }
 
-  /// Appends a value: what a string spells, of anything else the characters. `false` for null, which is as good as not
-  /// sent.
+  /// Appends a string's decoded contents or another value's literal text. Returns `false` for null,
+  /// which counts as absent.
   private mutating func readValue(_ parser: inout JSONParser) throws(JSONValue.Failure) -> Bool {
     if parser.next == UInt8(ascii: "\"") {
       try parser.string(into: &text)
@@ -111,15 +110,15 @@ public struct WebSocketRequest: Sendable {
     return true
   }
 
-  /// The key that the request names itself.
+  /// The request's own API key, if any.
   public var apiKey: String? { text("apiKey") }
 
-  /// The value of a parameter that belongs to the request as a whole; `nil` if it was not sent.
+  /// Returns a parameter's bytes, or `nil` if absent.
   func value(_ name: StaticString) -> ArraySlice<UInt8>? {
     pairs.first { Parameters.equal(name, text[$0.name]) }.map { text[$0.value] }
   }
 
-  /// What the operation is asked with.
+  /// Returns the operation's parameters, excluding those that the transport handles.
   func parameters(_ unit: TimeUnit, now: Int64) -> Parameters {
     let own = pairs.filter { pair in
       !Self.ofTheRequest.contains { Parameters.equal($0, text[pair.name]) }
@@ -129,7 +128,8 @@ public struct WebSocketRequest: Sendable {
 
   private static let ofTheRequest: [StaticString] = ["apiKey", "returnRateLimits", "timeUnit"]
 
-  /// What a signature covers: all parameters but itself as `name=value`, sorted by name, joined by `&`.
+  /// Returns the signed text: all parameters except `signature` as `name=value`, sorted by name and
+  /// joined by `&`.
   func signedText() -> [UInt8] {
     let signed = pairs.filter { !Parameters.equal("signature", text[$0.name]) }
       .sorted { text[$0.name].lexicographicallyPrecedes(text[$1.name]) }
