@@ -205,7 +205,7 @@ def test_a_customer_learns_what_happened_and_locks_the_account_by_a_link(cluster
     browser = customer(cluster, "told@example.com")
     browser.send("PUT", "profile", {"phishingWord": "blue heron"})
     Browser(cluster).login("told@example.com")
-    text = mailbox.to("told@example.com", "A login from a new device")[-1]
+    text = mailbox.to("told@example.com", "Login from a new device")[-1]
     assert "blue heron" in text and "127." in text and "Test/1" in text
     thief = Browser(cluster)
     thief.login("told@example.com")
@@ -224,11 +224,11 @@ def test_another_address_is_told_to_both(cluster, mailbox):
     sent = browser.raw("POST", "/castle/v1/email", {"name": "new@example.com", "password": PASSWORD})
     assert sent[0] == 202, sent
     token = mailbox.token("new@example.com", "email")
-    mailbox.to("old@example.com", "wants to change the address")
+    mailbox.to("old@example.com", "change of your login email address was requested")
     assert Browser(cluster).refusal("POST", "email/confirm", {"token": token}) == "password"
     assert browser.send("POST", "email/confirm", {"token": token}) == {}
     for name in ["old@example.com", "new@example.com"]:
-        mailbox.to(name, "The address that you log in with was changed")
+        mailbox.to(name, "Your login email address was changed")
     assert Browser(cluster).login("new@example.com")
 
 

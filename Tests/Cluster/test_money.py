@@ -80,7 +80,7 @@ def test_a_new_address_waits_for_a_day_and_no_key_can_enter_one(cluster, clock):
     def apply():
         return send(program, clock, "withdraw/apply", coin="BTC", address=other, amount="1")
 
-    assert refusal(apply) == (-4035, "Enter this address in your address book first.")
+    assert refusal(apply) == (-4035, "Add this address to your address book first.")
     key = {"X-MBX-APIKEY": program.key}
     assert Browser(cluster).refusal("POST", "payees", {"asset": "BTC", "address": other}, headers=key) == "login"
     cluster.admin("POST", "/admin/v1/policy", {"newAddressHours": 24})

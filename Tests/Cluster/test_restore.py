@@ -160,7 +160,7 @@ def test_nobody_goes_on_unawares_after_events_that_the_restored_exchange_gave_up
     listener = Listener(cluster.client_ports[0], f"/ws/{key}?after={gone}")
     with contextlib.closing(listener.socket):
         refusal = listener.next()
-        assert refusal["code"] == -1130 and "older state" in refusal["msg"]
+        assert refusal["code"] == -1130 and "rolled back" in refusal["msg"]
     # What both exchanges have in common is still the same event.
     listener = Listener(cluster.client_ports[0], f"/ws/{key}?after={kept}")
     with contextlib.closing(listener.socket):

@@ -284,7 +284,7 @@ private final class NoRows: RowReader {
 
   @Test(
     arguments: [
-      (#""publicKey":"-----BEGIN PRIVATE KEY-----""#, "publicKey holds a private key"),
+      (#""publicKey":"-----BEGIN PRIVATE KEY-----""#, "publicKey contains a private key"),
       (
         #""addresses":["10.0.0.0/33"]"#,
         "addresses contains '10.0.0.0/33', which is not an IP address"

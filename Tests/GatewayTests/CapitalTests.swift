@@ -18,7 +18,7 @@ import Testing
   @Test func `a key reaches known addresses only, and learns when`() throws {
     #expect(
       money.apply(Self.apply + "0.5").failure
-        == "400 -4035 Enter this address in your address book first.")
+        == "400 -4035 Add this address to your address book first.")
     _ = try money.enter()
     let early = money.apply(Self.apply + "0.5").failure
     #expect(early.hasPrefix("400 -4036 This address can be used from 2017-07-13 "))
@@ -105,7 +105,7 @@ import Testing
       "2.5": "-4023 2 BTC can be withdrawn now.",
       "0.0001": "-4022 The amount must be between 0.001 and 5.",
       "0.00100001": "-4021 The amount must be a multiple of 0.00001.",
-      "0.5&addressTag=7": "-4106 Payments over BTC take no tag.",
+      "0.5&addressTag=7": "-4106 Withdrawals on BTC do not use a tag.",
       "0.5&walletType=1": "-1020 This operation is not supported.",
       "0.5&transactionFeeFlag=true": "-1020 This operation is not supported.",
     ]
@@ -114,11 +114,11 @@ import Testing
     }
     #expect(
       money.apply("coin=BTC&address=bc1q&amount=1").failure
-        == "400 -4007 This is no address on BTC.")
+        == "400 -4007 This is not a valid address on BTC.")
     #expect(money.apply("coin=XYZ&address=bc1q&amount=1").failure.hasPrefix("400 -4018 "))
     try money.set { $0.takesWithdrawals = false }
     #expect(
-      money.apply(Self.apply + "1").failure == "400 -4019 Withdrawals of BTC over BTC are closed.")
+      money.apply(Self.apply + "1").failure == "400 -4019 Withdrawals of BTC on BTC are closed.")
   }
 
   @Test func `coins tell their networks, and the book and the quota what may leave`() throws {

@@ -58,7 +58,7 @@ import Wire
     let more = (2..<FrameReader.fragmentsMax).flatMap { _ in Self.frame(0x00, []) }
     #expect(read(begun + more + Self.frame(0x80, [66])) == [.text([65, 66])])
     let messages = read(begun + more + Self.frame(0x00, []) + Self.frame(0x80, [66]))
-    #expect(messages == [.failure(code: 1009, reason: "Message of too many frames")])
+    #expect(messages == [.failure(code: 1009, reason: "Message has too many frames")])
   }
 
   @Test(

@@ -106,8 +106,8 @@ import Wire
   }
 
   @Test(arguments: [
-    ("short", "12 characters"), ("aaaaaaaaaaaaaaaa", "different"), ("1qaz2wsx3edc", "everybody"),
-    ("QWERTYuiop123", "everybody"), ("Ada.Lovelace-1815", "your name"),
+    ("short", "12 characters"), ("aaaaaaaaaaaaaaaa", "different"), ("1qaz2wsx3edc", "too common"),
+    ("QWERTYuiop123", "too common"), ("Ada.Lovelace-1815", "your name"),
     (String(repeating: "abcdefgh", count: 40), "256 bytes"), ("Password123!", "common word"),
     ("P@ssw0rd2026!", "common word"), ("2026Sunshine!!", "common word"),
     ("Welcome1Welcome1", "common word"), ("dragondragon7", "common word"),

@@ -37,8 +37,8 @@ import Testing
       money.send("GET", "payees").json["payees"]?.elements?.first?["address"]?.text
         == MoneyHouse.address)
     let bodies = [
-      #""address":"bc1q nonsense""#: "This is no address on BTC.",
-      #""address":"\#(MoneyHouse.address)","tag":"7""#: "Payments over BTC take no tag.",
+      #""address":"bc1q nonsense""#: "This is not a valid address on BTC.",
+      #""address":"\#(MoneyHouse.address)","tag":"7""#: "Withdrawals on BTC do not use a tag.",
       #""address":"\#(MoneyHouse.address)","network":"LTC""#: "There is no such network.",
     ]
     for (body, sentence) in bodies {
@@ -98,7 +98,7 @@ import Testing
     try money.set { $0.withdrawalMax = Amounts.amountMax }
     expect("0", "amount", "The amount must be 0.001 or more.")
     try money.set { $0.takesWithdrawals = false }
-    expect("0.5", "closed", "Withdrawals of BTC over BTC are closed.")
+    expect("0.5", "closed", "Withdrawals of BTC on BTC are closed.")
     try money.set { _ in }
     let person = try money.house.person("ada@example.com")
     let until = money.venue.time + 3_600_000_000
@@ -106,7 +106,8 @@ import Testing
       .people(.setPerson(SetPerson(person: person.id, change: .heldUntil(until)))))
     let end = CivilTime.text(until + 59_999_999).dropLast(3)
     expect(
-      "0.5", "held", "Withdrawals begin again at \(end) UTC, because login details were changed.")
+      "0.5", "held", "Withdrawals are on hold until \(end) UTC, because login details were changed."
+    )
   }
 
   @Test func `nothing leaves without a second factor`() throws {
@@ -120,7 +121,7 @@ import Testing
     let answer = money.house.send(
       "POST", "withdrawals",
       #"{"payee":\#(number),"amount":"1","password":"\#(PeopleVenue.password)"}"#, by: browser)
-    #expect(answer.json["error"]?.text == "Switch on two-factor login first.")
+    #expect(answer.json["error"]?.text == "Enable two-factor authentication first.")
   }
 
   // MARK: Deposits

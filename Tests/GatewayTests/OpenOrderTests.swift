@@ -49,7 +49,7 @@ private final class RepeatingRows: RowReader {
     rows.count = most + 1
     #expect(
       try answer(venue, model).failure
-        == "400 -1101 Too many open orders for one answer; send 'symbol' to list those of one symbol."
+        == "400 -1101 Too many open orders for one response; send 'symbol' to list one symbol at a time."
     )
   }
 

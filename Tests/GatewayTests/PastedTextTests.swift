@@ -27,9 +27,9 @@ import Testing
     ("1e2e3", "amount must be a number such as 0.5."),
     ("1e99", "amount must be a number such as 0.5."),
     ("1e-9223372036854775808", "amount must be a number such as 0.5."),
-    ("1e-9", "amount may have 8 decimals at most."), ("1e15", "amount is too large."),
+    ("1e-9", "amount may have at most 8 decimals."), ("1e15", "amount is too large."),
     ("1,2,3.4", "amount must be a number such as 0.5."),
-    ("0.123456789", "amount may have 8 decimals at most."),
+    ("0.123456789", "amount may have at most 8 decimals."),
     ("99999999999999", "amount is too large."),
   ])
   func `what is unclear or no amount is refused with the cause`(typed: String, sentence: String) {

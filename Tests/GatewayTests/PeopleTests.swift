@@ -51,7 +51,9 @@ import Wire
       answers.insert("\(answer.status) \(answer.text)")
       steps.insert(house.venue.steps)
     }
-    #expect(answers == ["401 {\"code\":\"wrong\",\"error\":\"Name, password or code is wrong.\"}"])
+    #expect(
+      answers == ["401 {\"code\":\"wrong\",\"error\":\"The name, password or code is incorrect.\"}"]
+    )
     #expect(steps == [["submit", "look", "hash", "respond"]])
   }
 

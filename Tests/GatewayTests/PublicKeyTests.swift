@@ -91,7 +91,7 @@ final class SigningKey: @unchecked Sendable {  // Immutable after initialisation
     let secret = "MC4CAQAwBQYDK2VwBCIEIJbFm"
     for name in ["PRIVATE KEY", "RSA PRIVATE KEY", "ENCRYPTED PRIVATE KEY", "OPENSSH PRIVATE KEY"] {
       let reason = refusal(SigningKey.pem(name, secret)) ?? ""
-      #expect(reason.contains("holds a private key"))
+      #expect(reason.contains("contains a private key"))
       #expect(!reason.contains(secret))
     }
     let body = Self.rsa.pem.split(separator: "\n")[1]

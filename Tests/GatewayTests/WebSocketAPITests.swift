@@ -324,7 +324,7 @@ struct APIConnection {
   @Test func `only an Ed25519 key logs on, and a refused logon changes nothing`() throws {
     var connection = try APIConnection("returnRateLimits=false")
     let refused = connection.ask(connection.signed("session.logon", ""))
-    #expect(refused.contains("Only an Ed25519 key can log on"))
+    #expect(refused.contains("session.logon requires an Ed25519 key"))
     #expect(!connection.session.isFull && connection.session.sender.apiKey == nil)
   }
 }

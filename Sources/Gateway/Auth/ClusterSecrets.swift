@@ -27,7 +27,7 @@ public struct ClusterSecrets: Sendable {
     _ secrets: [[UInt8]], next: [[UInt8]] = [], genesisHash: [UInt8],
     inForce: @escaping @Sendable () -> SecretName? = { .first }
   ) {
-    precondition(!secrets.isEmpty, "a cluster without a secret has a constant one")
+    precondition(!secrets.isEmpty, "at least one cluster secret is required")
     self.secrets = secrets + next
     self.genesisHash = genesisHash
     self.inForce = inForce

@@ -20,17 +20,17 @@ public enum PasswordRules {
     to password: String, of name: LoginName?, isOperator: Bool = false
   ) -> String? {
     let least = isOperator ? shortest.operator : shortest.customer
-    if password.count < least { return "The password must have \(least) characters or more." }
+    if password.count < least { return "The password must have at least \(least) characters." }
     if password.utf8.count > bytesMax {
-      return "The password must have \(bytesMax) bytes or fewer."
+      return "The password must be at most \(bytesMax) bytes long."
     }
     let plain = password.lowercased()
     if Set(plain).count < differentMin {
-      return "The password must have \(differentMin) different characters or more."
+      return "The password must have at least \(differentMin) different characters."
     }
     if let name, contains(plain, name) { return "The password must not contain your name." }
     if isCommon(Array(plain.utf8)) {
-      return "This password is known to everybody. Choose another one."
+      return "This password is too common. Choose a different one."
     }
     guard isPredictable(repeatedUnit(of: Array(plain.utf8))) else { return nil }
     return

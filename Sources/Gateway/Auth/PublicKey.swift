@@ -34,17 +34,17 @@ public struct PublicKey: Hashable, Sendable {
     let words = PlainText.trimmed(String(decoding: plain, as: UTF8.self)).uppercased()
     if words.contains("PRIVATE") {
       throw Refusal(
-        reason: "holds a private key, which nobody else may see: 'openssl pkey -in FILE -pubout' "
-          + "prints the public one")
+        reason: "contains a private key, which must stay secret; 'openssl pkey -in FILE -pubout' "
+          + "prints the public key")
     }
     if words.contains("BEGIN RSA PUBLIC KEY") {
       throw Refusal(
         reason:
-          "is in the form of PKCS#1: 'openssl rsa -RSAPublicKey_in -in FILE -pubout' changes it")
+          "is in PKCS#1 format; convert it with 'openssl rsa -RSAPublicKey_in -in FILE -pubout'")
     }
     if words.hasPrefix("SSH-") {
       throw Refusal(
-        reason: "is in the form of SSH: 'ssh-keygen -e -m PKCS8 -f FILE' changes an RSA key")
+        reason: "is in SSH format; convert an RSA key with 'ssh-keygen -e -m PKCS8 -f FILE'")
     }
     try self.init(der: Base64.decode(Self.body(plain)) ?? [])
   }
@@ -59,7 +59,9 @@ public struct PublicKey: Hashable, Sendable {
   }
 
   private init(der: [UInt8]) throws(Refusal) {
-    guard let key = OpenedKey(der) else { throw Refusal(reason: "holds no public key in PEM form") }
+    guard let key = OpenedKey(der) else {
+      throw Refusal(reason: "contains no public key in PEM format")
+    }
     switch EVP_PKEY_get_base_id(key.pointer) {
     case EVP_PKEY_ED25519: kind = .ed25519
     case EVP_PKEY_RSA:
@@ -151,7 +153,7 @@ final class PublicKeys: Sendable {
 }
 
 /// A key parsed by libcrypto.
-private final class OpenedKey: @unchecked Sendable {  // libcrypto counts its users under a lock
+private final class OpenedKey: @unchecked Sendable {  // libcrypto keys are thread-safe
   let pointer: OpaquePointer
 
   init?(_ der: [UInt8]) {

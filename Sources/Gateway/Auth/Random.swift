@@ -11,7 +11,7 @@ public enum Random {
     guard count > 0 else { return [] }
     return [UInt8](unsafeUninitializedCapacity: count) { buffer, initialized in
       let done = RAND_bytes(buffer.baseAddress, Int32(count))
-      precondition(done == 1, "libcrypto has no randomness")
+      precondition(done == 1, "RAND_bytes failed")
       initialized = count
     }
   }

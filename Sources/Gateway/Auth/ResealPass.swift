@@ -94,7 +94,7 @@ extension SetCredentials {
       case .password(let secrets): .password(renewed(secrets))
       case .factor(let secrets): .factor(renewed(secrets))
       case .codes(let secrets): .codes(renewed(secrets))
-      case .name: preconditionFailure("a name is hashed after its secret was named")
+      case .name: preconditionFailure("a name change must read the secret before hashing")
       }
     self.init(person: person, version: version, secret: secret, change: change)
   }

@@ -31,26 +31,26 @@ public struct Letters: Sendable {
     return letter(
       to: name.text, "Open your account", end: link.end,
       """
-      Somebody, probably you, wants to open an account at \(venue) with this address.
-      To go on, choose a password here within a day:
+      We received a request to open an account at \(venue) with this email address.
+      To continue, choose a password within 24 hours:
 
       \(address(of: link))
 
-      If it was not you, do nothing: there is no account then.
+      If you did not request this, ignore this email. No account will be opened.
       """)
   }
 
   /// Returns the sign-up email for an address that already has an account.
   func known(_ name: LoginName, at time: Int64) -> Mail {
     letter(
-      to: name.text, "You have an account", end: time + Link.Purpose.signUp.life,
+      to: name.text, "You already have an account", end: time + Link.Purpose.signUp.life,
       """
-      Somebody, probably you, wants to open an account at \(venue) with this address.
-      There is one already. Log in, or ask for another password, here:
+      We received a request to open an account at \(venue) with this email address.
+      You already have an account. Log in or reset your password here:
 
       \(site.origin)/
 
-      If it was not you, do nothing: nothing has changed.
+      If you did not request this, ignore this email. Nothing has changed.
       """)
   }
 
@@ -58,14 +58,14 @@ public struct Letters: Sendable {
   public func password(_ profile: Profile, _ person: Person, at time: Int64) -> Mail {
     let link = Link(.password, for: person, at: time)
     return letter(
-      to: profile.login, word: profile.phishingWord, "Choose another password", end: link.end,
+      to: profile.login, word: profile.phishingWord, "Reset your password", end: link.end,
       """
-      Somebody, probably you, asked for another password at \(venue).
-      Choose it here within half an hour. If you have a second factor, it asks for a code, too:
+      We received a request to reset your password at \(venue).
+      Use this link within 30 minutes. With two-factor authentication, you also need a code:
 
       \(address(of: link))
 
-      If it was not you, do nothing: your password stays as it is.
+      If you did not request this, ignore this email. Your password will not change.
       """)
   }
 
@@ -76,14 +76,14 @@ public struct Letters: Sendable {
     // Omit the anti-phishing word, because the address may belong to someone else.
     let link = Link(.address, for: person, named: name, at: time)
     return letter(
-      to: name.text, "Confirm your address", end: link.end,
+      to: name.text, "Confirm your email address", end: link.end,
       """
-      Somebody, probably you, wants to log in to \(venue) with this address from now on.
-      Confirm it here within half an hour:
+      We received a request to use this email address to log in to \(venue).
+      Confirm it within 30 minutes:
 
       \(address(of: link))
 
-      If it was not you, do nothing.
+      If you did not request this, ignore this email.
       """)
   }
 
@@ -91,9 +91,9 @@ public struct Letters: Sendable {
   public func invitation(_ profile: Profile, _ person: Person, at time: Int64) -> Mail {
     let link = Link(.invitation, for: person, at: time)
     return letter(
-      to: profile.login, "Your account", end: link.end,
+      to: profile.login, "Set up your account", end: link.end,
       """
-      \(venue) has an account for you. Choose a password here within three days:
+      You have been invited to \(venue). Choose a password within three days:
 
       \(address(of: link))
       """)
@@ -102,8 +102,8 @@ public struct Letters: Sendable {
   /// Returns a test email for checking delivery.
   public func test(_ name: LoginName, at time: Int64) -> Mail {
     letter(
-      to: name.text, "A test", end: time + 600_000_000,
-      "An operator of \(venue) has sent this to see whether mails arrive. They do.")
+      to: name.text, "Test email", end: time + 600_000_000,
+      "An operator of \(venue) sent this message to test email delivery.")
   }
 
   /// Composes an email. `word` is the recipient's anti-phishing word.
@@ -113,7 +113,7 @@ public struct Letters: Sendable {
   ) -> Mail {
     Mail(
       to: address, subject: "\(venue): \(subject)",
-      text: (word.isEmpty ? "" : "Your word against false mails: \(word)\n\n") + text,
+      text: (word.isEmpty ? "" : "Your anti-phishing word: \(word)\n\n") + text,
       record: record, end: end)
   }
 }

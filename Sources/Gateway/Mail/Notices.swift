@@ -26,12 +26,12 @@ extension Letters {
     var text = "\(event).\n\n\(Self.destination(record.note))"
     text += "When: \(CivilTime.text(record.stamp)) UTC\n"
     if !device.address.isEmpty {
-      text += "From: \(device.address), by \"\(Self.unlinked(device.program))\"\n"
+      text += "From: \(device.address), using \"\(Self.unlinked(device.program))\"\n"
     }
     if person.state == .active || person.state == .pending {
       text += """
 
-        If that was not you, lock your account here, without a login:
+        If this was not you, lock your account here (no login required):
 
         \(address(of: Link(.freeze, for: person, at: time)))
         """
@@ -94,7 +94,7 @@ extension Letters {
         guard let name = LoginName(profile.login), name.isMailAddress else { return nil }
         var mail = letter(
           to: name.text, word: profile.phishingWord, event, record: record.number, end: .max,
-          "\(event).\n\nWhen: \(CivilTime.text(record.stamp)) UTC\nLook: \(verb)\n")
+          "\(event).\n\nWhen: \(CivilTime.text(record.stamp)) UTC\nCommand: \(verb)\n")
         mail.person = person.id
         return mail
       }
@@ -108,14 +108,14 @@ extension Letters {
     switch record.note.action {
     case "proposal.make":
       return (
-        [.risk, .treasury, .admin], "Something waits for your agreement", "exctl proposal list"
+        [.risk, .treasury, .admin], "A proposal needs your approval", "exctl proposal list"
       )
     case "withdrawal.request":
       guard let id = details["id"], try model.withdrawal(id)?.state == .requested else {
         return nil
       }
       return (
-        [.risk, .treasury], "A withdrawal waits for a decision",
+        [.risk, .treasury], "A withdrawal needs review",
         "exctl withdrawal list --state requested"
       )
     case "deposit.vanished":
@@ -129,7 +129,7 @@ extension Letters {
       )
     case "person.add" where record.actor == .admin && details["roles"] != nil:
       return (
-        .admin, "Somebody with the admin token has invited an operator",
+        .admin, "A holder of the admin token has invited an operator",
         "exctl person list --operators"
       )
     default: return nil
@@ -151,45 +151,45 @@ extension Letters {
     switch note.action {
     case "session.open":
       if details["proof"] == "recovery" { return "A recovery code was used to log in" }
-      return device.isNew ? "A login from a new device" : nil
+      return device.isNew ? "Login from a new device" : nil
     case "person.state": return states[details["state"] ?? ""]
     case "person.factor":
       return details["on"] == "true"
-        ? "Two-factor login was switched on, or has another device"
-        : "Two-factor login was switched off"
+        ? "Two-factor authentication was enabled or moved to a new device"
+        : "Two-factor authentication was disabled"
     case "person.factorEnds":
-      return details["on"] == "true" ? "Two-factor login ends in a day, as somebody has asked" : nil
+      return details["on"] == "true" ? "Two-factor authentication will be reset in 24 hours" : nil
     case "person.link":
       return details["from"] == nil
         ? nil
-        : "The exchange has made a link by which another password can be chosen a day from now"
+        : "An operator issued a password reset link that becomes valid in 24 hours"
     case "key.revoke" where details["cause"] != nil:
       return "An API key that could withdraw was revoked to protect your account"
     case "payee.remove" where details["cause"] != nil:
       return "A recently added withdrawal address was removed to protect your account"
     case "deposit.book", "deposit.credited": return "A deposit of \(sum) was credited"
-    case "withdrawal.book", "withdrawal.request": return "A withdrawal of \(sum) was asked for"
+    case "withdrawal.book", "withdrawal.request": return "A withdrawal of \(sum) was requested"
     default: return events[note.action]
     }
   }
 
   private static let states = [
-    "active": "Your account is open", "locked": "Your account was locked",
+    "active": "Your account is active", "locked": "Your account was locked",
     "closed": "Your account was closed",
   ]
 
   private static let events = [
-    "login.wait": "Somebody has tried wrong passwords for your account",
-    "login.code": "Somebody knows your password, and has sent a wrong code",
+    "login.wait": "Several attempts to log in to your account failed",
+    "login.code": "A login attempt used your correct password but a wrong code",
     "person.password": "Your password was changed",
     "person.codes": "Your recovery codes were replaced",
-    "person.address": "Somebody wants to change the address that you log in with",
-    "person.name": "The address that you log in with was changed",
-    "person.level": "The level of your account was changed",
-    "key.create": "An API key was made",
-    "payee.add": "An address for withdrawals was entered",
+    "person.address": "A change of your login email address was requested",
+    "person.name": "Your login email address was changed",
+    "person.level": "Your verification level was changed",
+    "key.create": "An API key was created",
+    "payee.add": "A withdrawal address was added",
     "withdrawal.sent": "A withdrawal was sent",
-    "withdrawal.failed": "A withdrawal has failed: its money is back",
-    "withdrawal.rejected": "A withdrawal was rejected: its money is back",
+    "withdrawal.failed": "A withdrawal failed and the funds were returned",
+    "withdrawal.rejected": "A withdrawal was rejected and the funds were returned",
   ]
 }

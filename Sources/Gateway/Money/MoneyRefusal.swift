@@ -33,33 +33,33 @@ extension MoneyRefusal {
     guard let asset = model.catalog.asset(pay.asset) else { return nil }
     switch rejection {
     case .networkClosed, .featureRefused:
-      self.init(-4019, "closed", "Withdrawals of \(asset.name) over \(pay.network) are closed.")
+      self.init(-4019, "closed", "Withdrawals of \(asset.name) on \(pay.network) are closed.")
     case .notMainAccount: self.init(-4006, "account", "Withdraw from the main account.")
     case .personStateRefused:
-      self.init(-4015, "state", "This account may not withdraw at present.")
-    case .factorMissing: self.init(-4013, "factor", "Switch on two-factor login first.")
+      self.init(-4015, "state", "Withdrawals are currently disabled for this account.")
+    case .factorMissing: self.init(-4013, "factor", "Enable two-factor authentication first.")
     case .withdrawalsHeld:
       let owner = model.catalog.directory.person(owning: pay.account)
       self.init(
         -4016, "held",
-        "Withdrawals begin again at \(Self.moment(owner?.heldUntil ?? time)), because login details were changed."
+        "Withdrawals are on hold until \(Self.moment(owner?.heldUntil ?? time)), because login details were changed."
       )
     case .payeeUnknown:
-      self.init(-4035, "payee", "Enter this address in your address book first.")
+      self.init(-4035, "payee", "Add this address to your address book first.")
     case .payeeTooNew:
       let payee = try model.payees(pay.account).first { $0.takes(pay) }
       self.init(
         -4036, "early",
-        "This address can be used from \(Self.moment(payee?.usableFrom ?? time)) on.")
+        "This address can be used from \(Self.moment(payee?.usableFrom ?? time)).")
     case .withdrawalSize, .withdrawalStep:
       self.init(rejection, asset, model.catalog.network(pay.asset, pay.network))
     case .allowanceExceeded:
       let left = try Allowances(of: pay.account, model, at: time).left(pay.asset)
       self.init(
         -4023, "allowance", "\(Self.amount(left, asset)) \(asset.name) can be withdrawn now.")
-    case .insufficientBalance: self.init(-4026, "balance", "The free balance is too small.")
+    case .insufficientBalance: self.init(-4026, "balance", "Your available balance is too low.")
     case .withdrawalsOpen:
-      self.init(-4005, "open", "Wait until one of your open withdrawals is done.")
+      self.init(-4005, "open", "You have too many open withdrawals. Wait for one to complete.")
     case .fundsIDReused: self = .otherID
     default: return nil
     }
@@ -101,25 +101,25 @@ extension MoneyRefusal {
 // Addresses.
 extension MoneyRefusal {
   static let noStock = MoneyRefusal(
-    -4042, "closed", "There is no address left at present. Try again later.")
+    -4042, "closed", "No deposit address is available. Try again later.")
   static let known = MoneyRefusal(
-    -4007, "taken", "This address stands in your address book already.")
+    -4007, "taken", "This address is already in your address book.")
 
   static func depositsClosed(_ asset: AssetInfo, _ network: String) -> MoneyRefusal {
-    MoneyRefusal(-4042, "closed", "Deposits of \(asset.name) over \(network) are closed.")
+    MoneyRefusal(-4042, "closed", "Deposits of \(asset.name) on \(network) are closed.")
   }
 
   static func noAddress(_ network: String) -> MoneyRefusal {
-    MoneyRefusal(-4007, "input", "This is no address on \(network).")
+    MoneyRefusal(-4007, "input", "This is not a valid address on \(network).")
   }
   static func noTag(_ network: String) -> MoneyRefusal {
-    MoneyRefusal(-4008, "input", "This is no tag on \(network).")
+    MoneyRefusal(-4008, "input", "This is not a valid tag on \(network).")
   }
   static func tagMissing(_ network: String) -> MoneyRefusal {
-    MoneyRefusal(-4008, "input", "Payments over \(network) need a tag.")
+    MoneyRefusal(-4008, "input", "Withdrawals on \(network) require a tag.")
   }
   static func tagNotTaken(_ network: String) -> MoneyRefusal {
-    MoneyRefusal(-4106, "input", "Payments over \(network) take no tag.")
+    MoneyRefusal(-4106, "input", "Withdrawals on \(network) do not use a tag.")
   }
 }
 

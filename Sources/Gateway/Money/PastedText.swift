@@ -55,7 +55,7 @@ public enum PastedText {
       case .ambiguous(let one, let other):
         throw .input(
           "amount \(PlainText.trimmed(typed)) can mean two things: write \(one) or \(other).")
-      case .tooPrecise: throw .input("amount may have \(scale) decimals at most.")
+      case .tooPrecise: throw .input("amount may have at most \(scale) decimals.")
       case .overflow: throw .input("amount is too large.")
       }
     }

@@ -42,7 +42,7 @@ extension OperatorDoor {
         let name = LoginName(seal.profile(sealed).login)
       else { throw PeopleError.link }
       guard person.isOperator else {
-        throw PeopleError.input("This link is a customer's: open it in a browser.")
+        throw PeopleError.input("This link is for a customer. Open it in a browser.")
       }
       guard person.heldUntil <= time else {
         throw PeopleError.input(
@@ -147,7 +147,8 @@ extension OperatorDoor {
 
 extension PeopleError {
   /// A specific error for users with a session or link, where there is no account name to conceal.
-  static let wrongCode = PeopleError.input("This code is wrong or over: enter the newest one.")
+  static let wrongCode = PeopleError.input(
+    "This code is wrong or has expired. Enter the latest one.")
 }
 
 /// An unconfirmed second factor, which the client holds in encrypted form.

@@ -19,7 +19,7 @@ public struct PeopleAPI: Sendable {
 
   /// The response when logins are disabled.
   public static let refusal = PeopleError.unavailable(
-    "Logins need a cluster secret, and TLS where others can read along."
+    "Logins require a cluster secret, and TLS unless the port is on loopback."
   ).response
 
   let flow: LoginFlow

@@ -90,7 +90,7 @@ extension PeopleCall {
     var permissions: Permissions = []
     for name in try fields.texts("permissions") ?? ["trade"] {
       guard let known = names.first(where: { $0.1 == name }) else {
-        throw .input("permissions may hold trade, withdraw and transfer only.")
+        throw .input("permissions may contain only trade, withdraw and transfer.")
       }
       permissions.insert(known.0)
     }
@@ -112,16 +112,16 @@ extension PeopleCall {
     }
     for text in try fields.texts("addresses") ?? [] {
       guard let range = AddressRange(PlainText.trimmed(text)) else {
-        throw .input("addresses must hold addresses, or ranges such as 203.0.113.0/24.")
+        throw .input("addresses must contain IP addresses or ranges such as 203.0.113.0/24.")
       }
       if !terms.addresses.contains(range) { terms.addresses.append(range) }
     }
     guard terms.addresses.count <= KeyTerms.rangesMax else {
-      throw .input("addresses may hold \(KeyTerms.rangesMax) at most.")
+      throw .input("addresses may have at most \(KeyTerms.rangesMax) entries.")
     }
     let isBound = !terms.addresses.isEmpty
     guard isBound || !permissions.contains(.withdraw) else {
-      throw .input("A key that may withdraw needs addresses from which it can be used.")
+      throw .input("A key with withdrawal permission must be restricted to IP addresses.")
     }
     let most = isBound ? Self.daysMax : Self.daysUnbound
     let days = try fields.integer("days", in: 1...most)

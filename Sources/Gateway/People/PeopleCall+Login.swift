@@ -74,7 +74,7 @@ extension PeopleCall {
     if link.purpose == .signUp { return try openAccount(link, password) }
     guard [.invitation, .password, .laterPassword].contains(link.purpose) else { throw .link }
     guard link.start <= time else {
-      throw .input("This link can be used from \(CivilTime.text(link.start)) UTC on.")
+      throw .input("This link can be used from \(CivilTime.text(link.start)) UTC.")
     }
     guard let place = api.flow.places.take(isKnown: false) else { throw .busy }
     let choose: @Sendable () -> Action = { [self] in

@@ -133,7 +133,7 @@ extension PeopleCall {
     }
     // Using a recovery code puts withdrawals on hold, including this one.
     if case .recovery = sent.code {
-      throw .input("code must be the 6 digits of your app: a recovery code moves no money.")
+      throw .input("Withdrawals require a 6-digit authenticator code, not a recovery code.")
     }
     let account = visitor.person.account
     let id =

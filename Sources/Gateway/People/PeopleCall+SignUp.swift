@@ -65,7 +65,7 @@ extension PeopleCall {
       return try signUp(name, password)
     }
     guard password == nil else {
-      throw .input("The password is chosen behind the link that comes by mail.")
+      throw .input("Omit password. You will choose it after opening the emailed link.")
     }
     return mail(to: name) { [vault, time] model in
       vault.person(named: name, in: model.catalog.directory) == nil
@@ -75,7 +75,7 @@ extension PeopleCall {
 
   private func checkSignUp() throws(PeopleError) {
     guard catalog.directory.policy.signUp != .off else {
-      throw .unavailable("The exchange opens accounts by invitation. Write to it.")
+      throw .unavailable("Accounts are opened by invitation only. Contact the exchange.")
     }
   }
 
@@ -142,7 +142,7 @@ extension PeopleCall {
     }
     guard let letters = api.letters else {
       throw .unavailable(
-        "This exchange sends no mails. Ask it for a link to choose another password.")
+        "This exchange does not send email. Contact it for a password reset link.")
     }
     let name = try mailAddress(typed)
     return mail(to: name) { [self] model in

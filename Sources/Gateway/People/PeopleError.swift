@@ -42,8 +42,8 @@ extension PeopleError {
       case .withdrawalUnknown: .unknown("withdrawal")
       case .deadlinePassed, .secretOutdated: .busy
       case .featureRefused:
-        .unavailable("People cannot log in yet: an operator raises the level first.")
-      case .invalidDefinition: .input("A field is outside of what can be stored.")
+        .unavailable("This feature is unavailable until an operator raises the behaviour version.")
+      case .invalidDefinition: .input("A field is out of range.")
       default: .state
       }
   }
@@ -65,31 +65,31 @@ extension PeopleError {
   private var terms: (status: Int, code: String, sentence: String) {
     switch self {
     case .input(let sentence): (400, "input", sentence)
-    case .wrong: (401, "wrong", "Name, password or code is wrong.")
-    case .code: (401, "code", "Enter the code of your app.")
+    case .wrong: (401, "wrong", "The name, password or code is incorrect.")
+    case .code: (401, "code", "Enter your authenticator code.")
     case .password: (401, "password", "Enter your password.")
     case .login: (401, "login", "Log in first.")
-    case .locked: (403, "locked", "This account is locked. Write to the exchange.")
+    case .locked: (403, "locked", "This account is locked. Contact the exchange.")
     case .csrf: (403, "csrf", "Reload the page and try again.")
-    case .forbidden: (403, "forbidden", "You may not do this.")
-    case .factor: (403, "factor", "Switch on two-factor login first.")
+    case .forbidden: (403, "forbidden", "You do not have permission to do this.")
+    case .factor: (403, "factor", "Enable two-factor authentication first.")
     case .unknown(let thing): (404, "unknown", "There is no such \(thing).")
-    case .used: (409, "used", "This code was used. Wait for the next one.")
+    case .used: (409, "used", "This code has already been used. Wait for the next one.")
     case .outdated: (409, "outdated", "Your login details have changed. Log in again.")
     case .taken: (409, "taken", "This name is taken.")
-    case .full: (409, "full", "There are too many. Remove one first.")
-    case .state: (409, "state", "This cannot be done any more.")
+    case .full: (409, "full", "You have reached the limit. Remove an entry first.")
+    case .state: (409, "state", "This action is no longer possible.")
     case .shown:
       (
         409, "shown",
-        "It was made, but its secret was shown to nobody. Delete it and make another."
+        "This was already created, and its secret cannot be shown again. Replace it."
       )
     case .money(let refusal): (refusal.status, refusal.name, refusal.sentence)
-    case .link: (410, "link", "This link was used or has expired. Ask for a new one.")
-    case .wait(let seconds): (429, "wait", "Too many tries. Try again in \(Self.span(seconds)).")
-    case .busy: (503, "busy", "Many people are logging in. Try again in a moment.")
+    case .link: (410, "link", "This link was used or has expired. Request a new one.")
+    case .wait(let seconds): (429, "wait", "Too many attempts. Try again in \(Self.span(seconds)).")
+    case .busy: (503, "busy", "The exchange is busy. Try again in a moment.")
     case .unclear:
-      (504, "unclear", "It may or may not have happened. Look before you try again.")
+      (504, "unclear", "The request may or may not have succeeded. Check before you try again.")
     case .unavailable(let sentence): (503, "unavailable", sentence)
     }
   }

@@ -39,7 +39,7 @@ struct PeopleFields {
     case nil: return nil
     case .string(let text): return text
     case .number(let digits): return digits
-    default: throw .input("\(name) must be a text.")
+    default: throw .input("\(name) must be a string.")
     }
   }
 
@@ -52,7 +52,7 @@ struct PeopleFields {
   mutating func code() throws(PeopleError) -> LoginCode? {
     guard let text = try optionalText("code"), !text.isEmpty else { return nil }
     guard let code = LoginCode(text) else {
-      throw .input("code must be the 6 digits of your app, or a recovery code.")
+      throw .input("code must be a 6-digit authenticator code or a recovery code.")
     }
     return code
   }
@@ -71,7 +71,7 @@ struct PeopleFields {
     guard let value = value(name) else { return nil }
     let texts = value.elements?.compactMap(\.text)
     guard let texts, texts.count == value.elements?.count else {
-      throw .input("\(name) must be a list of texts.")
+      throw .input("\(name) must be a list of strings.")
     }
     return texts
   }

@@ -84,12 +84,12 @@ public struct FrameReader: Sendable {
     let opcode = first & 0x0F
     // No extension that uses these bits was negotiated.
     guard first & 0x70 == 0 else { throw Failure(reason: "Reserved bits are set") }
-    guard second & 0x80 != 0 else { throw Failure(reason: "Frames of a client are masked") }
+    guard second & 0x80 != 0 else { throw Failure(reason: "Client frames must be masked") }
     guard opcode <= 2 || (8...10).contains(opcode) else { throw Failure(reason: "Unknown opcode") }
     if opcode == 2 { throw Failure(code: 1003, reason: "Text frames only") }
     let short = Int(second & 0x7F)
     if opcode >= 8, !isFinal || short > 125 {
-      throw Failure(reason: "Control frames are short and whole")
+      throw Failure(reason: "Control frame too long or fragmented")
     }
     let head = 2 + (short == 126 ? 2 : short == 127 ? 8 : 0)
     guard ready >= head else { return nil }
@@ -138,11 +138,12 @@ public struct FrameReader: Sendable {
     default: break
     }
     guard (fragments == 0) == (frame.opcode == 1) else {
-      throw Failure(reason: fragments == 0 ? "Nothing to continue" : "A message is not finished")
+      throw Failure(
+        reason: fragments == 0 ? "Unexpected continuation frame" : "Expected a continuation frame")
     }
     fragments += 1
     guard fragments <= Self.fragmentsMax else {
-      throw Failure(code: 1009, reason: "Message of too many frames")
+      throw Failure(code: 1009, reason: "Message has too many frames")
     }
     // Append in place; copying for each frame would take quadratic time.
     begun += frame.payload
@@ -150,7 +151,7 @@ public struct FrameReader: Sendable {
     let text = begun
     begun = []
     fragments = 0
-    guard Self.isUTF8(text) else { throw Failure(code: 1007, reason: "Text is UTF-8") }
+    guard Self.isUTF8(text) else { throw Failure(code: 1007, reason: "Invalid UTF-8") }
     return .text(text)
   }
 
@@ -161,13 +162,13 @@ public struct FrameReader: Sendable {
   /// The code of a close frame (RFC 6455, section 7.4), `nil` if it has none.
   private static func code(_ payload: [UInt8]) throws(Failure) -> UInt16? {
     if payload.isEmpty { return nil }
-    guard payload.count >= 2 else { throw Failure(reason: "Half a code") }
+    guard payload.count >= 2 else { throw Failure(reason: "Truncated close code") }
     let code = UInt16(payload[0]) << 8 | UInt16(payload[1])
     switch code {
     case 1000...1003, 1007...1014, 3000...4999: break
-    default: throw Failure(reason: "No code to close with")
+    default: throw Failure(reason: "Invalid close code")
     }
-    guard isUTF8(Array(payload[2...])) else { throw Failure(code: 1007, reason: "Text is UTF-8") }
+    guard isUTF8(Array(payload[2...])) else { throw Failure(code: 1007, reason: "Invalid UTF-8") }
     return code
   }
 }

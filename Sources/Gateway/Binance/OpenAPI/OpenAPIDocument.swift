@@ -21,7 +21,7 @@ enum OpenAPIDocument {
         $0.field("version", "v3")
         $0.field(
           "description",
-          "The REST API of a spot exchange, compatible with Binance's. Parameters may stand in the query or, of POST, PUT and DELETE, in a form-encoded body. Every node answers every request."
+          "The REST API of a spot exchange, compatible with Binance's. Send parameters in the query or, for POST, PUT and DELETE, in a form-encoded body. Any node can serve any request."
         )
       }
       $0.key("servers")
@@ -80,18 +80,18 @@ enum OpenAPIDocument {
   }
 
   private static func description(of operation: Operation) -> String {
-    if operation.endpoint.answer == nil { return "Known to clients of Binance, and not served." }
+    if operation.endpoint.answer == nil { return "A Binance endpoint that is not supported." }
     if operation.endpoint == .cancelReplace {
       return
-        "Needs an API key that may trade, and a signature. With cancelReplaceMode ALL_OR_NOTHING, "
+        "Requires an API key with trade permission, and a signature. With cancelReplaceMode ALL_OR_NOTHING, "
         + "which Binance does not have, a rejected request leaves the old order unchanged. In the other "
         + "modes, error -2021 can mean that the old order is cancelled and the new one rejected."
     }
     return switch operation.security {
-    case .none: "Open to everybody."
-    case .key: "Needs an API key."
-    case .userData: "Needs an API key and a signature."
-    case .trade: "Needs an API key that may trade, and a signature."
+    case .none: "Requires no authentication."
+    case .key: "Requires an API key."
+    case .userData: "Requires an API key and a signature."
+    case .trade: "Requires an API key with trade permission, and a signature."
     }
   }
 
@@ -116,7 +116,7 @@ enum OpenAPIDocument {
     if let answer = endpoint.answer {
       json.key("200")
       json.object {
-        $0.field("description", "Done.")
+        $0.field("description", "Success.")
         content(answer, into: &$0)
       }
     }
@@ -147,21 +147,22 @@ enum OpenAPIDocument {
       $0.key("signature")
       scheme(
         "query", "signature",
-        "Over query and body as they are sent, without this parameter: HMAC-SHA256 in hexadecimal digits; Ed25519 or RSA (PKCS#1 v1.5, SHA-256) in Base64.",
+        "The signature of the query and body as sent, excluding this parameter: HMAC-SHA256 in hexadecimal, or Ed25519 or RSA (PKCS#1 v1.5, SHA-256) in Base64.",
         into: &$0)
     }
     json.key("parameters")
     json.object {
       signing("timestamp", "The client's time, in milliseconds or microseconds.", true, into: &$0)
       signing(
-        "recvWindow", "For how many milliseconds after it the request is good; 5000.", false,
+        "recvWindow", "Validity after timestamp, in milliseconds. Default: 5000.", false,
         into: &$0)
     }
     json.key("responses")
     json.object {
-      refusal("Refused", "Nothing was done.", into: &$0)
+      refusal("Refused", "The request was rejected.", into: &$0)
       refusal(
-        "Failed", "Nothing was done; or, with the code -1007, nobody knows yet.", into: &$0)
+        "Failed", "The request failed. With code -1007, it may still have been executed.", into: &$0
+      )
     }
     json.key("schemas")
     json.object { json in

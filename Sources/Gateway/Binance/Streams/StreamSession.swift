@@ -50,7 +50,7 @@ public struct StreamSession: Sendable {
   public init(
     path: String, query: [UInt8], framesPerSecondMax: Int = 5, phase: Int = 0
   ) throws(APIError) {
-    precondition(framesPerSecondMax > 0, "a client that may say nothing")
+    precondition(framesPerSecondMax > 0, "framesPerSecondMax must be positive")
     self.framesPerSecondMax = framesPerSecondMax
     self.phase = phase
     guard let endpoint = StreamPath(path) else { throw .notFound }

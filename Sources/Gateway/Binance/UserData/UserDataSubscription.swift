@@ -137,7 +137,7 @@ extension APIError {
   static func eventReplaced(_ number: EventNumber) -> APIError {
     APIError(
       400, -1130,
-      "Data sent for parameter 'after' is not valid: \(number) is another event now, the exchange was put back to an older state."
+      "Data sent for parameter 'after' is not valid: \(number) now identifies a different event, because the exchange was rolled back."
     )
   }
 

@@ -147,7 +147,7 @@ public struct WebSocketRequest: Sendable {
 
 extension APIError {
   static let logonNeedsEd25519 = APIError(
-    400, -1020, "Only an Ed25519 key can log on; with others each request is signed.")
+    400, -1020, "session.logon requires an Ed25519 key; with other keys, sign each request.")
   static let invalidJSON = APIError(400, -1135, "Invalid JSON Request")
 
   static func invalidJSON(_ field: StaticString, _ expected: StaticString) -> APIError {
