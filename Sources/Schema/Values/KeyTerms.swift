@@ -63,6 +63,9 @@ extension Command {
     case .endListening: Behaviour.endedListenKeys
     case .people(.setCredentials(let set)) where set.confirmedStep != 0: Behaviour.accountRecovery
     case .people(.addService): Behaviour.strictApprovals
+    case .cancelReplace(let replace) where replace.mode == .allOrNothing: Behaviour.atomicReplace
+    case .addSymbol(let symbol) where symbol.isHalted: Behaviour.symbolCorrections
+    case .money(.clearReversal): Behaviour.custodyChecks
     case .people, .money: Behaviour.people
     case .moveWithdrawal(let move) where move.state == .sending: Behaviour.people
     case .proven(let proven): max(Behaviour.people, proven.command.behaviour)
