@@ -142,7 +142,13 @@ struct KeyCommand: ParsableCommand {
       var lines = [
         "Re-encrypted \(answer.cell("moved")) values with secret \(answer.cell("secret"))."
       ]
-      lines.append("The old secret is no longer needed.")
+      // A node without --next-secret-file re-encrypts with the current secret, so "the old secret
+      // can be deleted" could be wrong.
+      lines.append(
+        answer["moved"]?.integer == 0
+          ? "Nothing changed. If you are rotating the secret, check that this is the new one and "
+            + "that every node has --next-secret-file before you remove the old one."
+          : "Keep this secret. The cluster no longer needs any other.")
       if !list("lostKeys").isEmpty {
         lines.append("Neither secret decrypts the API keys numbered \(list("lostKeys")).")
       }
