@@ -13,19 +13,19 @@ from playwright.sync_api import BrowserContext, Page, expect
 def test_somebody_signs_up_and_logs_in(desk: Desk, venue: Venue) -> None:
     page = desk.page
     page.locator(".header-account").click()
-    assert page.get_by_role("button", name="Open an account").count() == 0, "nobody may sign up yet"
+    assert page.get_by_role("button", name="Sign up").count() == 0, "nobody may sign up yet"
     venue.change("policy", {"signUp": "open"})
     desk.open()
     until(30, "nobody asked", lambda: desk.state("state.venue.signUp") == "open")
     page.locator(".header-account").click()
-    page.get_by_role("button", name="Open an account").click()
+    page.get_by_role("button", name="Sign up").click()
     dialog = page.get_by_role("dialog")
-    dialog.get_by_label("E-mail address").fill(" Neo@Example.com ")
+    dialog.get_by_label("Email address").fill(" Neo@Example.com ")
     dialog.get_by_label("New password").fill("short")
-    dialog.get_by_role("button", name="Open an account").click()
+    dialog.get_by_role("button", name="Sign up").click()
     expect(dialog.locator(".wrong").last).not_to_be_empty()
     dialog.get_by_label("New password").fill(PASSWORD)
-    dialog.get_by_role("button", name="Open an account").click()
+    dialog.get_by_role("button", name="Sign up").click()
     expect(dialog).to_contain_text("You can log in now")
     dialog.get_by_role("button", name="Close").last.click()
     page.locator(".header-account").click()
@@ -42,9 +42,9 @@ def test_a_link_chooses_a_new_password_and_stands_in_no_history(desk: Desk, venu
     page.get_by_role("textbox", name="New password").fill(password)
     assert "#" not in page.url
     page.get_by_role("dialog").get_by_role("button", name="Log in").click()
-    page.get_by_label("Code of your app").fill(totp(secret, step=1))
+    page.get_by_label("Authenticator code").fill(totp(secret, step=1))
     page.get_by_role("dialog").get_by_role("button", name="Log in").click()
-    expect(page.get_by_label("Name or e-mail address")).to_be_visible()
+    expect(page.get_by_label("Username or email")).to_be_visible()
     new = {"name": "trinity@example.com", "password": password}
     assert Browser(venue.cluster).refusal("POST", "login", new) == "code", "the new password is wrong"
     page.get_by_role("button", name="Back").click()
@@ -56,8 +56,8 @@ def test_a_link_chooses_a_new_password_and_stands_in_no_history(desk: Desk, venu
 
 def test_a_forgotten_password_says_where_help_is(desk: Desk) -> None:
     desk.page.locator(".header-account").click()
-    desk.page.get_by_role("button", name="Forgotten your password?").click()
-    expect(desk.page.get_by_role("dialog")).to_contain_text("This exchange sends no mails.")
+    desk.page.get_by_role("button", name="Forgot password?").click()
+    expect(desk.page.get_by_role("dialog")).to_contain_text("This exchange does not send email.")
 
 
 @pytest.mark.parametrize("stops", [True, False])
@@ -69,7 +69,7 @@ def test_an_announcement_stands_on_every_page_until_it_was_read(
     desk.open()
     notice = desk.page.locator(".notice")
     expect(notice).to_contain_text(text)
-    assert bool(re.search("stands still", notice.inner_text())) == stops
+    assert bool(re.search("is unavailable", notice.inner_text())) == stops
     assert desk.page.evaluate("document.documentElement.scrollHeight") <= 900, "the page is pushed out of sight"
     notice.get_by_role("button").click()
     desk.open()
@@ -81,7 +81,7 @@ def test_an_announcement_stands_on_every_page_until_it_was_read(
 def log_in(page: Page, name: str) -> None:
     """Fills the dialog for logging in, which is open."""
     dialog = page.get_by_role("dialog", name="Log in", exact=True)
-    dialog.get_by_label("Name or e-mail address").fill(name)
+    dialog.get_by_label("Username or email").fill(name)
     dialog.get_by_label("Password", exact=True).fill(PASSWORD)
     dialog.locator(".button:not(.quiet)").click()
 
@@ -101,10 +101,10 @@ def test_mailed_links_open_move_and_lock_an_account(context: BrowserContext) -> 
             dialog = page.get_by_role("dialog")
 
             page.locator(".header-account").click()
-            page.get_by_role("button", name="Open an account").click()
-            dialog.get_by_label("E-mail address").fill(name)
-            dialog.get_by_role("button", name="Send the link").click()
-            expect(dialog).to_contain_text("Look into your mailbox")
+            page.get_by_role("button", name="Sign up").click()
+            dialog.get_by_label("Email address").fill(name)
+            dialog.get_by_role("button", name="Send link").click()
+            expect(dialog).to_contain_text("Check your email")
             dialog.get_by_role("button", name="Close").click()
             page.goto(f"{url}/#signup={mailbox.token(name, 'signup')}")
             page.get_by_role("textbox", name="New password").fill(PASSWORD)
@@ -113,13 +113,13 @@ def test_mailed_links_open_move_and_lock_an_account(context: BrowserContext) -> 
 
             page.evaluate("location.hash = 'settings'")
             page.locator(".settings-line", has_text=name).get_by_role("button", name="Change").click()
-            dialog.get_by_label("Name or e-mail address").fill(other)
+            dialog.get_by_label("Username or email").fill(other)
             dialog.get_by_label("Password").fill(PASSWORD)
             dialog.get_by_role("button", name="Change").click()
             expect(dialog).to_have_count(0)
             page.goto(f"{url}/#email={mailbox.token(other, 'email')}")
-            dialog.get_by_role("button", name="Use your new address").click()
-            expect(dialog).to_contain_text("Log in with your new address")
+            dialog.get_by_role("button", name="Confirm new email").click()
+            expect(dialog).to_contain_text("Log in with your new email")
             dialog.get_by_role("button", name="Close").last.click()
             log_in(page, other)
             expect(page.locator(".header-account")).to_have_text("Log out")

@@ -78,7 +78,7 @@ def test_nobody_answers_and_then_all_do_again(desk: Desk, venue: Venue) -> None:
     try:
         until(30, "it looks alive", lambda: desk.text(".header-link") == "No connection")
         until(30, "old prices look new", lambda: desk.page.locator(".ladder.old").count())
-        until(30, "nothing is said", lambda: "trying again" in desk.text(".lost"))
+        until(30, "nothing is said", lambda: "Reconnecting." in desk.text(".lost"))
         assert desk.page.locator(".chart-body.old").count()
         assert desk.page.locator(".lost a").count() == 0 and desk.page.locator(".ladder-row:not(.none)").count() >= 10
     finally:

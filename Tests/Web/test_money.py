@@ -47,11 +47,11 @@ def log_in(page: Page, owner: Owner) -> None:
     from browser import PASSWORD
 
     page.locator(".header-account").click()
-    page.get_by_label("Name or e-mail address").fill(owner.name)
+    page.get_by_label("Username or email").fill(owner.name)
     page.get_by_label("Password", exact=True).fill(PASSWORD)
     page.locator("dialog .button:not(.quiet)").click()
     # The code is asked for once the password was right.
-    page.get_by_label("Code of your app").fill(owner.app.code())
+    page.get_by_label("Authenticator code").fill(owner.app.code())
     page.locator("dialog .button:not(.quiet)").click()
     expect(page.locator("dialog")).to_have_count(0)
 
@@ -65,21 +65,21 @@ def test_a_withdrawal_tells_what_arrives_and_takes_a_code(wallet: Page, owner: O
     expect(panel.get_by_label("Send to")).to_contain_text("cold")
     panel.get_by_label("Amount").fill("4")
     panel.get_by_role("button", name="Continue").click()
-    expect(panel).to_contain_text("3 can be withdrawn now.")
+    expect(panel).to_contain_text("Your remaining daily limit is 3.")
     panel.get_by_label("Amount").fill(" 0,5 BTC ")
     panel.get_by_role("button", name="Continue").click()
     dialog = wallet.get_by_role("dialog")
     expect(dialog).to_contain_text(COLD)
     expect(dialog).to_contain_text("0.4999 BTC")
-    dialog.get_by_label("Code of your app").fill("000000")
+    dialog.get_by_label("Authenticator code").fill("000000")
     dialog.get_by_role("button", name="Withdraw").click()
     expect(dialog.locator(".wrong").last).not_to_be_empty()
-    dialog.get_by_label("Code of your app").fill(owner.app.code())
+    dialog.get_by_label("Authenticator code").fill(owner.app.code())
     dialog.get_by_role("button", name="Withdraw").click()
     expect(dialog).to_have_count(0)
     # The first one of an account is always looked at; until it is sent it can be taken back.
     row = line(wallet, "−0.5 BTC")
-    expect(row).to_contain_text("Waiting for approval")
+    expect(row).to_contain_text("Pending approval")
     expect(panel).to_contain_text("2.5 BTC")
     row.get_by_role("button", name="Cancel").click()
     wallet.get_by_role("dialog").get_by_role("button", name="Cancel").click()
@@ -104,7 +104,7 @@ def test_a_lost_answer_makes_one_withdrawal(wallet: Page, owner: Owner) -> None:
     panel.get_by_label("Amount").fill("0.25")
     panel.get_by_role("button", name="Continue").click()
     dialog = wallet.get_by_role("dialog")
-    dialog.get_by_label("Code of your app").fill(owner.app.code())
+    dialog.get_by_label("Authenticator code").fill(owner.app.code())
     dialog.get_by_role("button", name="Withdraw").click()
     expect(line(wallet, "−0.25 BTC")).to_have_count(1)
     assert len(set(lost)) == 1 and len(owner.send("GET", "withdrawals")["withdrawals"]) == before + 1
@@ -116,7 +116,7 @@ def test_a_deposit_is_seen_and_credited(wallet: Page, owner: Owner, venue: Venue
     panel = wallet.get_by_label("Deposit and withdraw", exact=True).first
     address = panel.locator("code").inner_text()
     assert address == owner.send("GET", "deposits/address?asset=BTC")["address"]
-    expect(panel.get_by_role("img", name="The address as a QR code")).to_be_visible()
+    expect(panel.get_by_role("img", name="QR code of the deposit address")).to_be_visible()
     expect(panel).to_contain_text("2 confirmations")
     held = wallet.locator(".wallet-balances tbody tr", has_text="BTC").locator("td").nth(1)
     before = float(held.inner_text().replace(",", ""))
@@ -132,15 +132,15 @@ def test_a_deposit_is_seen_and_credited(wallet: Page, owner: Owner, venue: Venue
 
 def test_an_address_is_entered_and_its_name_stays_text(wallet: Page, owner: Owner) -> None:
     wallet.get_by_role("tab", name="Addresses").click()
-    wallet.get_by_role("button", name="New address").last.click()
+    wallet.get_by_role("button", name="Add address").last.click()
     dialog = wallet.get_by_role("dialog")
     dialog.get_by_label("Address").fill("no address")
-    dialog.get_by_label("Your name for it").fill("<b>mine</b>")
-    dialog.get_by_label("Code of your app").fill(owner.app.code())
+    dialog.get_by_label("Label").fill("<b>mine</b>")
+    dialog.get_by_label("Authenticator code").fill(owner.app.code())
     dialog.get_by_role("button", name="Add").click()
     expect(dialog.locator(".wrong").first).not_to_be_empty()
     dialog.get_by_label("Address").fill(f" {COLD.replace('q', 'p')}\n")
-    dialog.get_by_label("Code of your app").fill(owner.app.code())
+    dialog.get_by_label("Authenticator code").fill(owner.app.code())
     dialog.get_by_role("button", name="Add").click()
     entered = wallet.locator(".payee", has_text="<b>mine</b>")
     expect(entered).to_contain_text(COLD.replace("q", "p"))
@@ -170,7 +170,7 @@ def test_what_operators_close_is_closed(wallet: Page, venue: Venue, browser: Bro
         venue.cluster.wait_level()
         wallet.evaluate("location.hash = 'trade'")
         wallet.evaluate("location.hash = 'wallet'")
-        closed = wallet.get_by_text("Withdrawals of BTC are closed.")
+        closed = wallet.get_by_text("BTC withdrawals are suspended.")
         expect(closed).to_be_visible() if verb == "Close" else expect(closed).to_be_hidden()
     console.close()
 

@@ -87,7 +87,7 @@ def test_wrong_token_is_told_and_nothing_is_kept(context: BrowserContext, demo: 
     page.goto(f"http://127.0.0.1:{demo[0].admin_ports[0]}/")
     page.get_by_label("Admin token").fill("not the token at all")
     page.get_by_role("button", name="Log in").click()
-    expect(page.get_by_role("alert")).to_have_text("This is not the admin token of this node.")
+    expect(page.get_by_role("alert")).to_have_text("Invalid admin token for this node.")
     assert page.evaluate("JSON.stringify([localStorage, sessionStorage, document.cookie])") == '[{},{},""]'
 
 
@@ -129,7 +129,7 @@ def test_market_halts_and_resumes(console: Page, demo: tuple[Cluster, Plug]) -> 
 
 def test_roles_are_changed(console: Page, demo: tuple[Cluster, Plug]) -> None:
     demo[0].admin("POST", "/admin/v1/people", {"name": "cleo", "roles": ["support", "risk"]})
-    console.get_by_role("link", name="People").click()
+    console.get_by_role("link", name="Users").click()
     row(console, "people", "cleo").get_by_role("button", name="Roles").click()
     dialog = console.get_by_role("dialog")
     dialog.get_by_label("risk").uncheck()
@@ -148,8 +148,8 @@ def test_a_proposal_shows_its_fields_and_what_they_replace(console: Page, demo: 
     cluster.admin("POST", "/admin/v1/policy", {"others": 1})
     proposed = maker.ask("POST", "networks", {**network, "sharedAddress": "<b>theirs</b>"}, code=maker.recovery[0])
     cluster.admin("POST", "/admin/v1/policy", {"others": 0})
-    console.get_by_role("link", name="People").click()
-    row(console, "proposals", "<b>theirs</b>").get_by_role("button", name="Agree").click()
+    console.get_by_role("link", name="Users").click()
+    row(console, "proposals", "<b>theirs</b>").get_by_role("button", name="Approve").click()
     expect(console.get_by_role("dialog")).to_contain_text("<b>theirs</b> (currently ours)")
     assert maker.ask("POST", f"proposals/{proposed[1]['proposal']}/refuse", code=maker.recovery[1])[0] == 200
 
@@ -182,7 +182,7 @@ def test_money_problems_are_shown_and_resolved(console: Page, demo: tuple[Cluste
     post("withdrawals/request", account="maker", asset="BTC", amount="1", address="risky", id="wd-risky")
     expect(row(console, "withdrawals", "risky")).to_contain_text("maker (deposit reversed)", timeout=15_000)
     post("withdrawals/approve", id="wd-risky")
-    console.get_by_role("link", name="Money").click()
+    console.get_by_role("link", name="Funds").click()
     expect(row(console, "holdings", "USDT")).to_contain_text("No wallet report")
     for line, verb in ((row(console, "payments", "risky"), "Reject"), (row(console, "reversals", "ab12"), "Clear")):
         line.get_by_role("button", name=verb).click()
@@ -196,14 +196,14 @@ def test_killed_node_costs_no_order(console: Page, demo: tuple[Cluster, Plug], t
     cluster, plug = demo
     console.emulate_media(color_scheme=theme)
     health = console.locator(".health")
-    expect(health).to_contain_text("All is well")
+    expect(health).to_contain_text("All nodes healthy")
     until(30, "no order was found", lambda: count(console, "Found") > 10 or None)
     leader, earlier = cluster.leader() + 1, len(plug.killed)
     victim = leader if leader != 1 else 2
     row(console, "nodes", f":{cluster.client_ports[victim - 1]}").get_by_role("button").click()
     console.get_by_role("dialog").get_by_role("button", name="Kill").click()
-    expect(health).to_contain_text(f"Node {victim} does not answer since")
-    expect(health).to_contain_text("One more failure stops the exchange.")
+    expect(health).to_contain_text(f"No response from node {victim} since")
+    expect(health).to_contain_text("One more node failure will stop the exchange.")
     until(30, "another node was killed", lambda: plug.killed[earlier:] == [victim])
     before = count(console, "acknowledged")
     until(30, "no order went through", lambda: count(console, "acknowledged") > before + 20 or None)
@@ -214,6 +214,6 @@ def test_killed_node_costs_no_order(console: Page, demo: tuple[Cluster, Plug], t
         console.screenshot(path=PICTURES / f"operator-{theme}-{width}.png", full_page=True)
     assert count(console, "Lost") == 0
     cluster.start(victim - 1)
-    expect(health).to_contain_text("All is well", timeout=60_000)
+    expect(health).to_contain_text("All nodes healthy", timeout=60_000)
     until(60, "the node that was away lacks orders",
           lambda: (count(console, "Found on 3") >= before and count(console, "Lost") == 0) or None)

@@ -43,9 +43,9 @@ def test_every_kind_of_order_is_placed(desk: Desk, venue: Venue) -> None:
     for kind, fields in {
         "stopLimit": {"Trigger price": "58000", "Price": "57990"}, "stopMarket": {"Trigger price": "57000"},
         "takeLimit": {"Trigger price": "70000", "Price": "69990"}, "takeMarket": {"Trigger price": "71000"},
-        "trail": {"Distance behind the price": "1.5"},
-        "pair": {"Price": "72000", "Trigger price": "56000", "Stop sells or buys at": "55990"},
-        "iceberg": {"Price": "73000", "Shown at a time": "0.01"},
+        "trail": {"Trailing distance": "1.5"},
+        "pair": {"Price": "72000", "Trigger price": "56000", "Stop-limit price": "55990"},
+        "iceberg": {"Price": "73000", "Visible amount": "0.01"},
     }.items():
         desk.page.locator(".ticket-more").select_option(kind)
         for name, value in {**fields, "Amount": "0.05"}.items():
@@ -95,7 +95,7 @@ def test_a_rejected_change_keeps_the_order_or_says_that_it_is_gone(desk: Desk, v
     stop = customer.order("BTCUSDT", "SELL", "STOP_LOSS_LIMIT", timeInForce="GTC", price="50000", stopPrice="50010",
                           quantity="6")
     change(desk, "50000", "11")
-    expect(note).to_have_text("Not changedYour balance is too small.×")
+    expect(note).to_have_text("Change failedInsufficient balance.×")
     assert [order["orderId"] for order in customer.get("/api/v3/openOrders")] == [stop["orderId"]]
     change(desk, "50000", "10")
     expect(note).to_have_text("Order changedSell 10 BTC/USDT at 50,000.00×")
@@ -122,7 +122,7 @@ def test_below_version_7_a_change_asks_first_and_reports_a_lost_order(context: B
         assert len(customer.get("/api/v3/openOrders")) == 1
         change(desk, "70000", "11")
         desk.page.get_by_role("button", name="Cancel and replace").click()
-        desk.told("Order cancelled, not replacedThe new order was rejected. Your balance is too small.")
+        desk.told("Order cancelled, not replacedThe new order was rejected. Insufficient balance.")
         assert len(desk.notes()) == 1 and not customer.get("/api/v3/openOrders") and not desk.complaints
 
 
@@ -131,7 +131,7 @@ def test_a_double_click_places_one_order_and_its_confirmation_replaces_an_error(
     desk.log_in(customer)
     desk.page.get_by_label("Post only").check()
     desk.place("BUY", "60015", "0.1")
-    desk.told("Not placed")
+    desk.told("Order not placed")
     desk.field("Price", "50000")
     desk.page.locator(".ticket-go").dblclick()
     desk.told("Order placedBuy 0.1 BTC/USDT at 50,000.00")
@@ -185,7 +185,7 @@ def test_an_order_is_dragged_in_the_chart_and_a_price_is_told(desk: Desk, venue:
     customer = venue.customer()
     desk.log_in(customer)
     desk.chart("1d")
-    desk.page.get_by_label("Averages of").click()
+    desk.page.get_by_label("Moving averages").click()
     desk.place("BUY", "59996", "0.1")
     desk.placed(1)
     desk.chart()
@@ -200,7 +200,7 @@ def test_an_order_is_dragged_in_the_chart_and_a_price_is_told(desk: Desk, venue:
     desk.answer()
     until(30, desk.rows, lambda: any(f"{float(price):,.2f} 0.10000" in row for row in desk.rows()))
     assert [float(order["price"]) for order in customer.get("/api/v3/openOrders")] == [float(price)]
-    assert "Average 7" in desk.text(".chart-averages")
+    assert "MA 7" in desk.text(".chart-averages")
 
     desk.page.get_by_label("Price alerts").click()
     dialog.get_by_label("Price").fill("59997")
@@ -215,8 +215,8 @@ def test_an_order_is_dragged_in_the_chart_and_a_price_is_told(desk: Desk, venue:
 
 def test_parts_of_the_page_can_be_left_out(desk: Desk) -> None:
     desk.page.evaluate("location.hash = 'settings'")
-    desk.page.get_by_label("Trades below the book").uncheck()
-    desk.page.get_by_label("Form on the left").check()
+    desk.page.get_by_label("Show trades below the order book").uncheck()
+    desk.page.get_by_label("Show the order form on the left").check()
     desk.page.evaluate("location.hash = 'trade'")
     expect(desk.page.locator(".trade.mirrored")).to_be_visible()
     expect(desk.page.locator(".tape")).to_be_hidden()
@@ -235,7 +235,7 @@ def test_a_market_order_is_confirmed_and_a_strange_one_always(desk: Desk, venue:
     until(30, "no fill", lambda: customer.trades("BTCUSDT"))
     desk.field("Amount", "9")
     desk.page.locator(".ticket-go").click()
-    assert "does not hold this much" in desk.text("dialog")
+    assert "will not fill completely" in desk.text("dialog")
     desk.answer(".quiet")
     desk.page.get_by_role("tab", name="Limit", exact=True).click()
     desk.place("BUY", "66000", "0.1")
@@ -248,9 +248,10 @@ def test_what_is_wrong_stands_beside_the_field_and_nothing_typed_is_lost(desk: D
     desk.log_in(venue.customer())
     desk.page.locator(".ticket-side.BUY").click()
     for price, amount, words in [
-        ("59000.005", "0.1", "Prices go in steps of 0.01."), ("59000", "0.000015", "Amounts go in steps of 0.00001."),
-        ("59000", "0.00001", "An order is worth at least 5 USDT."), ("59000", "1,234", "This can mean 1234 or 1.234."),
-        ("59000", "lots", "Enter an amount such as 1234.5."), ("59000", "100", "Your balance is too small"),
+        ("59000.005", "0.1", "The price must be a multiple of 0.01."),
+        ("59000", "0.000015", "The amount must be a multiple of 0.00001."),
+        ("59000", "0.00001", "The minimum order is 5 USDT."), ("59000", "1,234", "Did you mean 1234 or 1.234?"),
+        ("59000", "lots", "Enter an amount such as 1234.5."), ("59000", "100", "Insufficient balance"),
         ("", "0.1", "Enter a price."),
     ]:
         desk.field("Price", price)
@@ -263,7 +264,7 @@ def test_what_is_wrong_stands_beside_the_field_and_nothing_typed_is_lost(desk: D
     # What only the exchange can say.
     desk.page.get_by_label("Post only").check()
     desk.place("BUY", "60015", "0.1")
-    desk.told("it would trade at once")
+    desk.told("post-only order would fill immediately")
     assert desk.page.locator(".ticket").get_by_label("Price", exact=True).input_value() == "60015"
 
 
@@ -273,7 +274,7 @@ def test_keys_alone_place_an_order_and_typed_thousands_are_no_decimals(desk: Des
     keys.type("s0,25")
     keys.press("Escape")
     keys.type("p61,000")
-    expect(desk.page.locator(".ticket-form")).to_contain_text("This can mean 61000 or 61.000.")
+    expect(desk.page.locator(".ticket-form")).to_contain_text("Did you mean 61000 or 61.000?")
     keys.type(".5\n")
     desk.placed(1)
     assert [(one["side"], one["price"], one["origQty"]) for one in customer.orders("BTCUSDT")] == [
@@ -317,10 +318,10 @@ def test_the_past_of_all_markets_stands_on_one_page(desk: Desk, venue: Venue) ->
     rows = page.locator("tbody tr:visible")
     expect(rows).to_have_count(3)
     expect(rows.first).to_contain_text("ETH/USDT")
-    for name, choice, count in (("State", "Cancelled", 2), ("Side", "Buy", 1), ("Market", "BTC/USDT", 0)):
+    for name, choice, count in (("Status", "Cancelled", 2), ("Side", "Buy", 1), ("Market", "BTC/USDT", 0)):
         page.get_by_label(name, exact=True).select_option(label=choice)
         expect(rows).to_have_count(count)
-    expect(page).to_contain_text("Nothing fits these filters.")
+    expect(page).to_contain_text("No results match these filters.")
     page.get_by_role("tab", name="Trade history").click()
     # As many trades as the order met others.
     expect(rows.first).to_contain_text("BTC/USDT")

@@ -39,7 +39,7 @@ export const onFill = (listener) => void listeners.push(listener);
  * @param {string} path @param {Record<string, string>} [params]
  */
 export async function query(path, params) {
-  if (!state.session) throw new Error('nobody has logged in');
+  if (!state.session) throw new Error('not logged in');
   const { url, init } = await state.session.prepare('GET', path, params);
   return read(url, init);
 }

@@ -53,7 +53,7 @@ function turn(sent, now) {
  */
 export async function place(draft, market) {
   const { session } = state;
-  if (!session) throw new Error('nobody has logged in');
+  if (!session) throw new Error('not logged in');
   const id = newID();
   const { path, params } = requestOf(draft, market, id);
   const prepared = await session.prepare('POST', path, params);
@@ -164,7 +164,7 @@ export const dismiss = (id) => forget(id);
 
 /** @param {string} method @param {string} path @param {Record<string, string>} params */
 export async function change(method, path, params) {
-  if (!state.session) throw new Error('nobody has logged in');
+  if (!state.session) throw new Error('not logged in');
   return send(await state.session.prepare(method, path, params));
 }
 

@@ -2,12 +2,12 @@
 
 export const changeWords = {
   /** @param {'BUY' | 'SELL'} side @param {string} market */
-  changeOrder: (side, market) => `Change: ${side === 'BUY' ? 'buy' : 'sell'} ${market}`,
-  keepsPlace: 'With a smaller amount alone it keeps its place in the queue.',
-  meetsOthers: 'At this price it trades at once.',
-  losesPlace: 'It is cancelled and placed anew, behind the others at its price.',
+  changeOrder: (side, market) => `Change ${market} ${side === 'BUY' ? 'buy' : 'sell'} order`,
+  keepsPlace: 'If you only reduce the amount, the order keeps its queue priority.',
+  meetsOthers: 'At this price the order will fill immediately.',
+  losesPlace: 'The order will be replaced and lose its queue priority.',
   changed: 'Order changed',
-  notOpen: { title: 'Order no longer open', text: 'It was filled or cancelled first. See your order history.' },
+  notOpen: { title: 'Order no longer open', text: 'It was already filled or cancelled. See your order history.' },
   notReplaced: {
     title: 'Order cancelled, not replaced',
     /** @param {string} reason */ text: (reason) => `The new order was rejected. ${reason}`,

@@ -11,18 +11,18 @@ import { span } from '../core/time.js';
  * @type {Record<string, (market?: Market) => string>}
  */
 const FILTERS = {
-  PRICE_FILTER: () => 'This price does not fit the steps of the market.',
-  LOT_SIZE: () => 'This amount does not fit the steps and limits of the market.',
-  MARKET_LOT_SIZE: () => 'This amount does not fit the limits for orders at market.',
-  NOTIONAL: (market) => `The order is worth too little${market ? ` in ${market.quote}` : ''}.`,
-  PERCENT_PRICE: () => 'This price is too far from the market.',
-  PERCENT_PRICE_BY_SIDE: () => 'This price is too far from the market.',
-  MAX_NUM_ORDERS: () => 'You have as many open orders here as are allowed. Cancel one first.',
-  MAX_NUM_ALGO_ORDERS: () => 'You have as many stop orders here as are allowed. Cancel one first.',
-  MAX_NUM_ICEBERG_ORDERS: () => 'You have as many icebergs here as are allowed. Cancel one first.',
-  ICEBERG_PARTS: () => 'Show a larger part: there would be too many of them.',
-  TRAILING_DELTA: () => 'This distance is not allowed here.',
-  MAX_POSITION: () => 'You would hold more than is allowed here.',
+  PRICE_FILTER: () => 'The price does not match the price step.',
+  LOT_SIZE: () => 'The amount does not match the step or limits of this market.',
+  MARKET_LOT_SIZE: () => 'The amount is outside the limits for market orders.',
+  NOTIONAL: (market) => `The order total${market ? ` in ${market.quote}` : ''} is too small.`,
+  PERCENT_PRICE: () => 'The price is too far from the market price.',
+  PERCENT_PRICE_BY_SIDE: () => 'The price is too far from the market price.',
+  MAX_NUM_ORDERS: () => 'Too many open orders. Cancel one first.',
+  MAX_NUM_ALGO_ORDERS: () => 'Too many stop orders. Cancel one first.',
+  MAX_NUM_ICEBERG_ORDERS: () => 'Too many iceberg orders. Cancel one first.',
+  ICEBERG_PARTS: () => 'The visible amount is too small.',
+  TRAILING_DELTA: () => 'The trailing distance is outside the limits.',
+  MAX_POSITION: () => 'The order would exceed your position limit.',
 };
 
 /**
@@ -30,14 +30,14 @@ const FILTERS = {
  * @type {[RegExp, string][]}
  */
 const REFUSALS = [
-  [/insufficient balance/, 'Your balance is too small.'],
-  [/immediately match/, 'Post only: at this price it would trade at once.'],
-  [/trigger immediately/, 'The market is past this trigger already.'],
-  [/Duplicate order/, 'This order was placed already.'],
-  [/relationship of the prices/, 'The limit has to stand on the one side of the market and the stop on the other.'],
+  [/insufficient balance/, 'Insufficient balance.'],
+  [/immediately match/, 'The post-only order would fill immediately.'],
+  [/trigger immediately/, 'The order would trigger immediately.'],
+  [/Duplicate order/, 'This order was already placed.'],
+  [/relationship of the prices/, 'The limit and trigger prices must be on opposite sides of the market price.'],
   [/Market is closed/, 'Trading is halted. You can cancel orders.'],
-  [/liquidity is less/, 'Nobody offers that much now.'],
-  [/Unknown order/, 'This order is not open any more.'],
+  [/liquidity is less/, 'Insufficient liquidity.'],
+  [/Unknown order/, 'This order is no longer open.'],
   [/quantity increase/, 'Enter a smaller amount.'],
 ];
 
@@ -55,17 +55,17 @@ function refusal(error, market) {
       return `Too many orders. Try again in ${wait}.`;
     case -1008:
     case -1001:
-      return 'The exchange is busy. Nothing was placed; try again.';
+      return 'The exchange is busy. No order was placed. Try again.';
     case -1021:
-      return 'It came too late to be placed.';
+      return 'The request expired. Try again.';
     case -1022:
-      return 'The secret does not fit the key.';
+      return 'The secret key does not match the API key.';
     case -2013:
-      return 'It never reached the exchange. Nothing was placed.';
+      return 'The order did not reach the exchange.';
     case -2014:
-      return 'This is no API key: it has 64 letters and digits.';
+      return 'An API key must have 64 letters and digits.';
     case -2015:
-      return 'This key is not valid, or may not do this.';
+      return 'Invalid API key or insufficient permissions.';
     default:
       return error.message;
   }
@@ -82,23 +82,23 @@ export const words = {
   /** What the operators announce. */
   notice: {
     /** @param {string} from @param {string} to */
-    stops: (from, to) => `The exchange stands still from ${from} to ${to}.`,
-    close: 'Do not show this again',
+    stops: (from, to) => `The exchange is unavailable from ${from} to ${to}.`,
+    close: 'Dismiss',
   },
-  lostText: 'No node answers; trying again. Open orders stay open.',
-  theme: 'Dark or light',
+  lostText: 'Reconnecting. Your open orders remain open.',
+  theme: 'Switch theme',
   logIn: 'Log in',
   logOut: 'Log out',
   close: 'Close',
   back: 'Back',
-  nobody: 'The exchange does not answer. Try again in a moment.',
+  nobody: 'The exchange is not responding. Try again.',
 
   markets: 'Markets',
-  findMarket: 'Find a market',
-  noMarket: 'No market has this name.',
+  findMarket: 'Search markets',
+  noMarket: 'No markets found.',
   halted: 'Halted',
-  /** @param {string} name */ star: (name) => `Keep ${name} on top`,
-  /** @param {string} name */ unstar: (name) => `Do not keep ${name} on top`,
+  /** @param {string} name */ star: (name) => `Pin ${name}`,
+  /** @param {string} name */ unstar: (name) => `Unpin ${name}`,
   day: /** @type {Record<string, string>} */ ({
     change: '24h change',
     high: '24h high',
@@ -110,22 +110,22 @@ export const words = {
     name: 'Chart',
     price: 'Price',
     depth: 'Depth',
-    averages: 'Averages of the last 7, 25 and 99 closes',
-    average: 'Average',
+    averages: 'Moving averages (7, 25, 99)',
+    average: 'MA',
   }),
   alerts: {
     title: 'Price alerts',
     /** @param {string} market */ about: (market) => `Price alert for ${market}`,
-    text: 'You are told when the market gets there, as long as this page is open.',
-    add: 'Tell me',
-    forget: 'Forget',
+    text: 'Alerts work only while this page is open.',
+    add: 'Add alert',
+    forget: 'Delete',
     line: 'Alert',
-    /** @param {number} count */ most: (count) => `There are ${count} alerts. Forget one first.`,
+    /** @param {number} count */ most: (count) => `The limit is ${count} alerts. Delete one first.`,
     /** @param {string} market @param {string} price */ reached: (market, price) => `${market} has reached ${price}`,
   },
   credit: 'Charts by TradingView Lightweight Charts',
-  noChart: 'The price chart is not installed on this node. Everything else works.',
-  book: { name: 'Order book', group: 'Group', sum: 'Sum', spread: (/** @type {string} */ size) => `Spread ${size}` },
+  noChart: 'The price chart is not installed on this node.',
+  book: { name: 'Order book', group: 'Group', sum: 'Total', spread: (/** @type {string} */ size) => `Spread ${size}` },
   tape: 'Trades',
 
   price: 'Price',
@@ -133,7 +133,7 @@ export const words = {
   total: 'Total',
   time: 'Time',
   side: 'Side',
-  /** @param {string} about */ atMarket: (about) => (about ? `At market, about ${about}` : 'At market'),
+  /** @param {string} about */ atMarket: (about) => (about ? `Market, about ${about}` : 'Market'),
   ways: { BUY: 'Buy', SELL: 'Sell' },
   kinds: {
     limit: 'Limit',
@@ -143,10 +143,10 @@ export const words = {
     takeLimit: 'Take profit limit',
     takeMarket: 'Take profit',
     trail: 'Trailing stop',
-    pair: 'One cancels other',
+    pair: 'OCO',
     iceberg: 'Iceberg',
   },
-  forces: { GTC: 'Until cancelled', IOC: 'At once, as far as possible', FOK: 'At once or not at all' },
+  forces: { GTC: 'Good till cancel', IOC: 'Immediate or cancel (IOC)', FOK: 'Fill or kill (FOK)' },
   ticket: {
     name: 'New order',
     more: 'More',
@@ -154,16 +154,16 @@ export const words = {
     amount: 'Amount',
     total: 'Total',
     stop: 'Trigger price',
-    below: 'Stop sells or buys at',
-    trail: 'Distance behind the price',
-    shown: 'Shown at a time',
-    part: 'Part of the balance',
+    below: 'Stop-limit price',
+    trail: 'Trailing distance',
+    shown: 'Visible amount',
+    part: 'Percentage of balance',
     postOnly: 'Post only',
     force: 'Time in force',
     bestBid: 'Best bid',
     bestAsk: 'Best ask',
     average: 'Average price',
-    fee: 'Fee at most',
+    fee: 'Max fee',
     receive: 'You receive',
     logIn: 'Log in to trade',
     waiting: 'Waiting for prices',
@@ -173,16 +173,16 @@ export const words = {
       /** @param {string} asset */ SELL: (asset) => `Sell ${asset}`,
     },
     available: 'Available',
-    market: 'This market',
-    rules: ['Fee, maker and taker', 'Smallest order', 'Price step', 'Amount step'],
-    /** @param {string} maker @param {string} taker */ rates: (maker, taker) => `${maker} and ${taker}`,
+    market: 'Trading rules',
+    rules: ['Maker / taker fee', 'Minimum order', 'Price step', 'Amount step'],
+    /** @param {string} maker @param {string} taker */ rates: (maker, taker) => `${maker} / ${taker}`,
   },
   marketHalted: 'Trading is halted. You can cancel orders.',
   faults: {
     number: 'Enter an amount such as 1234.5.',
     /** @param {string} one @param {string} other */ twofold: (one, other) =>
-      `This can mean ${one} or ${other}. Write one of them.`,
-    /** @param {string} amount */ filled: (amount) => `${amount} are filled already. Enter more than that.`,
+      `Did you mean ${one} or ${other}?`,
+    /** @param {string} amount */ filled: (amount) => `Enter more than the ${amount} already filled.`,
     /** @param {string} fault @param {string} value @param {string} field @param {Market} market */
     rule(fault, value, field, market) {
       const unit = ['amount', 'shown'].includes(field) ? market.base : market.quote;
@@ -190,27 +190,27 @@ export const words = {
         case 'missing':
           return field === 'amount' || field === 'shown' ? 'Enter an amount.' : 'Enter a price.';
         case 'tick':
-          return `Prices go in steps of ${value}.`;
+          return `The price must be a multiple of ${value}.`;
         case 'step':
-          return `Amounts go in steps of ${value}.`;
+          return `The amount must be a multiple of ${value}.`;
         case 'least':
-          return `The smallest amount is ${value} ${unit}.`;
+          return `The minimum amount is ${value} ${unit}.`;
         case 'most':
-          return `The largest amount is ${value} ${unit}.`;
+          return `The maximum amount is ${value} ${unit}.`;
         case 'worth':
-          return `An order is worth at least ${value} ${market.quote}.`;
+          return `The minimum order is ${value} ${market.quote}.`;
         default:
-          return `Your balance is too small: ${value} ${unit}.`;
+          return `Insufficient balance: ${value} ${unit} available.`;
       }
     },
   },
   doubts: {
     /** @param {string} part @param {boolean} isBuying */
     price: (part, isBuying) => `This price is ${part} ${isBuying ? 'above' : 'below'} the market.`,
-    /** @param {string} part */ worst: (part) => `The last part would trade ${part} away.`,
-    book: 'The book does not hold this much; the rest will not be filled.',
+    /** @param {string} part */ worst: (part) => `Slippage may reach ${part}.`,
+    book: 'Insufficient liquidity. The order will not fill completely.',
   },
-  neverAsk: 'Do not ask again for orders at market',
+  neverAsk: 'Do not ask again for market orders',
 
   tabs: { open: 'Open orders', past: 'Order history', fills: 'Trade history' },
   columns: /** @type {Record<string, string>} */ ({
@@ -224,14 +224,14 @@ export const words = {
     total: 'Total',
     action: 'Action',
     average: 'Price',
-    state: 'State',
+    state: 'Status',
     fee: 'Fee',
   }),
   none: /** @type {Record<string, string>} */ ({
     open: 'No open orders.',
     past: 'No orders yet.',
     fills: 'No trades yet.',
-    tape: 'Nobody has traded here yet.',
+    tape: 'No trades yet.',
     account: 'Log in to see your orders and balances.',
   }),
   types: /** @type {Record<string, string>} */ ({
@@ -242,70 +242,69 @@ export const words = {
     STOP_LOSS_LIMIT: 'Stop limit',
     TAKE_PROFIT: 'Take profit',
     TAKE_PROFIT_LIMIT: 'Take profit limit',
-    OCO: 'One cancels other',
+    OCO: 'OCO',
   }),
   states: /** @type {Record<string, string>} */ ({
     NEW: 'Open',
     PARTIALLY_FILLED: 'Open',
-    PENDING_NEW: 'Waiting',
+    PENDING_NEW: 'Pending',
     FILLED: 'Filled',
     CANCELED: 'Cancelled',
     EXPIRED: 'Expired',
-    EXPIRED_IN_MATCH: 'Ended: own order met',
-    REJECTED: 'Refused',
+    EXPIRED_IN_MATCH: 'Expired (self-trade)',
+    REJECTED: 'Rejected',
   }),
-  sent: { sending: 'Sending', checking: 'Checking', placed: 'Open', unknown: 'Outcome unknown' },
-  checkingText: 'No answer came in time. It is looked up now; do not place it again.',
+  sent: { sending: 'Sending', checking: 'Checking', placed: 'Open', unknown: 'Status unknown' },
+  checkingText: 'Checking the order status. Do not place it again.',
   /** @param {string} price */ at: (price) => `at ${price}`,
   change: 'Change',
   cancel: 'Cancel',
   cancelAll: 'Cancel all',
-  looked: 'I have looked',
+  looked: 'Dismiss',
   all: 'All',
-  older: 'Older',
+  older: 'Load more',
   loading: 'Loading',
-  until: 'Until',
+  until: 'To',
   csv: 'Download CSV',
   /** @param {number} count @param {string} market */
   cancelAllText: (count, market) =>
-    `${count === 1 ? 'One open order' : `${count} open orders`} of ${market} will be cancelled.`,
+    `${count === 1 ? '1 open order' : `${count} open orders`} on ${market} will be cancelled.`,
 
   filled: 'Filled',
   filledPart: (/** @type {string} */ part) => `Filled ${part}`,
   /** @param {'BUY' | 'SELL'} side @param {string} amount @param {string} market @param {string} price */
   fillText: (side, amount, market, price) =>
-    `${side === 'BUY' ? 'Buy' : 'Sell'} ${amount} ${market} at ${price} on average`,
+    `${side === 'BUY' ? 'Buy' : 'Sell'} ${amount} ${market} at an average price of ${price}`,
   placed: 'Order placed',
   /** @param {'BUY' | 'SELL'} side @param {string} amount @param {string} market @param {string} price may be empty */
   orderText: (side, amount, market, price) =>
     `${side === 'BUY' ? 'Buy' : 'Sell'} ${amount} ${market}${price ? ` at ${price}` : ''}`,
-  notPlaced: 'Not placed',
-  notChanged: 'Not changed',
-  notCancelled: 'Not cancelled',
-  expired: 'Nobody offered that at this price.',
+  notPlaced: 'Order not placed',
+  notChanged: 'Change failed',
+  notCancelled: 'Order not cancelled',
+  expired: 'Insufficient liquidity at this price.',
   refusal,
   unknown: {
-    title: 'Outcome not known yet',
-    /** @param {string} id */ text: (id) => `Look for ${id} in your order history before you place it again.`,
-    change: 'Look at your open orders before you try again.',
+    title: 'Order status unknown',
+    /** @param {string} id */ text: (id) => `Check your order history for ${id} before you place it again.`,
+    change: 'Check your open orders before you try again.',
   },
-  found: { placed: 'Your order was placed', never: 'Your order never reached the exchange' },
+  found: { placed: 'Your order was placed', never: 'Your order did not reach the exchange' },
 
-  missing: 'Enter this.',
+  missing: 'This field is required.',
   person: {
-    name: 'Name or e-mail address',
+    name: 'Username or email',
     password: 'Password',
-    code: 'Code of your app',
+    code: 'Authenticator code',
     byKey: 'Use an API key instead',
-    signup: 'Open an account',
-    recover: 'Forgotten your password?',
+    signup: 'Sign up',
+    recover: 'Forgot password?',
   },
   key: {
     title: 'Log in with an API key',
     name: 'API key',
     secret: 'Secret key',
-    text: 'The secret stays in this page, signs your orders, and is gone with the page.',
-    insecure:
-      'This address is not safe enough for a key. Open the page over HTTPS, or on the machine of the exchange itself.',
+    text: 'The secret key signs your orders in this page. It is never sent or stored.',
+    insecure: 'To log in with an API key, open this page over HTTPS or on localhost.',
   },
 };

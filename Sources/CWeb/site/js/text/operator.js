@@ -8,7 +8,7 @@ const list = (names, word = 'and') =>
   names.length < 2 ? String(names[0] ?? '') : `${names.slice(0, -1).join(', ')} ${word} ${names.at(-1)}`;
 /** @param {number} count @param {string} one */
 const many = (count, one) => `${count.toLocaleString('en')} ${one}${count === 1 ? '' : 's'}`;
-const NUMBERS = ['None', 'Any one', 'Any two', 'Any three', 'Any four'];
+const NUMBERS = ['no', 'one', 'two', 'three', 'four'];
 
 /**
  * What each market state lets customers do.
@@ -31,8 +31,8 @@ export const short = (microseconds) =>
   microseconds >= 1e6 ? `${(microseconds / 1e6).toFixed(1)} s` : `${(microseconds / 1000).toFixed(1)} ms`;
 
 export const words = {
-  noAnswer: 'This node does not answer.',
-  missing: 'Nodes of this version do not tell this.',
+  noAnswer: 'This node is not responding.',
+  missing: 'Not available in this node’s version.',
   operator: 'operator',
   live: 'Live',
   gone: 'No connection',
@@ -40,63 +40,63 @@ export const words = {
   logOut: 'Log out',
   back: 'Back',
   none: '–',
-  pages: { overview: 'Overview', money: 'Money', orders: 'Orders', people: 'People', audit: 'Audit' },
+  pages: { overview: 'Overview', money: 'Funds', orders: 'Orders', people: 'Users', audit: 'Audit' },
 
   signIn: {
-    title: 'Operate this exchange',
+    title: 'Operator console',
     token: 'Admin token',
-    tokenHint: 'The first line of the file behind --admin-token-file; in the demo data/demo/admin.token.',
-    byToken: 'With the token',
-    byName: 'As a person',
-    name: 'Name',
+    tokenHint: 'The first line of the --admin-token-file file. The demo uses data/demo/admin.token.',
+    byToken: 'Token',
+    byName: 'Personal login',
+    name: 'Username',
     password: 'Password',
-    code: 'Code of your app',
-    missing: 'Enter it first.',
-    wrongToken: 'This is not the admin token of this node.',
+    code: 'Authenticator code',
+    missing: 'Enter your credentials.',
+    wrongToken: 'Invalid admin token for this node.',
   },
-  code: { title: 'One more look', text: 'This needs a fresh code of your app.', name: 'Code', yes: 'Go on' },
+  code: { title: 'Verification', text: 'Enter a new authenticator code to continue.', name: 'Code', yes: 'Continue' },
 
   health: {
-    asking: 'Asking the nodes',
-    silent: /** @param {string} since */ (since) => `This node does not answer since ${since}`,
-    silentText: 'What you see is as old. Open the console of another node.',
-    still: 'The exchange stands still',
+    asking: 'Checking the nodes',
+    silent: /** @param {string} since */ (since) => `No response from this node since ${since}`,
+    silentText: 'Data may be out of date. Open the console on another node.',
+    still: 'The exchange is down',
     stillText: /** @param {number} here @param {number} all @param {number} needed @param {number[]} gone */ (
       here,
       all,
       needed,
       gone,
     ) =>
-      `${here} of ${all} nodes ${here === 1 ? 'answers' : 'answer'} and ${needed} are needed. ` +
-      `Nothing that was acknowledged is lost. Start node ${list(gone, 'or')}.`,
+      `${here} of ${all} nodes ${here === 1 ? 'is' : 'are'} responding, but a quorum needs ${needed}. ` +
+      `No acknowledged data is lost. Start node ${list(gone, 'or')}.`,
     different: /** @param {number[]} ids */ (ids) =>
-      `Node ${list(ids)} ${ids.length === 1 ? 'holds' : 'hold'} another state`,
-    differentText: 'It serves nobody and is being rebuilt from the others.',
+      `State mismatch on ${ids.length === 1 ? 'node' : 'nodes'} ${list(ids)}`,
+    differentText: 'A mismatched node stops serving clients and is rebuilt from the others.',
     gone: /** @param {number[]} ids @param {string} since */ (ids, since) =>
-      `Node ${list(ids)} ${ids.length === 1 ? 'does' : 'do'} not answer${since ? ` since ${since}` : ''}`,
+      `No response from ${ids.length === 1 ? 'node' : 'nodes'} ${list(ids)}${since ? ` since ${since}` : ''}`,
     goneText: /** @param {number} spare */ (spare) =>
       spare === 0
-        ? 'Customers notice nothing. One more failure stops the exchange.'
-        : `Customers notice nothing. ${NUMBERS[spare] ?? spare} of the others may fail, too.`,
+        ? 'Trading continues. One more node failure will stop the exchange.'
+        : `Trading continues. The cluster can tolerate ${many(spare, 'more node failure')}.`,
     idle: /** @param {number} id @param {string} reason */ (id, reason) =>
-      `Node ${id} serves nobody yet${reason ? `: ${reason}` : ''}`,
-    full: /** @param {number} id @param {number} bytes */ (id, bytes) => `Node ${id} has ${size(bytes)} left`,
-    fullText: 'Free some space: without it new orders are refused.',
+      `Node ${id} is not ready${reason ? `: ${reason}` : ''}`,
+    full: /** @param {number} id @param {number} bytes */ (id, bytes) => `Node ${id} has ${size(bytes)} of disk left`,
+    fullText: 'Free up disk space. New orders are rejected when it runs out.',
     together: /** @param {string[]} names @param {string} zone */ (names, zone) =>
-      `Nodes ${list(names)} stand in one zone: ${zone}`,
-    togetherText: 'If it fails, the exchange stands still. Move one of them elsewhere.',
-    well: 'All is well',
+      `Nodes ${list(names)} are in the same zone: ${zone}`,
+    togetherText: 'An outage of this zone would stop the exchange. Move a node to another zone.',
+    well: 'All nodes healthy',
     wellText: /** @param {number} count @param {boolean} isEqual @param {number} spare */ (count, isEqual, spare) =>
-      `${count} of ${count} nodes serve customers${isEqual ? ' and hold the same state' : ''}. ` +
-      `${spare === 0 ? 'None of them may fail' : `${NUMBERS[spare] ?? spare} of them may fail`}.`,
+      `${count} of ${count} nodes are serving clients${isEqual ? ' and have the same state' : ''}. ` +
+      `The cluster can tolerate ${NUMBERS[spare] ?? spare} node failure${spare === 1 ? '' : 's'}.`,
   },
 
   figures: {
-    title: 'The last 15 minutes',
-    commands: 'Commands a second',
-    commitTime: 'Committed within, p99',
-    syncTime: 'Disk sync, p99',
-    slowestLag: 'Slowest copy behind',
+    title: 'Last 15 minutes',
+    commands: 'Commands per second',
+    commitTime: 'Commit latency (p99)',
+    syncTime: 'Disk sync (p99)',
+    slowestLag: 'Replication lag',
     connections: 'Connections',
     entries: /** @param {number} count */ (count) =>
       count === 1 ? '1 entry' : `${count.toLocaleString('en')} entries`,
@@ -104,72 +104,72 @@ export const words = {
 
   nodes: {
     title: 'Nodes',
-    columns: ['Node', 'Zone', 'Customers', 'Role', 'Applied', 'Behind', 'Sync p99', 'Clock off', 'Disk free', 'Memory'],
+    columns: ['Node', 'Zone', 'Address', 'Role', 'Applied', 'Lag', 'Sync p99', 'Clock skew', 'Disk free', 'Memory'],
     version: 'Version',
-    up: 'Up',
+    up: 'Uptime',
     checked: /** @param {number} index @param {number} equal @param {number} all */ (index, equal, all) =>
-      `State checked at entry ${index.toLocaleString('en')}: ${equal} of ${all} equal`,
+      `State checked at entry ${index.toLocaleString('en')}: ${equal} of ${all} match`,
     leader: 'Leader',
     follower: 'Follower',
     learner: 'Learner',
-    never: 'Not heard yet',
-    silent: /** @param {number} seconds */ (seconds) => `No answer for ${span(seconds)}`,
+    never: 'Never seen',
+    silent: /** @param {number} seconds */ (seconds) => `Offline for ${span(seconds)}`,
   },
 
   demo: {
-    title: 'Pull the plug',
-    text: 'Ten orders a second are placed here, and each node is asked for every one that was acknowledged.',
-    waiting: 'The first orders are on their way.',
+    title: 'Failover test',
+    text: 'The demo places ten orders per second and checks that every node has each acknowledged order.',
+    waiting: 'Waiting for the first orders.',
     acknowledged: 'Orders acknowledged',
     found: /** @param {number} there */ (there) =>
-      there === 1 ? 'Found on the node that runs' : `Found on ${there} nodes`,
+      there === 1 ? 'Found on 1 node' : `Found on ${there} nodes`,
     lost: 'Lost',
-    gap: 'Longest wait for an answer',
+    gap: 'Longest wait for a response',
     kill: 'Kill',
     killName: /** @param {number} id */ (id) => `Kill node ${id}`,
     ask: /** @param {number} id */ (id) => `Kill node ${id}?`,
     askText: /** @param {boolean} isLeader @param {number} spare */ (isLeader, spare) =>
-      'Its process ends at once, as if its plug was pulled. ' +
-      (isLeader ? 'It leads: another node takes over. ' : '') +
-      (spare >= 0 ? 'The others go on' : 'Too few are left: the exchange stands still') +
-      ', and it starts again after 10 seconds.',
-    own: ' This page comes from it, and stands still until then: kill another node to watch the count go on.',
+      'The process is killed immediately, as in a crash. ' +
+      (isLeader ? 'This node is the leader, so the others must elect a new one. ' : '') +
+      (spare >= 0 ? 'Trading continues' : 'Trading stops without a quorum') +
+      ', and the node restarts after 10 seconds.',
+    own: ' It also serves this page, which freezes until then. Kill another node to watch the counters live.',
   },
 
   withdrawals: {
-    title: 'Withdrawals that wait for you',
-    columns: ['Since', 'Account', 'Amount', 'To'],
-    none: 'Nobody waits.',
+    title: 'Withdrawals awaiting approval',
+    columns: ['Age', 'Account', 'Amount', 'To'],
+    none: 'No pending withdrawals.',
     approve: 'Approve',
     reject: 'Reject',
-    agreed: /** @param {number} count @param {number} needed */ (count, needed) => `${count} of ${needed} agreed`,
+    agreed: /** @param {number} count @param {number} needed */ (count, needed) => `${count} of ${needed} approvals`,
     reversed: /** @param {string} account */ (account) => `${account} (deposit reversed)`,
     reversedText: 'A deposit of this account was reversed. Its balance may include funds that never arrived.',
     reason: 'Reason',
     /** What stands in the trail, and what it means. */
     reasons: {
-      'not-by-the-customer': 'The customer did not ask for it',
-      'origin-unclear': 'Where the money came from is unclear',
-      'address-refused': 'This address is not served',
-      'asked-by-customer': 'The customer has changed their mind',
+      'not-by-the-customer': 'Not requested by the customer',
+      'origin-unclear': 'Source of funds unclear',
+      'address-refused': 'Address not allowed',
+      'asked-by-customer': 'Cancelled at the customer’s request',
     },
     approveText: /** @param {string} amount @param {string} account @param {string} to */ (amount, account, to) =>
-      `${amount} of ${account} may be sent to ${to}. The amount stays held until it is confirmed or fails.`,
+      `Send ${amount} from ${account} to ${to}. The funds stay locked until the withdrawal is confirmed or fails.`,
     rejectText: /** @param {string} amount @param {string} account */ (amount, account) =>
-      `Nothing is sent. ${amount} and the fee are free again for ${account}.`,
+      `${amount} and the fee will return to the available balance of ${account}.`,
   },
 
   money: {
-    title: 'Money and backups',
+    title: 'Funds and backups',
     held: 'Reserves',
     enough: 'Fully covered',
     short: /** @param {string[]} missing */ (missing) => `${list(missing)} not covered`,
     untold: 'No wallet report',
     reversed: 'Reversed deposits',
-    underway: 'Payments under way',
-    coming: 'Deposits being confirmed',
-    backup: 'Newest snapshot saved on this node',
-    noBackup: 'None since it started',
+    underway: 'Withdrawals in progress',
+    coming: 'Pending deposits',
+    backup: 'Latest snapshot on this node',
+    noBackup: 'None since startup',
     ago: /** @param {number} seconds */ (seconds) => `${span(seconds)} ago`,
   },
   holdings: {
@@ -179,85 +179,85 @@ export const words = {
   },
   reversals: {
     title: 'Reversed deposits',
-    columns: ['Since', 'Account', 'Credited', 'Transaction', 'Latest report'],
+    columns: ['Age', 'Account', 'Credited', 'Transaction', 'Latest report'],
     none: 'No reversed deposits.',
     states: /** @type {Record<string, string>} */ ({
-      gone: 'Dropped by the chain',
+      gone: 'Dropped by the network',
       unconfirmed: 'Lost confirmations',
       changed: 'Different amount or recipient',
       confirmed: 'Confirmed again',
     }),
     clear: 'Clear',
     clearText: /** @param {string} amount @param {string} account */ (amount, account) =>
-      `Withdrawals of ${account} can be approved automatically again. This does not take back the ${amount}.`,
+      `Withdrawals from ${account} can be approved automatically again. This does not debit the ${amount}.`,
   },
   payments: {
-    title: 'Payments under way',
-    columns: ['Since', 'Account', 'Amount', 'To', 'State'],
-    none: 'Nothing is under way.',
+    title: 'Withdrawals in progress',
+    columns: ['Age', 'Account', 'Amount', 'To', 'Status'],
+    none: 'No withdrawals in progress.',
     states: /** @type {Record<string, string>} */ ({
-      approved: 'Waits for a wallet',
-      sending: 'A wallet sends it',
-      sent: 'On the chain',
+      approved: 'Waiting for a wallet',
+      sending: 'Sending',
+      sent: 'Broadcast',
     }),
     release: 'Release',
     releaseText: /** @param {string} amount */ (amount) =>
-      `Another wallet may send the ${amount} then. Look first that the one that claimed it has not: ` +
-      'the customer would be paid twice.',
+      `Another wallet can then send the ${amount}. First check that the wallet that claimed it has not sent it, ` +
+      'or the customer will be paid twice.',
   },
   deposits: {
-    title: 'Deposits being confirmed',
-    columns: ['Since', 'Account', 'Amount', 'Transaction', 'Confirmations'],
-    none: 'Nothing is on its way.',
+    title: 'Pending deposits',
+    columns: ['Age', 'Account', 'Amount', 'Transaction', 'Confirmations'],
+    none: 'No pending deposits.',
   },
   networks: {
     title: 'Networks',
-    columns: ['Asset', 'Network', 'Fee', 'Sent at once up to', 'One person decides up to', 'Confirmations'],
+    columns: ['Asset', 'Network', 'Fee', 'Auto-approval limit', 'Single-approver limit', 'Confirmations'],
     ways: { deposits: 'Deposits', withdrawals: 'Withdrawals' },
-    none: 'Money comes and goes by hand: no network is set up. exctl network set does it.',
+    none: 'No networks are configured, so deposits and withdrawals are manual. Add one with exctl network set.',
     isOpen: 'Open',
     closed: 'Closed',
     open: 'Open',
     close: 'Close',
     ask: /** @param {boolean} isOpen @param {string} way @param {string} name */ (isOpen, way, name) =>
       `${isOpen ? 'Close' : 'Open'} ${way.toLowerCase()}: ${name}`,
-    closeText: 'New ones are refused at once. What is under way goes on.',
-    openText: 'Customers can use them again at once.',
+    closeText: 'New requests are rejected immediately. Those in progress continue.',
+    openText: 'This takes effect for customers immediately.',
   },
   proposals: {
-    title: 'Waits for a second person',
-    columns: ['Until', 'Asked by', 'What', 'Agreed'],
-    none: 'Nothing waits.',
-    agree: 'Agree',
-    refuse: 'Refuse',
-    agreeText: /** @param {string} what */ (what) => `With enough people it is done at once: ${what}.`,
-    refuseText: /** @param {string} what */ (what) => `It is not done, for nobody: ${what}.`,
+    title: 'Proposals awaiting approval',
+    columns: ['Expires', 'Proposed by', 'Action', 'Approved by'],
+    none: 'No pending proposals.',
+    agree: 'Approve',
+    refuse: 'Reject',
+    agreeText: /** @param {string} what */ (what) => `This proposal runs once it has all required approvals: ${what}.`,
+    refuseText: /** @param {string} what */ (what) => `This proposal will be discarded: ${what}.`,
     current: /** @param {string} value */ (value) => ` (currently ${value})`,
   },
   notice: {
     title: 'Announcement',
-    none: 'Nothing is announced.',
+    none: 'No announcement.',
     holds: /** @param {string} from @param {string} to */ (from, to) => `${from} to ${to}`,
-    set: 'Announce',
-    end: 'Take away',
-    endText: 'It goes from every customer’s page within a minute.',
-    setText: 'Every customer sees it on top of the page, from now until it is over. Times are UTC.',
-    text: 'Text',
-    from: 'Begins',
-    until: 'Ends',
-    stops: 'The exchange stands still meanwhile',
+    set: 'Publish',
+    end: 'Remove',
+    endText: 'The announcement will disappear for all customers within a minute.',
+    setText: 'All customers will see it at the top of the page from now until the end time. Times are in UTC.',
+    text: 'Message',
+    from: 'Start',
+    until: 'End',
+    stops: 'The exchange is unavailable during this period',
   },
 
   markets: {
     title: 'Markets',
-    columns: ['Market', 'State'],
-    none: 'No market of this name.',
+    columns: ['Market', 'Status'],
+    none: 'No markets found.',
     search: 'Search',
     states: MARKET_STATES,
     halt: 'Halt',
     resume: 'Resume',
-    haltText: 'New orders are refused at once. Open orders stay in the book, and customers can cancel them.',
-    resumeText: 'Orders are taken again at once, and trade with those that stayed in the book.',
+    haltText: 'New orders are rejected immediately. Open orders stay in the book, and customers can cancel them.',
+    resumeText: 'New orders are accepted immediately and can match the orders still in the book.',
   },
 
   orders: {
@@ -269,39 +269,39 @@ export const words = {
     none: 'No open orders.',
     cancel: 'Cancel',
     ask: /** @param {string} account @param {string} market */ (account, market) =>
-      `Cancel the orders of ${account} on ${market}?`,
+      `Cancel all orders of ${account} on ${market}?`,
     askText: /** @param {number} count */ (count) =>
-      `${many(count, 'open order')} of this list and any that came since leave the book. What is filled stays filled.`,
+      `This cancels ${many(count, 'open order')} listed here and any placed since. Existing fills are not affected.`,
   },
 
   people: {
     title: 'Operators and services',
-    columns: ['Name', 'Roles', 'State', 'Second factor'],
-    none: 'Nobody but the admin token.',
+    columns: ['Name', 'Roles', 'Status', '2FA'],
+    none: 'No operators or services yet. Only the admin token has access.',
     yes: 'Yes',
     no: 'No',
     lock: 'Lock',
-    unlock: 'Let in',
-    lockText: 'All logins of this person end at once, and no new one is let in. Nothing is lost.',
-    unlockText: 'This person can log in again.',
+    unlock: 'Unlock',
+    lockText: 'This user will be logged out everywhere and cannot log in until unlocked. No data is deleted.',
+    unlockText: 'This user will be able to log in again.',
     roles: 'Roles',
-    rolesText: 'From now on this person may do what is ticked, and nothing else.',
+    rolesText: 'This user will have only the selected roles.',
     assign: 'Set roles',
     duties: {
-      support: 'Invites, locks and lets in customers; cancels orders',
-      risk: 'As support; approves withdrawals, sets limits, halts markets',
-      treasury: 'Approves withdrawals, moves money by hand',
-      admin: 'Runs markets and nodes, makes operators and keys',
-      auditor: 'Reads accounts, money and the trail',
+      support: 'Invites, locks and unlocks customers; cancels orders',
+      risk: 'Same as support; also approves withdrawals, sets limits and halts markets',
+      treasury: 'Approves withdrawals and moves funds manually',
+      admin: 'Manages markets, nodes, operators and API keys',
+      auditor: 'Views accounts, funds and the audit log',
     },
   },
 
   audit: {
-    title: 'What operators did',
-    all: 'What happened',
+    title: 'Recent operator activity',
+    all: 'Audit log',
     actors: /** @type {Record<string, string>} */ ({ token: 'Admin token', node: 'Exchange' }),
-    columns: ['Time', 'Who', 'What', 'Record'],
+    columns: ['Time', 'User', 'Action', 'Record'],
     none: 'Nothing yet.',
-    person: /** @param {number} id */ (id) => `Person ${id}`,
+    person: /** @param {number} id */ (id) => `User ${id}`,
   },
 };
