@@ -1,27 +1,27 @@
-# The verbs of the house. Each is a script in scripts/, short enough to read.
+# Entry points for building, testing and packaging. Most targets run a script in scripts/.
 
 .PHONY: help run test test-web test-upgrade test-packages deploy-check drill check build docs install deb bench compat sim mutants rules fuzz clean
 
 help:
-	@echo "make run      three nodes on this machine, two funded accounts, a market maker"
-	@echo "make test     every test, from a clean clone on"
-	@echo "make test-web the page in a browser: every view, twenty nodes killed and frozen under it"
-	@echo "make test-upgrade  replaces the last release by this program node by node, under load"
-	@echo "make deploy-check  what deploy/ holds: alerts, dashboard, Terraform, Kubernetes, package; PARTS=\"moto root\": the long ones"
-	@echo "make drill    restores a backup into three new nodes and trades: PLACE=s3://... SECRET=FILE"
-	@echo "make test-packages  package, archive, image and library in a new Debian, where nothing else is"
-	@echo "make check    formatting and house rules"
-	@echo "make build    exnode, exctl and exbench in release (.build/release)"
-	@echo "make docs     regenerates docs/reference from the help of the binaries"
-	@echo "make install  programs, manual pages and unit below PREFIX (/usr/local); DESTDIR goes in front"
-	@echo "make deb      a Debian package, an archive that needs no package, and checksums (dist)"
-	@echo "make bench    latency, failover, engine, memory: ten minutes; PARTS=\"load engine\" chooses"
-	@echo "make sim      simulated clusters under faults: SEEDS=n or A..B, JOBS=n"
-	@echo "make mutants  plants every known bug in turn; each must be caught"
-	@echo "make rules    takes out each rule that guards logins and money; its test has to fail: CASES=\"6 21\""
-	@echo "make fuzz     libFuzzer over what reads bytes of strangers: SECONDS=n"
-	@echo "make compat   client libraries against a live cluster; ALL=1 adds whole bots"
-	@echo "make clean    removes what was built; data/ stays"
+	@echo "make run            start a local three-node demo with funded accounts and a market maker"
+	@echo "make test           install missing dependencies and run the test suite"
+	@echo "make test-web       test the web pages in a browser, killing or freezing a node twenty times"
+	@echo "make test-upgrade   test a rolling upgrade from the last release under load"
+	@echo "make test-packages  test the package, archive, image and library on a clean Debian system"
+	@echo "make deploy-check   check the files in deploy/; PARTS=\"moto root\" runs the slow checks"
+	@echo "make drill          restore a backup into three new nodes and trade (PLACE=s3://... SECRET=FILE)"
+	@echo "make check          check formatting, lint and project rules"
+	@echo "make build          build exnode, exctl and exbench in release mode (.build/release)"
+	@echo "make docs           regenerate docs/reference from the help output of the binaries"
+	@echo "make install        install binaries, man pages and systemd unit (PREFIX=/usr/local, DESTDIR)"
+	@echo "make deb            build a Debian package, a standalone archive and checksums in dist/"
+	@echo "make bench          run the benchmarks, about ten minutes; select with PARTS=\"load engine\""
+	@echo "make sim            simulate clusters with injected faults (SEEDS=n or A..B, JOBS=n)"
+	@echo "make mutants        inject each known bug and check that it is detected"
+	@echo "make rules          remove each login or funds check and expect its test to fail (CASES=\"6 21\")"
+	@echo "make fuzz           fuzz the parsers of untrusted input with libFuzzer (SECONDS=n)"
+	@echo "make compat         test client libraries against a live cluster; ALL=1 adds trading bots"
+	@echo "make clean          remove build output and .venv; data/ is kept"
 
 run:
 	@exec scripts/demo.sh

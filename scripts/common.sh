@@ -13,9 +13,9 @@ need_packages() {
     dpkg-query -W -f '${Status}' "$package" 2>/dev/null | grep -q "install ok installed" || missing+=("$package")
   done
   if ((${#missing[@]} > 0)); then
-    command -v apt-get >/dev/null || die "missing packages: ${missing[*]} (no apt-get here to install them)"
+    command -v apt-get >/dev/null || die "missing packages: ${missing[*]} (no apt-get; install them manually)"
     if ((EUID != 0)); then
-      command -v sudo >/dev/null || die "missing packages: ${missing[*]}; as root: apt-get install ${missing[*]}"
+      command -v sudo >/dev/null || die "missing packages: ${missing[*]}; run as root: apt-get install ${missing[*]}"
       as_root=(sudo)
     fi
     echo "Installing ${missing[*]}"
@@ -24,7 +24,7 @@ need_packages() {
       die "apt-get install ${missing[*]} failed"
   fi
   command -v swift >/dev/null ||
-    die "swift is missing: install a Swift 6.3 toolchain (https://www.swift.org/install/linux)"
+    die "swift not found; install a Swift 6.3 toolchain (https://www.swift.org/install/linux)"
 }
 
 # Installs the libraries that the build needs, and any further packages named.
@@ -45,12 +45,12 @@ is_built() {
 # Builds exnode, exctl and exbench in release, unless they are up to date.
 build_products() {
   is_built && return
-  echo "Building in release (the first time takes several minutes)"
+  echo "Building in release mode (the first build takes several minutes)"
   local product
   mkdir -p .build
   touch "$built_mark.new"
   for product in exnode exctl exbench; do
-    swift build -c release --quiet --product "$product" || die "the build of $product failed"
+    swift build -c release --quiet --product "$product" || die "failed to build $product"
   done
   mv "$built_mark.new" "$built_mark"
 }

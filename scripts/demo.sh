@@ -39,7 +39,8 @@ wallet_pid=
 stopping=
 
 for port in "$client" "$peer" "$admin" ${CASTLE_SHARED_PORT:+"$CASTLE_SHARED_PORT"}; do
-  [[ $port =~ ^[0-9]+$ ]] && ((port > 0 && port <= 65533)) || die "'$port' is not a port from 1 to 65533"
+  [[ $port =~ ^[0-9]+$ ]] && ((port > 0 && port <= 65533)) ||
+    die "'$port' is not a valid port; use a number from 1 to 65533"
 done
 shared=${CASTLE_SHARED_PORT:-$((client > 1 ? client - 1 : 4))}
 
@@ -81,13 +82,14 @@ check_ports() {
   local node port
   for node in "${nodes[@]}"; do
     if node_pid "$node" >/dev/null; then
-      die "node $node of $folder runs already (process $(node_pid "$node")): stop it first"
+      die "node $node of $folder is already running (process $(node_pid "$node")); stop it first"
     fi
   done
   for port in {"$client","$peer","$admin"}+{0,1,2} "$shared"; do
     port=$((port))
     if (exec 3<>"/dev/tcp/127.0.0.1/$port") 2>/dev/null; then
-      die "port $port is in use; others: CASTLE_CLIENT_PORT, CASTLE_SHARED_PORT, CASTLE_PEER_PORT, CASTLE_ADMIN_PORT"
+      die "port $port is in use; choose other ports with CASTLE_CLIENT_PORT, CASTLE_SHARED_PORT," \
+        "CASTLE_PEER_PORT or CASTLE_ADMIN_PORT"
     fi
   done
 }
@@ -146,7 +148,8 @@ account() {
   (
     umask 077
     "$bin/exctl" account create "$name" "$@" -o json >"$file.new" 2>"$file.error" ||
-      "$bin/exctl" key create "$name" -o json >"$file.new" || die "account $name: $(cat "$file.error")"
+      "$bin/exctl" key create "$name" -o json >"$file.new" ||
+      die "cannot create account $name: $(cat "$file.error")"
   ) || exit 1
   mv "$file.new" "$file"
   rm -f "$file.error"
@@ -278,7 +281,7 @@ pull_plugs() {
     node=$(cat "$folder/drill/kill" 2>/dev/null) || continue
     rm -f "$folder/drill/kill"
     if [[ ! $node =~ ^[1-3]$ ]] || ! pid=$(node_pid "$node"); then continue; fi
-    echo "Node $node is killed, as the operators' page asks. It starts again in 10 seconds."
+    echo "Killing node $node, as requested from the operator console. It restarts in 10 seconds."
     touch "$folder/drill/killed$node"
     kill -KILL "$pid"
     (
@@ -307,9 +310,9 @@ introduce_money() {
   [[ -n $wallet_pid ]] || return 0
   cat <<END
 
-Money in and out, over a pretended chain (what the wallet does: $1/wallet.log):
-  $wallet $1/chain deposit BTC 0.5 ADDRESS   # an address from ada's wallet page
-  Withdraw there to "My own wallet"; ann approves the first one on the operators' page.
+Deposit and withdraw on a simulated blockchain (log: $1/wallet.log):
+  $wallet $1/chain deposit BTC 0.5 ADDRESS   # use the deposit address on ada's wallet page
+  As ada, withdraw to "My own wallet". Then, as ann, approve the first withdrawal in the operator console.
 END
 }
 
@@ -317,10 +320,10 @@ introduce() {
   local node name short=$folder url="http://127.0.0.1:$client"
   short=${short#"$PWD"/}
   printf '
-The exchange in your browser: http://127.0.0.1:%s
+Trading page:     http://127.0.0.1:%s
 ' "$shared"
-  [[ ! -s $folder/bob.txt ]] || printf '%-29s log in as bob@example.com, password %s\n' "" "$(<"$folder/bob.txt")"
-  printf "The operators' page: http://127.0.0.1:%s   (log in as below, or with the token: cat %s/admin.token)
+  [[ ! -s $folder/bob.txt ]] || printf '%-17s log in as bob@example.com, password %s\n' "" "$(<"$folder/bob.txt")"
+  printf "Operator console: http://127.0.0.1:%s   (log in as ann, or with the admin token: cat %s/admin.token)
 " \
     "$admin" "$short"
   printf '\n%-6s %-24s %-24s %s\n' NODE CLIENTS ADMIN "PROCESS"
@@ -347,12 +350,12 @@ The exchange in your browser: http://127.0.0.1:%s
   [[ ! -x .venv/bin/python3 ]] || python=.venv/bin/python3
   cat <<END
 
-Paste into another terminal (the second needs: pip install ccxt):
+Try these commands in another terminal (for the second, run "pip install ccxt" first):
   curl '$url/api/v3/depth?symbol=BTCUSDT&limit=5'
   $python -c "import ccxt; x = ccxt.binance({'options': {'fetchMarkets': {'types': ['spot']}}}); x.urls['api'] = {k: '$url' + ('/sapi/v1' if k.startswith('sapi') else '/api/v3') for k in x.urls['api']}; print(x.fetch_ticker('BTC/USDT'))"
   . $short/demo.env && exctl status
 $(introduce_money "$short")
-Ctrl-C stops everything; the data stays in $short.
+Press Ctrl-C to stop the demo. Its data is kept in $short.
 Castle is ready.
 END
 }
@@ -365,23 +368,24 @@ watch() {
     { wait -n -p who || code=$?; } 2>/dev/null  # bash tells of killed jobs by itself, and less clearly
     if [[ $who == "$maker_pid" && -n $who ]]; then
       maker_pid=
-      echo "The market maker ended (status $code): $(tail -n 1 "$folder/maker.log")"
+      echo "The market maker exited (status $code): $(tail -n 1 "$folder/maker.log")"
     fi
     for node in "${!node_pids[@]}"; do
       [[ ${node_pids[node]} == "$who" ]] || continue
       unset "node_pids[$node]"
       [[ ! -e $folder/drill/killed$node ]] || continue
       if ((code > 128)); then code="signal $((code - 128))"; else code="status $code"; fi
-      echo "Node $node ended ($code). The others go on. Start it again with: ${folder#"$PWD"/}/node$node.sh &"
+      echo "Node $node exited ($code). The other nodes keep running. Restart it with: ${folder#"$PWD"/}/node$node.sh &"
     done
   done
   # Those that somebody has started again are no children of this shell.
   while node_pid 1 || node_pid 2 || node_pid 3; do sleep 1; done >/dev/null
-  die "all nodes have ended; their logs are in $folder"
+  die "all nodes have exited; see their logs in $folder"
 }
 
 if [[ ${1:-} == code ]]; then
-  [[ ${2:-} =~ ^(ada|ann)$ && -s $folder/$2.txt ]] || die "say ada or ann, while the demo's data is in $folder"
+  [[ ${2:-} =~ ^(ada|ann)$ && -s $folder/$2.txt ]] ||
+    die "usage: $demo code ada|ann (requires the demo's data in $folder)"
   app_code "$(factor "$2")"
   echo
   exit
@@ -396,7 +400,8 @@ chmod 700 "$folder"
 check_ports
 rm -rf "${folder:?}/drill"
 mkdir "$folder/drill"
-[[ ! -x $here/web-assets.sh ]] || "$here/web-assets.sh" || echo "The page has no price chart."
+[[ ! -x $here/web-assets.sh ]] || "$here/web-assets.sh" ||
+  echo "The chart library could not be installed, so the trading page has no price chart."
 node_pids=()
 secret_file "$folder/cluster.secret"
 secret_file "$folder/admin.token"
@@ -420,11 +425,11 @@ fund demo USDT 1000000 && fund demo BTC 10 && fund demo ETH 100
 fund guest USDT 100000 && fund guest BTC 1
 fund maker USDT 100000000 && fund maker BTC 1000 && fund maker ETH 20000
 fund witness USDT 1000000 && fund witness BTC 10
-open_money 2>"$folder/money.error" || echo "There is no wallet: $(tail -n 1 "$folder/money.error")"
+open_money 2>"$folder/money.error" || echo "Cannot set up the demo wallet: $(tail -n 1 "$folder/money.error")"
 rm -f "$folder/money.error"
 for who in operator customer guest; do
   "let_${who}_in" 2>"$folder/people.error" ||
-    echo "There is no login for the $who: $(tail -n 1 "$folder/people.error")"
+    echo "Cannot create the $who login: $(tail -n 1 "$folder/people.error")"
 done
 rm -f "$folder/people.error"
 make_market

@@ -30,7 +30,7 @@ end() {
   local code=$?
   trap '' INT TERM
   end_all
-  if ((code == 0)); then rm -rf "$folder"; else echo "What is left of the drill: $folder" >&2; fi
+  if ((code == 0)); then rm -rf "$folder"; else echo "The drill failed; its files are in $folder" >&2; fi
   exit "$code"
 }
 
@@ -125,11 +125,11 @@ if [[ -z ${CASTLE_BUILD:-} ]]; then
 fi
 bin=$(realpath -- "${CASTLE_BUILD:-.build/release}")
 [[ -z $place || -n $secret ]] ||
-  die "SECRET is missing: the file with the cluster secret of the exchange whose backup it is"
-[[ ! -e $folder ]] || die "$folder is there already: remove it, or choose another one (CASTLE_DRILL_DIR)"
+  die "SECRET is not set; set it to the cluster secret file of the exchange that wrote the backup"
+[[ ! -e $folder ]] || die "$folder already exists; remove it or choose another directory with CASTLE_DRILL_DIR"
 for i in {1..6} {11..16} {21..26}; do
   if (exec 3<>"/dev/tcp/127.0.0.1/$((port + i))") 2>/dev/null; then
-    die "port $((port + i)) is in use; choose others by CASTLE_DRILL_PORT"
+    die "port $((port + i)) is in use; choose other ports with CASTLE_DRILL_PORT"
   fi
 done
 mkdir -p "$folder"
@@ -143,16 +143,16 @@ read -ra options <<<"${TO:-}"
 if [[ -z $place ]]; then
   place=$folder/backups secret=$folder/cluster.secret
   (umask 077 && openssl rand -hex 32 >"$secret")
-  step "an exchange traded, was backed up, and died" make_exchange
+  step "started a test cluster, traded, backed it up and killed it" make_exchange
   options=(--to-index "$index")
 fi
 began=${EPOCHREALTIME/./}
-step "restored" restored "${options[@]}"
+step "restored the backup" restored "${options[@]}"
 found=$(member stateHash <"$folder/restored.json")
-[[ -z $hash || $found == "$hash" ]] || die "the state hash is $found, and was $hash"
-step "the first node serves" start_restored
-step "two more have joined it" add_nodes
-step "all have the same state" compare
-step "traded, and every order was found on every node" trade 3
-echo "Index $(member index <"$folder/restored.json"), state hash $found: from the backup to a cluster that trades in" \
+[[ -z $hash || $found == "$hash" ]] || die "the restored state hash is $found; expected $hash"
+step "started the first node" start_restored
+step "added two more nodes" add_nodes
+step "verified that all nodes have the same state" compare
+step "traded and found every order on every node" trade 3
+echo "Index $(member index <"$folder/restored.json"), state hash $found: restored and trading in" \
   "$(((${EPOCHREALTIME/./} - began) / 1000000)) s"

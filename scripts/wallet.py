@@ -1,14 +1,14 @@
 #!/usr/bin/env python3
-"""A pretended wallet with its connector, for the demo (make run) and the tests. No real money moves.
+"""A simulated wallet and custody connector for the demo (make run) and the tests. No real money moves.
 
-Its chain is a file of lines, one a transaction, where all of them count once their line is on the disk.
+CHAIN is a file that simulates a blockchain, with one transaction per line. A transaction counts once it is on disk.
 
-    wallet.py CHAIN run                        pays and credits until it is stopped
-    wallet.py CHAIN deposit BTC 0.5 ADDRESS    somebody sends 0.5 BTC to an address of the exchange
-    wallet.py CHAIN drop TX                    the chain forgets a transaction
+    wallet.py CHAIN run                        send withdrawals and report deposits until stopped
+    wallet.py CHAIN deposit BTC 0.5 ADDRESS    send 0.5 BTC to a deposit address of the exchange
+    wallet.py CHAIN drop TX                    remove a transaction from the chain
 
-`run` finds the nodes by CASTLE_ADMIN_URLS, and the token of a service with the role custody in the file that
-CASTLE_ADMIN_TOKEN_FILE names. Needs nothing but Python.
+`run` connects to the nodes in CASTLE_ADMIN_URLS. CASTLE_ADMIN_TOKEN_FILE must name a file with the token of a service
+that has the custody role. Only the Python standard library is required.
 """
 
 from __future__ import annotations
@@ -205,7 +205,7 @@ def run(chain: Chain) -> None:
         try:
             wallet.turn()
         except (Away, Refused) as trouble:
-            print(f"waiting: {trouble}", flush=True)
+            print(f"will retry: {trouble}", flush=True)
         time.sleep(1)
 
 
@@ -218,7 +218,7 @@ def main() -> None:
     deposit.add_argument("asset", type=str.upper)
     deposit.add_argument("amount", type=Decimal)
     deposit.add_argument("address")
-    deposit.add_argument("--network", help="default: what the address begins with", type=str.upper)
+    deposit.add_argument("--network", help="default: the address prefix before the first '-'", type=str.upper)
     deposit.add_argument("--tag", default="")
     drop = verbs.add_parser("drop")
     drop.add_argument("tx")
@@ -233,7 +233,7 @@ def main() -> None:
         chain.mark(known, gone=True, told=False)
     else:
         if not given.amount > 0:
-            sys.exit("the amount must be above 0")
+            sys.exit(f"the amount must be greater than 0, got {given.amount}")
         network = given.network or given.address.partition("-")[0].upper()
         sent = chain.add(
             network=network, address=given.address, tag=given.tag, asset=given.asset, amount=str(given.amount))

@@ -87,7 +87,7 @@ def test_the_demo_runs_twice_and_survives_the_loss_of_a_node(run):
 
     pid = int((demo.folder / "node1.pid").read_text())
     os.kill(pid, signal.SIGKILL)
-    demo.wait("Node 1 ended")
+    demo.wait("Node 1 exited")
     before = demo.depth(node=1)["lastUpdateId"]
     until(30, "the book stands still", lambda: demo.depth(node=1)["lastUpdateId"] != before)
 
