@@ -97,6 +97,7 @@ import Testing
         genesisHash: Venue.genesisHash, settings: ReplicaSettings(),
         restored: RestoredReplica(), rows: MemoryStore(), seed: 1)
     }
-    #expect(error?.description == "command 1 of the genesis could not be read back from the log")
+    #expect(
+      error?.description == "genesis command 1 is invalid: it cannot be decoded after encoding")
   }
 }

@@ -100,6 +100,6 @@ import Wire
 
   @Test func `a line that is none is named by its number`() {
     #expect(failure(Array("a = 1\r\n\r\nb: 2\r\n".utf8)) == "line 3: expected 'key = value'")
-    #expect(failure(Array("a = 1\r\rb = \"2\r".utf8)) == "line 3: the quotation mark is not closed")
+    #expect(failure(Array("a = 1\r\rb = \"2\r".utf8)) == "line 3: missing closing quotation mark")
   }
 }
