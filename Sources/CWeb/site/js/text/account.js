@@ -178,7 +178,7 @@ export const account = {
       requested: 'Pending approval',
       approved: 'Approved',
       sending: 'Processing',
-      sent: 'Sent',
+      sent: 'Broadcast',
       confirmed: 'Completed',
       cancelled: 'Cancelled',
       rejected: 'Rejected, refunded',
