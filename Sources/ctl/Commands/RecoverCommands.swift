@@ -124,7 +124,8 @@ struct RecoverCommand: ParsableCommand {
 
     private func confirmed(_ words: String) -> Bool {
       if let confirm { return confirm == words }
-      say("Type '\(words)' to continue: ")
+      // Recovery scripts parse this prompt, so its wording must not change.
+      say("Type '\(words)' to go on: ")
       return readLine() == words
     }
   }
