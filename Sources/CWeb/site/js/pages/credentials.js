@@ -101,7 +101,7 @@ export function credentials(onchange) {
 
   function changeProfile() {
     const name = textField(w.callName, { autocomplete: 'name', maxlength: 60, value: me.name });
-    const word = textField(w.word, { autocomplete: 'off', maxlength: 40, value: me.phishingWord });
+    const word = textField(w.word, { autocomplete: 'off', maxlength: 30, value: me.phishingWord });
     openForm({
       title: w.profile,
       text: w.wordText,
