@@ -39,14 +39,17 @@ class Recorder:
         self.lines |= {route, *(f"{route}: {key}" for key in keys(answer))}
         return answer
 
-    def admin(self, method, path, body=None, token=None, code=None, **names):
+    def send(self, method, path, body=None, token=None, code=None):
         headers = {"Authorization": f"Bearer {token or self.cluster.token}"}
         if code:
             headers["X-Castle-Code"] = code
         raw = json.dumps(body or {}).encode() if method == "POST" else b""
-        target = f"/admin/v1/{path.format(**names)}"
-        status, _, answer = exchange(self.cluster.admin_ports[0], method, target, raw, headers)
-        assert status < 300, f"{method} {target}: {status} {answer}"
+        status, _, answer = exchange(self.cluster.admin_ports[0], method, f"/admin/v1/{path}", raw, headers)
+        return status, answer
+
+    def admin(self, method, path, body=None, token=None, code=None, **names):
+        status, answer = self.send(method, path.format(**names), body, token, code)
+        assert status < 300, f"{method} {path}: {status} {answer}"
         return self.record("admin", method, path, answer)
 
     def page(self, browser, method, path, body=None, **names):
@@ -126,6 +129,8 @@ def funds(r):
     codes = r.page(ada, "POST", "factor/codes", {"password": PASSWORD, "code": codes.pop()})["recoveryCodes"]
     r.page(ada, "DELETE", "factor", {"password": PASSWORD, "code": codes.pop()})
     r.admin("POST", "keys/revoke", {"apiKey": buyer.key})
+    # Resealing needs a report from every node, and those from before the clocks moved have expired.
+    until(30, "the nodes do not report their secrets", lambda: r.send("POST", "keys/reseal")[0] != 409)
     r.admin("POST", "keys/reseal")
 
 
