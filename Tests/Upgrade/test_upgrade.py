@@ -4,6 +4,7 @@ an operator works: nobody sees an error or an unknown outcome, and all replicas 
 CASTLE_RELEASE names the folder with the last release's programs (scripts/upgrade.sh builds them).
 """
 
+import contextlib
 import itertools
 import json
 import os
@@ -23,6 +24,18 @@ from test_handover import Crowd
 RELEASE = pathlib.Path(os.environ["CASTLE_RELEASE"])
 # How each withdrawal of the operator's day goes on after the request.
 ENDS = [["approve", "sent", "confirm"], ["approve", "fail"], ["reject"], ["cancel"]]
+
+
+def post(cluster, token, path, body):
+    """Sends an admin request as exctl does: to the next node if one is down or shutting down. Any other error fails."""
+    headers = {"Authorization": f"Bearer {token}"}
+    for port in itertools.cycle(cluster.admin_ports):
+        with contextlib.suppress(Unanswered):
+            status, _, answer = exchange(port, "POST", f"/admin/v1/{path}", json.dumps(body).encode(), headers)
+            if (status, answer) != (503, {"error": "not executed: this node is shutting down"}):
+                assert status == 200, answer
+                return answer
+        time.sleep(0.05)
 
 
 class Fleet:
@@ -69,11 +82,7 @@ class Operator(threading.Thread):
             self.error = error
 
     def ask(self, path, **body):
-        for node in itertools.cycle(range(3)):
-            try:
-                return self.cluster.admin("POST", f"/admin/v1/{path}", body, node)
-            except Unanswered:  # the node is away
-                time.sleep(0.05)
+        return post(self.cluster, self.cluster.token, path, body)
 
     def work(self, day):
         self.ask("deposits", account="vault", asset="USDT", amount="10", id=f"in-{day}")
@@ -97,16 +106,7 @@ class Connector(Worker):
         self.owner.send("GET", "deposits/address?asset=BTC")
 
     def ask(self, path, **body):
-        headers = {"Authorization": f"Bearer {self.token}"}
-        for port in itertools.cycle(self.cluster.admin_ports):
-            try:
-                status, _, answer = exchange(port, "POST", f"/admin/v1/{path}", json.dumps(body).encode(), headers)
-            except Unanswered:  # the node is restarting
-                time.sleep(0.05)
-                continue
-            if status != 503:
-                assert status == 200, answer
-                return answer
+        return post(self.cluster, self.token, path, body)
 
     def report(self, transaction):
         self.ask("custody/deposits", network="BTC", txId=transaction, address=COLD, asset="BTC", amount="1",
