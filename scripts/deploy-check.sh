@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # deploy-check.sh: what deploy/ holds, checked without a cloud, a cluster or an account (make deploy-check). With
-# arguments: only these parts (docs/operating/deploy.md says what they do). The parts moto and root take minutes, and run only
-# by name.
+# arguments: only these parts (docs/operating/deploy.md says what they do). The parts moto and root take minutes,
+# and run only by name.
 #
 # A part whose tool cannot be had is left out, and says so in a line. Where CI is set nobody reads that: there it
 # fails, unless CASTLE_LEAVE_OUT names the part.

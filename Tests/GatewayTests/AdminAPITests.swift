@@ -289,13 +289,13 @@ private final class NoRows: RowReader {
         #""addresses":["10.0.0.0/33"]"#,
         "addresses contains '10.0.0.0/33', which is not an IP address"
       ),
-      (#""addresses":[5]"#, "addresses holds ''"), (#""days":0"#, "days must be an integer"),
+      (#""addresses":[5]"#, "addresses contains ''"), (#""days":0"#, "days must be an integer"),
       (#""until":"2030-02-30""#, "until must be a date"),
       (#""until":"1970-01-01","days":1"#, "until"),
       (#""until":-5"#, "until is in the past"), (#""label":"a\nb""#, "label must have"),
       (
         #""addresses":["1.1.1.1","1.1.1.2","1.1.1.3","1.1.1.4","1.1.1.5","1.1.1.6","1.1.1.7","1.1.1.8","#
-          + #""1.1.1.9","1.1.1.10","1.1.1.11"]"#, "addresses can have 10 ranges"
+          + #""1.1.1.9","1.1.1.10","1.1.1.11"]"#, "addresses can have at most 10 ranges"
       ),
     ])
   func `terms of a key that cannot stand are refused with their cause`(
