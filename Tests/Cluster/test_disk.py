@@ -117,6 +117,14 @@ def prove(cluster, traders, node):
         assert found.keys() <= trader.acknowledged.keys() | trader.unknown
 
 
+def answers_reads(customer):
+    try:
+        return customer.balances()
+    except Refused as refused:
+        assert (refused.status, refused.code) == (503, -1008), refused
+        return None
+
+
 def end_of(cluster, node, seconds):
     try:
         code = cluster.processes[node].wait(timeout=seconds)
@@ -267,6 +275,8 @@ def test_no_full_disk_ends_a_node_while_its_store_flushes_and_compacts():
                     len(t.acknowledged) for t in traders) > seen + 50)
                 assert cluster.alive() == [0], cluster.log(0)[-2000:]
         cluster.wait_ready()
+        # Orders are acknowledged while the store still waits for the last round's space; signed reads are not.
+        until(30, "the state store does not resume", lambda: answers_reads(traders[0].customer))
         prove(cluster, traders, 0)
         assert cluster.log(0).count("serves clients") == 1, "it began anew"
         assert cluster.metrics(0)["castle_flushes_total"] > ROUNDS
