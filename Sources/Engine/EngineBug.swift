@@ -1,6 +1,6 @@
 // EngineBug: bugs that tests inject into the engine. Each must be detected by a test.
 //
-// Not here: the injection mechanism (Planted), the tests (Tests/EngineTests).
+// Not here: the injection mechanism (BugInjector), the tests (Tests/EngineTests).
 
 /// Bugs that tests inject to verify their own checks. Never set outside tests.
 package enum EngineBug: UInt8, Sendable, CaseIterable {

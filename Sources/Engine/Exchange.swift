@@ -43,12 +43,12 @@ public struct Exchange: ~Copyable {
   var commissions = CommissionTable()
   var discount = DiscountTable()
   var countdowns = Countdowns()
-  var people = PeopleTable()
+  var people = UserTable()
   var money = MoneyTables()
   var attempts = AttemptTable()
-  var trail = Trail()
+  var trail = AuditLogState()
   /// The start of each retained day of the audit log, oldest first.
-  var trailDays: [TrailDay] = []
+  var trailDays: [AuditLogDay] = []
   var proposals = ProposalTable()
   /// The policy for sign-up, authentication, approvals and retention.
   public internal(set) var policy = PeoplePolicy.standard
@@ -65,7 +65,7 @@ public struct Exchange: ~Copyable {
   var activationsRun = 0
   package var activationsMax = Exchange.activationsPerCommandMax
   /// The bugs injected by a test. Empty in production.
-  package var planted = Planted<EngineBug>() {
+  package var planted = BugInjector<EngineBug>() {
     didSet { ledger.planted = planted }
   }
   package var plantedSymbol = SymbolID(0)

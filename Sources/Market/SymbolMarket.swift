@@ -21,7 +21,7 @@ struct SymbolMarket {
   var recent = Ring<TradeRecord>(capacity: recentTradesMax)
   /// The id of the next aggregate trade.
   var nextAggregate: Int64 = 1
-  private var candles = CandleRun.all
+  private var candles = CandleCache.all
   var day = RollingDay()
   /// The next end time of a candle or depth window; `Int64.max` if none is open.
   private(set) var deadline = Int64.max
@@ -123,7 +123,7 @@ struct SymbolMarket {
   // MARK: Rows
 
   /// Stores a run's current candle if it is a UTC candle of a stored interval.
-  private func put(_ run: CandleRun, into rows: inout RowBatch) {
+  private func put(_ run: CandleCache, into rows: inout RowBatch) {
     guard let candle = run.running, run.offset == 0, Interval.bases.contains(run.interval) else {
       return
     }

@@ -87,7 +87,7 @@ struct ClusterGenesis {
   // MARK: Existing data directory
 
   private static func known(
-    _ founding: Founding, _ settings: NodeSettings, _ log: Logger
+    _ founding: StoredGenesis, _ settings: NodeSettings, _ log: Logger
   ) -> ClusterGenesis {
     var found = joining(cluster: founding.genesisHash)
     found.kept = founding.genesis

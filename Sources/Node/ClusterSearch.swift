@@ -38,7 +38,7 @@ final class ClusterSearch: Sendable {
   func refused(by peer: NodeID, _ reason: String, _ hello: [UInt8]?) {
     let isAlone = shared.status.withLock { $0.configuration == nil && $0.lastIndex == 0 }
     guard !isOver.load(ordering: .relaxed), isAlone else { return }
-    if let hello = hello.flatMap({ try? PeerHello(decoding: $0) }) {
+    if let hello = hello.flatMap({ try? HandshakeMessage(decoding: $0) }) {
       guard hello.configuration != nil, hello.genesisHash != directory.genesisHash,
         hello.genesisHash.count == LogIdentity.genesisHashBytes
       else { return }

@@ -66,7 +66,7 @@ struct NodeFiles {
       marker = summary.marker
     } catch let error as StorageError where error.isFull {
       throw error
-    } catch let error as ProgramTooOld {
+    } catch let error as BinaryTooOld {
       throw error
     } catch {
       storeDamage = "\(error)"
@@ -86,9 +86,9 @@ struct NodeFiles {
   }
 
   /// Rejects a state that requires a newer binary.
-  private static func checkProgram(_ behaviour: UInt32) throws(ProgramTooOld) {
+  private static func checkProgram(_ behaviour: UInt32) throws(BinaryTooOld) {
     let newest = Drills.newestBehaviour()
-    guard behaviour <= newest else { throw ProgramTooOld(behaviour: behaviour, newest: newest) }
+    guard behaviour <= newest else { throw BinaryTooOld(behaviour: behaviour, newest: newest) }
   }
 
   /// Opens the log, repairs any corruption, and aligns it with an installed snapshot. `marker` is

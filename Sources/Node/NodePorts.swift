@@ -23,7 +23,7 @@ struct NodePorts {
   private let client: ClientService
   private let addresses: AddressConnections
   /// `nil` without a mail server.
-  let letters: Letters?
+  let letters: MailComposer?
   let secretCheck: SecretCheck
 
   /// Binds the client, admin and peer ports.
@@ -33,7 +33,7 @@ struct NodePorts {
   static func open(
     _ settings: NodeSettings, genesis: ClusterGenesis, files: NodeFiles, group: any EventLoopGroup,
     loops: [LoopState], shared: NodeShared, queues: NodeQueues, connections: Int,
-    certificate: CertificateWatch?
+    certificate: CertificateReloader?
   ) throws -> NodePorts {
     guard var api = AdminAPI(token: settings.adminToken) else {
       preconditionFailure("the settings were not checked")
@@ -53,7 +53,7 @@ struct NodePorts {
     let flow = settings.clusterSecrets.isEmpty ? nil : LoginFlow(vault: Vault(known))
     let venue = genesis.contents.clusterID
     let letters = flow.flatMap { Self.letters(settings, $0.vault) }
-    let people = flow.flatMap { PeopleAPI($0, settings: edge, venue: venue, letters: letters) }
+    let people = flow.flatMap { CustomerService($0, settings: edge, venue: venue, letters: letters) }
     let client = ClientService(
       settings: edge, secrets: secrets, people: people, shared: shared, queues: queues)
     api.door = flow.flatMap { door(settings, $0, venue) }
@@ -138,7 +138,7 @@ struct NodePorts {
     return PeerHooks(
       hello: { shared.hello.withLock { $0 } },
       greet: { peer, bytes, connection, verdict in
-        guard let hello = try? PeerHello(decoding: bytes) else {
+        guard let hello = try? HandshakeMessage(decoding: bytes) else {
           return verdict("its handshake is malformed")
         }
         let arrival = Arrival(hello: hello, peer: peer, connection: connection, verdict: verdict)
@@ -187,21 +187,21 @@ struct NodePorts {
   /// Returns the operator authenticator; `nil` if the connection could be eavesdropped on.
   private static func door(
     _ settings: NodeSettings, _ flow: LoginFlow, _ venue: String
-  ) -> OperatorDoor? {
+  ) -> OperatorAuthenticator? {
     guard settings.adminLogin.isAllowed else { return nil }
     let scheme = settings.tls == nil ? "http" : "https"
     let own = "\(scheme)://\(settings.sharedListen ?? settings.clientListen)"
-    return OperatorDoor(flow, venue: venue, site: settings.publicURL?.origin ?? own)
+    return OperatorAuthenticator(flow, venue: venue, site: settings.publicURL?.origin ?? own)
   }
 
   /// `nil` without a mail server.
-  private static func letters(_ settings: NodeSettings, _ vault: Vault) -> Letters? {
+  private static func letters(_ settings: NodeSettings, _ vault: Vault) -> MailComposer? {
     guard settings.mail != nil, let site = settings.publicURL else { return nil }
-    return Letters(venue: settings.web.name, site: site, vault: vault)
+    return MailComposer(venue: settings.web.name, site: site, vault: vault)
   }
 
-  private static func edge(_ settings: NodeSettings) -> EdgeSettings {
-    var edge = EdgeSettings()
+  private static func edge(_ settings: NodeSettings) -> GatewaySettings {
+    var edge = GatewaySettings()
     if let weight = settings.limits.requestWeightPerMinute { edge.weightPerMinute = weight }
     if let raw = settings.limits.rawRequestsPer5Minutes { edge.rawRequestsPer5Minutes = raw }
     edge.socketsPer5Minutes = settings.limits.connectionAttemptsPer5Minutes

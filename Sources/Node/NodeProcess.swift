@@ -34,7 +34,7 @@ final class NodeProcess: Sendable {
   let ports: NodePorts
   private let files: NodeFiles
   private let threads: NodeThreads
-  let certificate: CertificateWatch?
+  let certificate: CertificateReloader?
   /// The most recently loaded settings.
   let settings: Mutex<NodeSettings>
 
@@ -46,7 +46,7 @@ final class NodeProcess: Sendable {
     self.settings = Mutex(settings)
     if let problem = StartupCheck(settings).problems.first { throw problem.error }
     if let files = settings.tls {
-      certificate = try CertificateWatch(files, log: log)
+      certificate = try CertificateReloader(files, log: log)
     } else {
       certificate = nil
     }
@@ -91,7 +91,7 @@ final class NodeProcess: Sendable {
     threads = NodeThreads.start(
       loaded, files: files, peers: ports.peers, queues: queues,
       shared: shared, loops: loops, feed: feed,
-      watch: SpaceWatch(reserve: files.reserve, queues: queues, shared: shared),
+      watch: DiskSpaceMonitor(reserve: files.reserve, queues: queues, shared: shared),
       certificate: certificate, mail: (settings.mail, ports.letters),
       history: (settings.history, archive), secretCheck: ports.secretCheck)
     queues.helper.post(.prepareSpare)
@@ -175,13 +175,13 @@ struct NodeThreads {
   private let mail: (thread: WorkerThread, sender: MailThread)
   private let log: WorkerThread
   private let requests: RequestLog
-  private let certificate: (thread: WorkerThread, watch: CertificateWatch)?
+  private let certificate: (thread: WorkerThread, watch: CertificateReloader)?
 
   static func start(
     _ loaded: consuming LoadedState, files: NodeFiles,
     peers: PeerNetwork,
-    queues: NodeQueues, shared: NodeShared, loops: [LoopState], feed: StreamFeed, watch: SpaceWatch,
-    certificate: CertificateWatch?, mail: (settings: MailSettings?, letters: Letters?),
+    queues: NodeQueues, shared: NodeShared, loops: [LoopState], feed: StreamFeed, watch: DiskSpaceMonitor,
+    certificate: CertificateReloader?, mail: (settings: MailSettings?, letters: MailComposer?),
     history: (settings: HistorySettings, archive: ArchiveThreads), secretCheck: SecretCheck
   ) -> NodeThreads {
     let send: @Sendable ([Outgoing]) -> Void = { peers.send($0) }
@@ -200,7 +200,7 @@ struct NodeThreads {
       files: files, queues: queues, shared: shared, loops: loops, history: history)
     let boots = BootThread(file: files.boots, queues: queues, shared: shared)
     let signatures = SignatureThread(queues: queues, loops: loops)
-    let vault = VaultThread(queues: queues, loops: loops, metrics: shared.metrics)
+    let vault = PasswordHashThread(queues: queues, loops: loops, metrics: shared.metrics)
     let mail = MailThread(
       mail.settings, letters: mail.letters, queues: queues, shared: shared, loops: loops)
     let log = LogThread(shared: shared)

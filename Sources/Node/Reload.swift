@@ -1,7 +1,7 @@
 // Reloads the settings on SIGHUP and applies those that need no restart.
 //
 // Invariant: invalid settings are logged and change nothing.
-// Not here: the list of reloadable settings (SettingName), certificates (CertificateWatch).
+// Not here: the list of reloadable settings (SettingName), certificates (CertificateReloader).
 
 import Logging
 

@@ -14,7 +14,7 @@ extension Consensus {
   /// a later one performs the remaining steps.
   public mutating func changeMembership(
     _ change: MembershipChange, _ out: inout Output
-  ) throws(MembershipRefusal) -> EntryID {
+  ) throws(MembershipError) -> EntryID {
     let next: Configuration
     do {
       next = try validate(change)
@@ -75,37 +75,37 @@ extension Consensus {
 
   private mutating func validate(
     _ change: MembershipChange
-  ) throws(MembershipRefusal) -> Configuration {
+  ) throws(MembershipError) -> Configuration {
     guard role == .leader, let present = configurations.effective else {
-      throw MembershipRefusal(.notLeader(leader: leader))
+      throw MembershipError(.notLeader(leader: leader))
     }
-    guard leading.transfer == nil else { throw MembershipRefusal(.handingOver) }
+    guard leading.transfer == nil else { throw MembershipError(.handingOver) }
     if commit < leading.termStart, !has(.changeBeforeTermCommit) {
-      throw MembershipRefusal(.notCommittedYet)
+      throw MembershipError(.notCommittedYet)
     }
     guard !present.isJoint, configurations.effectiveIndex <= commit else {
-      throw MembershipRefusal(.changeInFlight)
+      throw MembershipError(.changeInFlight)
     }
     if let promotion = present.promotion, change != .remove(promotion.learner) {
-      throw MembershipRefusal(.bringingUp(promotion.learner, replacing: promotion.replacing))
+      throw MembershipError(.bringingUp(promotion.learner, replacing: promotion.replacing))
     }
     switch change {
     case .addLearner(let member, let promote):
       try validate(newcomer: member, replacing: nil, present)
       guard !promote || !member.id.isReader else {
-        throw MembershipRefusal(.readerCannotVote(member.id))
+        throw MembershipError(.readerCannotVote(member.id))
       }
       guard !promote || present.voters.count < Configuration.votersMax else {
-        throw MembershipRefusal(.tooManyVoters)
+        throw MembershipError(.tooManyVoters)
       }
       return present.adding(
         member, promotion: promote ? Configuration.Promotion(learner: member.id) : nil)
     case .promote(let node): return try validate(promotion: node, present)
     case .remove(let node): return try validate(removal: node, present)
     case .replace(let old, let member):
-      guard let known = present.member(old) else { throw MembershipRefusal(.unknown(old)) }
-      guard present.isVoter(old) else { throw MembershipRefusal(.notVoter(old)) }
-      guard !member.id.isReader else { throw MembershipRefusal(.readerCannotVote(member.id)) }
+      guard let known = present.member(old) else { throw MembershipError(.unknown(old)) }
+      guard present.isVoter(old) else { throw MembershipError(.notVoter(old)) }
+      guard !member.id.isReader else { throw MembershipError(.readerCannotVote(member.id)) }
       try validate(newcomer: member, replacing: known.id, present)
       let ids = present.voters.map(\.id).filter { $0 != old } + [member.id]
       try validate(quorum: ids, assuming: member.id)
@@ -116,43 +116,43 @@ extension Consensus {
 
   private func validate(
     newcomer member: Member, replacing: NodeID?, _ present: Configuration
-  ) throws(MembershipRefusal) {
+  ) throws(MembershipError) {
     guard member.id.value > 0, member.incarnation > 0,
       member.address.utf8.count <= Configuration.addressBytesMax
-    else { throw MembershipRefusal(.badMember(member.id)) }
+    else { throw MembershipError(.badMember(member.id)) }
     guard present.member(member.id) == nil else {
-      throw MembershipRefusal(.alreadyMember(member.id))
+      throw MembershipError(.alreadyMember(member.id))
     }
     for other in present.members {
       if other.incarnation == member.incarnation {
-        throw MembershipRefusal(.sameIncarnation(as: other.id))
+        throw MembershipError(.sameIncarnation(as: other.id))
       }
       if !member.address.isEmpty, other.address == member.address, other.id != replacing {
-        throw MembershipRefusal(.sameAddress(as: other.id, member.address))
+        throw MembershipError(.sameAddress(as: other.id, member.address))
       }
     }
     guard member.id > present.highestID || member.id.isReader else {
-      throw MembershipRefusal(.usedBefore(member.id, highest: present.highestID))
+      throw MembershipError(.usedBefore(member.id, highest: present.highestID))
     }
     guard present.learners.count < Configuration.learnersMax else {
-      throw MembershipRefusal(.tooManyLearners)
+      throw MembershipError(.tooManyLearners)
     }
   }
 
   private func validate(
     promotion node: NodeID, _ present: Configuration
-  ) throws(MembershipRefusal) -> Configuration {
+  ) throws(MembershipError) -> Configuration {
     guard present.member(node) != nil, let i = position(of: node) else {
-      throw MembershipRefusal(node == id ? .alreadyVoter(node) : .unknown(node))
+      throw MembershipError(node == id ? .alreadyVoter(node) : .unknown(node))
     }
-    guard !present.isVoter(node) else { throw MembershipRefusal(.alreadyVoter(node)) }
-    guard !node.isReader else { throw MembershipRefusal(.readerCannotVote(node)) }
+    guard !present.isVoter(node) else { throw MembershipError(.alreadyVoter(node)) }
+    guard !node.isReader else { throw MembershipError(.readerCannotVote(node)) }
     guard present.voters.count < Configuration.votersMax else {
-      throw MembershipRefusal(.tooManyVoters)
+      throw MembershipError(.tooManyVoters)
     }
-    guard isResponsive(node) else { throw MembershipRefusal(.silent(node)) }
+    guard isResponsive(node) else { throw MembershipError(.silent(node)) }
     guard hasCaughtUp(i) else {
-      throw MembershipRefusal(.lagging(node, behind: log.last.index - progress[i].match))
+      throw MembershipError(.lagging(node, behind: log.last.index - progress[i].match))
     }
     try validate(quorum: present.voters.map(\.id) + [node], assuming: nil)
     return present.promoting(node, replacing: nil)
@@ -160,19 +160,19 @@ extension Consensus {
 
   private func validate(
     removal node: NodeID, _ present: Configuration
-  ) throws(MembershipRefusal) -> Configuration {
-    guard present.member(node) != nil else { throw MembershipRefusal(.unknown(node)) }
+  ) throws(MembershipError) -> Configuration {
+    guard present.member(node) != nil else { throw MembershipError(.unknown(node)) }
     guard present.isVoter(node) else { return present.removing(learner: node) }
-    guard present.voters.count > 1 else { throw MembershipRefusal(.lastVoter(node)) }
+    guard present.voters.count > 1 else { throw MembershipError(.lastVoter(node)) }
     try validate(quorum: present.voters.map(\.id).filter { $0 != node }, assuming: nil)
     return present.removing(voter: node)
   }
 
   /// Throws unless a majority of `voters` is responsive, since otherwise nothing could commit.
-  private func validate(quorum voters: [NodeID], assuming: NodeID?) throws(MembershipRefusal) {
+  private func validate(quorum voters: [NodeID], assuming: NodeID?) throws(MembershipError) {
     let answering = voters.filter { $0 == assuming || isResponsive($0) }
     guard answering.count * 2 > voters.count else {
-      throw MembershipRefusal(
+      throw MembershipError(
         .noQuorum(voters: voters.sorted(), answering: answering.sorted()))
     }
   }

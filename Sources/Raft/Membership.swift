@@ -16,7 +16,7 @@ public enum MembershipChange: Hashable, Sendable {
 }
 
 /// A rejected membership change. The configuration is unchanged.
-public struct MembershipRefusal: Error, Hashable, Sendable, CustomStringConvertible {
+public struct MembershipError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The reason for a rejection.
   public enum Reason: Hashable, Sendable {
     case notLeader(leader: NodeID?)

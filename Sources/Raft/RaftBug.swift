@@ -1,6 +1,6 @@
 // RaftBug: injectable bugs that the tests must detect. Each one breaks a rule of the protocol.
 //
-// Not here: the injection mechanism (Planted), and the checkers (Tests/RaftTests and the
+// Not here: the injection mechanism (BugInjector), and the checkers (Tests/RaftTests and the
 // simulator's mutation run).
 
 /// Bugs that tests inject to verify their own checkers. Never set outside tests.

@@ -33,7 +33,7 @@ public struct Settings: Sendable {
   public let stableTicks: Int
 
   /// The injected bug, if any. For tests only.
-  package var planted = Planted<RaftBug>()
+  package var planted = BugInjector<RaftBug>()
 
   /// The maximum number of reads awaiting confirmation. Further reads fail immediately.
   static let readsWaitingMax = 1 << 16

@@ -1,4 +1,4 @@
-// CurlTransfer: runs one HTTPExchange with libcurl and translates its errors.
+// CurlTransfer: runs one HTTPClientRequest with libcurl and translates its errors.
 //
 // Invariant: a libcurl handle is used by one thread at a time. Idle handles are pooled because they own the open
 // connections.
@@ -17,14 +17,14 @@ final class CurlTransfer {
   /// Handles are stored as addresses because pointers are not Sendable.
   private static let idleHandles = Mutex<[UInt]>([])
 
-  private let request: HTTPExchange
-  private var response = HTTPAnswer(status: 0, body: [])
+  private let request: HTTPClientRequest
+  private var response = HTTPClientResponse(status: 0, body: [])
   private var headerBytes = 0
   private var wasSent = false
 
-  init(_ request: HTTPExchange) { self.request = request }
+  init(_ request: HTTPClientRequest) { self.request = request }
 
-  func perform() -> Result<HTTPAnswer, HTTPTrouble> {
+  func perform() -> Result<HTTPClientResponse, HTTPClientError> {
     guard let handle = Self.acquireHandle() else {
       return .failure(trouble("libcurl cannot be initialised", isTransient: false))
     }
@@ -170,7 +170,7 @@ final class CurlTransfer {
 
   private func trouble(
     _ code: CURLcode, detail: String, _ handle: UnsafeMutableRawPointer
-  ) -> HTTPTrouble {
+  ) -> HTTPClientError {
     let reason = detail.isEmpty ? String(cString: curl_easy_strerror(code)) : detail
     switch code {
     case CURLE_OPERATION_TIMEDOUT:
@@ -211,7 +211,7 @@ final class CurlTransfer {
       + "lists, or reissue it with '\(host)' as a subject alternative name"
   }
 
-  private func trouble(_ text: String, isTransient: Bool = true) -> HTTPTrouble {
-    HTTPTrouble(description: "\(request.url): \(text)", wasSent: wasSent, isTransient: isTransient)
+  private func trouble(_ text: String, isTransient: Bool = true) -> HTTPClientError {
+    HTTPClientError(description: "\(request.url): \(text)", wasSent: wasSent, isTransient: isTransient)
   }
 }

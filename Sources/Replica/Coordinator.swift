@@ -64,7 +64,7 @@ public struct Coordinator: ~Copyable {
 
   /// The counters maintained here. `status` fills in the other fields.
   var load = ReplicaStatus.Load()
-  var planted = Planted<ReplicaBug>()
+  var planted = BugInjector<ReplicaBug>()
 
   /// Creates a replica from its log and stored rows.
   ///
@@ -80,7 +80,7 @@ public struct Coordinator: ~Copyable {
   ///   - accounts: An empty register, which the replica keeps filled with accounts and keys for
   ///     other components to look up.
   /// - Throws: `StateDamage` if the rows are unusable, in which case retry with
-  ///   `RestoredReplica.storeDamage` set. `ProgramTooOld` if their behaviour version is newer than
+  ///   `RestoredReplica.storeDamage` set. `BinaryTooOld` if their behaviour version is newer than
   ///   the settings allow. `ReplicaError` if the arguments are inconsistent.
   public init(
     identity: Member, voters: [NodeID], genesis: [Request], genesisHash: [UInt8],

@@ -120,7 +120,7 @@ public struct Effects: Sendable {
   /// new base.
   public var compactUpTo: LogIndex?
   /// Responses to `changeMembers`.
-  public var memberAnswers: [MemberAnswer] = []
+  public var memberAnswers: [MemberResponse] = []
   /// The reason why this node's state must be replaced with a peer's. Emitted at most once per
   /// process. The node keeps voting and acknowledging, and fetches a snapshot automatically (see
   /// `snapshots`).

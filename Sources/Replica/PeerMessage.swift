@@ -36,7 +36,7 @@ public struct PeerMessage: Sendable {
     case forward(Forward)
     /// A handshake, resent on an open connection, for example when the sender gets its first
     /// configuration.
-    case hello(PeerHello)
+    case hello(HandshakeMessage)
     /// A voter's state hash, for the leader to log.
     case report(HashReport)
     case health(NodeHealth)
@@ -46,11 +46,11 @@ public struct PeerMessage: Sendable {
     /// The new age of the sender's data directory (`DirectoryBoot`).
     case age(UInt64)
     /// A forwarded admin request.
-    case ask(Errand<ClusterRequest>)
+    case ask(ForwardedAdminMessage<ClusterRequest>)
     /// The response to a forwarded admin request.
-    case tell(Errand<ClusterOutcome>)
+    case tell(ForwardedAdminMessage<ClusterOutcome>)
     /// The sender's status report for operators. Older versions ignore it.
-    case news(NodeNews)
+    case news(NodeStatusReport)
   }
 
   /// The leader's reason for not logging a forwarded write.
@@ -167,7 +167,7 @@ public enum PeerCodec {
     switch kind {
     case 1: body = .raft(try MessageCodec.decode(&reader))
     case 2: body = .forward(try forward(&reader))
-    case 3: body = .hello(try PeerHello(decoding: try reader.blob32(limit: PeerHello.bytesMax)))
+    case 3: body = .hello(try HandshakeMessage(decoding: try reader.blob32(limit: HandshakeMessage.bytesMax)))
     case 4: body = .report(try HashReport(decoding: &reader))
     case 5: body = .health(NodeHealth(rawValue: try reader.u8()))
     case 6: body = .snapshot(try SnapshotMessage(decoding: &reader))
@@ -175,15 +175,15 @@ public enum PeerCodec {
     case 8: body = .age(try reader.u64())
     case 9:
       body = .ask(
-        try PeerMessage.Errand(&reader) { reader throws(WireError) in
+        try PeerMessage.ForwardedAdminMessage(&reader) { reader throws(WireError) in
           try ClusterRequest(decoding: &reader)
         })
     case 10:
       body = .tell(
-        try PeerMessage.Errand(&reader) { reader throws(WireError) in
+        try PeerMessage.ForwardedAdminMessage(&reader) { reader throws(WireError) in
           try ClusterOutcome(decoding: &reader)
         })
-    case 11: body = .news(try NodeNews(decoding: try reader.blob32(limit: NodeNews.bytesMax)))
+    case 11: body = .news(try NodeStatusReport(decoding: try reader.blob32(limit: NodeStatusReport.bytesMax)))
     default: throw .invalid("peer message kind")
     }
     try reader.finish()

@@ -1,6 +1,6 @@
 // ReplicaBug: injectable bugs in this module that the tests must detect.
 //
-// Not here: the injection mechanism (Planted), and the checkers (Tests/ReplicaTests and the
+// Not here: the injection mechanism (BugInjector), and the checkers (Tests/ReplicaTests and the
 // simulator's mutation run).
 
 import Wire
@@ -53,14 +53,14 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
 
 extension Coordinator {
   /// Injects a bug into all components. For tests and the simulator.
-  package mutating func plant(_ planted: Planted<ReplicaBug>) {
+  package mutating func plant(_ planted: BugInjector<ReplicaBug>) {
     self.planted = planted
     forwarding.planted = planted
     retention.planted = planted
     gate.planted = planted
     // This bug causes divergence only if some replicas have it and others do not.
     let isSpared = planted.bug == .raisesLate && forwarding.boot & 1 == 0
-    machine.planted = isSpared ? Planted() : planted
+    machine.planted = isSpared ? BugInjector() : planted
   }
 
   /// Silently corrupts this replica's state, as a memory error or bug would. For tests and the

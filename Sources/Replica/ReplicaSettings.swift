@@ -127,7 +127,7 @@ public struct StateDamage: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 /// The stored state requires a newer binary.
-public struct ProgramTooOld: Error, Hashable, Sendable, CustomStringConvertible {
+public struct BinaryTooOld: Error, Hashable, Sendable, CustomStringConvertible {
   public var description: String
 
   /// Creates the error for a state at version `behaviour` and a binary that supports up to

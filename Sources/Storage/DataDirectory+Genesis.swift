@@ -16,7 +16,7 @@ import Raft
 import Wire
 
 /// The genesis information stored in a data directory.
-public struct Founding: Equatable, Sendable {
+public struct StoredGenesis: Equatable, Sendable {
   /// The 32-byte hash that identifies the cluster.
   public var genesisHash: [UInt8]
   /// Empty if the node joined an existing cluster. `nil` if an older version created the directory.
@@ -44,7 +44,7 @@ extension DataDirectory {
   /// - Throws: the same errors as `open`.
   public static func founding(
     at path: String, disk: any Disk = LinuxDisk()
-  ) throws(StorageError) -> Founding? {
+  ) throws(StorageError) -> StoredGenesis? {
     guard try disk.exists(path), let stored = try readIdentity(path, disk) else { return nil }
     let joins = DiskPath.join(path, joinsName)
     if try disk.exists(joins) {
@@ -56,7 +56,7 @@ extension DataDirectory {
     let genesis =
       try disk.exists(file)
       ? try disk.open(file, writable: false).read(at: 0, count: genesisBytesMax) : nil
-    return Founding(genesisHash: stored.identity.genesisHash, genesis: genesis)
+    return StoredGenesis(genesisHash: stored.identity.genesisHash, genesis: genesis)
   }
 
   /// Schedules a switch to the cluster with this genesis hash. The switch happens at the next

@@ -1,7 +1,7 @@
 // StorageBug: bugs that can be injected into this module to prove that the tests detect them.
 //
 // A test injects a bug through its Disk, because all of this module's operations use one.
-// Not here: the injection mechanism (Planted), which test must catch each bug
+// Not here: the injection mechanism (BugInjector), which test must catch each bug
 // (Tests/StorageTests/MutantTests).
 
 import Wire
@@ -28,5 +28,5 @@ public enum StorageBug: String, CaseIterable, Sendable {
 
 extension Disk {
   /// Real disks never have an injected bug.
-  public var planted: Planted<StorageBug> { Planted() }
+  public var planted: BugInjector<StorageBug> { BugInjector() }
 }

@@ -21,7 +21,7 @@ enum Spelling {
       }
       let known = below.compactMap { names(of: $0).first }
       // Without a close match, the word may be an argument of the default subcommand.
-      if let closest = Closest.to(word, among: known) {
+      if let closest = SpellingSuggestion.to(word, among: known) {
         return "unknown command '\(path) \(word)'; did you mean '\(path) \(closest)'?"
       }
       guard command.configuration.defaultSubcommand == nil else { return nil }

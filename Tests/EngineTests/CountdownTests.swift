@@ -17,7 +17,7 @@ import Wire
       world.run(World.limit(0, .buy, 100, at: 10_000, id: "o\(number)", symbol: symbol))
     }
     world.run(World.countdown(0, 1_000_000))
-    world.exchange.planted = Planted(bug)
+    world.exchange.planted = BugInjector(bug)
     return world
   }
 

@@ -57,7 +57,7 @@ import Wire
   }
 
   private static func plant(_ bug: EngineBug?, _ world: inout World) {
-    world.exchange.planted = Planted(bug)
+    world.exchange.planted = BugInjector(bug)
     world.exchange.plantedSymbol = World.first
   }
 

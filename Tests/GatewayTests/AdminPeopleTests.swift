@@ -71,7 +71,7 @@ import Wire
   @Test func `no operator gets at once into an account that only a password guards`() throws {
     for (name, factor) in [("ada@example.com", []), ("bob@example.com", [1])] as [(String, [UInt8])]
     {
-      let (seal, key) = PersonSeal.draw(desk.vault)
+      let (seal, key) = PersonalDataCipher.draw(desk.vault)
       let secrets = PersonSecrets(verifier: [1], factor: factor, key: key)
       try desk.venue.administer(
         .people(

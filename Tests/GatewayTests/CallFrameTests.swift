@@ -37,7 +37,7 @@ import Testing
     let texts = try texts(Self.order)
     let place = try #require(RouteTable.standard.place("/api/v3/order"))
     let operation = try place.route("POST").operation
-    return CallFrame(general: General(settings: EdgeSettings())).action(
+    return CallFrame(general: General(settings: GatewaySettings())).action(
       from: ClientAddress("1.2.3.4"), at: time, catalog: edge.catalog, secrets: edge.secrets,
       limiter: &edge.limiter, isRetry: false
     ) { () throws(APIError) in

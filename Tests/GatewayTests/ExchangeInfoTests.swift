@@ -146,9 +146,9 @@ import Testing
   }
 
   @Test func `the engine's own bounds are shown as the engine has them`() {
-    #expect(Int64(SymbolRulesForm.icebergPartsMax) == Exchange.icebergPartsMax)
-    #expect(SymbolRulesForm.amendmentsMax == UInt32(Exchange.amendmentsMax))
-    #expect(SymbolRulesForm.trailingDeltaMax == Exchange.trailingDeltaMax)
+    #expect(Int64(SymbolFiltersJSON.icebergPartsMax) == Exchange.icebergPartsMax)
+    #expect(SymbolFiltersJSON.amendmentsMax == UInt32(Exchange.amendmentsMax))
+    #expect(SymbolFiltersJSON.trailingDeltaMax == Exchange.trailingDeltaMax)
   }
 
   @Test func `bounds that are off are printed as the largest number, not as zero`() throws {
@@ -189,7 +189,7 @@ import Testing
   }
 
   @Test func `the configured weight limit is advertised`() throws {
-    var edge = Edge(settings: EdgeSettings(weightPerMinute: 1200, rawRequestsPer5Minutes: 6100))
+    var edge = Edge(settings: GatewaySettings(weightPerMinute: 1200, rawRequestsPer5Minutes: 6100))
     let text = edge.get("/api/v3/exchangeInfo").answered(try edge.model())?.text ?? ""
     #expect(
       text.contains("\"REQUEST_WEIGHT\",\"interval\":\"MINUTE\",\"intervalNum\":1,\"limit\":1200"))

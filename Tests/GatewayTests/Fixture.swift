@@ -44,7 +44,7 @@ struct Edge {
   var limiter: RateLimiter
   var time = Edge.start
 
-  init(settings: EdgeSettings = EdgeSettings()) {
+  init(settings: GatewaySettings = GatewaySettings()) {
     api = RESTAPI(settings: settings)
     limiter = RateLimiter(settings: settings)
     for event in definitions { _ = catalog.fold(event) }

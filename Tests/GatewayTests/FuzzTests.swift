@@ -46,7 +46,7 @@ import Wire
   func `malformed requests are answered, never trapped on`(_ seed: UInt64) throws {
     var generator = SeededRandom(seed)
     var edge = Edge(
-      settings: EdgeSettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
+      settings: GatewaySettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
     let model = try edge.model(QueryTests.history)
     let routes = RouteTable.standard.all.sorted { $0.method + $0.path < $1.method + $1.path }
     for _ in 0..<3000 {
@@ -69,7 +69,7 @@ import Wire
   func `signed nonsense is answered, never trapped on`(_ seed: UInt64) throws {
     var generator = SeededRandom(seed)
     var edge = Edge(
-      settings: EdgeSettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
+      settings: GatewaySettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
     let model = try edge.model(QueryTests.history)
     let routes = RouteTable.standard.all.sorted { $0.method + $0.path < $1.method + $1.path }
     let signer = HMACKey(secret: Array(Edge.secret.utf8))

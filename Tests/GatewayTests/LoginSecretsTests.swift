@@ -75,7 +75,7 @@ import Wire
   // MARK: Passwords
 
   @Test func `a password fits its verifier, and nothing else does`() throws {
-    let places = VaultPlaces()
+    let places = LoginConcurrencyLimit()
     let place = try #require(places.take(isKnown: false))
     let job = PasswordJob.fresh("correct horse, 7 batteries", place)
     let verifier = PasswordVerifier(job, hash: job.run(), Self.vault)
@@ -96,7 +96,7 @@ import Wire
   }
 
   @Test func `half of the places are for devices that are known`() {
-    let places = VaultPlaces()
+    let places = LoginConcurrencyLimit()
     var held = (0..<100).compactMap { _ in places.take(isKnown: false) }
     #expect(held.count == 32)
     held += (0..<100).compactMap { _ in places.take(isKnown: true) }
@@ -166,17 +166,17 @@ import Wire
   // MARK: Seals
 
   @Test func `what is sealed about a person opens with that person's key alone`() throws {
-    let (seal, key) = PersonSeal.draw(Self.vault)
+    let (seal, key) = PersonalDataCipher.draw(Self.vault)
     var profile = Profile(login: "ada@example.com")
     profile.name = "Ada \"the first\""
-    let again = try #require(PersonSeal(PersonSecrets(key: key), Self.vault))
+    let again = try #require(PersonalDataCipher(PersonSecrets(key: key), Self.vault))
     #expect(again.profile(seal.seal(profile)) == profile)
     let device = Device(address: "203.0.113.7", program: "Fire\nfox\u{0}é")
     #expect(device.program == "Firefox")
     #expect(again.device(seal.seal(device)) == device)
-    #expect(PersonSeal.draw(Self.vault).seal.profile(seal.seal(profile)).login.isEmpty)
-    #expect(PersonSeal(PersonSecrets(key: key), Self.stranger) == nil)
-    #expect(PersonSeal(nil, Self.vault) == nil)
+    #expect(PersonalDataCipher.draw(Self.vault).seal.profile(seal.seal(profile)).login.isEmpty)
+    #expect(PersonalDataCipher(PersonSecrets(key: key), Self.stranger) == nil)
+    #expect(PersonalDataCipher(nil, Self.vault) == nil)
   }
 
   // MARK: Tokens and cookies

@@ -61,10 +61,10 @@ import Testing
       let endpoint = route.operation.endpoint
       for name in route.operation.parameters {
         #expect(
-          ParameterForms.form("\(name)", of: endpoint) != nil, "ParameterForms lacks \(name)")
+          ParameterSchemas.form("\(name)", of: endpoint) != nil, "ParameterSchemas lacks \(name)")
       }
       let isServed = endpoint != .unsupported && endpoint != .retired
-      #expect((endpoint.answer != nil) == isServed, "AnswerForms and \(endpoint)")
+      #expect((endpoint.answer != nil) == isServed, "ResponseSchemas and \(endpoint)")
     }
   }
 

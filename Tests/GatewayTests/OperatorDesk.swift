@@ -32,7 +32,7 @@ final class OperatorDesk {
   /// Simulates a node restart with the given cluster secrets.
   func start(with secrets: ClusterSecrets) {
     self.secrets = secrets
-    api.door = OperatorDoor(LoginFlow(vault: vault), venue: "Test", site: "http://exchange")
+    api.door = OperatorAuthenticator(LoginFlow(vault: vault), venue: "Test", site: "http://exchange")
     api.vault = vault
   }
 

@@ -33,7 +33,7 @@ import Testing
     ("99999999999999", "amount is too large."),
   ])
   func `what is unclear or no amount is refused with the cause`(typed: String, sentence: String) {
-    #expect(throws: PeopleError.input(sentence)) { try PastedText.amount(typed, scale: 8) }
+    #expect(throws: UserError.input(sentence)) { try PastedText.amount(typed, scale: 8) }
   }
 
   @Test(arguments: ["BTCUSDT", " btcusdt", "btc/usdt", "Btc-Usdt", "\u{FF22}\u{FF34}\u{FF23}_usdt"])

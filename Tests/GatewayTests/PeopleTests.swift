@@ -13,9 +13,9 @@ import Wire
   init() throws { house = try PeopleVenue() }
 
   @Test func `what programs sign under the same prefix is not a person's`() {
-    #expect(PeopleAPI.serves("/castle/v1/me") && PeopleAPI.serves("/castle/v1/nothing"))
-    for route in RouteTable.standard.all where route.path.hasPrefix(PeopleAPI.prefix) {
-      #expect(!PeopleAPI.serves(route.path))
+    #expect(CustomerService.serves("/castle/v1/me") && CustomerService.serves("/castle/v1/nothing"))
+    for route in RouteTable.standard.all where route.path.hasPrefix(CustomerService.prefix) {
+      #expect(!CustomerService.serves(route.path))
     }
   }
 
@@ -72,7 +72,7 @@ import Wire
   }
 
   @Test func `an address tries ten passwords a minute, whatever the names`() throws {
-    house.tries = RateLimiter(settings: EdgeSettings(weightPerMinute: 10))
+    house.tries = RateLimiter(settings: GatewaySettings(weightPerMinute: 10))
     let codes = (0..<12).map { number in
       house.send(
         "POST", "login", #"{"name":"leaked\#(number)@example.com","password":"leaked \#(number)"}"#,
@@ -243,7 +243,7 @@ import Wire
   @Test func `no row tells who somebody is`() throws {
     let browser = try house.customer("planted-name@example.com")
     let (_, codes) = try house.addFactor(browser)
-    let profile = #"{"name":"Planted Person","phishingWord":"planted word"}"#
+    let profile = #"{"name":"BugInjector Person","phishingWord":"planted word"}"#
     #expect(house.send("PUT", "profile", profile, by: browser).status == 200)
     let planted =
       ["planted", "Planted Person", PeopleVenue.password, browser.address, "Test/1"] + codes
@@ -280,7 +280,7 @@ import Wire
     #expect(lines.last?.contains(",closing,BTC,,0.00006000,") == true, "\(lines.last ?? "")")
     #expect(
       house.send("GET", "statement", query: "from=5&to=9&after=9", by: browser).code == "input")
-    house.limiter = RateLimiter(settings: EdgeSettings(weightPerMinute: 150))
+    house.limiter = RateLimiter(settings: GatewaySettings(weightPerMinute: 150))
     let statuses = (0..<2).map { _ in
       house.send("GET", "statement", by: browser, isRetry: false).status
     }

@@ -38,23 +38,23 @@ final class PeopleVenue {
 
   let venue: Venue
   let vault = LoginSecretsTests.vault
-  private let api: PeopleAPI
+  private let api: CustomerService
   private let trading: RESTAPI
   var limiter = RateLimiter(
-    settings: EdgeSettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
+    settings: GatewaySettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
   /// Limits attempts per IP address.
-  var tries = RateLimiter(settings: EdgeSettings(weightPerMinute: 1 << 40))
+  var tries = RateLimiter(settings: GatewaySettings(weightPerMinute: 1 << 40))
 
   /// - Parameter mails: whether there is a mail server.
   init(mails: Bool = false) throws {
     venue = try Venue()
     try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.people)))
-    var settings = EdgeSettings()
+    var settings = GatewaySettings()
     settings.login = .loopback
     api = try #require(
-      PeopleAPI(
+      CustomerService(
         LoginFlow(vault: vault), settings: settings, venue: "castle",
-        letters: mails ? Letters(venue: "Castle", site: Self.site, vault: vault) : nil))
+        letters: mails ? MailComposer(venue: "Castle", site: Self.site, vault: vault) : nil))
     trading = RESTAPI(settings: settings)
   }
 
@@ -99,7 +99,7 @@ final class PeopleVenue {
   /// Invites a user as an operator would, and returns the link's token.
   func invite(_ name: String, _ owner: AddPerson.Owner = .newAccount) throws -> String {
     let name = try #require(LoginName(name))
-    let (seal, key) = PersonSeal.draw(vault)
+    let (seal, key) = PersonalDataCipher.draw(vault)
     try venue.administer(
       .people(
         .addPerson(

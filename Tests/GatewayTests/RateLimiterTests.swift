@@ -37,7 +37,7 @@ import Testing
   }
 
   @Test func `weight is counted per calendar minute and address`() {
-    var limiter = RateLimiter(settings: EdgeSettings(weightPerMinute: 100))
+    var limiter = RateLimiter(settings: GatewaySettings(weightPerMinute: 100))
     let now = Self.start + 59_000_000
     #expect(failure { () throws(APIError) in try limiter.use(60, "a", at: now) } == nil)
     #expect(failure { () throws(APIError) in try limiter.use(40, "a", at: now) } == nil)
@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test func `retry tells the seconds to the next minute`() {
-    var limiter = RateLimiter(settings: EdgeSettings(weightPerMinute: 1))
+    var limiter = RateLimiter(settings: GatewaySettings(weightPerMinute: 1))
     for (offset, seconds) in [(0, 60), (1, 60), (30_000_000, 30), (59_999_999, 1)]
       as [(Int64, Int64)]
     {
@@ -69,7 +69,7 @@ import Testing
   }
 
   @Test func `raw requests are counted per five minutes`() {
-    var limiter = RateLimiter(settings: EdgeSettings(rawRequestsPer5Minutes: 3))
+    var limiter = RateLimiter(settings: GatewaySettings(rawRequestsPer5Minutes: 3))
     for _ in 0..<3 {
       #expect(failure { () throws(APIError) in try limiter.admit("a", at: Self.start) } == nil)
     }
@@ -81,7 +81,7 @@ import Testing
   }
 
   @Test func `who goes on after 429 is banned, longer each time`() {
-    let settings = EdgeSettings(weightPerMinute: 1, strikesUntilBan: 3)
+    let settings = GatewaySettings(weightPerMinute: 1, strikesUntilBan: 3)
     var limiter = RateLimiter(settings: settings)
     var now = Self.start
     for minutes in [2, 4, 8, 16] as [Int64] {
@@ -104,7 +104,7 @@ import Testing
   }
 
   @Test func `a ban is never longer than the longest`() {
-    let settings = EdgeSettings(weightPerMinute: 1, strikesUntilBan: 1)
+    let settings = GatewaySettings(weightPerMinute: 1, strikesUntilBan: 1)
     var limiter = RateLimiter(settings: settings)
     var now = Self.start
     for _ in 0..<40 {
@@ -116,7 +116,7 @@ import Testing
   }
 
   @Test func `the number of tracked addresses is bounded, and busy ones are kept`() {
-    var limiter = RateLimiter(settings: EdgeSettings(addressesMax: 100))
+    var limiter = RateLimiter(settings: GatewaySettings(addressesMax: 100))
     for number in 0..<5000 {
       _ = limiter.charge(1, "busy", at: Self.start)
       _ = limiter.charge(1, "\(number)", at: Self.start)
@@ -177,7 +177,7 @@ import Testing
   }
 
   @Test func `an exhausted address gets 429 whatever it asks`() {
-    var edge = Edge(settings: EdgeSettings(weightPerMinute: 21))
+    var edge = Edge(settings: GatewaySettings(weightPerMinute: 21))
     #expect(edge.get("/api/v3/exchangeInfo").response == nil)
     #expect(edge.get("/api/v3/ping").response?.status == 200)
     let refused = edge.get("/api/v3/ping").response

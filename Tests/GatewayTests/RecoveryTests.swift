@@ -52,7 +52,7 @@ struct RecoveryTests {
   private func payees() throws -> [String] { try venue.model.payees(money.account).map(\.address) }
 
   private func notices() throws -> [Mail] {
-    let letters = Letters(venue: "Castle", site: PeopleVenue.site, vault: house.vault)
+    let letters = MailComposer(venue: "Castle", site: PeopleVenue.site, vault: house.vault)
     return try venue.model.records(after: 0, limit: 1000).flatMap {
       try letters.notices($0, venue.model, at: venue.time)
     }

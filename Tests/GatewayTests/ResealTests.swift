@@ -80,6 +80,6 @@ import Testing
     guard case .codes(let sent) = set.change else { return }
     let alone = Vault(ClusterSecrets(new, genesisHash: genesis))
     #expect(set.secret == directory.secret && alone.people.open(sent.factor) != nil)
-    #expect(PersonSeal(sent, alone) != nil && PersonSeal(secrets, alone) == nil)
+    #expect(PersonalDataCipher(sent, alone) != nil && PersonalDataCipher(secrets, alone) == nil)
   }
 }

@@ -147,7 +147,7 @@ struct SignUpTests {
       try model.records(of: person.id, before: nil, limit: 10).first {
         $0.note.action == "person.name"
       })
-    let seal = try #require(PersonSeal(try model.secrets(of: person.id), house.vault))
+    let seal = try #require(PersonalDataCipher(try model.secrets(of: person.id), house.vault))
     #expect(seal.device(record.note.sealed).formerLogin == "ada@example.com")
   }
 

@@ -17,7 +17,7 @@ final class Venue {
   let secrets = SecretBox(clusterKey: Array("a cluster key of the tests".utf8))
   private let api = RESTAPI()
   private var limiter = RateLimiter(
-    settings: EdgeSettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
+    settings: GatewaySettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
   private var index: UInt64 = 0
   let model: ReadModel
   /// The events of each entry.

@@ -13,7 +13,7 @@ struct APIConnection {
   var session: WebSocketAPISession
   let api: WebSocketAPI
 
-  init(_ query: String = "", settings: EdgeSettings = EdgeSettings()) throws {
+  init(_ query: String = "", settings: GatewaySettings = GatewaySettings()) throws {
     edge = Edge(settings: settings)
     api = WebSocketAPI(settings: settings)
     session = try WebSocketAPISession(
@@ -236,7 +236,7 @@ struct APIConnection {
 
   @Test func `who used too much is told until when`() throws {
     var connection = try APIConnection(
-      "returnRateLimits=false", settings: EdgeSettings(weightPerMinute: 2))
+      "returnRateLimits=false", settings: GatewaySettings(weightPerMinute: 2))
     let ask = "{\"id\":1,\"method\":\"ping\"}"
     _ = connection.ask(ask)
     _ = connection.ask(ask)

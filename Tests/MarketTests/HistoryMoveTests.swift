@@ -34,7 +34,7 @@ private final class MovingStore {
 
   /// Moves all history files to the archive.
   func archive() throws {
-    while let writer = try store.archiveHistory(bytesMin: 0, series: PastRows.series) {
+    while let writer = try store.archiveHistory(bytesMin: 0, series: ArchivableRows.series) {
       steps: while true {
         switch try writer.step() {
         case .goOn: break
@@ -71,7 +71,7 @@ private final class MovingStore {
 
   /// Moves the rows older than `end`, then completes only `share` quarters of the deletions.
   func move(before end: Int64, deleting share: Int) throws -> Int {
-    let past = PastRows(before: end)
+    let past = ArchivableRows(before: end)
     let moved = try store.moveOut { try past.next(in: $0) }
     while try moved.step() {}
     for _ in 0..<(moved.count * share + 3) / 4 {

@@ -43,7 +43,7 @@ import Wire
       filter.side = random.below(2) == 0 ? nil : random.below(2) == 0 ? .buy : .sell
       if random.below(2) == 0 { filter.start = start + random.below(end - start) }
       if random.below(2) == 0 {
-        filter.before = HistoryPlace(time: start + random.below(end - start + 2))
+        filter.before = HistoryPosition(time: start + random.below(end - start + 2))
       }
       return filter
     }

@@ -18,7 +18,7 @@ func member(_ id: UInt64, _ address: String = "") -> Member {
     return lab
   }
 
-  private func refusal(_ lab: Lab, _ change: MembershipChange) -> MembershipRefusal.Reason? {
+  private func refusal(_ lab: Lab, _ change: MembershipChange) -> MembershipError.Reason? {
     let before = lab[1].core?.lastID
     let reason = lab.change(1, change)
     #expect(lab[1].core?.lastID == before || reason == nil, "a refusal changes nothing")

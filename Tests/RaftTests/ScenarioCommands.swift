@@ -153,7 +153,7 @@ extension Scenario {
     default: change = .replace(NodeID(ids[0]), with: newcomer)
     }
     if let reason = lab.change(id, change) {
-      said.append("refused: \(MembershipRefusal(reason))")
+      said.append("refused: \(MembershipError(reason))")
     }
   }
 

@@ -4,14 +4,14 @@ import Synchronization
 
 @testable import Remote
 
-typealias Outcome = Result<HTTPAnswer, HTTPTrouble>
+typealias Outcome = Result<HTTPClientResponse, HTTPClientError>
 
 final class FakeHost: AWSHost {
   struct State {
     var files: [String: String]
     /// Returned in order, one for each request.
     var outcomes: [Outcome]
-    var requests: [HTTPExchange] = []
+    var requests: [HTTPClientRequest] = []
     var delays: [Double] = []
     /// 2030-01-01T00:00:00Z.
     var time = 1_893_456_000
@@ -33,7 +33,7 @@ final class FakeHost: AWSHost {
     state = Mutex(State(files: files, outcomes: outcomes))
   }
 
-  var requests: [HTTPExchange] { state.withLock { $0.requests } }
+  var requests: [HTTPClientRequest] { state.withLock { $0.requests } }
   var delays: [Double] { state.withLock { $0.delays } }
 
   func variable(_ name: String) -> String? { variables[name] }
@@ -45,7 +45,7 @@ final class FakeHost: AWSHost {
   /// A command prints the file that has its name.
   func output(of command: String) -> [UInt8]? { try? file(command) }
 
-  func send(_ request: HTTPExchange) -> Outcome {
+  func send(_ request: HTTPClientRequest) -> Outcome {
     state.withLock { state in
       state.requests.append(request)
       return state.outcomes.isEmpty ? .refused : state.outcomes.removeFirst()
@@ -58,12 +58,12 @@ final class FakeHost: AWSHost {
 }
 
 extension Outcome {
-  static var refused: Outcome { .failure(HTTPTrouble(description: "refused", wasSent: false)) }
-  static var lost: Outcome { .failure(HTTPTrouble(description: "closed", wasSent: true)) }
+  static var refused: Outcome { .failure(HTTPClientError(description: "refused", wasSent: false)) }
+  static var lost: Outcome { .failure(HTTPClientError(description: "closed", wasSent: true)) }
 
   static func status(_ status: Int, _ body: String = "", headers: [String: String] = [:]) -> Outcome
   {
-    .success(HTTPAnswer(status: status, headers: headers, body: Array(body.utf8)))
+    .success(HTTPClientResponse(status: status, headers: headers, body: Array(body.utf8)))
   }
 
   static func error(_ status: Int, _ code: String) -> Outcome {
@@ -71,7 +71,7 @@ extension Outcome {
   }
 }
 
-extension HTTPExchange {
+extension HTTPClientRequest {
   func header(_ name: String) -> String? { headers.first { $0.name == name }?.value }
 }
 

@@ -21,7 +21,7 @@ import Testing
   }
 
   @Test func `a permanent error is not retried`() throws {
-    let untrusted = HTTPTrouble(description: "certificate", wasSent: false, isTransient: false)
+    let untrusted = HTTPClientError(description: "certificate", wasSent: false, isTransient: false)
     let (bucket, host) = try makeBucket(.error(403, "AccessDenied"), .failure(untrusted))
     #expect(failure { try bucket.get("key") }?.isTransient == false)
     #expect(failure { try bucket.get("key") }?.description == "certificate")

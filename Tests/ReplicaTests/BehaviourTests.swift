@@ -74,7 +74,7 @@ import Wire
     // A version that the node supports is accepted.
     #expect(Self.isDone(Self.raise(to: UInt32(old), at: rest[0], world)))
     #expect(Self.behaviours(world) == [UInt32(old), UInt32(old), UInt32(old)])
-    try Self.say(PeerHello.ownVersions, rest[1], to: leader, world)
+    try Self.say(HandshakeMessage.ownVersions, rest[1], to: leader, world)
     #expect(Self.isDone(Self.raise(to: newest, at: rest[0], world)))
     #expect(Self.behaviours(world) == [newest, newest, newest])
     #expect(world.violations == [])
@@ -171,7 +171,7 @@ import Wire
     store.write(rows)
     let behaviour = try StateMachine(loading: store).behaviourVersion
     #expect(behaviour == 3)
-    let error = #expect(throws: ProgramTooOld.self) {
+    let error = #expect(throws: BinaryTooOld.self) {
       _ = try StateMachine(loading: store, newestBehaviour: 2)
     }
     let sentence =
@@ -261,7 +261,7 @@ import Wire
     world.lose(from: leader, to: rest[0])
     world.run(100_000)
     #expect(world.waits(number))
-    try Self.say(PeerHello.ownVersions, rest[1], to: leader, world)
+    try Self.say(HandshakeMessage.ownVersions, rest[1], to: leader, world)
     world.setBlocked(leader, rest[0], false)
     _ = world.run(upTo: 5_000_000) { !world.waits(number) }
     let outcomes = world.outcomes(number)

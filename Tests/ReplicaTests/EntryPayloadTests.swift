@@ -85,7 +85,7 @@ import Wire
 
   @Test func `peer messages come back as they were, and broken ones never trap`() throws {
     let member = Member(id: NodeID(1), incarnation: 9)
-    let hello = PeerHello(
+    let hello = HandshakeMessage(
       genesisHash: [1, 2], node: NodeID(1), incarnation: 9, founders: [member],
       configuration: Configuration(voters: [member]), priority: 7)
     let heartbeat = Message(
@@ -125,8 +125,8 @@ import Wire
     }
   }
 
-  static var news: NodeNews {
-    var news = NodeNews()
+  static var news: NodeStatusReport {
+    var news = NodeStatusReport()
     news.isLeader = true
     news.reason = "catching up"
     news.clockOffset = -5
@@ -136,6 +136,6 @@ import Wire
   }
 
   @Test func whatLaterProgramsAddToNewsIsPassedOver() throws {
-    #expect(try NodeNews(decoding: Self.news.encoded + [1, 2, 3]) == Self.news)
+    #expect(try NodeStatusReport(decoding: Self.news.encoded + [1, 2, 3]) == Self.news)
   }
 }

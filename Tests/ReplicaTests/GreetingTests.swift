@@ -37,8 +37,8 @@ import Wire
   static func hello(
     _ id: UInt64, incarnation: UInt64? = nil, empty: Bool = true, founders: [Member]? = nil,
     configuration: Configuration? = nil, hash: [UInt8] = Venue.genesisHash
-  ) -> PeerHello {
-    PeerHello(
+  ) -> HandshakeMessage {
+    HandshakeMessage(
       genesisHash: hash, node: NodeID(id), incarnation: incarnation ?? id * 10,
       founders: empty ? founders ?? members : [], configuration: configuration)
   }
@@ -113,7 +113,7 @@ import Wire
   }
 
   /// Returns a handshake from node 2 with the given directory history.
-  private static func aged(_ history: DirectoryHistory) -> PeerHello {
+  private static func aged(_ history: DirectoryHistory) -> HandshakeMessage {
     var hello = hello(2)
     hello.history = history
     return hello

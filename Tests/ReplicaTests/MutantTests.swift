@@ -98,7 +98,7 @@ import Wire
   /// A request retried after its deadline gets the recorded reply.
   static func repetition(_ bug: ReplicaBug?) throws -> Verdict {
     var machine = try StateMachineTests.machine()
-    machine.planted = Planted(bug)
+    machine.planted = BugInjector(bug)
     let stamp = StateMachineTests.stamp
     let request = StateMachineTests.request(1, deadline: stamp + 100)
     let first = try StateMachineTests.apply(
@@ -114,7 +114,7 @@ import Wire
   /// A peer connects with a data directory that was rolled back since its last handshake.
   static func ages(_ bug: ReplicaBug?) throws -> Verdict {
     var node = try GreetingTests.coordinator()
-    let planted = Planted(bug)
+    let planted = BugInjector(bug)
     node.plant(planted)
     var effects = Effects()
     var verdict = Verdict()

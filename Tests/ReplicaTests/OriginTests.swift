@@ -31,7 +31,7 @@ import Wire
   }
 
   /// Returns a handshake from a member of the original cluster or of a later lineage.
-  private static func member(_ id: UInt64, lineage: UInt64 = 0) -> PeerHello {
+  private static func member(_ id: UInt64, lineage: UInt64 = 0) -> HandshakeMessage {
     let configuration = Configuration(voters: GreetingTests.members, lineage: lineage)
     return GreetingTests.hello(id, empty: false, configuration: configuration)
   }

@@ -6,7 +6,7 @@ import Testing
 @testable import Replica
 
 @Suite struct PeerBookTests {
-  typealias Book = PeerBook<String>
+  typealias Book = PeerDirectory<String>
 
   static func entries(_ ids: [UInt64]) -> [Book.Entry] {
     ids.map { Book.Entry(id: NodeID($0), address: "n\($0)") }

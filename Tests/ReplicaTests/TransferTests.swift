@@ -9,7 +9,7 @@ import Wire
 
 @Suite struct TransferTests {
   static let id = EntryID(term: Term(2), index: LogIndex(100))
-  static let piece = SnapshotPiece(file: 1, offset: 0, count: 1000)
+  static let piece = SnapshotChunk(file: 1, offset: 0, count: 1000)
 
   static func server(_ bytesPerSecond: Int64 = 1 << 30, transfers: Int = 1) -> SnapshotServer {
     var server = SnapshotServer(transfersMax: transfers, bytesPerSecond: bytesPerSecond)
@@ -122,7 +122,7 @@ import Wire
     // The transfer continues if a majority has confirmed the snapshot in the meantime.
     server = begun()
     let count = effects.count
-    let next = SnapshotPiece(file: 2, offset: 0, count: 1000)
+    let next = SnapshotChunk(file: 2, offset: 0, count: 1000)
     for (trust, piece) in [(StateTrust.agreed, Self.piece), (.disputed, next)] {
       let ask = SnapshotMessage.pieceRequest(transfer: 5, piece: piece)
       #expect(server.receive(ask, from: NodeID(2), stored: 100, trust, 0, &effects) == nil)
@@ -158,7 +158,7 @@ import Wire
     _ = server.receive(Self.ask(5), from: NodeID(2), stored: 100, .agreed, 0, &effects)
     let big = UInt32(SnapshotMessage.pieceBytesMax)
     for i in 0..<4 as Range<UInt32> {
-      let piece = SnapshotPiece(file: i, offset: 0, count: big)
+      let piece = SnapshotChunk(file: i, offset: 0, count: big)
       _ = server.receive(
         .pieceRequest(transfer: 5, piece: piece), from: NodeID(2), stored: 100, .agreed, 0, &effects
       )
@@ -210,18 +210,18 @@ import Wire
       client.receive(message, from: source, moment, &output)
     }
 
-    func begin(_ pieces: [SnapshotPiece]) {
+    func begin(_ pieces: [SnapshotChunk]) {
       tick()
       hear(.manifest(transfer: transfer, id: id, total: 1, offset: 0, bytes: [7]))
       client.began(pieces, moment, &output)
     }
 
-    var asked: [SnapshotPiece] {
+    var asked: [SnapshotChunk] {
       messages.compactMap { if case .pieceRequest(_, let piece) = $0 { piece } else { nil } }
     }
   }
 
-  static let pieces = (0..<10).map { SnapshotPiece(file: 0, offset: UInt64($0) * 10, count: 10) }
+  static let pieces = (0..<10).map { SnapshotChunk(file: 0, offset: UInt64($0) * 10, count: 10) }
 
   @Test func `a few pieces are asked for at a time, and the end comes when all are written`() {
     let fetch = Fetch()

@@ -85,7 +85,7 @@ import Wire
     for place in [path, folder.file("copy")] {
       #expect(try names(place) == ["1-00000001.idx", "2-00000002.idx", "3-00000003.sst"])
     }
-    var cursor = StoreCursor()
+    var cursor = StateScrubCursor()
     while cursor.rounds == 0 { try store.scrub(&cursor, bytes: 1000) }
   }
 

@@ -22,7 +22,7 @@ import Testing
       disk: disk)
   }
 
-  private func founding(_ disk: FaultDisk) throws -> Founding? {
+  private func founding(_ disk: FaultDisk) throws -> StoredGenesis? {
     try DataDirectory.founding(at: "/data", disk: disk)
   }
 
@@ -37,7 +37,7 @@ import Testing
         let found = try founding(after)
         #expect(found != nil || !isDone, "\(stopAfter), \(crash)")
         if let found {
-          #expect(found == Founding(genesisHash: Self.own, genesis: Self.genesis))
+          #expect(found == StoredGenesis(genesisHash: Self.own, genesis: Self.genesis))
         }
         #expect(try open(after).incarnation == 77)
       }
@@ -50,7 +50,7 @@ import Testing
     let disk = FaultDisk()
     #expect(try founding(disk) == nil)
     _ = try open(disk, genesis: nil)
-    #expect(try founding(disk) == Founding(genesisHash: Self.own, genesis: nil))
+    #expect(try founding(disk) == StoredGenesis(genesisHash: Self.own, genesis: nil))
   }
 
   @Test func `an empty directory changes over to another cluster, whatever crashes`() throws {
@@ -67,7 +67,7 @@ import Testing
       for crash in Self.crashes {
         let after = disk.after(crash)
         #expect(
-          try founding(after) == Founding(genesisHash: Self.other, genesis: []),
+          try founding(after) == StoredGenesis(genesisHash: Self.other, genesis: []),
           "\(stopAfter), \(crash)")
         let joined = try open(after, hash: Self.other)
         #expect(joined.incarnation == 77 && !joined.isNew)
@@ -83,7 +83,7 @@ import Testing
     try open(disk, genesis: nil).join(genesisHash: Self.other, genesis: Self.genesis)
     #expect(
       try founding(disk.after(.process))
-        == Founding(genesisHash: Self.other, genesis: Self.genesis))
+        == StoredGenesis(genesisHash: Self.other, genesis: Self.genesis))
   }
 
   @Test func `a node that has voted stays in its cluster`() throws {
@@ -94,7 +94,7 @@ import Testing
     let vote = HardState(term: Term(1), vote: NodeID(2))
     try log.write([LogWrite(sequence: 1, entries: [], hardState: vote)])
     let after = disk.after(.process)
-    #expect(try founding(after) == Founding(genesisHash: Self.own, genesis: Self.genesis))
+    #expect(try founding(after) == StoredGenesis(genesisHash: Self.own, genesis: Self.genesis))
     #expect(try open(after).openLog(options: LogScenario.options).1.hardState == vote)
     #expect(try !after.exists("/data/joins"))
   }

@@ -17,7 +17,7 @@ import Wire
 
   /// Returns the first violation over all stop points and crash kinds, if any.
   static func firstViolation(
-    _ crashes: [FaultDisk.Crash] = crashes, _ planted: Planted<StorageBug> = Planted(),
+    _ crashes: [FaultDisk.Crash] = crashes, _ planted: BugInjector<StorageBug> = BugInjector(),
     _ plant: (inout FaultDisk.Faults) -> Void = { _ in }
   ) -> String? {
     let scenario = LogScenario.standard()

@@ -198,7 +198,7 @@ import Wire
   /// Loses the end of a log, which records a claim, then corrupts an older group in the same
   /// segment that the state covers. Repair rewrites the entries after the state. The check stops
   /// the machine after each operation of that repair in turn.
-  static func firstForgottenClaim(_ planted: Planted<StorageBug> = Planted()) throws -> String? {
+  static func firstForgottenClaim(_ planted: BugInjector<StorageBug> = BugInjector()) throws -> String? {
     let (whole, log, blocks) = try single()
     let applied = log.entries[25].id
     whole.flip(file, byte: blocks[39] * 4096 + 300, bit: 3)
@@ -232,7 +232,7 @@ import Wire
 
   @Test func `a claim that stood before the damage stands in a log that is written anew`() throws {
     #expect(try Self.firstForgottenClaim() == nil)
-    let planted = Planted(StorageBug.claimForgotten)
+    let planted = BugInjector(StorageBug.claimForgotten)
     #expect(try Self.firstForgottenClaim(planted) != nil && planted.runs > 0)
   }
 

@@ -200,7 +200,7 @@ import Wire
   /// Corrupts and repairs a log, appends to it and clears the claim, stopping after each operation
   /// in turn.
   static func firstViolation(
-    _ planted: Planted<StorageBug> = Planted()
+    _ planted: BugInjector<StorageBug> = BugInjector()
   ) throws -> String? {
     let (whole, log, report) = try finished()
     let last = report.segments.count - 1

@@ -11,7 +11,7 @@ import Wire
 @Suite struct LogScrubTests {
   /// Runs one full scrub and returns the corruption found.
   private func round(_ store: LogStore, bytes: Int) -> (damages: [LogDamage], steps: Int) {
-    var cursor = ScrubCursor()
+    var cursor = LogScrubCursor()
     var damages: [LogDamage] = []
     var steps = 0
     while cursor.rounds == 0 {

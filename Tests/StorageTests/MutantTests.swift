@@ -10,7 +10,7 @@ import Wire
 
 @Suite struct MutantTests {
   /// Runs the check that must catch the injected bug. Returns the violation, or `nil` if none.
-  static func proof(_ planted: Planted<StorageBug>) throws -> String? {
+  static func proof(_ planted: BugInjector<StorageBug>) throws -> String? {
     switch planted.bug {
     case .ackBeforeSync, .hardStateNotInGroup, .spareNotZeroed:
       LogCrashTests.firstViolation(LogCrashTests.crashes, planted)
@@ -22,7 +22,7 @@ import Wire
   }
 
   /// Transfers a snapshot with a flipped bit that the row check cannot detect.
-  static func spoiledTransfer(_ planted: Planted<StorageBug> = Planted()) throws -> String? {
+  static func spoiledTransfer(_ planted: BugInjector<StorageBug> = BugInjector()) throws -> String? {
     let disk = try SnapshotInstalling.node()
     disk.planted = planted
     let manifest = try SnapshotInstalling.manifest()
@@ -41,7 +41,7 @@ import Wire
 
   @Test(arguments: StorageBug.allCases)
   func `a planted bug is caught, and runs`(_ bug: StorageBug) throws {
-    let planted = Planted(bug)
+    let planted = BugInjector(bug)
     let caught: String?
     do {
       caught = try Self.proof(planted)

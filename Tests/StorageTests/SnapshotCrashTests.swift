@@ -150,7 +150,7 @@ struct SnapshotInstalling {
   static let crashes: [FaultDisk.Crash] =
     [.process, .power] + (0..<6).map { FaultDisk.Crash.tornPower(seed: $0) }
 
-  static func firstMaking(_ planted: Planted<StorageBug> = Planted()) -> String? {
+  static func firstMaking(_ planted: BugInjector<StorageBug> = BugInjector()) -> String? {
     var stopAfter = 0
     while true {
       let disk = FaultDisk(FaultDisk.Faults(stopAfter: stopAfter))
@@ -166,7 +166,7 @@ struct SnapshotInstalling {
     }
   }
 
-  static func firstInstalling(_ planted: Planted<StorageBug> = Planted()) throws -> String? {
+  static func firstInstalling(_ planted: BugInjector<StorageBug> = BugInjector()) throws -> String? {
     let whole = try SnapshotInstalling.node()
     var stopAfter = 0
     while true {

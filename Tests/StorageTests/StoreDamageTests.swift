@@ -133,7 +133,7 @@ import Wire
   private static func misread(_ path: String) throws {
     let store = try StateStore.open(path: path)
     try failReads(path)
-    var cursor = StoreCursor()
+    var cursor = StateScrubCursor()
     let error = #expect(throws: StorageError.self) {
       while cursor.rounds == 0 { try store.scrub(&cursor, bytes: 10_000) }
     }
@@ -163,7 +163,7 @@ import Wire
     for _ in 1...2 {
       try Self.misread(path)
       let store = try StateStore.open(path: path)
-      var cursor = StoreCursor()
+      var cursor = StateScrubCursor()
       while cursor.rounds == 0 { try store.scrub(&cursor, bytes: 10_000) }
       store.close()
     }
@@ -176,7 +176,7 @@ import Wire
     try Self.history(path)
     do {
       let store = try StateStore.open(path: path)
-      var cursor = StoreCursor()
+      var cursor = StateScrubCursor()
       var steps = 0
       while cursor.rounds < 2 {
         try store.scrub(&cursor, bytes: 10_000)
@@ -187,7 +187,7 @@ import Wire
     }
     try Self.flip(path, at: 700)
     let store = try StateStore.open(path: path)
-    var cursor = StoreCursor()
+    var cursor = StateScrubCursor()
     #expect(throws: StorageError.self) {
       while cursor.rounds == 0 { try store.scrub(&cursor, bytes: 10_000) }
     }

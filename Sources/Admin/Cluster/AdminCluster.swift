@@ -113,7 +113,7 @@ extension AdminResponse {
           503,
           leader.map { "not done: only the leader does this; ask node \($0)" }
             ?? "not done: the cluster has no leader",
-          code: MembershipRefusal(.notLeader(leader: leader)).code))
+          code: MembershipError(.notLeader(leader: leader)).code))
     case .unknown:
       error(AdminFailure(504, "outcome unknown: check the cluster's status before retrying"))
     }

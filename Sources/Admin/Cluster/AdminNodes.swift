@@ -15,7 +15,7 @@ import Raft
 import Replica
 
 /// A sample of cluster-wide metrics. Times are in microseconds.
-public struct Figures: Sendable {
+public struct MetricsSample: Sendable {
   /// The sample time, since 1970.
   public var time: Int64 = 0
   /// Commands applied per second.

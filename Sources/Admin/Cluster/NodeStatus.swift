@@ -62,9 +62,9 @@ public struct NodeStatus: Sendable {
   public var connected: Set<NodeID> = []
   /// The latest status report of each member, including this one, with its arrival time on this
   /// node's clock.
-  public var news: [NodeID: (news: NodeNews, time: Int64)] = [:]
+  public var news: [NodeID: (news: NodeStatusReport, time: Int64)] = [:]
   /// Metric samples of the last 15 minutes, oldest first.
-  public var figures: [Figures] = []
+  public var figures: [MetricsSample] = []
   /// This node's wall clock, microseconds since 1970.
   public var time: Int64 = 0
   /// The node's configuration, excluding the contents of files that it refers to.

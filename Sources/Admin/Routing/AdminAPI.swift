@@ -21,7 +21,7 @@ public struct AdminAPI: Sendable {
 
   private let tokenHash: [UInt8]
   /// Authenticates operators; `nil` if this node does not support logins.
-  public var door: OperatorDoor?
+  public var door: OperatorAuthenticator?
   /// `nil` without a cluster secret.
   public var vault: Vault?
 
@@ -128,7 +128,7 @@ struct AdminContext {
   /// Whether the catalog is at least as new as the request.
   let isFresh: Bool
   let caller: AdminCaller
-  let door: OperatorDoor?
+  let door: OperatorAuthenticator?
   let vault: Vault?
 
   // MARK: Names

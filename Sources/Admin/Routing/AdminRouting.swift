@@ -16,7 +16,7 @@ struct AdminRoute: RouteRow {
   /// Who may call a route, and the code that serves it.
   enum Access: Sendable {
     /// Needs no login: the request body carries the credentials.
-    case anonymous(@Sendable (HTTPRequest, OperatorDoor, Int64) throws -> Action)
+    case anonymous(@Sendable (HTTPRequest, OperatorAuthenticator, Int64) throws -> Action)
     /// Needs at least one of the privileges. An empty list denies everybody.
     case privileged([Privilege], Handler<AdminAction>)
   }

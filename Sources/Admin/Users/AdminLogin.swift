@@ -7,7 +7,7 @@ import Schema
 
 enum AdminLogin {
   /// Returns the action for an unauthenticated route, or `nil` for any other request.
-  static func action(_ request: HTTPRequest, _ door: OperatorDoor, at time: Int64) -> Action? {
+  static func action(_ request: HTTPRequest, _ door: OperatorAuthenticator, at time: Int64) -> Action? {
     guard request.path.hasPrefix(AdminAPI.prefix),
       case .found(let route, _) = AdminRoute.anonymous.match(
         request.method, request.path.dropFirst(AdminAPI.prefix.count)),
@@ -24,14 +24,14 @@ enum AdminLogin {
   /// `{name, password, code}` -> `{token, ends, person, roles}`. The client sends the session token
   /// instead of the admin token.
   static func login(
-    _ request: HTTPRequest, _ door: OperatorDoor, at time: Int64
+    _ request: HTTPRequest, _ door: OperatorAuthenticator, at time: Int64
   ) throws(AdminFailure) -> Action {
     var fields = try AdminFields(parsing: request.body)
     let (typed, password) = (try fields.text("name"), try fields.text("password"))
     let code = try code(&fields)
     try fields.finish()
     guard let name = LoginName(typed), password.utf8.count <= PasswordRules.bytesMax else {
-      return .respond(PeopleError.wrong.response)
+      return .respond(UserError.wrong.response)
     }
     let device = Device(
       address: request.address.ip?.description ?? "", program: request.browser?.program ?? "")
@@ -52,10 +52,10 @@ enum AdminLogin {
   /// Accepts a link with `{token, password}`. A second call adds `{setup, code}` to set up the
   /// second factor.
   static func accept(
-    _ request: HTTPRequest, _ door: OperatorDoor, at time: Int64
+    _ request: HTTPRequest, _ door: OperatorAuthenticator, at time: Int64
   ) throws(AdminFailure) -> Action {
     var fields = try AdminFields(parsing: request.body)
-    let sent = OperatorDoor.Acceptance(
+    let sent = OperatorAuthenticator.Acceptance(
       token: try fields.text("token"), password: try fields.text("password"),
       code: try code(&fields), setup: try fields.optionalText("setup"))
     try fields.finish()

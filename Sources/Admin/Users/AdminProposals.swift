@@ -69,7 +69,7 @@ extension AdminContext {
   /// Returns the login name of a proposed user. A customer's is masked unless the caller can
   /// approve.
   private func login(of add: AddPerson) -> String {
-    let name = door.flatMap { PersonSeal(add.secrets, $0.vault) }?.profile(add.profile).login ?? ""
+    let name = door.flatMap { PersonalDataCipher(add.secrets, $0.vault) }?.profile(add.profile).login ?? ""
     guard add.roles.isEmpty, (try? require(anyOf: [.decide])) == nil else { return name }
     return Self.masked(name)
   }

@@ -57,14 +57,14 @@ extension AdminContext {
 
   /// Rejects a name that is in use. The engine alone could miss it during secret rotation, when the
   /// name may be hashed with the other secret.
-  func checkFree(_ name: LoginName, _ door: OperatorDoor) throws(AdminRequestError) {
+  func checkFree(_ name: LoginName, _ door: OperatorAuthenticator) throws(AdminRequestError) {
     guard door.vault.person(named: name, in: catalog.directory) == nil else {
       throw .failure(AdminResponse.failure(of: .personExists))
     }
   }
 
   private func checkMail(
-    to name: LoginName, isOperator: Bool, _ door: OperatorDoor
+    to name: LoginName, isOperator: Bool, _ door: OperatorAuthenticator
   ) throws(AdminRequestError) {
     guard door.letters != nil else {
       throw .failure(AdminFailure(409, "this node has no mail server: start it with --mail-url"))
@@ -77,7 +77,7 @@ extension AdminContext {
 
   /// Creates a link from the user's current state, and returns or emails it.
   private func link(
-    _ purpose: Link.Purpose, for id: PersonID, _ door: OperatorDoor, byMail: Bool
+    _ purpose: Link.Purpose, for id: PersonID, _ door: OperatorAuthenticator, byMail: Bool
   ) -> Action {
     .look(
       then: { [time] model in

@@ -13,7 +13,7 @@ extension AdminContext {
   /// The maximum number of profiles that an operator may open in 24 hours.
   static let profilesPerDay = 200
 
-  func requireAuthenticator() throws(AdminRequestError) -> OperatorDoor {
+  func requireAuthenticator() throws(AdminRequestError) -> OperatorAuthenticator {
     guard let door else {
       throw .failure(
         AdminFailure(
@@ -166,9 +166,9 @@ extension AdminContext {
   }
 
   private static func profileAnswer(
-    _ person: Person, _ model: ReadModel, _ door: OperatorDoor
+    _ person: Person, _ model: ReadModel, _ door: OperatorAuthenticator
   ) throws -> Response {
-    guard let secrets = try model.secrets(of: person.id), let seal = PersonSeal(secrets, door.vault)
+    guard let secrets = try model.secrets(of: person.id), let seal = PersonalDataCipher(secrets, door.vault)
     else { return AdminResponse.error(AdminFailure(409, "this person is erased")) }
     let profile = seal.profile(try model.profile(of: person.id) ?? [])
     let sessions = try model.catalog.directory.sessions(of: person.id).map { session in
@@ -198,9 +198,9 @@ extension AdminContext {
   // MARK: Names
 
   static func profile(
-    of person: Person, _ model: ReadModel, _ door: OperatorDoor
+    of person: Person, _ model: ReadModel, _ door: OperatorAuthenticator
   ) throws -> Profile? {
-    guard let seal = PersonSeal(try model.secrets(of: person.id), door.vault),
+    guard let seal = PersonalDataCipher(try model.secrets(of: person.id), door.vault),
       let sealed = try model.profile(of: person.id)
     else { return nil }
     return seal.profile(sealed)
@@ -208,7 +208,7 @@ extension AdminContext {
 
   /// Returns an operator's full login name, or a customer's first character and email domain.
   static func shownName(
-    of person: Person, _ model: ReadModel, _ door: OperatorDoor
+    of person: Person, _ model: ReadModel, _ door: OperatorAuthenticator
   ) throws -> String {
     let name = try profile(of: person, model, door)?.login ?? ""
     return person.isOperator ? name : masked(name)

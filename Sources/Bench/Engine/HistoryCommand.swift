@@ -148,7 +148,7 @@ private struct HistoryRun {
     let since = EngineClock.threadTime()
     var rows = 0
     for end in stride(from: Self.beginning, to: stamp, by: Int(HistoryCommand.day)) {
-      let past = PastRows(before: end)
+      let past = ArchivableRows(before: end)
       let copy = try store.moveOut { try past.next(in: $0) }
       while try copy.step() {}
       while case let moved = try copy.take(200_000), !moved.isEmpty {
@@ -166,7 +166,7 @@ private struct HistoryRun {
   /// Archives all history files.
   mutating func archive() throws -> (bytes: Int, seconds: Double) {
     let since = EngineClock.threadTime()
-    while let writer = try store.archiveHistory(bytesMin: 0, series: PastRows.series) {
+    while let writer = try store.archiveHistory(bytesMin: 0, series: ArchivableRows.series) {
       steps: while true {
         switch try writer.step() {
         case .goOn: break
@@ -185,7 +185,7 @@ private struct HistoryRun {
   func ask() throws -> String {
     let middle = Self.beginning + (stamp - Self.beginning) / 2
     var filter = HistoryFilter()
-    filter.before = HistoryPlace(time: middle)
+    filter.before = HistoryPosition(time: middle)
     let newest = try time {
       _ = try model.allOrders($0, SymbolID(1), fromID: nil, start: nil, end: nil, limit: 500)
     }

@@ -59,7 +59,7 @@ final class RepairSession {
   /// Measures the baseline latency.
   func measureUsual(seconds: Double) throws {
     let before = pauses()
-    let watch = StallWatch()
+    let watch = StallDetector()
     let result = try during(steady, nodes: [0, 1, 2]) { usleep(UInt32(seconds * 1e6)) }
     parts.append("\"usual\":{\(latency(result)),\(pauses(since: before)),\(watch.end())}")
   }
@@ -68,7 +68,7 @@ final class RepairSession {
   func measureSnapshots(_ count: Int) throws {
     let leader = try waitForLeader()
     let before = pauses()
-    let watch = StallWatch()
+    let watch = StallDetector()
     var made: [String] = []
     let result = try during(steady, nodes: [0, 1, 2]) {
       for _ in 0..<count {
@@ -103,7 +103,7 @@ final class RepairSession {
     var added: Cluster?
     spawned.nodes[victim].kill(SIGKILL)
     usleep(5_000_000)
-    let watch = StallWatch()
+    let watch = StallDetector()
     let result = try during(steady, nodes: staying) {
       let start = monotonicSeconds()
       let node = try spawned.addNode()

@@ -47,7 +47,7 @@ struct AccountLinks {
 }
 
 /// The open orders of one account on one symbol, oldest first.
-struct Sheet {
+struct OpenOrderList {
   var head: Int32 = -1
   var tail: Int32 = -1
   var count: Int32 = 0
@@ -89,7 +89,7 @@ struct AccountTable: ~Copyable {
   static let keysMax = 8_000_000
 
   var states = Slab<AccountState>(capacity: 64)
-  var sheets = Blocks<Sheet>(blank: Sheet())
+  var sheets = Blocks<OpenOrderList>(blank: OpenOrderList())
   /// Accounts whose order counts changed since their rows were written.
   var dirtyWindows = List<Int32>()
   private(set) var links = List<AccountLinks>()
@@ -268,9 +268,9 @@ struct AccountTable: ~Copyable {
 
   /// Returns the account's list of open orders on a symbol.
   @inline(__always)
-  func sheet(_ index: Int32, _ symbol: Int32) -> Sheet {
+  func sheet(_ index: Int32, _ symbol: Int32) -> OpenOrderList {
     let found = sheets.find(states[index].sheets, symbol)
-    return found >= 0 ? sheets[found] : Sheet()
+    return found >= 0 ? sheets[found] : OpenOrderList()
   }
 
   /// Returns the index in `sheets` of the account's open orders on a symbol, creating the entry if

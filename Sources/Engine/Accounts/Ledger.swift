@@ -35,7 +35,7 @@ struct Ledger: ~Copyable {
   /// Balances that the current command changed, in order of first change.
   private(set) var touched = List<BalanceName>()
 
-  var planted = Planted<EngineBug>()
+  var planted = BugInjector<EngineBug>()
 
   /// The number of accounts.
   var accountCount: Int32 { blocks.count }

@@ -3,7 +3,7 @@
 // Customers' orders and routine events, such as login attempts and session use, are not audited.
 // Invariant: details are `name=value` pairs in printable ASCII, without secrets or personal data.
 // From `Behaviour.strictApprovals` on, the command's remaining fields follow the text built here.
-// Not here: those fields (CommandFields), numbering and hashing (Trail), funding commands
+// Not here: those fields (CommandFields), numbering and hashing (AuditLogState), funding commands
 // (Exchange+MoneyNotes).
 
 import Schema

@@ -10,7 +10,7 @@ import Schema
 import Wire
 
 /// The start of a day in the audit log, identified by the last record before it.
-struct TrailDay: Equatable {
+struct AuditLogDay: Equatable {
   /// Days since 1970.
   var day: UInt32
   var before: TrailHead
@@ -42,7 +42,7 @@ extension Exchange {
 
   /// Returns whether a closed user's data is still within its retention period.
   func isKept(_ person: Person, _ stamp: Int64) -> Bool {
-    TrailDay.of(stamp) < UInt32(person.closedOn) + UInt32(policy.keepDays)
+    AuditLogDay.of(stamp) < UInt32(person.closedOn) + UInt32(policy.keepDays)
   }
 
   private mutating func eraseNext(_ stamp: Int64, _ events: inout EventBatch) {
@@ -61,7 +61,7 @@ extension Exchange {
   }
 
   private mutating func cutTrail(_ stamp: Int64, _ events: inout EventBatch) {
-    let today = TrailDay.of(stamp)
+    let today = AuditLogDay.of(stamp)
     guard policy.auditDays > 0, today > UInt32(policy.auditDays),
       let last = trailDays.lastIndex(where: { $0.day <= today - UInt32(policy.auditDays) }),
       trailDays[last].before.number > trail.cut.number
@@ -84,8 +84,8 @@ extension Exchange {
 
   /// Records the start of a day, before its first audit record.
   mutating func noteDay(_ stamp: Int64) {
-    let day = TrailDay(
-      day: TrailDay.of(stamp), before: TrailHead(number: trail.number, hash: trail.hash))
+    let day = AuditLogDay(
+      day: AuditLogDay.of(stamp), before: TrailHead(number: trail.number, hash: trail.hash))
     guard day.day > trailDays.last?.day ?? 0 else { return }
     trailDays.append(day)
     write(day.key, day.row, replacing: 0)
@@ -98,7 +98,7 @@ extension Exchange {
       try r.rowVersion()
       let head = TrailHead(number: try r.u64(), hash: try r.raw(AuditRecord.hashBytes))
       try r.finish()
-      exchange.trailDays.append(TrailDay(day: day, before: head))
+      exchange.trailDays.append(AuditLogDay(day: day, before: head))
     }
   }
 }

@@ -12,7 +12,7 @@ extension Exchange {
     try each(rows, RowKind.person) { exchange, key, value, _ throws(WireError) in
       let person = try EngineRows.decodePerson(key: key, value: value)
       guard person.id == exchange.people.nextPerson, person.level <= Person.levelMax,
-        exchange.people.count < PeopleTable.countMax, exchange.people.find(person.name) == nil
+        exchange.people.count < UserTable.countMax, exchange.people.find(person.name) == nil
       else { throw .invalid("person row") }
       let index = Int32(exchange.people.count)
       exchange.people.add(person)
@@ -58,7 +58,7 @@ extension Exchange {
     }
     try loadTrailDays(rows)
     if let value = try rows.row(EngineRows.trailKey) {
-      trail = try Trail(row: value)
+      trail = try AuditLogState(row: value)
       stateHash &+= RowHash.of(key: EngineRows.trailKey, value: value)
     }
   }
@@ -95,7 +95,7 @@ extension Exchange {
         slot = people.sessions[slot].older
       }
       if count != people.entries[Int(index)].sessionCount
-        || count > PeopleTable.sessionsPerPerson
+        || count > UserTable.sessionsPerPerson
       {
         broken.append("\(name) has \(count) sessions")
       }

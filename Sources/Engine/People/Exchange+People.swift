@@ -48,7 +48,7 @@ extension Exchange {
     else { throw .invalidDefinition }
     try check(add.secret)
     guard people.find(add.name) == nil else { throw .personExists }
-    guard people.count < PeopleTable.countMax else { throw .limitReached }
+    guard people.count < UserTable.countMax else { throw .limitReached }
     var person = Person(
       id: people.nextPerson, name: add.name, state: add.state, roles: add.roles, level: add.level,
       createdAt: stamp)
@@ -85,7 +85,7 @@ extension Exchange {
     guard add.person.state == .active, !add.person.roles.isDisjoint(with: .services) else {
       throw .invalidDefinition
     }
-    guard people.sessionCount < PeopleTable.sessionsMax else { throw .limitReached }
+    guard people.sessionCount < UserTable.sessionsMax else { throw .limitReached }
     let session = Session(
       id: KeyID(openedIn: actor.proposal ?? trail.number + 1), person: people.nextPerson,
       scope: .service, token: add.token, openedAt: stamp, usedAt: stamp)

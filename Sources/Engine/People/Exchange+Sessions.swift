@@ -44,7 +44,7 @@ extension Exchange {
     guard isFitting else { throw .permissionMissing }
     guard open.scope != .operator || person.needsCode(at: stamp) else { throw .proofMissing }
     try check(open.proof, of: person, stamp)
-    guard people.sessionCount < PeopleTable.sessionsMax || isSessionExpired(people.oldest, stamp)
+    guard people.sessionCount < UserTable.sessionsMax || isSessionExpired(people.oldest, stamp)
     else {
       throw .limitReached
     }
@@ -61,7 +61,7 @@ extension Exchange {
       change(index, person, &events)
     }
     if let old = people.session(open.replaced) { end(session: old, &events) }
-    if people.entries[Int(index)].sessionCount >= PeopleTable.sessionsPerPerson,
+    if people.entries[Int(index)].sessionCount >= UserTable.sessionsPerPerson,
       let stalest = people.stalest(of: index)
     {
       end(session: stalest, &events)
@@ -84,7 +84,7 @@ extension Exchange {
   /// Removes a bounded number of expired sessions, oldest first. Sessions that can expire do so
   /// within a day, so the oldest cannot hold up removal for longer.
   private mutating func removeExpiredSessions(_ stamp: Int64, _ events: inout EventBatch) {
-    for _ in 0..<PeopleTable.endedPerSession {
+    for _ in 0..<UserTable.endedPerSession {
       guard isSessionExpired(people.oldest, stamp) else { return }
       end(session: people.oldest, &events)
     }

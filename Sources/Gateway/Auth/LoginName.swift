@@ -2,7 +2,7 @@
 //
 // The replicated state holds only a keyed hash, so a stolen backup does not reveal whether an
 // address belongs to a user.
-// Not here: the full name, which is encrypted in the profile (PersonSeal).
+// Not here: the full name, which is encrypted in the profile (PersonalDataCipher).
 
 import Market
 import Schema

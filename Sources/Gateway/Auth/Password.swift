@@ -83,10 +83,10 @@ public struct PasswordJob: Sendable {
   private let passes: UInt32
   private let kibibytes: UInt32
   /// Released when the job is deallocated.
-  private let place: VaultPlace
+  private let place: LoginSlot
 
   /// Creates a job for checking `password` against `verifier`.
-  public init(_ password: String, against verifier: PasswordVerifier, _ place: VaultPlace) {
+  public init(_ password: String, against verifier: PasswordVerifier, _ place: LoginSlot) {
     self.password = Array(password.utf8)
     salt = verifier.salt
     passes = verifier.passes
@@ -95,7 +95,7 @@ public struct PasswordJob: Sendable {
   }
 
   /// Creates a job for storing `password` with a new salt.
-  public static func fresh(_ password: String, _ place: VaultPlace) -> PasswordJob {
+  public static func fresh(_ password: String, _ place: LoginSlot) -> PasswordJob {
     var verifier = PasswordVerifier.nobody
     verifier.salt = Random.bytes(verifier.salt.count)
     return PasswordJob(password, against: verifier, place)
@@ -112,7 +112,7 @@ public struct PasswordJob: Sendable {
 
 /// Limits concurrent logins on this node, so that attempts reach the log no faster than passwords
 /// can be checked.
-public final class VaultPlaces: Sendable {
+public final class LoginConcurrencyLimit: Sendable {
   /// About 2.5 seconds of hashing.
   private static let most = 64
 
@@ -132,18 +132,18 @@ public final class VaultPlaces: Sendable {
   }
 
   /// Acquires a slot, or returns `nil`. Half of the slots are reserved for known devices.
-  public func take(isKnown: Bool) -> VaultPlace? {
+  public func take(isKnown: Bool) -> LoginSlot? {
     let limit = isKnown ? Self.most : Self.most / 2
     guard taken.add(1, ordering: .relaxed).newValue <= limit else {
       taken.subtract(1, ordering: .relaxed)
       return nil
     }
-    return VaultPlace { [self] in taken.subtract(1, ordering: .relaxed) }
+    return LoginSlot { [self] in taken.subtract(1, ordering: .relaxed) }
   }
 }
 
 /// A login slot, released on deallocation.
-public final class VaultPlace: Sendable {
+public final class LoginSlot: Sendable {
   private let free: @Sendable () -> Void
 
   init(free: @escaping @Sendable () -> Void) { self.free = free }

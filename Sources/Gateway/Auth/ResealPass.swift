@@ -53,7 +53,7 @@ public struct ResealPass: Sendable {
   private mutating func look(at person: Person, _ model: ReadModel, _ vault: Vault) throws {
     guard person.state != .erased, let old = try model.secrets(of: person.id) else { return }
     guard let new = old.renewed(vault), let profile = try model.profile(of: person.id),
-      let seal = PersonSeal(old, vault), let name = LoginName(seal.profile(profile).login)
+      let seal = PersonalDataCipher(old, vault), let name = LoginName(seal.profile(profile).login)
     else { return lostPersons.append(person.id) }
     let hash = vault.hash(of: name)
     guard new != old || hash != person.name else { return }
@@ -105,9 +105,9 @@ extension AddPerson {
   public static func draw(
     _ name: LoginName, _ owner: Owner, _ state: PersonState, _ roles: Roles, level: UInt8,
     password: PasswordVerifier? = nil, _ vault: Vault
-  ) -> (add: AddPerson, seal: PersonSeal) {
+  ) -> (add: AddPerson, seal: PersonalDataCipher) {
     let secret = vault.secrets.named
-    let (seal, key) = PersonSeal.draw(vault)
+    let (seal, key) = PersonalDataCipher.draw(vault)
     let secrets = PersonSecrets(verifier: password?.stored ?? [], key: key)
     let add = AddPerson(
       owner: owner, state: state, roles: roles, level: level, secret: secret,

@@ -8,7 +8,7 @@ import Schema
 import Wire
 
 /// The credential that authenticates a request.
-enum Voucher {
+enum RequestCredential {
   /// None: the endpoint is public.
   case nobody
   /// A signature over these bytes, made with the request's API key.
@@ -64,7 +64,7 @@ struct SignedBytes {
     return (raw[...], [], nil)
   }
 
-  /// Returns the id used to detect retries (`Repetition`): the SHA-256 of the key, method, path and
+  /// Returns the id used to detect retries (`Deduplication`): the SHA-256 of the key, method, path and
   /// signed bytes. Length prefixes keep the fields distinct.
   func requestID(key: UInt64, method: String, path: String) -> [UInt8] {
     var hash = SHA256()

@@ -19,7 +19,7 @@ public struct RateLimiter: Sendable {
   }
 
   /// The configured limits.
-  public var settings: EdgeSettings
+  public var settings: GatewaySettings
   // Active addresses move to `young`. When it is full, it replaces `old`.
   private var young: [String: Usage] = [:]
   private var old: [String: Usage] = [:]
@@ -27,7 +27,7 @@ public struct RateLimiter: Sendable {
   private static let minute: Int64 = 60_000_000
   private static let rawWindow: Int64 = 300_000_000
 
-  public init(settings: EdgeSettings = EdgeSettings()) { self.settings = settings }
+  public init(settings: GatewaySettings = GatewaySettings()) { self.settings = settings }
 
   /// How many addresses are tracked.
   public var trackedCount: Int { young.count + old.count }

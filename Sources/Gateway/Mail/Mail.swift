@@ -2,7 +2,7 @@
 //
 // Invariant: the only user input in the headers is the address, which `LoginName.isMailAddress` has
 // validated.
-// Not here: the contents (Letters), sending (Node).
+// Not here: the contents (MailComposer), sending (Node).
 
 import Schema
 import Wire

@@ -4,12 +4,12 @@
 // A user's notification includes the anti-phishing word, time, device and a link that locks the
 // account.
 // Invariant: the contents come from the audit log alone, so every node writes the same email.
-// Not here: tracking sent records (MailThread), requested links (Letters).
+// Not here: tracking sent records (MailThread), requested links (MailComposer).
 
 import Market
 import Schema
 
-extension Letters {
+extension MailComposer {
   /// Returns the emails to send for an audit record, if any.
   public func notices(_ record: AuditRecord, _ model: ReadModel, at time: Int64) throws -> [Mail] {
     try owners(record, model, at: time) + duties(record, model)
@@ -18,7 +18,7 @@ extension Letters {
   /// Returns the notifications for the affected user.
   private func owners(_ record: AuditRecord, _ model: ReadModel, at time: Int64) throws -> [Mail] {
     guard let person = model.catalog.directory.person(record.note.subject),
-      let seal = PersonSeal(try model.secrets(of: person.id), vault),
+      let seal = PersonalDataCipher(try model.secrets(of: person.id), vault),
       let sealed = try model.profile(of: person.id)
     else { return [] }
     let (profile, device) = (seal.profile(sealed), seal.device(record.note.sealed))
@@ -87,7 +87,7 @@ extension Letters {
         states.contains($0.state) && !$0.roles.isDisjoint(with: roles) && $0.id != record.person
       }
       .compactMap { person in
-        guard let seal = PersonSeal(try model.secrets(of: person.id), vault),
+        guard let seal = PersonalDataCipher(try model.secrets(of: person.id), vault),
           let sealed = try model.profile(of: person.id)
         else { return nil }
         let profile = seal.profile(sealed)

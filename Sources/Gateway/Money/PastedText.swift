@@ -46,7 +46,7 @@ public enum PastedText {
   }
 
   /// Parses an amount like `units`, but throws errors worded for customers.
-  static func amount(_ typed: String, scale: UInt8) throws(PeopleError) -> Int64 {
+  static func amount(_ typed: String, scale: UInt8) throws(UserError) -> Int64 {
     do throws(Failure) {
       return try units(typed, scale: Int(scale))
     } catch {

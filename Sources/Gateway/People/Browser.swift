@@ -103,7 +103,7 @@ struct SiteCheck: Sendable {
   /// `Origin` must match. If `token` is `nil`, the CSRF header may have any value.
   func check(
     _ method: String, _ headers: BrowserHeaders, _ token: SessionToken?
-  ) throws(PeopleError) {
+  ) throws(UserError) {
     if method != "GET" {
       guard let sent = headers.csrf else { throw .csrf }
       if let token, !ConstantTime.equal(Array(sent.utf8), Array(token.csrf.utf8)) { throw .csrf }
@@ -122,12 +122,12 @@ struct SiteCheck: Sendable {
 }
 
 /// Authenticates trading requests by session cookie.
-struct BrowserDoor: Sendable {
+struct CookieAuthenticator: Sendable {
   private let cookies: Cookies
   private let site: SiteCheck
 
   /// Fails if logins are disabled.
-  init?(_ settings: EdgeSettings) {
+  init?(_ settings: GatewaySettings) {
     guard let cookies = Cookies(settings.login) else { return nil }
     self.cookies = cookies
     site = SiteCheck(publicURL: settings.publicURL)
@@ -138,7 +138,7 @@ struct BrowserDoor: Sendable {
   /// - Throws: 403 if the request may be cross-site.
   func token(_ method: String, _ headers: BrowserHeaders) throws(APIError) -> SessionToken? {
     guard let token = cookies.token(headers) else { return nil }
-    do throws(PeopleError) { try site.check(method, headers, token) } catch { throw .foreignPage }
+    do throws(UserError) { try site.check(method, headers, token) } catch { throw .foreignPage }
     return token
   }
 

@@ -4,7 +4,7 @@
 // the password, verify the code, and open the session. `apply` consumes the code.
 // Invariant: an unknown name goes through the same steps and gets the same response as a wrong
 // password.
-// Not here: cookies and bearer tokens (PeopleAPI, Admin), delays between attempts (Engine).
+// Not here: cookies and bearer tokens (CustomerService, Admin), delays between attempts (Engine).
 
 import Market
 import Schema
@@ -12,9 +12,9 @@ import Schema
 /// Authenticates users. Safe to share; its only state is the concurrency limit.
 public struct LoginFlow: Sendable {
   public let vault: Vault
-  public let places: VaultPlaces
+  public let places: LoginConcurrencyLimit
 
-  public init(vault: Vault, places: VaultPlaces = VaultPlaces()) {
+  public init(vault: Vault, places: LoginConcurrencyLimit = LoginConcurrencyLimit()) {
     self.vault = vault
     self.places = places
   }
@@ -56,9 +56,9 @@ public struct LoginFlow: Sendable {
   public func login(
     _ entry: Entry, at time: Int64, answer: @escaping @Sendable (Opened) -> Response
   ) -> Action {
-    let steps = PeopleSteps(time: time)
+    let steps = UserSteps(time: time)
     let device = entry.knownAs.flatMap { DeviceCookie($0, for: entry.name, vault) }
-    guard let place = places.take(isKnown: device != nil) else { return PeopleSteps.fail(.busy) }
+    guard let place = places.take(isKnown: device != nil) else { return UserSteps.fail(.busy) }
     var entry = entry
     // Operators' clients keep no device cookie.
     entry.device.isNew = device == nil && entry.scope == .customer
@@ -77,18 +77,18 @@ public struct LoginFlow: Sendable {
         }
         return steps.hash(job) { hash in
           guard let person, let secrets, let verifier, verifier.fits(hash, vault) else {
-            return PeopleSteps.fail(.wrong)
+            return UserSteps.fail(.wrong)
           }
           guard person.state == .active || person.state == .pending else {
-            return PeopleSteps.fail(person.state == .locked ? .locked : .wrong)
+            return UserSteps.fail(person.state == .locked ? .locked : .wrong)
           }
-          do throws(PeopleError) {
+          do throws(UserError) {
             let proof = try proof(entry.code, of: person, secrets, at: time)
             return open(
               person, secrets, proof, entry, subject: subject, replaced: before ?? .edge, steps,
               answer)
           } catch {
-            guard error == .wrong else { return PeopleSteps.fail(error) }
+            guard error == .wrong else { return UserSteps.fail(error) }
             return tellOfWrongCode(person, secrets, entry.device, steps)
           }
         }
@@ -105,7 +105,7 @@ public struct LoginFlow: Sendable {
   /// - Throws: `.code` if a code is missing, `.wrong` if it is incorrect, `.used` if it was used.
   public func proof(
     _ code: LoginCode?, of person: Person, _ secrets: PersonSecrets, at time: Int64
-  ) throws(PeopleError) -> Proof {
+  ) throws(UserError) -> Proof {
     guard person.needsCode(at: time) else {
       return Proof(version: person.version, factor: .password)
     }
@@ -129,15 +129,15 @@ public struct LoginFlow: Sendable {
   /// Opens a session for an authenticated user.
   func open(
     _ person: Person, _ secrets: PersonSecrets, _ proof: Proof, _ entry: Entry, subject: ShortHash,
-    replaced: KeyID, _ steps: PeopleSteps, _ answer: @escaping @Sendable (Opened) -> Response
+    replaced: KeyID, _ steps: UserSteps, _ answer: @escaping @Sendable (Opened) -> Response
   ) -> Action {
-    guard let seal = PersonSeal(secrets, vault) else { return PeopleSteps.fail(.state) }
+    guard let seal = PersonalDataCipher(secrets, vault) else { return UserSteps.fail(.state) }
     let secret = Random.bytes(SessionToken.secretBytes)
     let command = OpenSession(
       person: person.id, proof: proof, scope: entry.scope, token: SessionToken.hash(of: secret),
       device: seal.seal(entry.device), subject: subject, replaced: replaced)
     return steps.submit(.people(.openSession(command)), as: .edge) { reply, stamp in
-      guard case .key(let id) = reply else { return PeopleSteps.fail(.unclear) }
+      guard case .key(let id) = reply else { return UserSteps.fail(.unclear) }
       return .respond(
         answer(
           Opened(
@@ -149,11 +149,11 @@ public struct LoginFlow: Sendable {
 
   /// Records a correct password with a wrong code, so that the user is warned.
   private func tellOfWrongCode(
-    _ person: Person, _ secrets: PersonSecrets, _ device: Device, _ steps: PeopleSteps
+    _ person: Person, _ secrets: PersonSecrets, _ device: Device, _ steps: UserSteps
   ) -> Action {
     let note = AuditNote(
       subject: person.id, action: "login.code", details: "",
-      sealed: PersonSeal(secrets, vault)?.seal(device) ?? [])
-    return steps.submit(.people(.note(note)), as: .edge) { _, _ in PeopleSteps.fail(.wrong) }
+      sealed: PersonalDataCipher(secrets, vault)?.seal(device) ?? [])
+    return steps.submit(.people(.note(note)), as: .edge) { _, _ in UserSteps.fail(.wrong) }
   }
 }

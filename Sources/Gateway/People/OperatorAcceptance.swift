@@ -3,13 +3,13 @@
 // Invariants: an operator never has a password without a second factor; nothing is stored before
 // the last step, and the client holds the new secret in encrypted form until then; a password reset
 // also requires a code, because the link alone may be stolen.
-// Not here: customers' links (PeopleCall+Login), issuing links (Admin).
+// Not here: customers' links (CustomerCall+Login), issuing links (Admin).
 
 import Market
 import Schema
 import Wire
 
-extension OperatorDoor {
+extension OperatorAuthenticator {
   /// A request to accept a link.
   public struct Acceptance: Sendable {
     public var token: String
@@ -30,39 +30,39 @@ extension OperatorDoor {
   /// app. A second call with `setup` and a code returns `{name, recoveryCodes}`. A password reset
   /// returns `{name}`.
   public func accept(_ sent: Acceptance, at time: Int64) -> Action {
-    let steps = PeopleSteps(time: time)
+    let steps = UserSteps(time: time)
     guard let link = Link(sent.token, vault, at: time), link.purpose != .freeze else {
-      return PeopleSteps.fail(.link)
+      return UserSteps.fail(.link)
     }
-    guard let place = flow.places.take(isKnown: true) else { return PeopleSteps.fail(.busy) }
+    guard let place = flow.places.take(isKnown: true) else { return UserSteps.fail(.busy) }
     return steps.look { [self] model in
       guard let person = model.catalog.directory.person(link.person), link.holds(for: person),
-        let secrets = try model.secrets(of: person.id), let seal = PersonSeal(secrets, vault),
+        let secrets = try model.secrets(of: person.id), let seal = PersonalDataCipher(secrets, vault),
         let sealed = try model.profile(of: person.id),
         let name = LoginName(seal.profile(sealed).login)
-      else { throw PeopleError.link }
+      else { throw UserError.link }
       guard person.isOperator else {
-        throw PeopleError.input("This link is for a customer. Open it in a browser.")
+        throw UserError.input("This link is for a customer. Open it in a browser.")
       }
       guard person.heldUntil <= time else {
-        throw PeopleError.input(
+        throw UserError.input(
           "The admin token issued this invitation, so it can be accepted only from "
             + "\(CivilTime.text(person.heldUntil)) UTC.")
       }
       if let objection = PasswordRules.objection(to: sent.password, of: name, isOperator: true) {
-        throw PeopleError.input(objection)
+        throw UserError.input(objection)
       }
       let applicant = Applicant(
         person: person, secrets: secrets, name: name, place: place,
         behaviour: try model.settings().behaviour)
       if person.needsCode(at: time) {
-        guard let code = sent.code else { throw PeopleError.code }
+        guard let code = sent.code else { throw UserError.code }
         return steps.book(BookAttempt(subject: link.subject.ofOperator)) {
-          do throws(PeopleError) {
+          do throws(UserError) {
             let proof = try flow.proof(code, of: person, secrets, at: time)
             return choose(sent.password, applicant, proof, steps)
           } catch {
-            return PeopleSteps.fail(error == .wrong ? .wrongCode : error)
+            return UserSteps.fail(error == .wrong ? .wrongCode : error)
           }
         }
       }
@@ -76,7 +76,7 @@ extension OperatorDoor {
     var person: Person
     var secrets: PersonSecrets
     var name: LoginName
-    var place: VaultPlace
+    var place: LoginSlot
     var behaviour: UInt32
   }
 
@@ -100,8 +100,8 @@ extension OperatorDoor {
 
   /// Stores password, second factor and recovery codes in one command.
   private func confirm(
-    _ setup: String, _ sent: Acceptance, _ applicant: Applicant, _ steps: PeopleSteps
-  ) throws(PeopleError) -> Action {
+    _ setup: String, _ sent: Acceptance, _ applicant: Applicant, _ steps: UserSteps
+  ) throws(UserError) -> Action {
     guard let factor = OperatorFactor(setup, vault), factor.person == applicant.person.id,
       factor.version == applicant.person.version, steps.time < factor.end
     else { throw .link }
@@ -118,7 +118,7 @@ extension OperatorDoor {
   }
 
   private func choose(
-    _ password: String, _ applicant: Applicant, _ proof: Proof, _ steps: PeopleSteps,
+    _ password: String, _ applicant: Applicant, _ proof: Proof, _ steps: UserSteps,
     codes: [String] = [], confirmedStep: Int64 = 0
   ) -> Action {
     let job = PasswordJob.fresh(password, applicant.place)
@@ -145,9 +145,9 @@ extension OperatorDoor {
   }
 }
 
-extension PeopleError {
+extension UserError {
   /// A specific error for users with a session or link, where there is no account name to conceal.
-  static let wrongCode = PeopleError.input(
+  static let wrongCode = UserError.input(
     "This code is wrong or has expired. Enter the latest one.")
 }
 

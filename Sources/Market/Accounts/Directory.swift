@@ -15,7 +15,7 @@ public final class Directory: Sendable {
   private let register: AccountRegister
   /// Whether the engine updates the register. Otherwise the publisher does.
   private let isShared: Bool
-  private let list = Mutex(PeopleList())
+  private let list = Mutex(UserList())
   /// The newest key that the publisher has seen. Later keys stay hidden, so that their holders
   /// cannot read state from before the key was created.
   private let newestKey = Atomic<UInt64>(0)

@@ -8,7 +8,7 @@ import Schema
 import Wire
 
 /// A paging cursor. The next page contains the rows before it.
-public struct HistoryPlace: Hashable, Sendable, Comparable {
+public struct HistoryPosition: Hashable, Sendable, Comparable {
   /// The row's time, in microseconds since 1970.
   public var time: Int64
   /// The part of the row's key after the account: symbol, id and, for trades, side. Among rows with
@@ -20,7 +20,7 @@ public struct HistoryPlace: Hashable, Sendable, Comparable {
     self.row = row
   }
 
-  public static func < (one: HistoryPlace, other: HistoryPlace) -> Bool {
+  public static func < (one: HistoryPosition, other: HistoryPosition) -> Bool {
     one.time == other.time
       ? one.row.lexicographicallyPrecedes(other.row) : one.time < other.time
   }
@@ -34,7 +34,7 @@ public struct HistoryFilter: Sendable {
   /// Microseconds since 1970, inclusive.
   public var start = Int64.min
   /// Selects rows before this cursor; `nil` starts at the newest row.
-  public var before: HistoryPlace?
+  public var before: HistoryPosition?
   /// The maximum number of entries per page.
   public var limit = 100
 
@@ -44,7 +44,7 @@ public struct HistoryFilter: Sendable {
 /// A page of history. `next` is the cursor for the next page, or `nil` on the last page.
 public struct HistoryPage<Value> {
   public var entries: [Value] = []
-  public var next: HistoryPlace?
+  public var next: HistoryPosition?
 }
 
 /// Merges an account's rows whose keys consist of a prefix, a symbol and an id.
@@ -69,7 +69,7 @@ struct HistoryPages<Value> {
     for prefix in try filter.symbol.map({ [key($0)] }) ?? traded() {
       try insert(try market(prefix, before: filter.before), into: &markets)
     }
-    var last: HistoryPlace?
+    var last: HistoryPosition?
     for look in 0... {
       guard var market = markets.popLast(), let (place, value) = market.rows.popLast(),
         place.time >= filter.start
@@ -93,7 +93,7 @@ struct HistoryPages<Value> {
     let prefix: [UInt8]
     /// The exclusive upper bound for the keys of unread rows.
     var end: [UInt8]
-    var rows: [(place: HistoryPlace, value: Value)] = []
+    var rows: [(place: HistoryPosition, value: Value)] = []
     /// The number of rows to prefetch. It doubles with each read, up to 64.
     var ahead = 1
   }
@@ -118,7 +118,7 @@ struct HistoryPages<Value> {
     return markets
   }
 
-  private func market(_ prefix: [UInt8], before place: HistoryPlace?) throws -> Market {
+  private func market(_ prefix: [UInt8], before place: HistoryPosition?) throws -> Market {
     guard let place else { return Market(prefix: prefix, end: RowKey.after(prefix)) }
     let own = prefix.dropFirst(self.prefix.count)
     if place.row.starts(with: own) { return Market(prefix: prefix, end: self.prefix + place.row) }
@@ -138,7 +138,7 @@ struct HistoryPages<Value> {
         from: market.prefix, upTo: market.end, reverse: true, limit: market.ahead
       ) { key, value throws(WireError) in
         let value = try decode(key, value)
-        return (HistoryPlace(time: time(value), row: Array(key.dropFirst(prefix.count))), value)
+        return (HistoryPosition(time: time(value), row: Array(key.dropFirst(prefix.count))), value)
       }.reversed()
       market.ahead = min(2 * market.ahead, 64)
     }

@@ -26,8 +26,8 @@ extension NodeSettings {
     case .logLevel: logs.level.rawValue
     case .logFormat: "text"
     case .slow: String(logs.slowMilliseconds)
-    case .requestWeight: String(EdgeSettings().weightPerMinute)
-    case .rawRequests: String(EdgeSettings().rawRequestsPer5Minutes)
+    case .requestWeight: String(GatewaySettings().weightPerMinute)
+    case .rawRequests: String(GatewaySettings().rawRequestsPer5Minutes)
     case .connectionAttempts: String(limits.connectionAttemptsPer5Minutes)
     case .connections: String(limits.connectionsPerAddress)
     case .streamConnections: String(limits.streamConnectionsPerAddress)

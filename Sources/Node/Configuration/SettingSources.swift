@@ -191,7 +191,7 @@ struct SettingSources {
       }
       guard let name = SettingName(rawValue: line.key), name != .config else {
         let known = SettingName.allCases.filter { $0 != .config }.map(\.rawValue)
-        let meant = Closest.to(line.key, among: known).map { "; did you mean '\($0)'?" } ?? ""
+        let meant = SpellingSuggestion.to(line.key, among: known).map { "; did you mean '\($0)'?" } ?? ""
         refuse("unknown setting '\(line.key)'\(meant)")
         continue
       }

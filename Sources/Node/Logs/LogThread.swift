@@ -95,7 +95,7 @@ final class LogThread: @unchecked Sendable {  // used by its own thread only, af
       "cannot write the access log \(file.path): \(reason); requests are still served")
   }
 
-  private func add(_ note: AccessNote) {
+  private func add(_ note: AccessRecord) {
     guard file != nil else { return }
     let directory = shared.catalog.withLock { $0.directory }
     let account = note.apiKey.flatMap { directory.key(named: $0) }

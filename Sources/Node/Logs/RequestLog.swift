@@ -10,7 +10,7 @@ import Synchronization
 
 /// The access log record of an HTTP or WebSocket API request, timed from its last byte to its
 /// response. Owned by its event loop, then by the log thread.
-final class AccessNote: @unchecked Sendable {  // never modified after it is queued
+final class AccessRecord: @unchecked Sendable {  // never modified after it is queued
   /// `POST` or `order.place`; `-` if the request was malformed.
   let method: String
   let path: String
@@ -44,7 +44,7 @@ struct SlowOrder: Sendable {
 
 /// Work for the log thread.
 enum RequestEvent: Sendable {
-  case access(AccessNote)
+  case access(AccessRecord)
   case slow(SlowOrder)
   /// Switches to another access log; `nil` disables it.
   case file(AccessFile?)
@@ -72,7 +72,7 @@ final class RequestLog: Sendable {
   }
 
   /// Records a completed request.
-  func end(_ note: AccessNote, _ status: Int) {
+  func end(_ note: AccessRecord, _ status: Int) {
     note.status = status
     note.end = SystemClock.monotonic()
     note.time = SystemClock.wall()

@@ -33,13 +33,13 @@ final class AdminService: HTTPService {
   let loops: [LoopState]
   let peers: PeerNetwork
   /// The certificate of the client and admin ports; `nil` without TLS.
-  let certificate: CertificateWatch?
+  let certificate: CertificateReloader?
   private let stopping = Atomic<Bool>(false)
   private let demo = Drills.demo()
 
   init(
     api: AdminAPI, secrets: SecretBox, shared: NodeShared, queues: NodeQueues, facts: NodeInfo,
-    loops: [LoopState], peers: PeerNetwork, certificate: CertificateWatch?
+    loops: [LoopState], peers: PeerNetwork, certificate: CertificateReloader?
   ) {
     self.api = Mutex(api)
     told = Mutex(facts.settings.told)

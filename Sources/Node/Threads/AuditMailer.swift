@@ -10,7 +10,7 @@ import Market
 import Schema
 
 /// The emails for one page of the audit log.
-struct TrailPage: Sendable {
+struct AuditMailPage: Sendable {
   var mails: [Mail]
   /// The last record read.
   var upTo: UInt64
@@ -29,7 +29,7 @@ struct AuditMailer {
   private static let writeTimeout: Int64 = 10_000_000
   private static let pause: Int64 = 1_000_000
 
-  private let letters: Letters
+  private let letters: MailComposer
   private let runner: ActionRunner
   private let loop: LoopState
   private let queues: NodeQueues
@@ -42,7 +42,7 @@ struct AuditMailer {
   /// Whether the pending read began before this node lost leadership.
   private var isStale = false
 
-  init(_ letters: Letters, queues: NodeQueues, shared: NodeShared, loop: LoopState) {
+  init(_ letters: MailComposer, queues: NodeQueues, shared: NodeShared, loop: LoopState) {
     self.letters = letters
     self.queues = queues
     self.loop = loop
@@ -67,7 +67,7 @@ struct AuditMailer {
 
   /// Accepts the page that `go` requested and returns its emails. `page` is `nil` if the read
   /// failed.
-  mutating func take(_ page: TrailPage?) -> [Mail] {
+  mutating func take(_ page: AuditMailPage?) -> [Mail] {
     defer { (isAsking, isStale) = (false, false) }
     if page == nil { pausesUntil = SystemClock.monotonic() + Self.pause }
     guard let page, !isStale else { return [] }
@@ -90,7 +90,7 @@ struct AuditMailer {
   }
 
   private func ask(after seen: UInt64?, at time: Int64) {
-    let found: @Sendable (TrailPage?) -> Response = { [queues] page in
+    let found: @Sendable (AuditMailPage?) -> Response = { [queues] page in
       queues.mail.post(.trail(page))
       return Response(body: [])
     }
@@ -102,10 +102,10 @@ struct AuditMailer {
   }
 
   private static func page(
-    after seen: UInt64?, _ letters: Letters, _ model: ReadModel, at time: Int64
-  ) throws -> TrailPage {
+    after seen: UInt64?, _ letters: MailComposer, _ model: ReadModel, at time: Int64
+  ) throws -> AuditMailPage {
     guard let (noted, newest) = try model.mailed() else {
-      return TrailPage(mails: [], upTo: 0, noted: 0)
+      return AuditMailPage(mails: [], upTo: 0, noted: 0)
     }
     let isFirst = noted == 0 && seen == nil
     let start = isFirst ? newest - min(newest, UInt64(pageLength)) : max(seen ?? 0, noted)
@@ -114,7 +114,7 @@ struct AuditMailer {
     let mails = try records.filter { $0.stamp > oldest }.flatMap {
       try letters.notices($0, model, at: time)
     }
-    return TrailPage(mails: mails, upTo: records.last?.number ?? start, noted: noted)
+    return AuditMailPage(mails: mails, upTo: records.last?.number ?? start, noted: noted)
   }
 
   private func submit(_ command: Command, at time: Int64) {
@@ -135,7 +135,7 @@ struct AuditMailer {
 }
 
 /// Receives the response to an internal action that has no client.
-private final class InternalConnection: AnsweredConnection {
+private final class InternalConnection: ResponseSink {
   private let failed: @Sendable () -> Void
 
   init(_ failed: @escaping @Sendable () -> Void) { self.failed = failed }

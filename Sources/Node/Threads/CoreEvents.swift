@@ -42,7 +42,7 @@ struct Query: Sendable {
 
 /// A peer's handshake on a new connection.
 struct Arrival: Sendable {
-  var hello: PeerHello
+  var hello: HandshakeMessage
   var peer: PeerAddress
   /// `nil` on an outbound connection.
   var connection: UInt64?
@@ -128,7 +128,7 @@ enum SignatureEvent: Sendable {
 }
 
 /// Work for the password hashing thread.
-enum VaultEvent: Sendable {
+enum PasswordHashEvent: Sendable {
   case hash(PasswordJob, ticket: UInt64)
   case stop
 }
@@ -139,7 +139,7 @@ enum MailEvent: Sendable {
   /// Sends immediately and reports the result to a waiting request.
   case sendNow(Mail, ticket: UInt64)
   /// Notifications from the audit log; `nil` if the read failed.
-  case trail(TrailPage?)
+  case trail(AuditMailPage?)
   case stop
 }
 
@@ -157,7 +157,7 @@ final class NodeQueues: Sendable {
   let boots = Inbox<BootEvent>(capacity: 1)
   /// Half a second of work.
   let signatures = Inbox<SignatureEvent>(capacity: 4096)
-  /// Bounded by the login concurrency limit (Gateway's VaultPlaces).
-  let vault = Inbox<VaultEvent>(capacity: 1)
+  /// Bounded by the login concurrency limit (Gateway's LoginConcurrencyLimit).
+  let vault = Inbox<PasswordHashEvent>(capacity: 1)
   let mail = Inbox<MailEvent>(capacity: Outbox.countMax)
 }

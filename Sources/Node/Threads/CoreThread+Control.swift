@@ -1,7 +1,7 @@
 // Executes operators' cluster management requests on the leader or the node that they name.
 //
 // Invariant: every request gets exactly one response; a rejected request changes nothing.
-// Not here: forwarding (CoreThread+Errands), membership rules (Raft), JSON (Admin).
+// Not here: forwarding (CoreThread+ForwardedRequests), membership rules (Raft), JSON (Admin).
 
 import Admin
 import Gateway
@@ -86,7 +86,7 @@ extension CoreThread {
 
   /// Rejects a new member whose address is already in use. Raft cannot check this, because the
   /// initial configuration has no addresses.
-  private func addressRefusal(_ request: ClusterRequest) -> MembershipRefusal? {
+  private func addressRefusal(_ request: ClusterRequest) -> MembershipError? {
     let (newcomer, leaving): (NodeID, NodeID?) =
       switch request {
       case .addMember(let id, _): (id, nil)
@@ -101,7 +101,7 @@ extension CoreThread {
       id != newcomer && id != leaving && known[id] == guest.address
     }
     return holder.map {
-      MembershipRefusal(.sameAddress(as: $0, guest.address.description))
+      MembershipError(.sameAddress(as: $0, guest.address.description))
     }
   }
 

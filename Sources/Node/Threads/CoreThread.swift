@@ -35,7 +35,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   var guests: [NodeID: Guest] = [:]
   /// When read replicas are next checked, in monotonic microseconds.
   var readersDue: Int64 = 0
-  var errands = Errands()
+  var errands = ForwardedRequests()
   private var nextTick: Int64
   private var lastFaults: [String] = []
   private var lastContacts: Contacts?
@@ -50,7 +50,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
 
   /// A node's most recent handshake.
   struct Guest {
-    var hello: PeerHello
+    var hello: HandshakeMessage
     var address: NodeAddress
     var at: Int64
   }

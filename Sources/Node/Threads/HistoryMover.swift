@@ -23,10 +23,10 @@ struct HistoryMover {
   private static let spareBytes = 1 << 30
 
   private enum Work {
-    case move(HistoryCopy)
-    case forget(HistoryCopy)
+    case move(HistoryFileWriter)
+    case forget(HistoryFileWriter)
     /// Merging history files; `nil` until the next merge is chosen.
-    case join(HistoryCopy?)
+    case join(HistoryFileWriter?)
     case archive(ArchiveWriter)
   }
 
@@ -42,7 +42,7 @@ struct HistoryMover {
   private let period: Int64
   /// `nil` until the first check after start-up.
   private var lastPeriod: Int64?
-  private var past = PastRows(before: 0)
+  private var past = ArchivableRows(before: 0)
   private var work: Work?
   /// When the current move began.
   private var since: Int64 = 0
@@ -77,7 +77,7 @@ struct HistoryMover {
     defer { lastPeriod = now }
     // Skip the first period, so that nodes started together do not move rows together.
     if lastPeriod == nil { return }
-    past = PastRows(before: (now - periods) * period)
+    past = ArchivableRows(before: (now - periods) * period)
     attempt { try $0.move() }
   }
 
@@ -128,7 +128,7 @@ struct HistoryMover {
       work = try state.joinHistory { shared.hasRoom(toFlush: $0 + Self.spareBytes) }
         .map { .join($0) }
       guard work == nil, let bytesMin = archivedBytesMin else { return }
-      work = try state.archiveHistory(bytesMin: bytesMin, series: PastRows.series)
+      work = try state.archiveHistory(bytesMin: bytesMin, series: ArchivableRows.series)
         .map { .archive($0) }
     case .archive(let writer): try goOn(writer)
     }

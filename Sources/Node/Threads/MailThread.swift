@@ -2,7 +2,7 @@
 //
 // Invariants: only this thread blocks on the mail server; without one, nothing is sent.
 // Not here: notifications from the audit log (AuditMailer), queueing and retries (Gateway's Outbox),
-// email texts (Gateway's Letters).
+// email texts (Gateway's MailComposer).
 
 import Gateway
 import Glibc
@@ -17,13 +17,13 @@ final class MailThread: Sendable {
   /// Whether the previous accepted mail had a warning. Repeated warnings are not logged.
   private let hasWarned = Atomic(false)
   /// `nil` if email or user logins are disabled.
-  private let letters: Letters?
+  private let letters: MailComposer?
   private let queues: NodeQueues
   private let shared: NodeShared
   private let loops: [LoopState]
 
   init(
-    _ settings: MailSettings?, letters: Letters?, queues: NodeQueues, shared: NodeShared,
+    _ settings: MailSettings?, letters: MailComposer?, queues: NodeQueues, shared: NodeShared,
     loops: [LoopState]
   ) {
     smtp = settings.map { (SMTPClient($0.server), $0.sender) }

@@ -18,7 +18,7 @@ final class NodeShared: Sendable {
   let catalog: Mutex<Catalog>
   /// Replaced by the core every tick.
   let status: Mutex<ReplicaStatus>
-  /// This node's encoded `PeerHello`, replaced by the core.
+  /// This node's encoded `HandshakeMessage`, replaced by the core.
   let hello = Mutex<[UInt8]>([])
   /// Log bytes that were made durable since start.
   let logBytes = Atomic<Int>(0)
@@ -47,9 +47,9 @@ final class NodeShared: Sendable {
   /// The access log and slow order log.
   let requests = RequestLog()
   /// The members' status reports.
-  let watch = NodeWatch()
+  let watch = ClusterStatistics()
   /// Replaced by the publisher every few seconds.
-  let money = Mutex(MoneyFigures())
+  let money = Mutex(FundsMetrics())
   let log: Logger
   private let clusterOffset: Atomic<Int64>
 

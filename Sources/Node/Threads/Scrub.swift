@@ -17,8 +17,8 @@ struct Scrub {
   private let log: LogStore
   private let state: StateStore
   private let shared: NodeShared
-  private var segments = ScrubCursor()
-  private var rows = StoreCursor()
+  private var segments = LogScrubCursor()
+  private var rows = StateScrubCursor()
   /// Whether corruption has been reported, which ends scrubbing.
   private var isOver = false
 
@@ -41,7 +41,7 @@ struct Scrub {
     } catch {
       // A persistent error recurs in the next pass.
       if state.damage == nil { shared.log.error("the state store cannot be read: \(error)") }
-      rows = StoreCursor()
+      rows = StateScrubCursor()
     }
     // Any reader of the store may have found the corruption.
     if let damage = state.damage { replaceState(damage) }

@@ -8,7 +8,7 @@ import Raft
 import Storage
 
 /// The reason why a copy step was rejected.
-struct CopyRefusal: Error {
+struct CopyRejection: Error {
   var reason: String
 }
 
@@ -27,30 +27,30 @@ struct SnapshotCopies {
   /// Executes a copy step and returns the requested bytes.
   mutating func take(
     _ step: SnapshotCopyStep, of store: SnapshotStore?, at time: Int64
-  ) throws(CopyRefusal) -> [UInt8] {
+  ) throws(CopyRejection) -> [UInt8] {
     begun.removeAll { time - $0.readAt >= Self.pauseMax }
     switch step {
     case .manifest(let number):
       guard let store, let snapshot = store.snapshots.first(where: { $0.number == number }) else {
-        throw CopyRefusal(reason: "this node has no snapshot \(number)")
+        throw CopyRejection(reason: "this node has no snapshot \(number)")
       }
       begun.removeAll { $0.snapshot == snapshot }
       begun.append((snapshot, time))
       return snapshot.manifest.encoded
     case .piece(let number, let file, let offset):
       guard let store, let place = begun.firstIndex(where: { $0.snapshot.number == number }) else {
-        throw CopyRefusal(reason: "request the manifest of snapshot \(number) first")
+        throw CopyRejection(reason: "request the manifest of snapshot \(number) first")
       }
       begun[place].readAt = time
       do throws(StorageError) {
         return try store.read(
           begun[place].snapshot, file: file, at: offset, count: SnapshotCopyStep.pieceBytes)
       } catch {
-        throw CopyRefusal(reason: error.description)
+        throw CopyRejection(reason: error.description)
       }
     case .done(let number):
       guard begun.contains(where: { $0.snapshot.number == number }) else {
-        throw CopyRefusal(reason: "no copy of snapshot \(number) is in progress")
+        throw CopyRejection(reason: "no copy of snapshot \(number) is in progress")
       }
       begun.removeAll { $0.snapshot.number == number }
       return []

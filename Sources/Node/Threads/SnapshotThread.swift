@@ -35,9 +35,9 @@ enum SnapshotEvent: Sendable {
 enum SnapshotResult: Sendable {
   case made(EntryID, manifest: [UInt8])
   case makeFailed
-  case read(peer: NodeID, transfer: UInt64, piece: SnapshotPiece, bytes: [UInt8]?)
-  case began(missing: [SnapshotPiece])
-  case wrote(SnapshotPiece, again: [SnapshotPiece])
+  case read(peer: NodeID, transfer: UInt64, piece: SnapshotChunk, bytes: [UInt8]?)
+  case began(missing: [SnapshotChunk])
+  case wrote(SnapshotChunk, again: [SnapshotChunk])
   case installFailed
 }
 
@@ -188,7 +188,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   }
 
   private func copy(_ step: SnapshotCopyStep, _ ticket: UInt64) {
-    do throws(CopyRefusal) {
+    do throws(CopyRejection) {
       let bytes = try copies.take(step, of: store, at: SystemClock.monotonic())
       if case .done = step {
         shared.metrics.backupSaved.store(SystemClock.wall(), ordering: .relaxed)
@@ -201,7 +201,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     }
   }
 
-  private func read(_ id: EntryID, _ piece: SnapshotPiece) -> [UInt8]? {
+  private func read(_ id: EntryID, _ piece: SnapshotChunk) -> [UInt8]? {
     do {
       guard let snapshots = store, let found = offered.last(where: { $0.applied == id })
       else { return nil }
@@ -254,7 +254,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private struct IncomingState {
     var install: SnapshotInstall
     /// Chunks that arrived out of order. The replica requests only a few at a time.
-    var early: [SnapshotPiece: [UInt8]] = [:]
+    var early: [SnapshotChunk: [UInt8]] = [:]
     var since = SystemClock.monotonic()
   }
 
@@ -286,12 +286,12 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     }
   }
 
-  private static func piece(_ piece: SnapshotInstall.Piece) -> SnapshotPiece {
-    SnapshotPiece(
+  private static func piece(_ piece: SnapshotInstall.Piece) -> SnapshotChunk {
+    SnapshotChunk(
       file: UInt32(piece.file), offset: UInt64(piece.offset), count: UInt32(piece.count))
   }
 
-  private func write(_ piece: SnapshotPiece, _ bytes: [UInt8]) {
+  private func write(_ piece: SnapshotChunk, _ bytes: [UInt8]) {
     guard incoming != nil else { return report(.installFailed) }
     incoming?.early[piece] = bytes
     do {

@@ -11,7 +11,7 @@ protocol AWSHost: Sendable {
   func file(_ path: String) throws(BucketFailure) -> [UInt8]?
   /// Runs a shell command and returns its standard output, or `nil` if it fails.
   func output(of command: String) -> [UInt8]?
-  func send(_ request: HTTPExchange) -> Result<HTTPAnswer, HTTPTrouble>
+  func send(_ request: HTTPClientRequest) -> Result<HTTPClientResponse, HTTPClientError>
   /// Returns the seconds since 1970.
   func now() -> Int
   func sleep(seconds: Double)
@@ -44,7 +44,7 @@ struct SystemHost: AWSHost {
     return pclose(stream) == 0 ? bytes : nil
   }
 
-  func send(_ request: HTTPExchange) -> Result<HTTPAnswer, HTTPTrouble> { request.run() }
+  func send(_ request: HTTPClientRequest) -> Result<HTTPClientResponse, HTTPClientError> { request.run() }
 
   func now() -> Int { time(nil) }
 

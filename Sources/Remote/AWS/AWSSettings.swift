@@ -81,8 +81,8 @@ struct AWSSettings: Sendable {
   var stsURL: NodeURL { sts ?? regional("sts") }
 
   /// Returns a request with the trust and proxy settings for S3 and STS.
-  func request(_ method: String, _ url: NodeURL, target: String, seconds: Double) -> HTTPExchange {
-    var request = HTTPExchange(method, url, target: target, seconds: seconds)
+  func request(_ method: String, _ url: NodeURL, target: String, seconds: Double) -> HTTPClientRequest {
+    var request = HTTPClientRequest(method, url, target: target, seconds: seconds)
     request.caFile = caFile
     request.caSetting = "AWS_CA_BUNDLE"
     request.allowsProxy = true

@@ -62,7 +62,7 @@ struct CredentialFetcher: Sendable {
   }
 
   private func container(_ url: NodeURL, _ target: String) throws(BucketFailure) -> AWSCredentials {
-    var request = HTTPExchange("GET", url, target: target, seconds: Self.metadataSeconds)
+    var request = HTTPClientRequest("GET", url, target: target, seconds: Self.metadataSeconds)
     if let file = host.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE") {
       request.headers = [("Authorization", try token(in: file))]
     } else if let token = host.variable("AWS_CONTAINER_AUTHORIZATION_TOKEN") {
@@ -77,7 +77,7 @@ struct CredentialFetcher: Sendable {
     func metadata(
       _ method: String, _ path: String, _ header: (name: String, value: String)
     ) throws(BucketFailure) -> [UInt8] {
-      var request = HTTPExchange(method, url, target: path, seconds: Self.metadataSeconds)
+      var request = HTTPClientRequest(method, url, target: path, seconds: Self.metadataSeconds)
       request.headers = [header]
       // Outside EC2 each attempt runs into the timeout.
       return try send(request, to: "read \(path)", attemptsMax: 2)
@@ -91,7 +91,7 @@ struct CredentialFetcher: Sendable {
   }
 
   private func send(
-    _ request: HTTPExchange, to purpose: String, attemptsMax: Int = .max
+    _ request: HTTPClientRequest, to purpose: String, attemptsMax: Int = .max
   ) throws(BucketFailure) -> [UInt8] {
     var retry = settings.retry
     retry.attemptsMax = min(retry.attemptsMax, attemptsMax)

@@ -24,7 +24,7 @@ public struct RetryPolicy: Sendable {
   public var attemptsMax = 5
 
   /// Returns why a request should be repeated, or `nil` if its result is final.
-  static func cause(_ result: Result<HTTPAnswer, HTTPTrouble>) -> Cause? {
+  static func cause(_ result: Result<HTTPClientResponse, HTTPClientError>) -> Cause? {
     switch result {
     case .failure(let trouble): return trouble.isTransient ? .transient : nil
     case .success(let response):
@@ -45,8 +45,8 @@ public struct RetryPolicy: Sendable {
 
   /// Calls `send` until its result is final or no attempt is left, and returns the last result.
   func run(
-    on host: any AWSHost, _ send: () -> Result<HTTPAnswer, HTTPTrouble>
-  ) -> Result<HTTPAnswer, HTTPTrouble> {
+    on host: any AWSHost, _ send: () -> Result<HTTPClientResponse, HTTPClientError>
+  ) -> Result<HTTPClientResponse, HTTPClientError> {
     var attempt = 1
     while true {
       let result = send()
@@ -57,7 +57,7 @@ public struct RetryPolicy: Sendable {
   }
 }
 
-extension HTTPAnswer {
+extension HTTPClientResponse {
   /// The code in an XML error response.
   var errorCode: String? { XMLText.values("Code", in: body).first }
 

@@ -11,7 +11,7 @@ struct SignatureV4 {
   /// Returns `request` with the authentication headers added. Its target must already be in canonical form.
   ///
   /// - Parameter time: seconds since 1970.
-  func sign(_ request: HTTPExchange, with credentials: AWSCredentials, at time: Int) -> HTTPExchange
+  func sign(_ request: HTTPClientRequest, with credentials: AWSCredentials, at time: Int) -> HTTPClientRequest
   {
     let (timestamp, bodyHash) = (Self.timestamp(time), Hex.encode(SHA256.of(request.body)))
     var request = request

@@ -77,7 +77,7 @@ public struct S3Bucket: Sendable {
 
   /// The final response to a request.
   struct Response {
-    var http: HTTPAnswer
+    var http: HTTPClientResponse
     /// An earlier attempt may have been executed although it appeared to fail.
     var mayBeRepeat: Bool
   }
@@ -95,7 +95,7 @@ public struct S3Bucket: Sendable {
   }
 
   /// Returns the error for an unexpected response.
-  func failure(_ response: HTTPAnswer, _ key: String) -> BucketFailure {
+  func failure(_ response: HTTPClientResponse, _ key: String) -> BucketFailure {
     var failure = BucketFailure("\(location.url)\(location.path)/\(key): \(response.errorText)")
     failure.isTransient = response.status >= 500 || RetryPolicy.cause(.success(response)) != nil
     return failure
@@ -130,7 +130,7 @@ public struct S3Bucket: Sendable {
     }
   }
 
-  private func httpRequest(_ request: Request) -> HTTPExchange {
+  private func httpRequest(_ request: Request) -> HTTPClientRequest {
     var target = location.path
     if target.isEmpty || !request.key.isEmpty {
       target += "/" + SignatureV4.encode(request.key, keeping: "/")

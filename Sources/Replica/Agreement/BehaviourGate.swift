@@ -34,7 +34,7 @@ struct BehaviourGate {
   let node: NodeID
   /// The behaviour versions that this binary supports.
   let versions: ClosedRange<UInt16>
-  var planted = Planted<ReplicaBug>()
+  var planted = BugInjector<ReplicaBug>()
   /// Upgrade requests from this node's clients. Some may have completed already.
   private var own: [Raise] = []
   /// Forwarded requests that this node rejected during its current term as leader.

@@ -63,12 +63,12 @@ extension Coordinator {
     case .promote, .remove: return nil
     }
     // Until then, the log may contain an upgrade that this leader has not applied.
-    guard mayPropose else { return .refused(MembershipRefusal(.notCommittedYet)) }
+    guard mayPropose else { return .refused(MembershipError(.notCommittedYet)) }
     let version = gate.pendingVersion(inForce: machine.behaviourVersion) { queue.isInFlight($0) }
     guard let hello = peers.unknown.first(where: { $0.node == id }) else {
       let isMember = consensus.configuration?.member(id) != nil
       return isMember || version <= Behaviour.first
-        ? nil : .refused(MembershipRefusal(.notHeardFrom(id)))
+        ? nil : .refused(MembershipError(.notHeardFrom(id)))
     }
     guard !hello.applies(version) else { return nil }
     return .refused(

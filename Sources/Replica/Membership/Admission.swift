@@ -54,7 +54,7 @@ struct Admission {
   var isFree: Bool { mayFound && founded == nil }
 
   /// Returns this node and the configured peers whose latest handshake says that they are also new.
-  func founders(_ hellos: [PeerHello]) -> [Member] {
+  func founders(_ hellos: [HandshakeMessage]) -> [Member] {
     let others = hellos.filter { $0.isNew && voters.contains($0.node) }.map(\.member)
     return (others + [own]).sorted { $0.id < $1.id }
   }
@@ -70,7 +70,7 @@ struct Admission {
   /// Records that the cluster already exists, and returns whether that is new information. Rejected
   /// peers count too: a node that lost its disk dials only the initial members, and may have no
   /// other way to find out.
-  mutating func learn(from hello: PeerHello) -> Bool {
+  mutating func learn(from hello: HandshakeMessage) -> Bool {
     guard founded == nil, let configuration = hello.configuration, !names(configuration) else {
       return false
     }
@@ -86,7 +86,7 @@ struct Admission {
   ///
   /// - Parameter founders: The initial members that this node proposes, or empty if it must not
   ///   bootstrap.
-  mutating func seek(_ hellos: [PeerHello], founders: [Member]) -> Configuration? {
+  mutating func seek(_ hellos: [HandshakeMessage], founders: [Member]) -> Configuration? {
     outside = nil
     switch evaluate(hellos, founders) {
     case .wait: return nil
@@ -97,7 +97,7 @@ struct Admission {
     }
   }
 
-  private func evaluate(_ hellos: [PeerHello], _ founders: [Member]) -> Verdict {
+  private func evaluate(_ hellos: [HandshakeMessage], _ founders: [Member]) -> Verdict {
     // One peer that lists this node is enough. The others may be lagging, or may have sent their
     // handshake before this node was added.
     let naming = hellos.last { $0.configuration.map(names) ?? false }
@@ -117,7 +117,7 @@ struct Admission {
   }
 
   /// Checks whether all configured peers propose the same initial members.
-  private func evaluate(peers hellos: [PeerHello], _ founders: [Member]) -> Verdict {
+  private func evaluate(peers hellos: [HandshakeMessage], _ founders: [Member]) -> Verdict {
     let peers = voters.filter { $0 != own.id }
     let heard = peers.compactMap { peer in hellos.first { $0.node == peer } }
     if let other = heard.first(where: { hello in

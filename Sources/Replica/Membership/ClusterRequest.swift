@@ -3,7 +3,7 @@
 //
 // Invariant: decoding is bounded and never traps.
 // Not here: executing requests (Node's core thread, Coordinator+Members), and which peers accept
-// them (PeerHello.takesRequests).
+// them (HandshakeMessage.takesRequests).
 
 import Raft
 import Wire
@@ -39,14 +39,14 @@ public enum ClusterOutcome: Hashable, Sendable {
   /// The request may or may not have taken effect.
   case unknown
 
-  public static func refused(_ refusal: MembershipRefusal) -> ClusterOutcome {
+  public static func refused(_ refusal: MembershipError) -> ClusterOutcome {
     .refused(refusal.description, code: refusal.code)
   }
 }
 
 extension PeerMessage {
   /// A forwarded admin request, or the response to one.
-  public struct Errand<Content: Hashable & Sendable>: Hashable, Sendable {
+  public struct ForwardedAdminMessage<Content: Hashable & Sendable>: Hashable, Sendable {
     /// A random id of the requesting process, so that a restarted node ignores responses to earlier
     /// requests.
     public var boot: UInt64
@@ -64,7 +64,7 @@ extension PeerMessage {
 
 // MARK: Encoding
 
-extension PeerMessage.Errand {
+extension PeerMessage.ForwardedAdminMessage {
   func encode(into writer: inout ByteWriter, _ write: (Content, inout ByteWriter) -> Void) {
     writer.u64(boot)
     writer.u64(ticket)

@@ -31,7 +31,7 @@ extension Coordinator {
 
   /// Records that the cluster already exists, if the peer's handshake shows that.
   mutating func learnOfCluster(
-    from hello: PeerHello, _ now: Moment, _ effects: inout Effects
+    from hello: HandshakeMessage, _ now: Moment, _ effects: inout Effects
   ) {
     guard !consensus.isActive, hello.genesisHash == bootstrap.hash else { return }
     let wasNew = isNew

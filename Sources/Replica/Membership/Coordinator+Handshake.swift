@@ -14,8 +14,8 @@ import Wire
 
 extension Coordinator {
   /// The handshake that this node sends on every new connection.
-  public var hello: PeerHello {
-    PeerHello(
+  public var hello: HandshakeMessage {
+    HandshakeMessage(
       genesisHash: bootstrap.hash, node: identity.id, incarnation: identity.incarnation,
       history: rollbacks.history, boots: rollbacks.heard, founders: founders,
       configuration: consensus.configuration, versions: gate.versions,
@@ -24,7 +24,7 @@ extension Coordinator {
 
   /// Handles a peer's handshake. If it is rejected, the caller must close the connection.
   public mutating func greet(
-    _ hello: PeerHello, _ now: Moment, _ effects: inout Effects
+    _ hello: HandshakeMessage, _ now: Moment, _ effects: inout Effects
   ) -> HandshakeResult {
     learnOfCluster(from: hello, now, &effects)
     // Ignore a rolled-back peer's information, which may have come from other rolled-back nodes.
@@ -44,7 +44,7 @@ extension Coordinator {
     return .accept
   }
 
-  private mutating func accept(_ hello: PeerHello, _ now: Moment, _ effects: inout Effects) {
+  private mutating func accept(_ hello: HandshakeMessage, _ now: Moment, _ effects: inout Effects) {
     if rollbacks.take(hello.boot) { effects.boots = rollbacks.heard }
     consensus.learnPriority(of: hello.node, hello.priority)
     forwarding.forget(hello.node)
@@ -74,7 +74,7 @@ extension Coordinator {
   }
 
   /// Returns the reason to reject a peer, or `nil` to accept it.
-  private func rejectionReason(to hello: PeerHello) -> String? {
+  private func rejectionReason(to hello: HandshakeMessage) -> String? {
     guard hello.genesisHash == bootstrap.hash else {
       return "node \(hello.node) has genesis \(Hex.encode(hello.genesisHash)), node"
         + " \(identity.id) has genesis \(Hex.encode(bootstrap.hash)): they are different clusters"
@@ -142,7 +142,7 @@ extension Coordinator {
   /// Returns whether the peer joined after this node's latest configuration: it has a higher id,
   /// and its own configuration lists both nodes. Such a peer must be accepted because it may be the
   /// leader, and no other node may be able to update this one. Read replicas never lead.
-  private func isAhead(_ hello: PeerHello, _ configuration: Configuration) -> Bool {
+  private func isAhead(_ hello: HandshakeMessage, _ configuration: Configuration) -> Bool {
     guard hello.node > configuration.highestID, !hello.node.isReader,
       let newer = hello.configuration
     else {
@@ -154,12 +154,12 @@ extension Coordinator {
 
   // MARK: Rollback detection
 
-  private func isRolledBack(_ hello: PeerHello) -> Bool {
+  private func isRolledBack(_ hello: HandshakeMessage) -> Bool {
     rollbacks.isRolledBack(hello) && !planted.has(.takesOldDisks)
   }
 
   private mutating func checkOwnDirectory(
-    by hello: PeerHello, _ now: Moment, _ effects: inout Effects
+    by hello: HandshakeMessage, _ now: Moment, _ effects: inout Effects
   ) {
     if rollbacks.detectOwnRollback(by: hello) { effects.boots = rollbacks.heard }
     guard has(.rolledBackDirectory) else { return }

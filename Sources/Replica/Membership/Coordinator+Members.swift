@@ -19,7 +19,7 @@ public enum MemberRequest: Hashable, Sendable {
 }
 
 /// The response to a `MemberRequest`.
-public struct MemberAnswer: Hashable, Sendable {
+public struct MemberResponse: Hashable, Sendable {
   public var ticket: UInt64
   /// `.done` once the change's first entry is committed. `Coordinator.members` shows its later
   /// progress.
@@ -38,36 +38,36 @@ extension Coordinator {
     _ request: MemberRequest, _ ticket: UInt64, _ now: Moment, _ effects: inout Effects
   ) {
     func answer(_ outcome: ClusterOutcome) {
-      effects.memberAnswers.append(MemberAnswer(ticket: ticket, outcome: outcome))
+      effects.memberAnswers.append(MemberResponse(ticket: ticket, outcome: outcome))
     }
     guard consensus.role == .leader else { return answer(.notLeader(consensus.leader)) }
     guard isSound else {
       return answer(
         .refused(
-          "this leader is about to hand over: try again", code: MembershipRefusal(.handingOver).code
+          "this leader is about to hand over: try again", code: MembershipError(.handingOver).code
         ))
     }
     // Checked first, because exctl keeps retrying while the new node has not been heard from.
     if case .replace(let old, _, _, _) = request, consensus.configuration?.member(old) == nil {
-      return answer(.refused(MembershipRefusal(.unknown(old))))
+      return answer(.refused(MembershipError(.unknown(old))))
     }
     if let refusal = versionRejection(to: request) { return answer(refusal) }
     let change: MembershipChange
     switch request {
     case .add(let id, let address, let promote, let incarnation):
       guard let member = newcomer(id, address, incarnation) else {
-        return answer(.refused(MembershipRefusal(.notHeardFrom(id))))
+        return answer(.refused(MembershipError(.notHeardFrom(id))))
       }
       change = .addLearner(member, promote: promote)
     case .promote(let id): change = .promote(id)
     case .remove(let id): change = .remove(id)
     case .replace(let old, let id, let address, let incarnation):
       guard let member = newcomer(id, address, incarnation) else {
-        return answer(.refused(MembershipRefusal(.notHeardFrom(id))))
+        return answer(.refused(MembershipError(.notHeardFrom(id))))
       }
       change = .replace(old, with: member)
     }
-    do throws(MembershipRefusal) {
+    do throws(MembershipError) {
       let entry = try consensus.changeMembership(change, &output)
       memberChanges.append(MemberChange(ticket: ticket, entry: entry))
     } catch {
@@ -107,7 +107,7 @@ extension Coordinator {
       } else {
         return false
       }
-      effects.memberAnswers.append(MemberAnswer(ticket: change.ticket, outcome: outcome))
+      effects.memberAnswers.append(MemberResponse(ticket: change.ticket, outcome: outcome))
       return true
     }
   }

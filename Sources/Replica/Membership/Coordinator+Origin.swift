@@ -66,7 +66,7 @@ extension Coordinator {
   // MARK: Peer responses
 
   /// Records the lineage in the handshake of a peer that connected to this node.
-  mutating func noteExchange(of hello: PeerHello, _ now: Moment, _ effects: inout Effects) {
+  mutating func noteExchange(of hello: HandshakeMessage, _ now: Moment, _ effects: inout Effects) {
     guard let other = hello.configuration else { return }
     note(other.lineage, of: hello.node, now, &effects)
   }

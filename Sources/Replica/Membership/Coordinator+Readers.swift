@@ -22,7 +22,7 @@ extension Coordinator {
       return nil
     }
     guard let change = nextReaderRemoval() ?? nextReaderAddition(address) else { return nil }
-    do throws(MembershipRefusal) {
+    do throws(MembershipError) {
       _ = try consensus.changeMembership(change, &output)
     } catch {
       // Another change is in progress or the learner limit is reached. The replica will keep

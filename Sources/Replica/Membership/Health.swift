@@ -66,7 +66,7 @@ struct Health {
   var isResting = false
   /// Whether local clients are waiting for time-driven events.
   var watchesTime = false
-  var disk = DiskWatch()
+  var disk = DiskLatencyMonitor()
   private var peers: [(node: NodeID, health: NodeHealth)] = []
   private var announced: NodeHealth = []
   private var announcedAt: Int64 = 0
@@ -124,7 +124,7 @@ struct Health {
 }
 
 /// Detects hanging log writes and a stalled store. Times are in monotonic microseconds.
-struct DiskWatch {
+struct DiskLatencyMonitor {
   private var writes: [(sequence: UInt64, since: Int64)] = []
   /// When `apply` started waiting for a store that is making no progress. `stored` is the store's
   /// index at that time.

@@ -11,15 +11,15 @@ struct Peers {
   private static let unknownMax = 8
 
   /// The latest handshake of each accepted peer, oldest first.
-  var hellos: [PeerHello] = []
+  var hellos: [HandshakeMessage] = []
   /// The handshakes of nodes that tried to connect but are not members.
-  private(set) var unknown: [PeerHello] = []
+  private(set) var unknown: [HandshakeMessage] = []
   private(set) var connected: [NodeID] = []
 
-  func hello(of node: NodeID) -> PeerHello? { hellos.first { $0.node == node } }
+  func hello(of node: NodeID) -> HandshakeMessage? { hellos.first { $0.node == node } }
 
   /// Returns the member's latest handshake, provided that the incarnation matches.
-  func hello(of member: Member) -> PeerHello? {
+  func hello(of member: Member) -> HandshakeMessage? {
     hellos.first { $0.node == member.id && $0.incarnation == member.incarnation }
   }
 
@@ -32,7 +32,7 @@ struct Peers {
   mutating func disconnect(_ node: NodeID) { connected.removeAll { $0 == node } }
 
   /// Records an accepted handshake. Also drops disconnected peers for which `isKept` is false.
-  mutating func remember(_ hello: PeerHello, keeping isKept: (NodeID) -> Bool) {
+  mutating func remember(_ hello: HandshakeMessage, keeping isKept: (NodeID) -> Bool) {
     unknown.removeAll { $0.node == hello.node }
     hellos.removeAll { $0.node == hello.node || !isKept($0.node) && !connected.contains($0.node) }
     hellos.append(hello)
@@ -40,7 +40,7 @@ struct Peers {
   }
 
   /// Records the handshake of a rejected non-member.
-  mutating func remember(unknown hello: PeerHello) {
+  mutating func remember(unknown hello: HandshakeMessage) {
     unknown.removeAll { $0.node == hello.node }
     unknown.append(hello)
     if unknown.count > Self.unknownMax { unknown.removeFirst() }
@@ -48,7 +48,7 @@ struct Peers {
 
   /// Removes and returns the handshake of a read replica that is waiting to join. The replica
   /// retries until it is accepted.
-  mutating func takeReader() -> PeerHello? {
+  mutating func takeReader() -> HandshakeMessage? {
     unknown.firstIndex { $0.node.isReader }.map { unknown.remove(at: $0) }
   }
 

@@ -42,14 +42,14 @@ struct RollbackDetector: Sendable {
   /// Returns whether the peer's directory was rolled back, according to this node's records or the
   /// peer's own. Never record such a peer's boot: it would make the original directory look rolled
   /// back.
-  func isRolledBack(_ hello: PeerHello) -> Bool {
+  func isRolledBack(_ hello: HandshakeMessage) -> Bool {
     Self.contradict(heard, hello.history, of: hello.member)
       || Self.contradict(hello.boots, hello.history, of: hello.member)
   }
 
   /// Checks the local directory against the boots that the peer remembers. Returns `true` if this
   /// reveals a rollback for the first time.
-  mutating func detectOwnRollback(by hello: PeerHello) -> Bool {
+  mutating func detectOwnRollback(by hello: HandshakeMessage) -> Bool {
     guard !isOwnRolledBack, Self.contradict(hello.boots, history, of: own) else { return false }
     isOwnRolledBack = true
     // Persist the finding as a boot that can never match the history.

@@ -133,7 +133,7 @@ extension Coordinator {
 
   /// Reports the chunks, if any, that are missing after `SnapshotEffect.begin`.
   public mutating func installBegan(
-    missing: [SnapshotPiece], _ now: Moment, _ effects: inout Effects
+    missing: [SnapshotChunk], _ now: Moment, _ effects: inout Effects
   ) {
     endNeedlessFetch(now, &effects)
     client.began(missing, now, &effects)
@@ -144,7 +144,7 @@ extension Coordinator {
   /// Delivers the result of `SnapshotEffect.read`. Pass `nil` if the chunk is unreadable or
   /// corrupt.
   public mutating func snapshotRead(
-    peer: NodeID, transfer: UInt64, piece: SnapshotPiece, bytes: [UInt8]?, _ now: Moment,
+    peer: NodeID, transfer: UInt64, piece: SnapshotChunk, bytes: [UInt8]?, _ now: Moment,
     _ effects: inout Effects
   ) {
     endContradicted()
@@ -157,7 +157,7 @@ extension Coordinator {
   /// Reports that a chunk is written. `again` lists chunks to refetch because their file failed its
   /// checksum.
   public mutating func installWrote(
-    _ piece: SnapshotPiece, again: [SnapshotPiece] = [], _ now: Moment, _ effects: inout Effects
+    _ piece: SnapshotChunk, again: [SnapshotChunk] = [], _ now: Moment, _ effects: inout Effects
   ) {
     endNeedlessFetch(now, &effects)
     client.wrote(piece, again: again, now, &effects)

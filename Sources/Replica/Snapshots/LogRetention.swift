@@ -15,7 +15,7 @@ import Wire
 /// The start of the log, and its cumulative size by index, sampled at about 1 % of the trailing
 /// window.
 struct LogRetention: Sendable {
-  var planted = Planted<ReplicaBug>()
+  var planted = BugInjector<ReplicaBug>()
   private static let samplesMax = 4096
   /// The bytes to retain even if no active member needs them.
   private let trailingBytes: UInt64

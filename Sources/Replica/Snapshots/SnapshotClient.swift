@@ -47,7 +47,7 @@ struct SnapshotClient: Sendable {
   }
 
   private struct Asked: Sendable {
-    var piece: SnapshotPiece
+    var piece: SnapshotChunk
     var at: Int64
     var attempts = 1
     var isHere = false
@@ -62,7 +62,7 @@ struct SnapshotClient: Sendable {
   private var pause = SnapshotClient.pauseMin
   private var transfer: UInt64
   private var manifest: [UInt8] = []
-  private var missing: [SnapshotPiece] = []
+  private var missing: [SnapshotChunk] = []
   private var next = 0
   private var asked: [Asked] = []
   private var preparesSince: Int64?
@@ -178,7 +178,7 @@ struct SnapshotClient: Sendable {
   }
 
   private mutating func take(
-    _ piece: SnapshotPiece, _ bytes: [UInt8], _ now: Moment, _ effects: inout Effects
+    _ piece: SnapshotChunk, _ bytes: [UInt8], _ now: Moment, _ effects: inout Effects
   ) {
     guard stage == .fetching, let i = asked.firstIndex(where: { $0.piece == piece }),
       !asked[i].isHere
@@ -192,7 +192,7 @@ struct SnapshotClient: Sendable {
   // MARK: Driver callbacks
 
   /// Starts fetching the chunks that the driver reported missing, if any.
-  mutating func began(_ pieces: [SnapshotPiece], _ now: Moment, _ effects: inout Effects) {
+  mutating func began(_ pieces: [SnapshotChunk], _ now: Moment, _ effects: inout Effects) {
     guard case .beginning = stage else { return }
     stage = .fetching
     missing = pieces
@@ -202,7 +202,7 @@ struct SnapshotClient: Sendable {
 
   /// Records a written chunk. `again` lists chunks to refetch because their file is corrupt.
   mutating func wrote(
-    _ piece: SnapshotPiece, again: [SnapshotPiece], _ now: Moment, _ effects: inout Effects
+    _ piece: SnapshotChunk, again: [SnapshotChunk], _ now: Moment, _ effects: inout Effects
   ) {
     guard stage == .fetching, let i = asked.firstIndex(where: { $0.piece == piece }) else { return }
     asked.remove(at: i)

@@ -17,8 +17,8 @@ public enum SnapshotMessage: Hashable, Sendable {
   /// Client to server: starts a transfer, or requests the next part of the manifest.
   case manifestRequest(transfer: UInt64, atLeast: UInt64, offset: UInt32)
   case manifest(transfer: UInt64, id: EntryID, total: UInt32, offset: UInt32, bytes: [UInt8])
-  case pieceRequest(transfer: UInt64, piece: SnapshotPiece)
-  case piece(transfer: UInt64, piece: SnapshotPiece, bytes: [UInt8])
+  case pieceRequest(transfer: UInt64, piece: SnapshotChunk)
+  case piece(transfer: UInt64, piece: SnapshotChunk, bytes: [UInt8])
   case refused(transfer: UInt64, Refusal)
   /// Client to server: ends the transfer.
   case done(transfer: UInt64)
@@ -104,10 +104,10 @@ public enum SnapshotMessage: Hashable, Sendable {
         bytes: try reader.blob32(limit: Self.pieceBytesMax))
     case 4:
       self = .pieceRequest(
-        transfer: try reader.u64(), piece: try SnapshotPiece(decoding: &reader))
+        transfer: try reader.u64(), piece: try SnapshotChunk(decoding: &reader))
     case 5:
       self = .piece(
-        transfer: try reader.u64(), piece: try SnapshotPiece(decoding: &reader),
+        transfer: try reader.u64(), piece: try SnapshotChunk(decoding: &reader),
         bytes: try reader.blob32(limit: Self.pieceBytesMax))
     case 6:
       let transfer = try reader.u64()
@@ -124,7 +124,7 @@ public enum SnapshotMessage: Hashable, Sendable {
 }
 
 /// A chunk of one of a snapshot's files.
-public struct SnapshotPiece: Hashable, Sendable {
+public struct SnapshotChunk: Hashable, Sendable {
   /// The index of the file in the manifest.
   public var file: UInt32
   public var offset: UInt64
@@ -159,12 +159,12 @@ public enum SnapshotEffect: Hashable, Sendable {
   /// Create a snapshot without stopping the store. Call `snapshotMade` or `snapshotFailed`.
   case make
   /// Read a chunk of a local snapshot. Call `snapshotRead`.
-  case read(peer: NodeID, transfer: UInt64, snapshot: EntryID, piece: SnapshotPiece)
+  case read(peer: NodeID, transfer: UInt64, snapshot: EntryID, piece: SnapshotChunk)
   /// Start or resume installing this manifest next to the current store. Call `installBegan` with
   /// the missing chunks, or `installFailed`.
   case begin(source: NodeID, snapshot: EntryID, manifest: [UInt8])
   /// Write a chunk. Call `installWrote` or `installFailed`.
-  case write(piece: SnapshotPiece, bytes: [UInt8])
+  case write(piece: SnapshotChunk, bytes: [UInt8])
   /// Verify the complete snapshot, swap it in, and restart from it. Call `installFailed` on
   /// failure.
   case finish

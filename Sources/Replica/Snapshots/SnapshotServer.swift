@@ -38,7 +38,7 @@ struct SnapshotServer: Sendable {
     var heard: Int64
     /// Whether a majority has confirmed the snapshot's state.
     var isAgreed: Bool
-    var waiting: [SnapshotPiece] = []
+    var waiting: [SnapshotChunk] = []
   }
 
   let transfersMax: Int
@@ -224,7 +224,7 @@ struct SnapshotServer: Sendable {
 
   /// Returns the message to send to the client after reading a chunk.
   mutating func read(
-    _ peer: NodeID, _ number: UInt64, _ piece: SnapshotPiece, _ bytes: [UInt8]?, _ now: Int64
+    _ peer: NodeID, _ number: UInt64, _ piece: SnapshotChunk, _ bytes: [UInt8]?, _ now: Int64
   ) -> SnapshotMessage? {
     guard let i = position(peer, number) else { return nil }
     guard let bytes, bytes.count == Int(piece.count) else {

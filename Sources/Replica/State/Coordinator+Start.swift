@@ -21,7 +21,7 @@ extension Coordinator {
       return try StateMachine(
         loading: rows, hashInterval: settings.hashInterval,
         newestBehaviour: settings.newestBehaviour, accounts: accounts)
-    } catch let error as ProgramTooOld {
+    } catch let error as BinaryTooOld {
       throw error
     } catch {
       throw StateDamage("\(error)")

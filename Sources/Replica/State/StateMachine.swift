@@ -52,7 +52,7 @@ public struct StateMachine: ~Copyable {
   /// Counters since startup.
   public private(set) var commandsApplied: UInt64 = 0
   public private(set) var duplicatesAnswered: UInt64 = 0
-  var planted = Planted<ReplicaBug>()
+  var planted = BugInjector<ReplicaBug>()
   /// The version upgrade delayed by the injected bug `raisesLate`.
   private var lateRaise: Request?
 
@@ -79,7 +79,7 @@ public struct StateMachine: ~Copyable {
   /// Rebuilds the state from stored rows. It loads accounts and keys into `accounts`, which must be
   /// empty.
   ///
-  /// - Throws: `ProgramTooOld` if the rows' behaviour version is above `newestBehaviour`.
+  /// - Throws: `BinaryTooOld` if the rows' behaviour version is above `newestBehaviour`.
   ///   `ReplicaError` or an error from `rows` if they are unreadable or do not match the state
   ///   hash.
   public init(
@@ -90,7 +90,7 @@ public struct StateMachine: ~Copyable {
     let marker = try AppliedMarker.load(rows) ?? .initial
     let version = try StateSummary.behaviourVersion(of: rows)
     guard version <= newestBehaviour else {
-      throw ProgramTooOld(behaviour: version, newest: newestBehaviour)
+      throw BinaryTooOld(behaviour: version, newest: newestBehaviour)
     }
     var exchange = try Exchange(loading: rows, accounts: accounts)
     exchange.newestBehaviour = newestBehaviour

@@ -14,7 +14,7 @@ import Wire
 
 /// The sequence state for both outgoing and incoming forwarded writes.
 struct Forwarding {
-  var planted = Planted<ReplicaBug>()
+  var planted = BugInjector<ReplicaBug>()
   /// The leader and term to which pending writes were last sent.
   private(set) var handedTo: RoleChange?
   /// A random id that distinguishes this process's messages from those of an earlier one.

@@ -22,7 +22,7 @@ final class SimDisk: Disk, @unchecked Sendable {  // a simulation is single-thre
     case rename(String, String)
   }
 
-  var planted = Planted<StorageBug>()
+  var planted = BugInjector<StorageBug>()
   private(set) var names: [String: SimFileContent] = [:]
   private var durableNames: [String: SimFileContent] = [:]
   private var pending: [NameChange] = []

@@ -56,7 +56,7 @@ package struct BlobSnapshot {
     return writer.bytes
   }
 
-  package func read(_ piece: SnapshotPiece) -> [UInt8]? {
+  package func read(_ piece: SnapshotChunk) -> [UInt8]? {
     let start = Int(piece.file) * cuts.fileBytes + Int(piece.offset)
     guard start + Int(piece.count) <= blob.count else { return nil }
     return Array(blob[start..<start + Int(piece.count)])
@@ -72,7 +72,7 @@ package struct BlobInstall {
   private let cuts: SnapshotChunking
   private let checksum: UInt32
   private var blob: [UInt8]
-  private var missingPieces: Set<SnapshotPiece> = []
+  private var missingPieces: Set<SnapshotChunk> = []
 
   package init(
     _ id: EntryID, _ manifest: [UInt8], cuts: SnapshotChunking = SnapshotChunking()
@@ -90,18 +90,18 @@ package struct BlobInstall {
       let file = at / cuts.fileBytes
       let end = min(count, (file + 1) * cuts.fileBytes, at + cuts.pieceBytes)
       missingPieces.insert(
-        SnapshotPiece(
+        SnapshotChunk(
           file: UInt32(file), offset: UInt64(at - file * cuts.fileBytes),
           count: UInt32(end - at)))
       at = end
     }
   }
 
-  package var missing: [SnapshotPiece] {
+  package var missing: [SnapshotChunk] {
     missingPieces.sorted { ($0.file, $0.offset) < ($1.file, $1.offset) }
   }
 
-  package mutating func write(_ piece: SnapshotPiece, _ bytes: [UInt8]) {
+  package mutating func write(_ piece: SnapshotChunk, _ bytes: [UInt8]) {
     let start = Int(piece.file) * cuts.fileBytes + Int(piece.offset)
     guard missingPieces.remove(piece) != nil else { return }
     blob.replaceSubrange(start..<start + bytes.count, with: bytes)

@@ -22,7 +22,7 @@ final class Boot {
   var configuration: Configuration?
   /// The peers to dial, and the contacts read from the log at the last tick. Node IDs serve as
   /// addresses.
-  var book: PeerBook<NodeID>
+  var book: PeerDirectory<NodeID>
   var contacts: Contacts?
   /// Applied batches waiting to be stored.
   var storing: [AppliedBatch] = []
@@ -44,7 +44,7 @@ final class Boot {
   var behaviour = Behaviour.first
 
   init(
-    _ coordinator: consuming Coordinator, log: LogStore, book: PeerBook<NodeID>, published: UInt64,
+    _ coordinator: consuming Coordinator, log: LogStore, book: PeerDirectory<NodeID>, published: UInt64,
     start: Int64, monotonicStart: Int64
   ) {
     self.coordinator = coordinator

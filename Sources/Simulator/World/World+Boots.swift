@@ -121,7 +121,7 @@ extension World {
     }
     let boot = Boot(
       coordinator, log: log,
-      book: PeerBook(own: node.id, configured: node.peers.map { .init(id: $0, address: $0) }),
+      book: PeerDirectory(own: node.id, configured: node.peers.map { .init(id: $0, address: $0) }),
       published: applied.index.value, start: time,
       monotonicStart: chance.among(0..<1_000_000_000))
     boot.lacksStore = damage != nil

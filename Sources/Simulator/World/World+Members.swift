@@ -205,7 +205,7 @@ extension World {
     }
   }
 
-  func take(_ answer: MemberAnswer, _ node: SimNode) {
+  func take(_ answer: MemberResponse, _ node: SimNode) {
     memberAnswers.append(answer)
     switch answer.outcome {
     case .done(let index):

@@ -25,13 +25,13 @@ package final class World {
   var nodes: [SimNode] = []
   let checker = Checker()
   /// The bugs injected into this world. They do not affect other worlds.
-  let planted: (raft: Planted<RaftBug>, replica: Planted<ReplicaBug>, storage: Planted<StorageBug>)
+  let planted: (raft: BugInjector<RaftBug>, replica: BugInjector<ReplicaBug>, storage: BugInjector<StorageBug>)
   var clients: [SimClient] = []
   var tickets: [UInt64: Ticket] = [:]
   var nextTicket: UInt64 = 0
   var operations: [SimOperation] = []
   var ask: PendingMemberRequest?
-  var memberAnswers: [MemberAnswer] = []
+  var memberAnswers: [MemberResponse] = []
   /// The nodes that have installed a peer's snapshot, in order.
   var installs: [NodeID] = []
   var tally = Tally()
@@ -75,7 +75,7 @@ package final class World {
     self.seed = seed
     self.swarm = swarm
     self.options = options
-    planted = (Planted(options.raftBug), Planted(options.replicaBug), Planted(options.storageBug))
+    planted = (BugInjector(options.raftBug), BugInjector(options.replicaBug), BugInjector(options.storageBug))
     chance = random.fork()
     let machines = swarm.nodes + swarm.spares
     network = SimNetwork(machines: machines, chance: random.fork())

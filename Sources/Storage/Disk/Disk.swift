@@ -12,7 +12,7 @@ import Wire
 /// The file system operations that Castle needs. All calls block and are thread-safe.
 public protocol Disk: AnyObject, Sendable {
   /// The bug that a test has injected into the code that uses this disk.
-  var planted: Planted<StorageBug> { get }
+  var planted: BugInjector<StorageBug> { get }
 
   /// Creates a directory (mode 0700) and any missing parents. Succeeds if it already exists.
   func makeDirectory(_ path: String) throws(StorageError)

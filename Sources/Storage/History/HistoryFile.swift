@@ -2,7 +2,7 @@
 //
 // Invariant: once it has its final name the file is immutable, and it stays readable while
 // referenced.
-// Not here: the set of files (HistoryFiles), writing them (HistoryCopy).
+// Not here: the set of files (HistoryFiles), writing them (HistoryFileWriter).
 
 import CRocksCheck
 import CRocksDB

@@ -13,7 +13,7 @@
 //   * files are archived oldest first, and archived files are never merged
 //   * move numbers are contiguous, so a missing file is detected
 //   * a replaced file is kept until its last reader has finished
-// Not here: writing files (HistoryCopy, ArchiveWriter), which rows are old (Market), when to move
+// Not here: writing files (HistoryFileWriter, ArchiveWriter), which rows are old (Market), when to move
 // them (Node).
 
 import CRocksDB

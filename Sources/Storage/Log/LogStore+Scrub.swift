@@ -7,7 +7,7 @@
 import Raft
 
 /// The position of a log scrub, owned by the caller. A new cursor starts at the beginning.
-public struct ScrubCursor: Equatable, Sendable {
+public struct LogScrubCursor: Equatable, Sendable {
   var segment: UInt64 = 0
   var block = 0
   /// The number of completed passes over the log.
@@ -22,7 +22,7 @@ extension LogStore {
   ///
   /// - Returns: the corrupt blocks. A segment is never repaired in place: compact the log past it,
   ///   or restart the node so that it repairs the log from its peers.
-  public func scrub(_ cursor: inout ScrubCursor, bytes: Int) -> [LogDamage] {
+  public func scrub(_ cursor: inout LogScrubCursor, bytes: Int) -> [LogDamage] {
     precondition(bytes > 0, "a scrub step must read at least one byte")
     let wanted = max(1, bytes / LogFormat.blockBytes)
     let next = index.withLock { index in

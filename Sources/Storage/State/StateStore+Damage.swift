@@ -18,7 +18,7 @@ import CRocksDB
 import Glibc
 
 /// The position of a state store scrub, owned by the caller. A new cursor starts at the beginning.
-public struct StoreCursor: Equatable, Sendable {
+public struct StateScrubCursor: Equatable, Sendable {
   fileprivate var next: [UInt8] = []
   /// Whether the scrub has finished the store's own rows and moved on to the history files.
   fileprivate var isInHistory = false
@@ -91,7 +91,7 @@ extension StateStore {
 
   /// Reads and verifies about `bytes` more of the rows from the device. Any corruption is recorded
   /// in `damage`. Thread-safe.
-  public func scrub(_ cursor: inout StoreCursor, bytes: Int) throws(StorageError) {
+  public func scrub(_ cursor: inout StateScrubCursor, bytes: Int) throws(StorageError) {
     precondition(bytes > 0, "a scrub step must read at least one byte")
     if cursor.isAtStart { Self.forgetCached(path) }
     let next = cursor.next

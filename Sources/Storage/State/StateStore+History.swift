@@ -65,12 +65,12 @@ extension StateStore {
   ///   more. They must be rows that the exchange never deletes.
   public func moveOut(
     _ next: @escaping (_ rows: any RowReader) throws -> [RowChange]?
-  ) throws(StorageError) -> HistoryCopy {
+  ) throws(StorageError) -> HistoryFileWriter {
     let own = OwnRows(self)
     let move = history.nextMove
     // Flush first. If a crash left the store older than its history files, it would mistake old
     // trades for the latest ones.
-    return try HistoryCopy(
+    return try HistoryFileWriter(
       history, moves: move...move, bytesMax: history.options.historyFileBytes,
       keep: { () throws(StorageError) in try self.flush() }, { try next(own) })
   }
@@ -81,14 +81,14 @@ extension StateStore {
   /// - Parameter hasRoom: returns whether the disk has space for the given number of bytes.
   public func joinHistory(
     _ hasRoom: (_ bytes: Int) -> Bool = { _ in true }
-  ) throws(StorageError) -> HistoryCopy? {
+  ) throws(StorageError) -> HistoryFileWriter? {
     try history.removeReplaced()
     let files = history.mergeCandidates
     guard let new = files.first, let old = files.last, hasRoom(new.bytes + old.bytes) else {
       return nil
     }
     let rows = HistoryIterator(files)
-    return try HistoryCopy(history, moves: old.moves.lowerBound...new.moves.upperBound) {
+    return try HistoryFileWriter(history, moves: old.moves.lowerBound...new.moves.upperBound) {
       let next = try self.recordingCorruption { () throws(StorageError) in
         try rows.next(Self.rowsPerStep)
       }

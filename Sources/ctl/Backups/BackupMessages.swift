@@ -6,12 +6,12 @@ import Remote
 struct ProgressPrinter {
   private static let intervalSeconds = 5.0
 
-  private var printedAt = HTTPExchange.now()
+  private var printedAt = HTTPClientRequest.now()
 
   mutating func update(_ text: @autoclosure () -> String) {
-    guard HTTPExchange.now() - printedAt >= Self.intervalSeconds else { return }
+    guard HTTPClientRequest.now() - printedAt >= Self.intervalSeconds else { return }
     printError("exctl: \(text())\n")
-    printedAt = HTTPExchange.now()
+    printedAt = HTTPClientRequest.now()
   }
 }
 

@@ -74,7 +74,7 @@ struct BackupScheduler {
 
   /// Scans the destination, saves a snapshot if it is due or `isNeeded`, and removes expired ones.
   private mutating func scan(isNeeded: Bool) throws(CtlFailure) -> SnapshotDownload.Saved? {
-    let round = NodeRound(client)
+    let round = StatusPoll(client)
     try round.requireAnswer()
     guard let exchange = round.statuses.compactMap({ $0["exchangeId"]?.text }).first else {
       throw CtlFailure("the nodes have not formed a cluster yet", isTransient: true)
@@ -162,7 +162,7 @@ extension AdminClient {
   }
 }
 
-extension NodeRound {
+extension StatusPoll {
   /// The URLs in order of preference for a snapshot: ready followers, then the leader, which is
   /// busiest, then nodes that are not ready and may lag.
   var byLoad: [NodeURL] {

@@ -121,7 +121,7 @@ struct LogArchive {
       if status["ready"] == .bool(true) { break }
     }
     guard let best else {
-      try NodeRound(client).requireAnswer()
+      try StatusPoll(client).requireAnswer()
       throw CtlFailure("no node reported its commit index", isTransient: true)
     }
     return (client.asking([best.url] + client.urls.filter { $0 != best.url }), UInt64(best.index))

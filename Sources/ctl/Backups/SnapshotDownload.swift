@@ -25,7 +25,7 @@ struct SnapshotDownload {
   private let number: UInt64
   private let node: UInt64
   private let bytesPerSecond: Double
-  private let start = HTTPExchange.now()
+  private let start = HTTPClientRequest.now()
   private var bytes = 0
   private var totalBytes = 0
   private var progress = ProgressPrinter()
@@ -129,9 +129,9 @@ struct SnapshotDownload {
       pace(piece.count)
       let (copied, total) = (bytes, totalBytes)
       progress.update("copied \(copied) of \(total) bytes of the snapshot")
-      if HTTPExchange.now() - pausedAt > Self.meanwhilePause {
+      if HTTPClientRequest.now() - pausedAt > Self.meanwhilePause {
         meanwhile()
-        pausedAt = HTTPExchange.now()
+        pausedAt = HTTPClientRequest.now()
       }
       return piece
     }
@@ -157,7 +157,7 @@ struct SnapshotDownload {
 
   private mutating func pace(_ count: Int) {
     bytes += count
-    let early = start + Double(bytes) / bytesPerSecond - HTTPExchange.now()
+    let early = start + Double(bytes) / bytesPerSecond - HTTPClientRequest.now()
     if early > 0 { usleep(useconds_t(min(early, 1) * 1e6)) }
   }
 }

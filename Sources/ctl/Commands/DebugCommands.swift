@@ -29,7 +29,7 @@ struct DebugCommand: ParsableCommand {
     func run() throws {
       let client = try cluster.client()
       let path = to ?? "castle-debug-\(time(nil)).tar"
-      let round = NodeRound(client)
+      let round = StatusPoll(client)
       try round.requireAnswer()
       var files = [
         (name: "castle-debug/status.txt", contents: Array((round.table + "\n").utf8)),

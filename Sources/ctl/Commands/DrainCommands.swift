@@ -56,10 +56,10 @@ struct NodeDrain: ParsableCommand {
         "node \(id) is the last ready node, and load balancers would have no node for customers")
     }
     _ = try client.send(.post("nodes/\(id)/drain") { _ in })
-    let end = HTTPExchange.now() + Self.transferTimeout
+    let end = HTTPClientRequest.now() + Self.transferTimeout
     var leads = true
-    while leads, HTTPExchange.now() < end {
-      leads = NodeRound(client).leader?.status["id"]?.integer == id
+    while leads, HTTPClientRequest.now() < end {
+      leads = StatusPoll(client).leader?.status["id"]?.integer == id
       if leads { usleep(50_000) }
     }
     node.cluster.printing.show(
@@ -73,14 +73,14 @@ struct NodeDrain: ParsableCommand {
 
   /// Returns whether node `id` is ready and no other member is.
   private static func isLastReady(_ id: Int64, _ client: AdminClient) throws(CtlFailure) -> Bool {
-    let statuses = NodeRound(client).statuses
+    let statuses = StatusPoll(client).statuses
     var ready = statuses.filter { $0["ready"] == .bool(true) }.compactMap { $0["id"]?.integer }
     var known = statuses.compactMap { $0["id"]?.integer }
     var start: Int64?
-    let deadline = HTTPExchange.now() + reportTimeout
+    let deadline = HTTPClientRequest.now() + reportTimeout
     // Members without an admin URL are known by their reports. Only new ones count: an older report may predate a
     // drain that has just returned.
-    while ready.allSatisfy({ $0 == id }), HTTPExchange.now() < deadline {
+    while ready.allSatisfy({ $0 == id }), HTTPClientRequest.now() < deadline {
       let overview = try client.send(.get("nodes"))
       let since = start ?? overview["time"]?.integer ?? 0
       start = since

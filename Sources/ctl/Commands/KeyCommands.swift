@@ -123,13 +123,13 @@ struct KeyCommand: ParsableCommand {
 
     /// Members report their secrets once a second, so the reports are missing or outdated just after a restart.
     private static func send(_ client: AdminClient, _ call: AdminClient.Call) throws -> JSONValue {
-      let deadline = HTTPExchange.now() + 5
+      let deadline = HTTPClientRequest.now() + 5
       while true {
         do throws(CtlFailure) {
           return try client.send(call)
         } catch {
           let awaitsReport = error.refusal == "notReported" || error.refusal == "secretMissing"
-          guard awaitsReport, HTTPExchange.now() < deadline else { throw error }
+          guard awaitsReport, HTTPClientRequest.now() < deadline else { throw error }
           usleep(250_000)
         }
       }

@@ -12,7 +12,7 @@ struct LeaderCommand: ParsableCommand {
     subcommands: [LeaderShow.self, LeaderTransfer.self], defaultSubcommand: LeaderShow.self)
 }
 
-extension NodeRound {
+extension StatusPoll {
   /// The node that reports being leader in the highest term.
   var leader: (url: NodeURL, status: JSONValue)? {
     let leaders = answers.compactMap { answer -> (url: NodeURL, status: JSONValue)? in
@@ -38,12 +38,12 @@ struct LeaderShow: ParsableCommand {
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {
-    let round = NodeRound(try cluster.client())
+    let round = StatusPoll(try cluster.client())
     try round.requireAnswer()
     guard let leader = round.leader else {
       throw CtlFailure("none of the reachable nodes is the leader")
     }
-    NodeRound.show(leader, cluster.printing)
+    StatusPoll.show(leader, cluster.printing)
   }
 }
 
@@ -61,7 +61,7 @@ struct LeaderTransfer: ParsableCommand {
 
   func run() throws {
     let client = try cluster.client()
-    let before = NodeRound(client)
+    let before = StatusPoll(client)
     try before.requireAnswer()
     if let difference = before.difference { throw CtlFailure(difference) }
     guard let old = before.leader else {
@@ -74,12 +74,12 @@ struct LeaderTransfer: ParsableCommand {
       .post("leader/transfer") { w in
         if let to { w.field("to", to) }
       })
-    let end = HTTPExchange.now() + client.seconds
-    while HTTPExchange.now() < end {
-      if let new = NodeRound(client).leader,
+    let end = HTTPClientRequest.now() + client.seconds
+    while HTTPClientRequest.now() < end {
+      if let new = StatusPoll(client).leader,
         to.map({ new.status["id"]?.integer == Int64($0) }) ?? (new.status["id"]?.integer != id)
       {
-        return NodeRound.show(new, cluster.printing)
+        return StatusPoll.show(new, cluster.printing)
       }
       usleep(50_000)
     }

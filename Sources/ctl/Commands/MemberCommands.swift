@@ -39,7 +39,7 @@ struct MemberList: ParsableCommand {
 
   /// Returns the leader's member list, or another node's if there is no leader.
   static func members(_ client: AdminClient) throws -> JSONValue {
-    let round = NodeRound(client)
+    let round = StatusPoll(client)
     try round.requireAnswer()
     return (round.leader?.status ?? round.statuses[0])["members"] ?? .array([])
   }
@@ -75,9 +75,9 @@ struct MemberOptions: ParsableArguments {
     until done: @escaping ([JSONValue]) -> Bool
   ) throws {
     let client = try cluster.client()
-    let end = HTTPExchange.now() + wait
+    let end = HTTPClientRequest.now() + wait
     // Most rejections pass within an election. After that the operator needs to know the reason for the wait.
-    let quietUntil = HTTPExchange.now() + 2
+    let quietUntil = HTTPClientRequest.now() + 2
     var reported: String?
     var answer: JSONValue
     while true {
@@ -85,17 +85,17 @@ struct MemberOptions: ParsableArguments {
         answer = try client.send(.post("members/" + verb, isIdempotent: false, body))
         break
       } catch {
-        guard Self.isRetryable(error), HTTPExchange.now() < end else { throw error }
+        guard Self.isRetryable(error), HTTPClientRequest.now() < end else { throw error }
         let reason = error.refusal ?? error.description
-        if HTTPExchange.now() > quietUntil, reason != reported {
+        if HTTPClientRequest.now() > quietUntil, reason != reported {
           reported = reason
-          let left = (end - HTTPExchange.now()).rounded(.up)
+          let left = (end - HTTPClientRequest.now()).rounded(.up)
           printError("exctl: \(error) (retrying for up to \(Int(min(left, 1e9))) s; see --wait)\n")
         }
         usleep(100_000)
       }
     }
-    while HTTPExchange.now() < end {
+    while HTTPClientRequest.now() < end {
       if let members = try? MemberList.members(client).elements, done(members) {
         return cluster.printing.show(answer) { "done" }
       }

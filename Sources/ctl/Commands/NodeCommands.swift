@@ -8,12 +8,12 @@ import Remote
 import Wire
 
 /// The result of querying the status of every admin URL once.
-struct NodeRound {
+struct StatusPoll {
   let answers: [(url: NodeURL, result: Result<JSONValue, CtlFailure>)]
-  /// The members that did not respond. The caller fills this in with `OtherMember.find`.
-  var others: [OtherMember] = []
+  /// The members that did not respond. The caller fills this in with `UnreachableMember.find`.
+  var others: [UnreachableMember] = []
 
-  init(_ client: AdminClient, connecting: Double = HTTPExchange.connectSecondsMax) {
+  init(_ client: AdminClient, connecting: Double = HTTPClientRequest.connectSecondsMax) {
     answers = client.urls.map { ($0, client.ask(.get("status"), at: $0, connecting: connecting)) }
   }
 
@@ -32,7 +32,7 @@ struct NodeRound {
 
   /// An error message if the URLs belong to different exchanges.
   var difference: String? {
-    OneExchange.difference(
+    ExchangeGroups.difference(
       answers.compactMap { answer in (try? answer.result.get()).map { (answer.url, $0) } })
   }
 
@@ -175,8 +175,8 @@ struct StatusCommand: ParsableCommand {
 
   func run() throws {
     let client = try cluster.client()
-    var round = NodeRound(client)
-    round.others = OtherMember.find(round, client)
+    var round = StatusPoll(client)
+    round.others = UnreachableMember.find(round, client)
     if cluster.printing.output == .json || !round.statuses.isEmpty {
       cluster.printing.show(round.json) { round.table }
     }
@@ -206,15 +206,15 @@ struct HealthCommand: ParsableCommand {
     guard (1...configured.urls.count).contains(wanted) else {
       throw ValidationError("--nodes must be from 1 to \(configured.urls.count)")
     }
-    let end = HTTPExchange.now() + wait
+    let end = HTTPClientRequest.now() + wait
     let client = AdminClient(
       urls: configured.urls, token: configured.token,
       seconds: wait > 0 ? min(configured.seconds, 2) : configured.seconds, caFile: configured.caFile
     )
-    var round = NodeRound(client)
-    while round.readyCount < wanted, HTTPExchange.now() < end {
+    var round = StatusPoll(client)
+    while round.readyCount < wanted, HTTPClientRequest.now() < end {
       usleep(100_000)
-      round = NodeRound(client)
+      round = StatusPoll(client)
     }
     cluster.printing.show(round.json) {
       "\(round.readyCount) of \(configured.urls.count) nodes are ready"
@@ -225,7 +225,7 @@ struct HealthCommand: ParsableCommand {
   }
 
   /// Describes why each unready node is not ready.
-  private static func reasons(_ round: NodeRound) -> String {
+  private static func reasons(_ round: StatusPoll) -> String {
     let reasons = round.answers.compactMap { answer -> String? in
       switch answer.result {
       case .success(let status) where status["ready"] == .bool(true): nil
@@ -266,12 +266,12 @@ struct VerifyCommand: ParsableCommand {
     guard let index = answer["index"]?.integer else {
       throw CtlFailure("the response has no log index")
     }
-    let end = HTTPExchange.now() + wait
-    var round = NodeRound(client)
+    let end = HTTPClientRequest.now() + wait
+    var round = StatusPoll(client)
     var found = Self.findings(round, index)
-    while found.contains(where: { $0.hash == nil }), HTTPExchange.now() < end {
+    while found.contains(where: { $0.hash == nil }), HTTPClientRequest.now() < end {
       usleep(50_000)
-      round = NodeRound(client)
+      round = StatusPoll(client)
       found = Self.findings(round, index)
     }
     let unseen = round.unseenMembers.map { "node \($0)" }
@@ -314,7 +314,7 @@ struct VerifyCommand: ParsableCommand {
   }
 
   /// Returns each queried node's state hash at `index`, if it has one.
-  private static func findings(_ round: NodeRound, _ index: Int64) -> [Finding] {
+  private static func findings(_ round: StatusPoll, _ index: Int64) -> [Finding] {
     round.answers.map { url, result in
       guard case .success(let status) = result else {
         return Finding(node: url.description, hasAnswered: false)

@@ -93,7 +93,7 @@ final class KafkaPartition {
 
   /// Returns the offset after the newest message, or `nil` if the partition is empty.
   func end() throws(CtlFailure) -> Int64? {
-    let start = HTTPExchange.now()
+    let start = HTTPClientRequest.now()
     while true {
       // An offset query blocks indefinitely while no broker responds, but a metadata query times
       // out.
@@ -107,7 +107,7 @@ final class KafkaPartition {
       if error == 0 { return high > low ? high : nil }
       guard Self.unknown.contains(error) else { throw failure(error) }
       // A broker that creates topics automatically needs a moment to do so.
-      guard HTTPExchange.now() < start + Self.timeoutSeconds / 2 else {
+      guard HTTPClientRequest.now() < start + Self.timeoutSeconds / 2 else {
         throw CtlFailure("topic \(name) does not exist; create it with one partition")
       }
       _ = library.flush(client, 0)
@@ -127,8 +127,8 @@ final class KafkaPartition {
       throw failure(library.lastError())
     }
     defer { _ = library.stopReading(topic, Self.partition) }
-    let start = HTTPExchange.now()
-    while HTTPExchange.now() < start + Self.timeoutSeconds {
+    let start = HTTPClientRequest.now()
+    while HTTPClientRequest.now() < start + Self.timeoutSeconds {
       guard let found = library.read(topic, Self.partition, 1000) else { continue }
       defer { library.free(found) }
       let message = found.load(as: KafkaMessage.self)
@@ -155,12 +155,12 @@ final class KafkaPartition {
       }
       guard result == 0 else { throw failure(library.lastError()) }
     }
-    var (seen, since) = (0, HTTPExchange.now())
+    var (seen, since) = (0, HTTPClientRequest.now())
     while reports.delivered < messages.count {
       let error = library.flush(client, 500)
-      if reports.delivered > seen { (seen, since) = (reports.delivered, HTTPExchange.now()) }
+      if reports.delivered > seen { (seen, since) = (reports.delivered, HTTPClientRequest.now()) }
       guard reports.error == 0 else { throw failure(reports.error) }
-      guard HTTPExchange.now() < since + Self.timeoutSeconds else { throw failure(error) }
+      guard HTTPClientRequest.now() < since + Self.timeoutSeconds else { throw failure(error) }
     }
     guard reports.error == 0 else { throw failure(reports.error) }
     return reports.offset + 1

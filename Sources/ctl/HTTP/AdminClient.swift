@@ -4,7 +4,7 @@
 //   * a call that may have been executed is retried only if it is idempotent
 //   * no change is sent if the URLs belong to different exchanges
 //   * admin traffic never uses a proxy, regardless of the environment
-// Not here: the transport (HTTPExchange), interpreting responses (Commands).
+// Not here: the transport (HTTPClientRequest), interpreting responses (Commands).
 
 import Gateway
 import Glibc
@@ -49,7 +49,7 @@ struct AdminClient {
   /// status request per node, plus the connect timeout for each node that drops packets.
   private func urlsForChange() throws(CtlFailure) -> [NodeURL] {
     guard urls.count > 1 else { return urls }
-    let round = NodeRound(self, connecting: Self.lookSeconds)
+    let round = StatusPoll(self, connecting: Self.lookSeconds)
     if let difference = round.difference {
       throw CtlFailure("\(difference), so nothing was sent; use the URLs of one exchange")
     }
@@ -64,7 +64,7 @@ struct AdminClient {
 
   /// Returns the raw response and the node that sent it. Prompts for an authenticator code if one
   /// is required.
-  func answer(_ call: Call) throws(CtlFailure) -> (HTTPAnswer, NodeURL) {
+  func answer(_ call: Call) throws(CtlFailure) -> (HTTPClientResponse, NodeURL) {
     var client = self
     while true {
       do throws(CtlFailure) {
@@ -81,7 +81,7 @@ struct AdminClient {
     }
   }
 
-  private func answerOnce(_ call: Call) throws(CtlFailure) -> (HTTPAnswer, NodeURL) {
+  private func answerOnce(_ call: Call) throws(CtlFailure) -> (HTTPClientResponse, NodeURL) {
     var unreachable: [String] = []
     var refused: CtlFailure?
     for url in call.method == "GET" ? urls : try urlsForChange() {
@@ -109,7 +109,7 @@ struct AdminClient {
 
   /// Returns the JSON response of one node, or the error.
   func ask(
-    _ call: Call, at url: NodeURL, connecting: Double = HTTPExchange.connectSecondsMax
+    _ call: Call, at url: NodeURL, connecting: Double = HTTPClientRequest.connectSecondsMax
   ) -> Result<JSONValue, CtlFailure> {
     switch attempt(call, at: url, connecting: connecting) {
     case .failure(let trouble):
@@ -137,9 +137,9 @@ struct AdminClient {
   }
 
   private func attempt(
-    _ call: Call, at url: NodeURL, connecting: Double = HTTPExchange.connectSecondsMax
-  ) -> Result<HTTPAnswer, HTTPTrouble> {
-    var request = HTTPExchange(call.method, url, target: call.path, seconds: seconds)
+    _ call: Call, at url: NodeURL, connecting: Double = HTTPClientRequest.connectSecondsMax
+  ) -> Result<HTTPClientResponse, HTTPClientError> {
+    var request = HTTPClientRequest(call.method, url, target: call.path, seconds: seconds)
     request.connectSeconds = connecting
     request.caFile = caFile
     request.headers = [("User-Agent", "exctl")]
@@ -159,7 +159,7 @@ struct AdminClient {
     String(text.unicodeScalars.filter { $0.value >= 0x20 && $0.value != 0x7F }.map(Character.init))
   }
 
-  private func json(_ answer: HTTPAnswer, _ url: NodeURL) throws(CtlFailure) -> JSONValue {
+  private func json(_ answer: HTTPClientResponse, _ url: NodeURL) throws(CtlFailure) -> JSONValue {
     do throws(JSONValue.Failure) {
       return try JSONValue.parse(answer.body, bytesMax: answer.body.count)
     } catch {
@@ -167,7 +167,7 @@ struct AdminClient {
     }
   }
 
-  private func failure(_ answer: HTTPAnswer, _ url: NodeURL) -> CtlFailure {
+  private func failure(_ answer: HTTPClientResponse, _ url: NodeURL) -> CtlFailure {
     let json = try? JSONValue.parse(answer.body)
     // Every 404 of the admin port has an "error" field.
     if answer.status == 404, json?["error"] == nil {

@@ -43,7 +43,7 @@ final class Lab {
     else { preconditionFailure("the lab's own configuration") }
     self.configuration = configuration
     var settings = settings
-    settings.planted = Planted(bug)
+    settings.planted = BugInjector(bug)
     self.settings = settings
     checker = LabChecker(configuration)
     nodes = (voters + learners + spares).sorted().map { LabNode(NodeID($0)) }
@@ -162,7 +162,7 @@ final class Lab {
 
   /// Requests a membership change. Returns the reason if the node rejects it.
   @discardableResult
-  func change(_ id: UInt64, _ change: MembershipChange) -> MembershipRefusal.Reason? {
+  func change(_ id: UInt64, _ change: MembershipChange) -> MembershipError.Reason? {
     defer { settle(self[id]) }
     do {
       _ = try self[id].core?.changeMembership(change, &self[id].output)

@@ -66,7 +66,7 @@ extension CallFrame {
     }
     return .look(
       then: { model in
-        guard let refusal = try? MoneyRefusal(rejection, of: pay, model, at: stamp) else {
+        guard let refusal = try? FundsRejection(rejection, of: pay, model, at: stamp) else {
           return .respond(answer)
         }
         var response = Response.error(refusal.error)

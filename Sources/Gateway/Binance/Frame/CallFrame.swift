@@ -18,7 +18,7 @@ struct Call {
   let parameters: Parameters
   /// The request's API key. A session that has logged on needs none.
   let apiKey: String?
-  let voucher: Voucher
+  let voucher: RequestCredential
 }
 
 /// Checks calls and dispatches them to handlers. Stateless and safe to share.

@@ -39,7 +39,7 @@ public enum ErrorCode {
     case .deadlinePassed: return .outsideWindow
     case .keyUnknown, .keyRevoked, .permissionMissing, .accountUnknown, .proofMissing:
       return .keyRefused
-    case .addressesOut: return MoneyRefusal.noStock.error
+    case .addressesOut: return FundsRejection.noStock.error
     case .symbolUnknown: return .invalidSymbol
     case .amountInvalid, .invalidDefinition, .assetUnknown, .permissionsExceedAccount:
       return APIError(400, -1130, "Invalid data sent for a parameter.")

@@ -82,7 +82,7 @@ enum AccountQueries {
       return .json(capacity: 1536) {
         $0.object {
           $0.key("exchangeFilters")
-          $0.array { SymbolRulesForm.write(settings.limits, into: &$0) }
+          $0.array { SymbolFiltersJSON.write(settings.limits, into: &$0) }
           $0.key("symbolFilters")
           SymbolJSON(symbol, model.catalog, refused: settings.refused).filters(into: &$0)
           $0.key("assetFilters")

@@ -24,7 +24,7 @@ enum Capital {
     // The fee is taken from the amount, and there is one wallet.
     let isOther = try parameters.integer("walletType") ?? 0 != 0
     if try parameters.flag("transactionFeeFlag") == true || isOther { throw .notSupported }
-    do throws(MoneyRefusal) { try network.check(address: address, tag: tag) } catch {
+    do throws(FundsRejection) { try network.check(address: address, tag: tag) } catch {
       throw error.error
     }
     let account = caller.account.id
@@ -68,7 +68,7 @@ enum Capital {
     return .read(linearizable: true) { model in
       let unit = model.catalog.symbols.first.flatMap { model.catalog.asset($0.quote) }
       let valuation = unit.map { Valuation(model, in: $0.id) }
-      let allowances = Allowances(of: caller.account.id, model, at: model.stamp)
+      let allowances = WithdrawalLimits(of: caller.account.id, model, at: model.stamp)
       var whole: Int64 = 0
       var used: Int64 = 0
       if let valuation {
@@ -94,7 +94,7 @@ enum Capital {
     try checkOwner(caller, catalog)
     let (asset, network) = try network(parameters, catalog)
     guard network.takesDeposits else {
-      throw MoneyRefusal.depositsClosed(asset, network.name).error
+      throw FundsRejection.depositsClosed(asset, network.name).error
     }
     let account = caller.account.id
     let answer: @Sendable (DepositAddress) -> Response = { address in

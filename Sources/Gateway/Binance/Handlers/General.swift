@@ -7,7 +7,7 @@ import Schema
 
 /// Endpoints about the exchange as a whole.
 struct General {
-  let settings: EdgeSettings
+  let settings: GatewaySettings
 
   func time(_ parameters: Parameters) -> Draft {
     .respond(
@@ -57,7 +57,7 @@ struct General {
           $0.time("serverTime", now, unit)
           writeLimits(into: &$0)
           $0.key("exchangeFilters")
-          $0.array { SymbolRulesForm.write(settings.limits, into: &$0) }
+          $0.array { SymbolFiltersJSON.write(settings.limits, into: &$0) }
           $0.key("symbols")
           $0.array { json in
             for symbol in symbols {
@@ -221,7 +221,7 @@ struct SymbolJSON {
         $0.field("applyMaxToMarket", filters.applyMaxToMarket)
         $0.field("avgPriceMins", filters.averagePriceMinutes)
       }
-      SymbolRulesForm(rules: filters.rules, filters: filters, baseScale: baseScale).write(into: &$0)
+      SymbolFiltersJSON(rules: filters.rules, filters: filters, baseScale: baseScale).write(into: &$0)
     }
   }
 

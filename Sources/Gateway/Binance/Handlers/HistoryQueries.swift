@@ -66,10 +66,10 @@ enum HistoryQueries {
     filter.side = try word("side", parameters) { Side(text: $0) }
     filter.start = try parameters.time("startTime") ?? .min
     filter.limit = try parameters.limit()
-    filter.before = try word("before", parameters) { HistoryPlace(text: $0) }
+    filter.before = try word("before", parameters) { HistoryPosition(text: $0) }
     if let end = MarketRoutes.inclusive(try parameters.time("endTime")) {
       guard end >= filter.start else { throw .invalid("endTime") }
-      let place = HistoryPlace(time: end + 1)
+      let place = HistoryPosition(time: end + 1)
       filter.before = min(filter.before ?? place, place)
     }
     return filter
@@ -84,7 +84,7 @@ enum HistoryQueries {
   }
 }
 
-extension HistoryPlace {
+extension HistoryPosition {
   /// The size of a row key after the account id, for an order or for a trade with its side.
   private static let rowSizes = 12...13
 

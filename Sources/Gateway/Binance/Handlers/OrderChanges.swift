@@ -29,7 +29,7 @@ enum OrderChanges {
       // Until the version is raised, the cluster may have nodes that cannot decode this mode.
       guard catalog.behaviour >= Behaviour.atomicReplace else { throw .allOrNothingUnavailable }
     }
-    let answer = ReplaceAnswer(
+    let answer = ReplaceResponse(
       orders: OrderJSON(order.symbol, catalog, parameters.timeUnit), response: order.response,
       group: caller.account.tradeGroup, assets: CommissionAssets(catalog),
       placing: .order(order.command.type, order.command.conditional), mode: command.mode,
@@ -102,7 +102,7 @@ extension APIError {
 }
 
 /// Renders the response to a cancel-replace.
-private struct ReplaceAnswer: Sendable {
+private struct ReplaceResponse: Sendable {
   let orders: OrderJSON
   let response: ResponseType
   let group: TradeGroupID

@@ -43,7 +43,7 @@ enum OrderFilters {
     if terms.icebergQuantity > 0 {
       guard terms.icebergQuantity <= order.quantity else { throw .icebergExceedsQuantity }
       try lot(terms.icebergQuantity, filters)
-      let most = SymbolRulesForm.bound(filters.rules.icebergParts, SymbolRulesForm.icebergPartsMax)
+      let most = SymbolFiltersJSON.bound(filters.rules.icebergParts, SymbolFiltersJSON.icebergPartsMax)
       guard (order.quantity - 1) / terms.icebergQuantity < Int64(most) else {
         throw .filterIcebergParts
       }
@@ -65,7 +65,7 @@ enum OrderFilters {
     let least = isAbove ? bounds.minAbove : bounds.minBelow
     let most = isAbove ? bounds.maxAbove : bounds.maxBelow
     let delta = order.conditional.trailingDelta
-    guard delta <= SymbolRulesForm.trailingDeltaMax, delta >= least, most == 0 || delta <= most
+    guard delta <= SymbolFiltersJSON.trailingDeltaMax, delta >= least, most == 0 || delta <= most
     else {
       throw .filterTrailingDelta
     }

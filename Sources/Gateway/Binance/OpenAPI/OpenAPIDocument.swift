@@ -1,7 +1,7 @@
 // OpenAPIDocument: generates the OpenAPI 3.0 description of the REST API from the route table.
 //
 // Invariant: it lists exactly the routes in the table.
-// Not here: parameter and response schemas (ParameterForms, AnswerForms).
+// Not here: parameter and response schemas (ParameterSchemas, ResponseSchemas).
 
 /// Writes the OpenAPI document.
 enum OpenAPIDocument {
@@ -104,7 +104,7 @@ enum OpenAPIDocument {
       $0.field("in", "query")
       if isNeeded { $0.field("required", true) }
       $0.key("schema")
-      (ParameterForms.form("\(name)", of: operation.endpoint) ?? .text).write(into: &$0)
+      (ParameterSchemas.form("\(name)", of: operation.endpoint) ?? .text).write(into: &$0)
     }
   }
 
@@ -126,7 +126,7 @@ enum OpenAPIDocument {
     }
   }
 
-  private static func content(_ form: Form, into json: inout JSONWriter) {
+  private static func content(_ form: JSONSchema, into json: inout JSONWriter) {
     json.key("content")
     json.object {
       $0.key("application/json")
@@ -166,7 +166,7 @@ enum OpenAPIDocument {
     }
     json.key("schemas")
     json.object { json in
-      for (name, form) in SharedForms.all {
+      for (name, form) in SharedSchemas.all {
         json.key(dynamic: name)
         form.write(into: &json)
       }
@@ -194,7 +194,7 @@ enum OpenAPIDocument {
       $0.field("description", text)
       $0.field("required", isNeeded)
       $0.key("schema")
-      Form.integer(from: 0).write(into: &$0)
+      JSONSchema.integer(from: 0).write(into: &$0)
     }
   }
 

@@ -9,11 +9,11 @@ public struct RESTAPI: Sendable {
   private let routes = RouteTable.standard
   private let frame: CallFrame
   /// `nil` if logins are disabled.
-  private let door: BrowserDoor?
+  private let door: CookieAuthenticator?
 
-  public init(settings: EdgeSettings = EdgeSettings()) {
+  public init(settings: GatewaySettings = GatewaySettings()) {
     frame = CallFrame(general: General(settings: settings))
-    door = BrowserDoor(settings)
+    door = CookieAuthenticator(settings)
   }
 
   /// Returns the action for a request. Every resulting response must pass through `finish`.
@@ -55,7 +55,7 @@ public struct RESTAPI: Sendable {
     var parameters = try Parameters(
       query: request.query, body: request.method == "GET" ? [] : request.body,
       timeUnit: try TimeUnit(named: request.timeUnit), now: time)
-    parameters.takesAnyCase = request.path.hasPrefix(PeopleAPI.prefix)
+    parameters.takesAnyCase = request.path.hasPrefix(CustomerService.prefix)
     return Call(
       operation: route.operation, method: route.method, name: route.path, parameters: parameters,
       apiKey: request.apiKey,
@@ -65,7 +65,7 @@ public struct RESTAPI: Sendable {
   /// Selects the credential. An API key takes precedence over a session cookie.
   private func voucher(
     _ request: HTTPRequest, _ operation: Operation
-  ) throws(APIError) -> Voucher {
+  ) throws(APIError) -> RequestCredential {
     if operation.security == .none { return .nobody }
     if request.apiKey == nil, let headers = request.browser,
       let token = try door?.token(request.method, headers)

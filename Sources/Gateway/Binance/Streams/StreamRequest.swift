@@ -4,7 +4,7 @@
 // Not here: executing the methods (StreamSession).
 
 /// The error for a control message, as JSON: `{"error":{"code":2,"msg":"..."},"id":1}`.
-struct StreamRefusal: Error {
+struct StreamRejection: Error {
   let json: [UInt8]
 
   init(_ code: Int, _ message: String, id: [UInt8]) {
@@ -41,21 +41,21 @@ struct StreamRequest {
 
   var parameters: [JSONValue] { sent ?? [] }
 
-  init(_ text: [UInt8]) throws(StreamRefusal) {
+  init(_ text: [UInt8]) throws(StreamRejection) {
     let null = Array("null".utf8)
     let value: JSONValue
     do {
       value = try JSONValue.parse(text, depthMax: 8, bytesMax: StreamSession.messageBytesMax)
     } catch {
       let (line, column) = Self.place(error.offset, in: text)
-      throw StreamRefusal(
+      throw StreamRejection(
         3, "Invalid JSON: expected value at line \(line) column \(column)", id: null)
     }
     guard case .object = value else {
-      throw StreamRefusal(2, "Invalid request: expected a JSON object", id: null)
+      throw StreamRejection(2, "Invalid request: expected a JSON object", id: null)
     }
     guard let id = Self.id(value["id"]) else {
-      throw StreamRefusal(
+      throw StreamRejection(
         2, "Invalid request: request ID must be an unsigned integer", id: null)
     }
     self.id = id
@@ -64,16 +64,16 @@ struct StreamRequest {
     switch value["params"] {
     case nil, .null?: sent = nil
     case .array(let elements)?: sent = elements
-    default: throw StreamRefusal(2, "Invalid request: params must be an array", id: id)
+    default: throw StreamRejection(2, "Invalid request: params must be an array", id: id)
     }
   }
 
-  func refusal(_ code: Int, _ message: String) -> StreamRefusal {
-    StreamRefusal(code, message, id: id)
+  func refusal(_ code: Int, _ message: String) -> StreamRejection {
+    StreamRejection(code, message, id: id)
   }
 
   /// The stream names in `params`.
-  func names() throws(StreamRefusal) -> [String] {
+  func names() throws(StreamRejection) -> [String] {
     guard let sent else {
       throw refusal(2, "Invalid request: missing field `params` at line 1 column \(bytes)")
     }
@@ -88,7 +88,7 @@ struct StreamRequest {
   }
 
   /// Checks that the first parameter is `combined`, the only property.
-  func checkProperty(parameters count: Int) throws(StreamRefusal) {
+  func checkProperty(parameters count: Int) throws(StreamRejection) {
     guard let first = parameters.first else {
       throw refusal(2, "Invalid request: missing field `params` at line 1 column \(bytes)")
     }
@@ -119,18 +119,18 @@ struct StreamRequest {
 
   private static func method(
     _ value: JSONValue?, _ text: [UInt8], id: [UInt8]
-  ) throws(StreamRefusal) -> Method {
+  ) throws(StreamRejection) -> Method {
     guard let value else {
-      throw StreamRefusal(
+      throw StreamRejection(
         2, "Invalid request: missing field `method` at line 1 column \(text.count)", id: id)
     }
     guard let name = value.text else {
-      throw StreamRefusal(2, "Invalid request: method must be a string", id: id)
+      throw StreamRejection(2, "Invalid request: method must be a string", id: id)
     }
     if let method = Method(rawValue: name) { return method }
     let all = Method.allCases.map { "`\($0.rawValue)`" }.joined(separator: ", ")
     let (line, column) = place(end(of: name, in: text), in: text)
-    throw StreamRefusal(
+    throw StreamRejection(
       2,
       "Invalid request: unknown variant `\(name.prefix(64))`, expected one of \(all) "
         + "at line \(line) column \(column)", id: id)

@@ -4,7 +4,7 @@
 // stored, since they never produce data; each control message gets exactly one response with its
 // `id`; a rejected message changes nothing.
 // Not here: sockets, PING and PONG (Node), payloads (StreamRenderer), error messages
-// (StreamRefusal).
+// (StreamRejection).
 
 import Schema
 
@@ -106,7 +106,7 @@ public struct StreamSession: Sendable {
     guard text.count <= Self.messageBytesMax else {
       return [.close(code: 1009, reason: "Message too long")]
     }
-    do throws(StreamRefusal) {
+    do throws(StreamRejection) {
       return try handle(StreamRequest(text))
     } catch {
       return [.send(error.json)]
@@ -126,7 +126,7 @@ public struct StreamSession: Sendable {
 
   // MARK: Methods
 
-  private mutating func handle(_ request: StreamRequest) throws(StreamRefusal) -> [Output] {
+  private mutating func handle(_ request: StreamRequest) throws(StreamRejection) -> [Output] {
     switch request.method {
     case .subscribe: return try subscribe(request)
     case .unsubscribe: return try unsubscribe(request)
@@ -141,7 +141,7 @@ public struct StreamSession: Sendable {
     }
   }
 
-  private mutating func subscribe(_ request: StreamRequest) throws(StreamRefusal) -> [Output] {
+  private mutating func subscribe(_ request: StreamRequest) throws(StreamRejection) -> [Output] {
     var fresh: [String] = []
     // A message can hold 10,000 names, so a quadratic search would block the event loop.
     var seen = known
@@ -156,7 +156,7 @@ public struct StreamSession: Sendable {
       + fresh.map { .subscribe(key($0)) }
   }
 
-  private mutating func unsubscribe(_ request: StreamRequest) throws(StreamRefusal) -> [Output] {
+  private mutating func unsubscribe(_ request: StreamRequest) throws(StreamRejection) -> [Output] {
     var gone: [String] = []
     for name in try request.names() where known.remove(name) != nil { gone.append(name) }
     if !gone.isEmpty { streams.removeAll { !known.contains($0) } }
@@ -164,7 +164,7 @@ public struct StreamSession: Sendable {
       + [answer(request) { $0.null() }]
   }
 
-  private mutating func setProperty(_ request: StreamRequest) throws(StreamRefusal) {
+  private mutating func setProperty(_ request: StreamRequest) throws(StreamRejection) {
     try request.checkProperty(parameters: 2)
     guard case .bool(let value)? = request.parameters.dropFirst().first else {
       throw request.refusal(1, "Invalid value type: expected Boolean")

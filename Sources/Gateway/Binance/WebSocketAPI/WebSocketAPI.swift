@@ -24,11 +24,11 @@ public struct WebSocketAPI: Sendable {
 
   private let methods = MethodTable.standard
   private let frame: CallFrame
-  private let door: BrowserDoor?
+  private let door: CookieAuthenticator?
 
-  public init(settings: EdgeSettings = EdgeSettings()) {
+  public init(settings: GatewaySettings = GatewaySettings()) {
     frame = CallFrame(general: General(settings: settings))
-    door = BrowserDoor(settings)
+    door = CookieAuthenticator(settings)
   }
 
   /// Returns the session token in an upgrade request, if any.
@@ -67,7 +67,7 @@ public struct WebSocketAPI: Sendable {
   private func voucher(
     _ request: WebSocketRequest, _ operation: Operation, _ sender: WebSocketSender,
     _ catalog: Catalog
-  ) -> Voucher {
+  ) -> RequestCredential {
     if operation.security == .none { return .nobody }
     let bytes = SignedBytes(
       parts: [request.signedText()[...]], signature: request.value("signature"))

@@ -10,7 +10,7 @@ extension BrowserHeaders {
   /// requests cheap.
   init?(_ headers: HTTPHeaders, path: String) {
     guard
-      headers.contains(name: "cookie") || path.hasPrefix(PeopleAPI.prefix)
+      headers.contains(name: "cookie") || path.hasPrefix(CustomerService.prefix)
         || path.hasPrefix(AdminAPI.prefix)
     else { return nil }
     self.init(

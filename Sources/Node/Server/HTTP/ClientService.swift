@@ -13,9 +13,9 @@ final class ClientService: HTTPService {
   private final class Rules: Sendable {
     let api: RESTAPI
     let webSocketAPI: WebSocketAPI
-    let settings: EdgeSettings
+    let settings: GatewaySettings
 
-    init(_ settings: EdgeSettings) {
+    init(_ settings: GatewaySettings) {
       api = RESTAPI(settings: settings)
       webSocketAPI = WebSocketAPI(settings: settings)
       self.settings = settings
@@ -30,12 +30,12 @@ final class ClientService: HTTPService {
   private let shared: NodeShared
   private let runner: ActionRunner
   /// `nil` if login is disabled.
-  private let people: PeopleAPI?
+  private let people: CustomerService?
   /// Limits attempts to guess passwords and codes.
   private let tries: LimiterShards
 
   init(
-    settings: EdgeSettings, secrets: SecretBox, people: PeopleAPI?, shared: NodeShared,
+    settings: GatewaySettings, secrets: SecretBox, people: CustomerService?, shared: NodeShared,
     queues: NodeQueues
   ) {
     self.people = people
@@ -48,7 +48,7 @@ final class ClientService: HTTPService {
   }
 
   /// Applies new limits.
-  func take(_ settings: EdgeSettings) {
+  func take(_ settings: GatewaySettings) {
     let rules = Rules(settings)
     present.withLock { $0 = rules }
     limiters.take(settings)
@@ -64,7 +64,7 @@ final class ClientService: HTTPService {
   }
 
   func handle(_ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool) {
-    if PeopleAPI.serves(request.path) {
+    if CustomerService.serves(request.path) {
       return handlePerson(request, reply, on: loop, isRetry: isRetry)
     }
     // Read before the catalog, so that the catalog is at least as recent.
@@ -87,7 +87,7 @@ final class ClientService: HTTPService {
     _ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool
   ) {
     guard let people else {
-      return reply.send(PeopleAPI.refusal)
+      return reply.send(CustomerService.refusal)
     }
     let catalog = shared.catalog.withLock { $0 }
     let group = request.address.group

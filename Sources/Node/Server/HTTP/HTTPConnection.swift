@@ -20,7 +20,7 @@ protocol HTTPService: AnyObject, Sendable {
 }
 
 /// The last handler of an HTTP pipeline.
-final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, AnsweredConnection {
+final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, ResponseSink {
   typealias InboundIn = HTTPServerRequestPart
   typealias OutboundIn = HTTPServerResponsePart
   typealias OutboundOut = HTTPServerResponsePart
@@ -47,7 +47,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     var sender: ClientAddress
     var response: HTTPResponse?
     /// Set if the access log is enabled.
-    var note: AccessNote?
+    var note: AccessRecord?
   }
 
   private let service: any HTTPService
@@ -270,9 +270,9 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
   /// has the audit log.
   private func note(
     _ head: HTTPRequestHead, _ path: String, _ sender: ClientAddress
-  ) -> AccessNote? {
+  ) -> AccessRecord? {
     guard loop.requests.isOn, permit != nil else { return nil }
-    return AccessNote(
+    return AccessRecord(
       method: head.method.rawValue, path: path, address: sender,
       apiKey: head.headers.first(name: "x-mbx-apikey"))
   }
@@ -331,7 +331,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Answe
     // A malformed request has no method or path.
     let note =
       loop.requests.isOn && permit != nil
-      ? AccessNote(method: "-", path: "-", address: address, apiKey: nil) : nil
+      ? AccessRecord(method: "-", path: "-", address: address, apiKey: nil) : nil
     slots.append(Slot(keepAlive: false, omitBody: false, sender: address, note: note))
     complete(number, HTTPResponse(ServiceReply.refusal(status)))
     flushIfNeeded()

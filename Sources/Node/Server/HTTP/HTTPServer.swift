@@ -5,7 +5,7 @@
 // After a WebSocket upgrade, a WebSocketConnection replaces all handlers after TLS.
 //
 // Not here: requests (services), upgrade checks (WebSocketUpgrade), certificates
-// (CertificateWatch).
+// (CertificateReloader).
 
 import Gateway
 import Glibc
@@ -23,7 +23,7 @@ struct HTTPServer {
     var service: any HTTPService
     var site: WebSite?
     /// `nil` disables TLS.
-    var certificate: CertificateWatch?
+    var certificate: CertificateReloader?
     /// Returns the load balancers that may send a PROXY header. A reload can change them.
     var proxies: @Sendable () -> TrustedProxies
 
@@ -60,7 +60,7 @@ struct HTTPServer {
     let reserved = open == nil ? HTTPLimits.operatorConnections : 0
     let httpMax = (min(HTTPLimits.connections, connectionsMax) + reserved) / loops.count
     let allMax = (connectionsMax + reserved) / loops.count
-    let crowd = CrowdedPort(connections: connectionsMax)
+    let crowd = OverLimitResponder(connections: connectionsMax)
     let reusePort = NIOBSDSocket.Option(rawValue: SO_REUSEPORT)
     let bootstrap = ServerBootstrap(group: group)
       .serverChannelOption(.backlog, value: 1024)
@@ -104,7 +104,7 @@ struct HTTPServer {
   }
 
   /// Rejects a connection over the limit with 429.
-  private static func refuse(_ channel: any Channel, _ crowd: CrowdedPort, _ offer: Offer) throws {
+  private static func refuse(_ channel: any Channel, _ crowd: OverLimitResponder, _ offer: Offer) throws {
     if let certificate = offer.certificate {
       let pipeline = channel.pipeline.syncOperations
       if offer.isFromProxy(channel) { try pipeline.addHandler(ProxyGate { _ in true }) }

@@ -11,22 +11,22 @@ import Synchronization
 final class LimiterShards: Sendable {
   private final class Shard: Sendable {
     let limiter: Mutex<RateLimiter>
-    init(_ settings: EdgeSettings) { limiter = Mutex(RateLimiter(settings: settings)) }
+    init(_ settings: GatewaySettings) { limiter = Mutex(RateLimiter(settings: settings)) }
   }
 
   private static let count = 16
   private let shards: [Shard]
 
-  init(_ settings: EdgeSettings) {
+  init(_ settings: GatewaySettings) {
     shards = (0..<Self.count).map { _ in Shard(Self.share(of: settings)) }
   }
 
   /// Applies new limits without resetting the counters.
-  func take(_ settings: EdgeSettings) {
+  func take(_ settings: GatewaySettings) {
     for shard in shards { shard.limiter.withLock { $0.settings = Self.share(of: settings) } }
   }
 
-  private static func share(of settings: EdgeSettings) -> EdgeSettings {
+  private static func share(of settings: GatewaySettings) -> GatewaySettings {
     var share = settings
     share.addressesMax = max(2, settings.addressesMax / count)
     return share

@@ -78,7 +78,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   private var nextTicket: UInt64 = 1
   private var waiting: [UInt64: (until: Int64, what: Waiting)] = [:]
   private var connections: [ObjectIdentifier: HTTPConnection] = [:]
-  private var dirty: [any AnsweredConnection] = []
+  private var dirty: [any ResponseSink] = []
   private var flushScheduled = false
   /// This iteration's events for the core thread, each with its result if the queue is full.
   private var offers: [(event: CoreEvent, refusal: Delivery)] = []
@@ -130,7 +130,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   }
 
   /// Flushes a connection once at the end of this iteration, however many responses it gets.
-  func flushLater(_ connection: any AnsweredConnection) {
+  func flushLater(_ connection: any ResponseSink) {
     dirty.append(connection)
     guard !flushScheduled else { return }
     flushScheduled = true

@@ -6,7 +6,7 @@ import Gateway
 import Schema
 
 /// A connection that accepts asynchronous responses. Confined to its event loop.
-protocol AnsweredConnection: AnyObject {
+protocol ResponseSink: AnyObject {
   /// Accepts the response to request `number`.
   func answer(_ number: UInt64, _ answer: Response)
   /// Sends what was written since the last flush.
@@ -15,19 +15,19 @@ protocol AnsweredConnection: AnyObject {
   func name(_ number: UInt64, _ request: RequestID)
 }
 
-extension AnsweredConnection {
+extension ResponseSink {
   func name(_ number: UInt64, _ request: RequestID) {}
 }
 
 /// A pending request.
 struct ReplySlot {
-  let connection: any AnsweredConnection
+  let connection: any ResponseSink
   let number: UInt64
   /// The histogram that records the request's latency, if any.
   var times: Histogram?
   let start = SystemClock.monotonic()
 
-  init(connection: any AnsweredConnection, number: UInt64, times: Histogram? = nil) {
+  init(connection: any ResponseSink, number: UInt64, times: Histogram? = nil) {
     self.connection = connection
     self.number = number
     self.times = times

@@ -18,7 +18,7 @@ import Wire
 
 /// Callbacks from the transport to the rest of the node, called on the peer event loop.
 struct PeerHooks: Sendable {
-  /// Returns this node's current encoded `PeerHello`.
+  /// Returns this node's current encoded `HandshakeMessage`.
   var hello: @Sendable () -> [UInt8]
   /// Reports an authenticated handshake. `connection` is `nil` on the dialling end. Call `verdict`
   /// from any thread, with `nil` to accept the peer or a reason to reject it.
@@ -336,9 +336,9 @@ final class DialledPeer: ChannelInboundHandler {
   func errorCaught(context: ChannelHandlerContext, error: any Error) { fail(error, context) }
 
   private func fail(_ error: any Error, _ context: ChannelHandlerContext) {
-    if error is PeerError || error is PeerRefusal {
+    if error is PeerError || error is PeerRejection {
       link?.logFailure("\(error)")
-      let said = (error as? PeerRefusal)?.said
+      let said = (error as? PeerRejection)?.said
       if let said { link?.learn(of: said.book) }
       peers.hooks.refused(to.id, "\(error)", said?.hello)
     } else if error is NIOSSLError {

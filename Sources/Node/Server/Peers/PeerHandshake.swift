@@ -25,7 +25,7 @@ import Raft
 import Wire
 
 /// The peer rejected this node.
-struct PeerRefusal: Error, CustomStringConvertible {
+struct PeerRejection: Error, CustomStringConvertible {
   var reason: String
   /// The peer's authenticated introduction; `nil` from older versions, which send none.
   var said: PeerIntroduction?
@@ -150,14 +150,14 @@ enum PeerHandshake {
     return writer.bytes
   }
 
-  /// Returns the acceptor's verified hello, or throws its rejection as a `PeerRefusal`.
+  /// Returns the acceptor's verified hello, or throws its rejection as a `PeerRejection`.
   static func read(
     welcome bytes: [UInt8], nonces: [UInt8], from: NodeID, to: NodeID, secret: PeerSecret
   ) throws -> [UInt8] {
     var reader = ByteReader(bytes)
     let isWelcome = try reader.bool()
     let reason = isWelcome ? "" : try reader.text()
-    if !isWelcome, reader.left == 0 { throw PeerRefusal(reason: reason) }
+    if !isWelcome, reader.left == 0 { throw PeerRejection(reason: reason) }
     let hello = try reader.blob32(limit: helloBytesMax)
     let code = try reader.raw(codeBytes)
     try reader.finish()
@@ -165,7 +165,7 @@ enum PeerHandshake {
     guard ConstantTime.equal(code, secret.code(isWelcome ? "accept" : "refuse", nonces, fields))
     else { throw PeerError("it does not know the cluster secret") }
     guard isWelcome else {
-      throw PeerRefusal(reason: reason, said: try PeerIntroduction(decoding: hello))
+      throw PeerRejection(reason: reason, said: try PeerIntroduction(decoding: hello))
     }
     return hello
   }

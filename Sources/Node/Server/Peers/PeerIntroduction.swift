@@ -11,7 +11,7 @@ import Replica
 import Wire
 
 /// A node of `--peers`.
-typealias PeerAddress = PeerBook<NodeAddress>.Entry
+typealias PeerAddress = PeerDirectory<NodeAddress>.Entry
 
 /// The purpose of a connection. Bulk data has its own, so that it never delays heartbeats.
 enum PeerLane: UInt8 {

@@ -2,7 +2,7 @@
 //
 // Invariant: each peer that the address book selects has one outbound connection, redialled 20 to
 // 200 ms after it closes, plus a bulk connection on demand.
-// Not here: selecting peers (Replica's PeerBook), wire formats (PeerFrames, PeerHandshake),
+// Not here: selecting peers (Replica's PeerDirectory), wire formats (PeerFrames, PeerHandshake),
 // handling messages (Replica).
 
 import Gateway
@@ -26,7 +26,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   private var links: [NodeID: PeerLink] = [:]
   private var bulkLinks: [NodeID: PeerLink] = [:]
   /// Addresses from the settings, the cluster configuration and handshakes.
-  private var book: PeerBook<NodeAddress>
+  private var book: PeerDirectory<NodeAddress>
   private var started = false
   private var inbound: [NodeID: (channel: any Channel, connection: UInt64)] = [:]
   private var inboundBulk: [NodeID: any Channel] = [:]
@@ -45,7 +45,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     self.loop = loop
     self.context = context
     self.own = PeerAddress(id: context.id, address: own)
-    book = PeerBook(own: context.id, configured: others)
+    book = PeerDirectory(own: context.id, configured: others)
     follow()
   }
 
@@ -110,7 +110,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     }
   }
 
-  private func change(_ body: (inout PeerBook<NodeAddress>) -> Void) {
+  private func change(_ body: (inout PeerDirectory<NodeAddress>) -> Void) {
     let before = book
     body(&book)
     if book != before { follow() }

@@ -2,7 +2,7 @@
 //
 // Invariant: every instance is usable for serving; each problem with the files is reported in one
 // sentence.
-// Not here: reloading (CertificateWatch), peer certificates (PeerCertificate).
+// Not here: reloading (CertificateReloader), peer certificates (PeerCertificate).
 
 import Gateway
 import Glibc

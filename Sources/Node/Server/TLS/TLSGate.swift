@@ -2,7 +2,7 @@
 // error or passed through.
 //
 // Invariant: unless `takesPlain` is set, later handlers never see unencrypted input.
-// Not here: certificates (CertificateWatch), the preceding PROXY header (ProxyGate).
+// Not here: certificates (CertificateReloader), the preceding PROXY header (ProxyGate).
 
 import NIOCore
 import NIOSSL

@@ -114,7 +114,7 @@ final class WebSite: Sendable {
       guard let file = cweb_at(number)?.pointee else { continue }
       let name = String(cString: file.name)
       let bytes = Array(UnsafeBufferPointer(start: file.bytes, count: file.count))
-      found[name] = name.hasSuffix(".js") || name.hasSuffix(".css") ? LeanText.of(bytes) : bytes
+      found[name] = name.hasSuffix(".js") || name.hasSuffix(".css") ? Minifier.of(bytes) : bytes
     }
     return found
   }

@@ -14,7 +14,7 @@ final class WebSocketAPISocket: WebSocketSession {
   private let client: ClientService
   let users: UserDataStreams
   /// The access log records of pending requests, by request number.
-  private var notes: [UInt64: AccessNote] = [:]
+  private var notes: [UInt64: AccessRecord] = [:]
 
   init(_ session: WebSocketAPISession, client: ClientService) {
     self.session = session
@@ -48,8 +48,8 @@ final class WebSocketAPISocket: WebSocketSession {
   }
 
   /// Creates an access log record with the request's method and the connection's path.
-  private func note(_ request: WebSocketRequest) -> AccessNote {
-    AccessNote(
+  private func note(_ request: WebSocketRequest) -> AccessRecord {
+    AccessRecord(
       method: request.method.isEmpty ? "-" : String(request.method.prefix(100)), path: "/ws-api/v3",
       address: session.sender.address, apiKey: request.apiKey ?? session.sender.apiKey)
   }

@@ -31,7 +31,7 @@ enum CloseCode {
 }
 
 /// The only handler of a WebSocket pipeline.
-final class WebSocketConnection: ChannelDuplexHandler, AnsweredConnection {
+final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   /// Normally bytes. `Any` avoids a trap if the HTTP decoder did not recognise the upgrade and
   /// still emits request parts.
   typealias InboundIn = Any

@@ -1,0 +1,175 @@
+// UserTable: users and open sessions in the engine's memory.
+//
+// Invariants: users are numbered from 1 without gaps. Each login name and each account belongs to
+// at most one user. Only users who can log in have sessions, at most `sessionsPerPerson` each.
+// Not here: secrets (stored only in rows, with just their row hashes in memory), authorisation
+// (Permits).
+
+import Schema
+import Wire
+
+/// A user and the head of their session list.
+struct PersonEntry {
+  var person: Person
+  /// The newest session, or -1.
+  var newestSession: Int32 = -1
+  var sessionCount: Int32 = 0
+}
+
+/// An open session. Sessions that can expire are linked in the order in which they were opened.
+struct SessionEntry {
+  var session: Session
+  /// The user's next older session, or -1.
+  var older: Int32
+  var next: Int32 = -1
+  var previous: Int32 = -1
+}
+
+/// Users and sessions.
+struct UserTable: ~Copyable {
+  static let countMax = 4_000_000
+  static let sessionsMax = 4_000_000
+  static let sessionsPerPerson: Int32 = 10
+  /// The maximum number of expired sessions removed each time a session is opened.
+  static let endedPerSession = 16
+
+  private(set) var entries = List<PersonEntry>()
+  /// The hashes of each user's secrets row and profile row, or 0 if the row is absent.
+  var secretsHashes = List<UInt128>()
+  var profileHashes = List<UInt128>()
+  private var named = SlotMap()
+  private(set) var sessions = Slab<SessionEntry>()
+  private var sessionAt = SlotMap()
+  /// The ends of the list of sessions that can expire, or -1.
+  private(set) var oldest: Int32 = -1
+  private var newest: Int32 = -1
+  /// The few operators and services, in id order.
+  private(set) var operators: [Int32] = []
+  /// Customers who are closed but not yet erased, in id order.
+  private(set) var closed: [Int32] = []
+
+  var count: Int { entries.count }
+  var sessionCount: Int { sessions.used }
+  var nextPerson: PersonID { PersonID(UInt64(count) + 1) }
+
+  // MARK: Users
+
+  func index(of id: PersonID) -> Int32? {
+    id.value >= 1 && id.value <= UInt64(count) ? Int32(id.value - 1) : nil
+  }
+
+  subscript(index: Int32) -> Person { entries[Int(index)].person }
+
+  func find(_ name: ShortHash) -> Int32? {
+    guard name != .none else { return nil }
+    var probe = named.probe(name.word)
+    while let at = named.next(&probe) { if self[at].name == name { return at } }
+    return nil
+  }
+
+  /// Adds a user, whose id must be `nextPerson`.
+  mutating func add(_ person: Person) {
+    precondition(person.id == nextPerson, "user ids must be consecutive")
+    let index = Int32(count)
+    entries.append(PersonEntry(person: person))
+    secretsHashes.append(0)
+    profileHashes.append(0)
+    if person.name != .none { named.insert(person.name.word, index) }
+    if person.isOperator { operators.append(index) }
+    if person.hasLeft { closed.append(index) }
+  }
+
+  mutating func change(_ index: Int32, _ person: Person) {
+    let old = self[index]
+    entries[Int(index)].person = person
+    if old.hasLeft != person.hasLeft {
+      let place = closed.partition(index)
+      if person.hasLeft { closed.insert(index, at: place) } else { closed.remove(at: place) }
+    }
+    if old.name != person.name {
+      if old.name != .none { named.remove(old.name.word, index) }
+      if person.name != .none { named.insert(person.name.word, index) }
+    }
+  }
+
+  // MARK: Sessions
+
+  func session(_ id: KeyID) -> Int32? {
+    var probe = sessionAt.probe(id.value)
+    while let at = sessionAt.next(&probe) { if sessions[at].session.id == id { return at } }
+    return nil
+  }
+
+  mutating func add(_ session: Session) {
+    guard let owner = index(of: session.person) else {
+      preconditionFailure("the session's user does not exist")
+    }
+    let at = sessions.allocate(
+      SessionEntry(session: session, older: entries[Int(owner)].newestSession))
+    entries[Int(owner)].newestSession = at
+    entries[Int(owner)].sessionCount += 1
+    sessionAt.insert(session.id.value, at)
+    guard session.scope.life != nil else { return }
+    sessions[at].previous = newest
+    if newest >= 0 { sessions[newest].next = at } else { oldest = at }
+    newest = at
+  }
+
+  mutating func use(_ slot: Int32, at stamp: Int64) { sessions[slot].session.usedAt = stamp }
+
+  mutating func remove(session slot: Int32) {
+    let entry = sessions[slot]
+    guard let owner = index(of: entry.session.person).map(Int.init) else {
+      preconditionFailure("the session's user does not exist")
+    }
+    if entries[owner].newestSession == slot {
+      entries[owner].newestSession = entry.older
+    } else {
+      var newer = entries[owner].newestSession
+      while sessions[newer].older != slot { newer = sessions[newer].older }
+      sessions[newer].older = entry.older
+    }
+    entries[owner].sessionCount -= 1
+    sessionAt.remove(entry.session.id.value, slot)
+    sessions.release(slot)
+    guard entry.session.scope.life != nil else { return }
+    if entry.previous >= 0 {
+      sessions[entry.previous].next = entry.next
+    } else {
+      oldest = entry.next
+    }
+    if entry.next >= 0 {
+      sessions[entry.next].previous = entry.previous
+    } else {
+      newest = entry.previous
+    }
+  }
+
+  /// Returns the user's session that expires first, normally the least recently used one.
+  func stalest(of person: Int32) -> Int32? {
+    func priority(_ slot: Int32) -> (Int64, Int64) {
+      (sessions[slot].session.end, sessions[slot].session.usedAt)
+    }
+    var found: Int32?
+    var slot = entries[Int(person)].newestSession
+    while slot >= 0 {
+      // On a tie, prefer the oldest.
+      if found.map({ priority(slot) <= priority($0) }) ?? true { found = slot }
+      slot = sessions[slot].older
+    }
+    return found
+  }
+}
+
+extension Person {
+  /// Whether the user is subject to automatic erasure. Operators are erased manually, because
+  /// approvals must stay attributable for as long as the audit log is kept.
+  fileprivate var hasLeft: Bool { state == .closed && !isOperator }
+}
+
+extension [Int32] {
+  /// Returns the position at which `index` is, or would be inserted, in a sorted array.
+  fileprivate func partition(_ index: Int32) -> Int {
+    partitionPoint { $0 < index }
+  }
+}

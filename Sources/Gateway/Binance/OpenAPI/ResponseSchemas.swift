@@ -1,0 +1,198 @@
+// ResponseSchemas: the schema of each endpoint's successful response.
+//
+// The schemas are used to generate clients, and tests validate real responses against them.
+// Not here: writing responses (Handlers), shared schemas (SharedSchemas).
+
+extension Endpoint {
+  /// The response schema; `nil` if the endpoint is not served over REST.
+  var answer: JSONSchema? {
+    switch self {
+    case .unsupported, .retired, .session, .userStream: nil
+    default: openAnswer ?? orderAnswer ?? accountAnswer ?? walletAnswer
+    }
+  }
+
+  // MARK: Everybody's
+
+  private var openAnswer: JSONSchema? {
+    switch self {
+    case .ping, .endListening, .extendListening: .object([:])
+    case .startListening: .object(["listenKey": .text])
+    case .time: .object(["serverTime": .integer()])
+    case .exchangeInfo:
+      .object([
+        "timezone": .text, "serverTime": .integer(), "rateLimits": .list(.shared("RateLimit")),
+        "exchangeFilters": .list(.shared("Filter")), "symbols": .list(.shared("Symbol")),
+      ])
+    case .openAPI: .object(["openapi": .text, "paths": .map(.object([:]))])
+    case .systemStatus: .object(["status": .integer(), "msg": .text])
+    case .noSymbols: .object(["symbols": .list(.shared("Symbol"))])
+    case .marginPairs, .delistSchedule: .list(.object([:]))
+    default: marketAnswer
+    }
+  }
+
+  private var marketAnswer: JSONSchema? {
+    switch self {
+    case .depth:
+      .object([
+        "lastUpdateId": .integer(), "bids": .list(.list(.decimal)), "asks": .list(.list(.decimal)),
+      ])
+    case .trades, .historicalTrades:
+      .list(
+        .object([
+          "id": .integer(), "price": .decimal, "qty": .decimal, "quoteQty": .decimal,
+          "time": .integer(), "isBuyerMaker": .flag, "isBestMatch": .flag,
+        ]))
+    case .aggTrades:
+      .list(
+        .object([
+          "a": .integer(), "p": .decimal, "q": .decimal, "f": .integer(), "l": .integer(),
+          "T": .integer(), "m": .flag, "M": .flag,
+        ]))
+    case .klines, .uiKlines: .list(.list(.either([.integer(), .decimal])))
+    case .avgPrice:
+      .object(["mins": .integer(), "price": .decimal, "closeTime": .integer()])
+    case .ticker24h, .tickerWindow, .tradingDay: Self.oneOrMore("Ticker")
+    case .tickerPrice: Self.oneOrMore("Price")
+    case .bookTicker: Self.oneOrMore("BookTicker")
+    default: nil
+    }
+  }
+
+  /// One symbol returns an object, and several return an array.
+  private static func oneOrMore(_ name: String) -> JSONSchema {
+    .either([.shared(name), .list(.shared(name))])
+  }
+
+  // MARK: Orders
+
+  private var orderAnswer: JSONSchema? {
+    switch self {
+    case .newOrder: .shared("PlacedOrder")
+    case .testOrder:
+      .object([
+        "standardCommissionForOrder?": .shared("Rates"),
+        "specialCommissionForOrder?": .shared("Rates"), "taxCommissionForOrder?": .shared("Rates"),
+        "discount?": .shared("Discount"),
+      ])
+    case .cancelOrder: Self.cancelled
+    case .cancelOpenOrders: .list(Self.cancelled)
+    case .cancelReplace:
+      .object([
+        "cancelResult": .text, "newOrderResult": .text, "cancelResponse": Self.cancelled,
+        "newOrderResponse": .shared("PlacedOrder"),
+      ])
+    case .amendOrder:
+      .object([
+        "transactTime": .integer(), "executionId": .integer(),
+        "amendedOrder": .shared("AmendedOrder"), "listStatus?": .shared("ListStatus"),
+      ])
+    case .newOCO, .newOTO, .newOTOCO, .newOPO, .newOPOCO, .oldOCO, .cancelOrderList:
+      .shared("OrderListReport")
+    case .queryOrderList: .shared("OrderList")
+    case .openOrderLists, .allOrderLists: .list(.shared("OrderList"))
+    case .queryOrder: .shared("Order")
+    case .openOrders, .allOrders: .list(.shared("Order"))
+    case .pastOrders: .object(["orders": .list(.shared("Order")), "next": .nullable(.text)])
+    case .countdownCancelAll: .object(["symbol?": .text, "countdownTime": .text])
+    default: nil
+    }
+  }
+
+  /// Cancelling one leg cancels its entire list.
+  private static let cancelled = JSONSchema.either([
+    .shared("CancelledOrder"), .shared("OrderListReport"),
+  ])
+
+  // MARK: Accounts
+
+  private var accountAnswer: JSONSchema? {
+    switch self {
+    case .account: .shared("Account")
+    case .accountCommission:
+      .object([
+        "symbol": .text, "standardCommission": .shared("Rates"),
+        "specialCommission": .shared("Rates"), "taxCommission": .shared("Rates"),
+        "discount": .shared("Discount"),
+      ])
+    case .myTrades: .list(.shared("AccountTrade"))
+    case .pastTrades:
+      .object(["trades": .list(.shared("AccountTrade")), "next": .nullable(.text)])
+    case .rateLimitOrder: .list(.shared("RateLimit"))
+    case .preventedMatches: .list(.shared("PreventedMatch"))
+    case .amendments: .list(.shared("Amendment"))
+    case .myFilters:
+      .object([
+        "exchangeFilters": .list(.shared("Filter")), "symbolFilters": .list(.shared("Filter")),
+        "assetFilters": .list(.shared("Filter")),
+      ])
+    case .tradeFee:
+      .list(
+        .object(["symbol": .text, "makerCommission": .decimal, "takerCommission": .decimal]))
+    case .apiRestrictions:
+      .object([
+        "ipRestrict": .flag, "createTime": .integer(), "enableReading": .flag,
+        "enableSpotAndMarginTrading": .flag, "enableWithdrawals": .flag,
+        "tradingAuthorityExpirationTime?": .integer(),
+      ])
+    case .accountStatus: .object(["data": .text])
+    case .apiTradingStatus:
+      .object(["data": .object(["isLocked": .flag, "updateTime": .integer()])])
+    case .discountSwitch, .setDiscountSwitch:
+      .object(["spotBNBBurn": .flag, "interestBNBBurn": .flag])
+    default: nil
+    }
+  }
+
+  private var walletAnswer: JSONSchema? {
+    switch self {
+    case .allCoins:
+      .list(
+        .object([
+          "coin": .text, "name": .text, "free": .decimal, "locked": .decimal,
+          "withdrawing": .decimal, "networkList": .list(.shared("Network")),
+        ]))
+    case .userAssets:
+      .list(
+        .object([
+          "asset": .text, "free": .decimal, "locked": .decimal, "btcValuation?": .decimal,
+        ]))
+    case .fundingAssets: .list(.object([:]))
+    case .walletBalance:
+      .list(.object(["activate": .flag, "balance": .decimal, "walletName": .text]))
+    case .assetDetail:
+      .map(
+        .object([
+          "minWithdrawAmount": .decimal, "depositStatus": .flag, "withdrawFee": .decimal,
+          "withdrawStatus": .flag,
+        ]))
+    case .depositHistory:
+      .list(
+        .object([
+          "id": .text, "amount": .decimal, "coin": .text, "network": .text, "status": .integer(),
+          "address": .text, "addressTag": .text, "txId": .text, "confirmTimes": .text,
+          "insertTime": .integer(), "completeTime?": .integer(), "sourceAddress?": .text,
+        ]))
+    case .withdrawHistory:
+      .list(
+        .object([
+          "id": .text, "amount": .decimal, "transactionFee": .decimal, "coin": .text,
+          "status": .integer(), "address": .text, "txId": .text, "network": .text,
+          "addressTag": .text, "applyTime": .text, "completeTime?": .text,
+          "withdrawOrderId?": .text,
+        ]))
+    case .withdraw: .object(["id": .text])
+    case .payees:
+      .list(
+        .object([
+          "address": .text, "addressTag": .text, "coin": .text, "network": .text,
+          "whiteStatus": .flag,
+        ]))
+    case .withdrawalQuota: .object(["wdQuota": .decimal, "usedWdQuota": .decimal])
+    case .depositAddress:
+      .object(["address": .text, "coin": .text, "tag": .text, "url": .text])
+    default: nil
+    }
+  }
+}

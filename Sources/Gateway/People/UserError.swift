@@ -1,0 +1,104 @@
+// UserError: the errors shown to users. They do not reveal whether a login name exists.
+//
+// Not here: the checks that raise them (the flows), Binance's errors (APIError).
+
+import Schema
+
+/// The reason a user's request was rejected.
+public enum UserError: Error, Hashable, Sendable {
+  /// Invalid input, with a complete sentence that names the field.
+  case input(String)
+  case wrong, code, password, login, locked, csrf, forbidden, factor
+  /// The object does not exist or belongs to another user.
+  case unknown(String)
+  case used, outdated, taken, full, state, shown, link
+  /// A withdrawal or address error.
+  case money(FundsRejection)
+  /// Rate limited for this many seconds.
+  case wait(Int64)
+  case busy, unclear
+  /// The feature is unavailable, for the given reason.
+  case unavailable(String)
+}
+
+extension UserError {
+  /// Converts an engine rejection.
+  public init(_ rejection: Rejection) {
+    self =
+      switch rejection {
+      case .personUnknown: .unknown("person")
+      case .personExists: .taken
+      case .proofOutdated: .outdated
+      case .proofUsed: .used
+      case .proofMissing: .code
+      case .roleMissing, .permissionMissing, .permissionsExceedAccount: .forbidden
+      case .sessionUnknown: .login
+      case .keyUnknown: .unknown("key")
+      case .limitReached, .payeesFull: .full
+      case .payeeUnknown: .unknown("address")
+      case .payeeExists: .money(.known)
+      case .addressesOut: .money(.noStock)
+      case .fundsIDReused: .money(.otherID)
+      case .withdrawalUnknown: .unknown("withdrawal")
+      case .deadlinePassed, .secretOutdated: .busy
+      case .featureRefused:
+        .unavailable("This feature is unavailable until an operator raises the behaviour version.")
+      case .invalidDefinition: .input("A field is out of range.")
+      default: .state
+      }
+  }
+
+  /// The response, with the body `{"code": ..., "error": message}`.
+  public var response: Response {
+    let (status, code, sentence) = terms
+    var answer = Response.json(status: status, capacity: 160) {
+      $0.object {
+        $0.field("code", code)
+        $0.field("error", sentence)
+      }
+    }
+    if case .wait(let seconds) = self { answer.retryAfter = seconds }
+    if self == .busy { answer.retryAfter = 1 }
+    return answer
+  }
+
+  private var terms: (status: Int, code: String, sentence: String) {
+    switch self {
+    case .input(let sentence): (400, "input", sentence)
+    case .wrong: (401, "wrong", "The name, password or code is incorrect.")
+    case .code: (401, "code", "Enter your authenticator code.")
+    case .password: (401, "password", "Enter your password.")
+    case .login: (401, "login", "Log in first.")
+    case .locked: (403, "locked", "This account is locked. Contact the exchange.")
+    case .csrf: (403, "csrf", "Reload the page and try again.")
+    case .forbidden: (403, "forbidden", "You do not have permission to do this.")
+    case .factor: (403, "factor", "Enable two-factor authentication first.")
+    case .unknown(let thing): (404, "unknown", "There is no such \(thing).")
+    case .used: (409, "used", "This code has already been used. Wait for the next one.")
+    case .outdated: (409, "outdated", "Your login details have changed. Log in again.")
+    case .taken: (409, "taken", "This name is taken.")
+    case .full: (409, "full", "You have reached the limit. Remove an entry first.")
+    case .state: (409, "state", "This action is no longer possible.")
+    case .shown:
+      (
+        409, "shown",
+        "This was already created, and its secret cannot be shown again. Replace it."
+      )
+    case .money(let refusal): (refusal.status, refusal.name, refusal.sentence)
+    case .link: (410, "link", "This link was used or has expired. Request a new one.")
+    case .wait(let seconds): (429, "wait", "Too many attempts. Try again in \(Self.span(seconds)).")
+    case .busy: (503, "busy", "The exchange is busy. Try again in a moment.")
+    case .unclear:
+      (504, "unclear", "The request may or may not have succeeded. Check before you try again.")
+    case .unavailable(let sentence): (503, "unavailable", sentence)
+    }
+  }
+
+  /// Formats a duration in seconds, minutes or hours, rounded up.
+  private static func span(_ seconds: Int64) -> String {
+    let (length, unit): (Int64, String) =
+      seconds <= 90 ? (1, "second") : seconds <= 5400 ? (60, "minute") : (3600, "hour")
+    let count = (seconds + length - 1) / length
+    return "\(count) \(unit)\(count == 1 ? "" : "s")"
+  }
+}

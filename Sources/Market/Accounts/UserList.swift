@@ -1,0 +1,147 @@
+// UserList: the in-memory table of users and open sessions.
+//
+// Invariants: user ids count from 1 without gaps; each login name and each account maps to at most
+// one user.
+// Not here: locking (Directory), encrypted and hashed secrets (ReadModel+People), session expiry
+// (Engine).
+
+import Schema
+import Wire
+
+/// Users and their sessions.
+struct UserList: ~Copyable {
+  // `Entry` and `Login` cannot be private: code generated for `Slab` refers to them from other
+  // files.
+  struct Entry {
+    var person: Person
+    /// The newest session, or -1.
+    var session: Int32 = -1
+  }
+
+  struct Login {
+    var session: Session
+    /// The same user's previous session, or -1.
+    var older: Int32
+  }
+
+  private var entries = List<Entry>()
+  private var named = SlotMap()
+  private var owning = SlotMap()
+  private var logins = Slab<Login>()
+  private var loginAt = SlotMap()
+  private(set) var policy = PeoplePolicy.standard
+  private(set) var notice: VenueNotice?
+  private(set) var secret = SecretName.first
+  /// The indexes of users with roles, so that listing them needs no full scan.
+  private var staff: [Int32] = []
+  var trail: TrailHead?
+  var trailCut: TrailHead?
+
+  // MARK: Look-ups
+
+  private func index(of id: PersonID) -> Int? {
+    id.value >= 1 && id.value <= UInt64(entries.count) ? Int(id.value - 1) : nil
+  }
+
+  func person(_ id: PersonID) -> Person? { index(of: id).map { entries[$0].person } }
+
+  /// Operators and services, in id order.
+  var operators: [Person] { staff.map { entries[Int($0)].person } }
+
+  func person(named name: ShortHash) -> Person? {
+    var probe = named.probe(name.word)
+    while let at = named.next(&probe) {
+      if entries[Int(at)].person.name == name { return entries[Int(at)].person }
+    }
+    return nil
+  }
+
+  func person(owning account: AccountID) -> Person? {
+    var probe = owning.probe(account.value)
+    while let at = owning.next(&probe) {
+      if entries[Int(at)].person.account == account { return entries[Int(at)].person }
+    }
+    return nil
+  }
+
+  func persons(after: PersonID?, limit: Int) -> [Person] {
+    let start = min(Int(clamping: after?.value ?? 0), entries.count)
+    let end = start + min(max(0, limit), entries.count - start)
+    return (start..<end).map { entries[$0].person }
+  }
+
+  private func login(_ id: KeyID) -> Int32? {
+    var probe = loginAt.probe(id.value)
+    while let at = loginAt.next(&probe) { if logins[at].session.id == id { return at } }
+    return nil
+  }
+
+  func session(_ id: KeyID) -> Session? { login(id).map { logins[$0].session } }
+
+  func sessions(of person: PersonID) -> [Session] {
+    guard let owner = index(of: person) else { return [] }
+    var found: [Session] = []
+    var next = entries[owner].session
+    while next >= 0 {
+      found.append(logins[next].session)
+      next = logins[next].older
+    }
+    return found
+  }
+
+  // MARK: Changes
+
+  mutating func fold(_ event: PeopleEvent) {
+    switch event {
+    case .personChanged(let person): put(person)
+    case .sessionChanged(let session): put(session)
+    case .sessionEnded(let id): end(id)
+    case .policyChanged(let policy): self.policy = policy
+    case .noticeChanged(let notice): self.notice = notice
+    case .secretChanged(let name): secret = name
+    case .trailCut(let cut): trailCut = cut
+    case .recorded(let record): trail = TrailHead(number: record.number, hash: record.hash)
+    }
+  }
+
+  private mutating func put(_ person: Person) {
+    guard let at = index(of: person.id) else {
+      precondition(person.id.value == UInt64(entries.count) + 1, "persons are numbered in order")
+      let at = Int32(entries.count)
+      entries.append(Entry(person: person))
+      if person.isOperator { staff.append(at) }
+      if person.name != .none { named.insert(person.name.word, at) }
+      if person.account != .operator { owning.insert(person.account.value, at) }
+      return
+    }
+    let old = entries[at].person.name
+    entries[at].person = person
+    guard old != person.name else { return }
+    if old != .none { named.remove(old.word, Int32(at)) }
+    if person.name != .none { named.insert(person.name.word, Int32(at)) }
+  }
+
+  private mutating func put(_ session: Session) {
+    if let known = login(session.id) {
+      logins[known].session = session
+      return
+    }
+    guard let owner = index(of: session.person) else { return }
+    let at = logins.allocate(Login(session: session, older: entries[owner].session))
+    entries[owner].session = at
+    loginAt.insert(session.id.value, at)
+  }
+
+  private mutating func end(_ id: KeyID) {
+    guard let at = login(id), let owner = index(of: logins[at].session.person) else { return }
+    if entries[owner].session == at {
+      entries[owner].session = logins[at].older
+    } else {
+      var newer = entries[owner].session
+      while logins[newer].older != at { newer = logins[newer].older }
+      logins[newer].older = logins[at].older
+    }
+    loginAt.remove(id.value, at)
+    logins.release(at)
+  }
+}

@@ -1,0 +1,127 @@
+// Keeps each member's latest status report and 15 minutes of cluster statistics in memory.
+//
+// Every node sends its report to all peers once a second, so any node can show the whole cluster,
+// including members that are down.
+// Not here: JSON (Admin), failure detection (Raft has its own heartbeats).
+
+import Admin
+import NIOCore
+import Raft
+import Replica
+import Synchronization
+
+/// The status reports and statistics. Thread-safe.
+final class ClusterStatistics: Sendable {
+  /// Seconds between samples.
+  static let step = 5
+  private static let figuresMax = 180
+  /// Reports older than this many microseconds are left out of samples.
+  private static let silence: Int64 = 5_000_000
+
+  private struct Memory {
+    var news: [NodeID: (news: NodeStatusReport, time: Int64)] = [:]
+    var figures: [MetricsSample] = []
+  }
+  private let memory = Mutex(Memory())
+
+  var present: (news: [NodeID: (news: NodeStatusReport, time: Int64)], figures: [MetricsSample]) {
+    memory.withLock { ($0.news, $0.figures) }
+  }
+
+  func hear(_ news: NodeStatusReport, from node: NodeID) {
+    let now = SystemClock.wall()
+    memory.withLock { $0.news[node] = (news, now) }
+  }
+
+  /// Adds a sample computed from the current reports.
+  func note(commands: UInt64) {
+    let now = SystemClock.wall()
+    memory.withLock { memory in
+      let said = memory.news.values.filter { now - $0.time < Self.silence }.map(\.news)
+      var figures = MetricsSample()
+      figures.time = now
+      figures.commands = commands
+      figures.commitTime = said.map(\.commitTime).max() ?? 0
+      figures.syncTime = said.map(\.syncTime).max() ?? 0
+      figures.slowestLag = said.map(\.slowestLag).max() ?? 0
+      figures.connections = said.reduce(0) { $0 + $1.connections }
+      memory.figures.append(figures)
+      memory.figures.removeFirst(max(0, memory.figures.count - Self.figuresMax))
+    }
+  }
+}
+
+/// Counter values at the previous sample. Confined to one event loop.
+private final class Reading {
+  var turns = 0
+  var commands: UInt64 = 0
+  var syncs: [UInt64] = []
+  var commits: [UInt64] = []
+  var syncTime: UInt64 = 0
+  var commitTime: UInt64 = 0
+}
+
+extension AdminService {
+  /// Starts sending a status report to the peers every second.
+  func startStatusReports() {
+    let loop = loops[0].loop
+    loop.execute { [self] in
+      let reading = NIOLoopBound(Reading(), eventLoop: loop)
+      loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { [self] _ in
+        tell(reading.value)
+      }
+    }
+  }
+
+  private func tell(_ reading: Reading) {
+    let status = status()
+    let load = status.replica.load.commandsApplied
+    let isDue = reading.turns % ClusterStatistics.step == 0
+    if isDue {
+      reading.syncTime = shared.metrics.syncTimes.most(since: reading.syncs)
+      reading.commitTime = shared.metrics.commitTimes.most(since: reading.commits)
+      reading.syncs = shared.metrics.syncTimes.counts
+      reading.commits = shared.metrics.commitTimes.counts
+    }
+    let news = news(status, reading)
+    shared.watch.hear(news, from: status.replica.id)
+    if isDue, reading.turns > 0 {
+      let step = UInt64(ClusterStatistics.step)
+      shared.watch.note(commands: (load - min(load, reading.commands) + step / 2) / step)
+    }
+    if isDue {
+      reading.commands = load
+      refreshMoneyFigures()
+    }
+    reading.turns += 1
+    let message = PeerMessage(wall: SystemClock.wall(), .news(news))
+    peers.send(status.connected.map { Outgoing(to: $0, message: message) })
+  }
+
+  private func news(_ status: NodeStatus, _ reading: Reading) -> NodeStatusReport {
+    let replica = status.replica
+    var news = NodeStatusReport()
+    news.isLeader = replica.role == .leader
+    news.isReady = status.ready
+    news.reason = status.reason
+    news.version = status.version
+    news.newestBehaviour = status.newestBehaviour
+    news.clientAddress = status.clientAddress
+    news.zone = status.zone
+    news.commitIndex = replica.commitIndex
+    news.appliedIndex = replica.appliedIndex
+    news.clockOffset = replica.clock.offset ?? 0
+    news.freeBytes = status.freeBytes
+    news.residentBytes = status.residentBytes
+    news.uptimeSeconds = status.uptimeSeconds
+    news.connections = UInt64(loops.reduce(0) { $0 + $1.openConnections })
+    news.syncTime = reading.syncTime
+    news.secrets = secretNames
+    guard news.isLeader else { return news }
+    news.commitTime = reading.commitTime
+    // A peer's match index is 0 until it first responds to this leader, whatever its log holds.
+    let slowest = replica.peers.compactMap(\.match).filter { $0 > 0 }.min() ?? replica.lastIndex
+    news.slowestLag = replica.lastIndex - min(replica.lastIndex, slowest)
+    return news
+  }
+}

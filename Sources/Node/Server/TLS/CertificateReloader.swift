@@ -1,0 +1,113 @@
+// Holds the current TLS certificate and reloads it when its files change.
+//
+// Invariants: new connections use the latest valid certificate and open ones keep theirs. An
+// unusable certificate or key only produces a log line and a metric.
+// Not here: loading and validation (ServerCertificate).
+
+import Glibc
+import Logging
+import NIOSSL
+import Synchronization
+
+/// The certificate for new connections. Thread-safe.
+final class CertificateReloader: Sendable {
+  /// The polling interval in microseconds.
+  private static let pause: Int64 = 1_000_000
+
+  /// The `stat` results of both files, used to detect changes.
+  private struct Stamp: Equatable {
+    private var numbers: [Int] = []
+
+    init(_ files: TLSFiles) {
+      for path in [files.certificate, files.key] {
+        var status = stat()
+        guard stat(path, &status) == 0 else {
+          numbers.append(-1)
+          continue
+        }
+        numbers += [
+          Int(status.st_ino), Int(status.st_size), Int(status.st_mtim.tv_sec),
+          Int(status.st_mtim.tv_nsec), Int(status.st_mode), Int(status.st_uid),
+        ]
+      }
+    }
+  }
+
+  private enum Call {
+    case reload, stop
+  }
+
+  private let files: TLSFiles
+  private let log: Logger
+  private let queue = Inbox<Call>(capacity: 1)
+  private let current: Mutex<ServerCertificate>
+  private let failed = Atomic<Bool>(false)
+  private let first: Stamp
+
+  /// Loads the certificate and key. Blocking.
+  ///
+  /// - Throws: if they are unusable.
+  init(_ files: TLSFiles, log: Logger) throws(SettingError) {
+    self.files = files
+    self.log = log
+    // Taken before loading, so that a concurrent change triggers a reload.
+    first = Stamp(files)
+    let certificate = try ServerCertificate(files)
+    current = Mutex(certificate)
+    if let flaw = certificate.flaw(at: Self.now) {
+      log.warning("the TLS certificate \(files.certificate) \(flaw): clients will reject it")
+    }
+  }
+
+  /// The TLS context for new connections.
+  var context: NIOSSLContext { current.withLock { $0.context } }
+  /// When the current certificate expires, in seconds since 1970.
+  var end: Int64 { current.withLock { $0.end } }
+  /// Whether the last reload failed.
+  var hasFailed: Bool { failed.load(ordering: .relaxed) }
+
+  private static var now: Int64 { SystemClock.wall() / 1_000_000 }
+
+  /// Runs until `stop`.
+  func run() {
+    var calls: [Call] = []
+    var (loaded, last) = (first, first)
+    while true {
+      queue.take(into: &calls, until: SystemClock.monotonic() + Self.pause)
+      if calls.contains(.stop) { return }
+      let isAsked = !calls.isEmpty
+      calls.removeAll()
+      let seen = Stamp(files)
+      // The two files are rarely replaced atomically, so wait until both are stable for one
+      // interval.
+      if isAsked || seen == last && seen != loaded {
+        loaded = seen
+        load()
+      }
+      last = seen
+    }
+  }
+
+  /// Requests a reload even if the files have not changed.
+  func reload() { _ = queue.offer(.reload) }
+
+  /// Ends `run`.
+  func stop() { queue.post(.stop) }
+
+  private func load() {
+    do throws(SettingError) {
+      let new = try ServerCertificate(files)
+      let now = Self.now
+      if let flaw = new.flaw(at: now), current.withLock({ $0.flaw(at: now) }) == nil {
+        throw SettingError("the TLS certificate \(files.certificate) \(flaw)")
+      }
+      current.withLock { $0 = new }
+      failed.store(false, ordering: .relaxed)
+      let end = StderrLog.timestamp(new.end * 1_000_000).prefix(10)
+      log.notice("new connections use the reloaded TLS certificate, which expires on \(end)")
+    } catch {
+      failed.store(true, ordering: .relaxed)
+      log.error("\(error); the previous TLS certificate stays in use")
+    }
+  }
+}

@@ -1,0 +1,76 @@
+// Forwards admin requests to the leader or the node that they name, and returns their outcomes.
+//
+// Invariant: a request is sent once, and only to a node that supports forwarding. A timeout means
+// that the outcome is unknown.
+// Not here: executing requests (CoreThread+Control).
+
+import Admin
+import Gateway
+import Raft
+import Replica
+
+/// Tracks admin requests forwarded by other nodes.
+struct ForwardedRequests {
+  /// The origin of a forwarded request.
+  private struct Asker {
+    var node: NodeID
+    var boot: UInt64
+    var ticket: UInt64
+  }
+
+  /// Identifies this process in the requests that it forwards.
+  let boot = UInt64.random(in: .min ... .max)
+  /// Starts above any ticket that an event loop issues.
+  private var nextTicket: UInt64 = 1 << 63
+  /// Bounded by the uncommitted membership changes; other requests complete immediately.
+  private var askers: [UInt64: Asker] = [:]
+
+  /// Registers a forwarded request and returns its local ticket.
+  mutating func begin(_ errand: PeerMessage.ForwardedAdminMessage<ClusterRequest>, for node: NodeID) -> UInt64 {
+    nextTicket += 1
+    askers[nextTicket] = Asker(node: node, boot: errand.boot, ticket: errand.ticket)
+    return nextTicket
+  }
+
+  /// Returns the reply to the forwarding node, or `nil` if the request was local.
+  mutating func end(_ ticket: UInt64, _ outcome: ClusterOutcome) -> Outgoing? {
+    guard let asker = askers.removeValue(forKey: ticket) else { return nil }
+    let errand = PeerMessage.ForwardedAdminMessage(boot: asker.boot, ticket: asker.ticket, content: outcome)
+    return Outgoing(
+      to: asker.node, message: PeerMessage(wall: SystemClock.wall(), .tell(errand)))
+  }
+}
+
+extension CoreThread {
+  /// Forwards a request. Returns `false` if the target is this node, unknown, or does not support
+  /// forwarding.
+  func forward(_ request: ClusterRequest, _ ticket: UInt64, _ now: Moment) -> Bool {
+    let doer: NodeID? =
+      if case .drain(let node, _) = request { node == own ? nil : node } else {
+        coordinator.role == .leader ? nil : coordinator.leader
+      }
+    guard let doer, coordinator.takesRequests(doer) else { return false }
+    let errand = PeerMessage.ForwardedAdminMessage(boot: errands.boot, ticket: ticket, content: request)
+    send([Outgoing(to: doer, message: PeerMessage(wall: now.wall, .ask(errand)))])
+    return true
+  }
+
+  /// Executes a request forwarded by another node.
+  func take(_ errand: PeerMessage.ForwardedAdminMessage<ClusterRequest>, from node: NodeID, _ now: Moment) {
+    perform(errand.content, errands.begin(errand, for: node), now)
+  }
+
+  /// Delivers the outcome of a request that this node forwarded.
+  func take(_ errand: PeerMessage.ForwardedAdminMessage<ClusterOutcome>) {
+    guard errand.boot == errands.boot,
+      loops.indices.contains(LoopState.index(of: errand.ticket))
+    else { return }
+    deliver(.control(errand.ticket, .ended(errand.content)))
+  }
+
+  /// Sends an outcome to the local client or the forwarding node.
+  func conclude(_ ticket: UInt64, _ outcome: ClusterOutcome) {
+    if let message = errands.end(ticket, outcome) { return send([message]) }
+    deliver(.control(ticket, .ended(outcome)))
+  }
+}

@@ -1,0 +1,51 @@
+// UnreachableMember: the last status that peers have of a member that is down or not among the admin
+// URLs.
+//
+// Not here: the status that nodes report directly (StatusPoll).
+
+import Gateway
+
+/// A member that did not respond to exctl.
+struct UnreachableMember {
+  /// The member's entry from `GET nodes`, with an added `error` field.
+  let json: JSONValue
+
+  /// Members send each other a status report every second.
+  private static let silentSecondsMax: Int64 = 5
+
+  /// Queries a reachable node about the members that did not respond.
+  static func find(_ round: StatusPoll, _ client: AdminClient) -> [UnreachableMember] {
+    let unseen = round.unseenMembers
+    guard !unseen.isEmpty, let url = round.leader?.url ?? round.reached.first,
+      let told = try? client.ask(.get("nodes"), at: url).get(), let now = told["time"]?.integer
+    else { return [] }
+    return (told["nodes"]?.elements ?? []).filter { unseen.contains($0["id"]?.integer ?? 0) }
+      .compactMap { UnreachableMember($0, now: now) }
+  }
+
+  private init?(_ node: JSONValue, now: Int64) {
+    guard case .object(var fields) = node else { return nil }
+    let silence = node["lastSeen"]?.integer.map { max(0, now - $0) / 1_000_000 }
+    let isHeard = (silence ?? .max) <= Self.silentSecondsMax
+    // A silent member's last report is stale, so do not show it as leader or ready.
+    for place in fields.indices where !isHeard && ["leader", "ready"].contains(fields[place].name) {
+      fields[place].value = .bool(false)
+    }
+    var text = "did not respond or is not among the admin URLs; its peers "
+    text += silence.map { "last heard from it \($0) s ago" } ?? "have not heard from it"
+    if let reason = node["reason"]?.text, !reason.isEmpty { text += ": \(reason)" }
+    json = .object([.init("url", .null)] + fields + [.init("error", .string(text))])
+  }
+
+  /// - Parameter level: the active behaviour version.
+  func add(to table: inout Table, level: String) {
+    let newest = json["newestLevel"]?.integer ?? 0
+    table.add(
+      "-", json.cell("id"), json["leader"] == .bool(true) ? "leader" : json.cell("standing"), "-",
+      "-", "-", json.cell("appliedIndex"), "-", json.cell("ready"), "-", "-", json.cell("zone"),
+      json.cell("version"), newest == 0 ? "-" : StatusPoll.behaviour(level, "\(newest)"), "-")
+  }
+
+  /// The line about this member below the table.
+  var note: String { "node \(json.cell("id")) \(json.cell("error"))" }
+}
