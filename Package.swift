@@ -81,9 +81,11 @@ let package = Package(
     .target(name: "CMatch"),
     .target(name: "CRocksCheck"),
     .target(name: "CLinux"),
+    .target(name: "CGzip", linkerSettings: [.linkedLibrary("z")]),
     .target(name: "CWeb", exclude: ["site"]),
 
     module("Wire", ["CLinux", "COpenSSL"]),
+    module("Support", ["Wire", "CGzip", "COpenSSL"]),
     module("Raft", ["Wire"]),
     module("Schema", ["Wire"]),
     module("Engine", ["Schema", "Wire"]),
@@ -91,10 +93,13 @@ let package = Package(
     module("CastleEngine", ["Engine", "Schema"]),
     module("Match", ["Engine", "CMatch"]),
     module("Replica", ["Raft", "Engine", "Schema", "Wire"]),
-    module("Storage", ["Raft", "Wire", "CRocksDB", "CRocksCheck", "CLinux"]),
-    module("Remote", ["Gateway", "Wire", "CCurl"]),
-    module("Gateway", ["Market", "Schema", "Wire", "COpenSSL", "CArgon2", "CQR"]),
-    module("Admin", ["Gateway", "Replica", "Raft", "Market", "Schema", "Wire"]),
+    module("Storage", ["Raft", "Support", "Wire", "CRocksDB", "CRocksCheck", "CLinux"]),
+    module("Remote", ["Support", "Wire", "CCurl"]),
+    module("Gateway", ["Market", "Schema", "Support", "Wire", "COpenSSL", "CArgon2", "CQR"]),
+    module("BinanceAPI", ["Gateway", "Market", "Schema", "Support", "Wire"]),
+    module("CustomerAPI", ["Gateway", "Market", "Schema", "Support", "Wire"]),
+    module(
+      "Admin", ["CustomerAPI", "Gateway", "Replica", "Raft", "Market", "Schema", "Support", "Wire"]),
     module(
       "Simulator", ["Replica", "Storage", "Raft", "Engine", "Schema", "Wire"], singleThreaded),
     executable("exsim", "exsim", ["Simulator"]),
@@ -102,23 +107,25 @@ let package = Package(
       "exnode", "Node",
       [
         "Replica", "Raft", "Schema", "Market", "Storage", "Gateway", "Admin", "Wire", "CLinux",
-        "CWeb", "COpenSSL", "Remote",
+        "CWeb", "COpenSSL", "Remote", "BinanceAPI", "CustomerAPI", "Support",
       ] + nio + [arguments, logging]),
     executable(
       "exctl", "ctl",
       [
         "Storage", "Gateway", "Admin", "Market", "Replica", "Raft", "Schema", "Wire", "Remote",
-        arguments,
+        "Support", arguments,
       ]),
     executable(
       "exbench", "Bench",
-      ["Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Wire", "CMatch"] + nio
+      ["Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Support", "Wire", "CMatch"]
+        + nio
         + [arguments, histogram]),
 
     .target(
       name: "TestSupport", dependencies: ["Wire", "Storage"], path: "Tests/Support",
       swiftSettings: strict),
     tests("Wire", ["Wire", "TestSupport"]),
+    tests("Support", ["Support", "Wire", "TestSupport"]),
     tests("Raft", ["Raft", "Wire", "TestSupport"]),
     tests("Engine", ["Engine", "Schema", "Wire", "TestSupport"]),
     tests("Market", ["Market", "Engine", "Schema", "Storage", "Wire", "TestSupport"]),
@@ -126,11 +133,12 @@ let package = Package(
       "Replica",
       ["Replica", "Simulator", "Raft", "Engine", "Schema", "Storage", "Wire", "TestSupport"]),
     tests("Storage", ["Storage", "Raft", "Wire", "TestSupport"]),
-    tests("Remote", ["Remote", "Wire"]),
+    tests("Remote", ["Remote", "Support", "Wire"]),
     tests(
       "Gateway",
       [
-        "Gateway", "Admin", "Replica", "Raft", "Market", "Engine", "Schema", "Storage", "Wire",
+        "Gateway", "BinanceAPI", "CustomerAPI", "Admin", "Support", "Replica", "Raft", "Market",
+        "Engine", "Schema", "Storage", "Wire",
         "COpenSSL", "TestSupport",
       ]),
     tests(

@@ -9,7 +9,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/python.sh
 . scripts/tools.sh
 
-suites=(Tidy Wire Raft Engine Storage Remote Replica Market Gateway Simulator)
+suites=(Tidy Wire Support Raft Engine Storage Remote Replica Market Gateway Simulator)
 parts=("$@")
 ((${#parts[@]} > 0)) || parts=(lint swift sim cluster web releases packages compat deploy)
 failed=()

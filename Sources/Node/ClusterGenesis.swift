@@ -5,7 +5,6 @@
 // Not here: parsing a genesis (Admin/Genesis), finding the cluster to join (ClusterSearch).
 
 import Admin
-import Gateway
 import Logging
 import Raft
 import Replica

@@ -9,7 +9,6 @@
 // Not here: updating the directory (DataDirectory), admitting nodes (Replica).
 
 import Admin
-import Gateway
 import Logging
 import Raft
 import Replica

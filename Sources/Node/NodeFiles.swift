@@ -2,13 +2,13 @@
 //
 // Not here: file formats (Storage), interpreting the contents (Replica).
 
-import Gateway
 import Logging
 import Market
 import Raft
 import Replica
 import Schema
 import Storage
+import Support
 
 /// The state store was replaced by an empty one. The node must restart and replay its whole log.
 struct StoreRebuild: Error {

@@ -3,6 +3,7 @@
 // Not here: request handling, threads (NodeProcess).
 
 import Admin
+import CustomerAPI
 import Gateway
 import Glibc
 import NIOCore
@@ -10,6 +11,7 @@ import NIOPosix
 import Raft
 import Replica
 import Schema
+import Support
 import Synchronization
 import Wire
 
@@ -53,7 +55,9 @@ struct NodePorts {
     let flow = settings.clusterSecrets.isEmpty ? nil : LoginFlow(vault: Vault(known))
     let venue = genesis.contents.clusterID
     let letters = flow.flatMap { Self.letters(settings, $0.vault) }
-    let people = flow.flatMap { CustomerService($0, settings: edge, venue: venue, letters: letters) }
+    let people = flow.flatMap {
+      CustomerService($0, settings: edge, venue: venue, letters: letters)
+    }
     let client = ClientService(
       settings: edge, secrets: secrets, people: people, shared: shared, queues: queues)
     api.door = flow.flatMap { door(settings, $0, venue) }

@@ -5,6 +5,7 @@
 //
 // Not here: the components themselves.
 
+import CustomerAPI
 import Gateway
 import Glibc
 import Logging
@@ -180,7 +181,8 @@ struct NodeThreads {
   static func start(
     _ loaded: consuming LoadedState, files: NodeFiles,
     peers: PeerNetwork,
-    queues: NodeQueues, shared: NodeShared, loops: [LoopState], feed: StreamFeed, watch: DiskSpaceMonitor,
+    queues: NodeQueues, shared: NodeShared, loops: [LoopState], feed: StreamFeed,
+    watch: DiskSpaceMonitor,
     certificate: CertificateReloader?, mail: (settings: MailSettings?, letters: MailComposer?),
     history: (settings: HistorySettings, archive: ArchiveThreads), secretCheck: SecretCheck
   ) -> NodeThreads {

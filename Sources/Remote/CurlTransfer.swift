@@ -5,6 +5,7 @@
 
 import CCurl
 import Glibc
+import Support
 import Synchronization
 import Wire
 
@@ -212,6 +213,7 @@ final class CurlTransfer {
   }
 
   private func trouble(_ text: String, isTransient: Bool = true) -> HTTPClientError {
-    HTTPClientError(description: "\(request.url): \(text)", wasSent: wasSent, isTransient: isTransient)
+    HTTPClientError(
+      description: "\(request.url): \(text)", wasSent: wasSent, isTransient: isTransient)
   }
 }

@@ -4,6 +4,7 @@
 // Not here: the calls into libcurl (CurlTransfer), retries (RetryPolicy).
 
 import Glibc
+import Support
 import Wire
 
 /// An HTTP response.

@@ -167,7 +167,9 @@ public enum PeerCodec {
     switch kind {
     case 1: body = .raft(try MessageCodec.decode(&reader))
     case 2: body = .forward(try forward(&reader))
-    case 3: body = .hello(try HandshakeMessage(decoding: try reader.blob32(limit: HandshakeMessage.bytesMax)))
+    case 3:
+      body = .hello(
+        try HandshakeMessage(decoding: try reader.blob32(limit: HandshakeMessage.bytesMax)))
     case 4: body = .report(try HashReport(decoding: &reader))
     case 5: body = .health(NodeHealth(rawValue: try reader.u8()))
     case 6: body = .snapshot(try SnapshotMessage(decoding: &reader))
@@ -183,7 +185,9 @@ public enum PeerCodec {
         try PeerMessage.ForwardedAdminMessage(&reader) { reader throws(WireError) in
           try ClusterOutcome(decoding: &reader)
         })
-    case 11: body = .news(try NodeStatusReport(decoding: try reader.blob32(limit: NodeStatusReport.bytesMax)))
+    case 11:
+      body = .news(
+        try NodeStatusReport(decoding: try reader.blob32(limit: NodeStatusReport.bytesMax)))
     default: throw .invalid("peer message kind")
     }
     try reader.finish()

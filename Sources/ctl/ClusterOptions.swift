@@ -1,8 +1,8 @@
 // ClusterOptions: the options that subcommands share, and the admin client that they configure.
 
 import ArgumentParser
-import Gateway
 import Glibc
+import Support
 import Wire
 
 /// The output format.

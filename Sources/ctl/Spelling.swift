@@ -3,6 +3,7 @@
 // Not here: misspelled options, which ArgumentParser handles.
 
 import ArgumentParser
+import Support
 import Wire
 
 enum Spelling {

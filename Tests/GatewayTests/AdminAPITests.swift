@@ -4,6 +4,7 @@ import Market
 import Raft
 import Replica
 import Schema
+import Support
 import Testing
 import Wire
 

@@ -4,6 +4,7 @@ import Admin
 import Raft
 import Replica
 import Schema
+import Support
 import Testing
 
 @testable import Gateway

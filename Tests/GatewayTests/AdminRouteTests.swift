@@ -8,6 +8,7 @@ import Schema
 import Testing
 
 @testable import Admin
+@testable import BinanceAPI
 @testable import Gateway
 
 @Suite struct AdminRouteTests {

@@ -2,6 +2,7 @@
 // command for each request and the error for each mistake.
 
 import Schema
+import Support
 import Testing
 
 @testable import Admin

@@ -2,8 +2,10 @@
 
 import Market
 import Schema
+import Support
 import Testing
 
+@testable import BinanceAPI
 @testable import Gateway
 
 @Suite struct CallFrameTests {

@@ -1,6 +1,7 @@
 // CapitalTests: Binance's withdrawal and deposit address endpoints, with the real engine.
 
 import Schema
+import Support
 import Testing
 
 @testable import Gateway

@@ -6,6 +6,7 @@
 import Foundation
 import Testing
 
+@testable import BinanceAPI
 @testable import Gateway
 
 @Suite struct ContractTests {

@@ -5,6 +5,7 @@ import TestSupport
 import Testing
 import Wire
 
+@testable import BinanceAPI
 @testable import Gateway
 @testable import Market
 

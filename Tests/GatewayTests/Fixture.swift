@@ -3,9 +3,11 @@
 import Market
 import Schema
 import Storage
+import Support
 import Testing
 import Wire
 
+@testable import BinanceAPI
 @testable import Gateway
 
 struct Edge {

@@ -7,6 +7,7 @@ import Schema
 import Testing
 import Wire
 
+@testable import BinanceAPI
 @testable import Gateway
 
 @Suite struct FuzzTests {

@@ -1,6 +1,7 @@
 // LoginAccessTests: where passwords and cookies may be sent, and parsing the exchange's public URL.
 
 import Gateway
+import Support
 import Testing
 import Wire
 

@@ -1,9 +1,11 @@
 // LoginSecretsTests: unit tests of passwords, codes, links, tokens and cookies.
 
 import Schema
+import Support
 import Testing
 import Wire
 
+@testable import CustomerAPI
 @testable import Gateway
 
 @Suite struct LoginSecretsTests {

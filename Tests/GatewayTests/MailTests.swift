@@ -3,6 +3,7 @@
 import Testing
 import Wire
 
+@testable import CustomerAPI
 @testable import Gateway
 
 struct MailTests {

@@ -1,6 +1,7 @@
 // MoneyTests: customer deposits and withdrawals, end to end through the engine.
 
 import Schema
+import Support
 import Testing
 
 @testable import Gateway

@@ -2,8 +2,10 @@
 //
 // Not here: validating real responses against it (Tests/Cluster/test_openapi.py).
 
+import Support
 import Testing
 
+@testable import BinanceAPI
 @testable import Gateway
 
 @Suite struct OpenAPITests {

@@ -5,6 +5,7 @@ import Schema
 import Testing
 import Wire
 
+@testable import BinanceAPI
 @testable import Gateway
 
 /// A row reader that simulates any number of open orders by repeating the first.

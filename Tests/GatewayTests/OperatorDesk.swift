@@ -8,6 +8,7 @@ import Testing
 import Wire
 
 @testable import Admin
+@testable import CustomerAPI
 @testable import Gateway
 
 final class OperatorDesk {
@@ -32,7 +33,8 @@ final class OperatorDesk {
   /// Simulates a node restart with the given cluster secrets.
   func start(with secrets: ClusterSecrets) {
     self.secrets = secrets
-    api.door = OperatorAuthenticator(LoginFlow(vault: vault), venue: "Test", site: "http://exchange")
+    api.door = OperatorAuthenticator(
+      LoginFlow(vault: vault), venue: "Test", site: "http://exchange")
     api.vault = vault
   }
 

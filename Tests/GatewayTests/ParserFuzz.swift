@@ -9,8 +9,10 @@
 import Market
 import Replica
 import Schema
+import Support
 import Wire
 
+@testable import BinanceAPI
 @testable import Gateway
 
 /// A violated property.

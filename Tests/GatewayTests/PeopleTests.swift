@@ -5,6 +5,8 @@ import Schema
 import Testing
 import Wire
 
+@testable import BinanceAPI
+@testable import CustomerAPI
 @testable import Gateway
 
 @Suite struct PeopleTests {

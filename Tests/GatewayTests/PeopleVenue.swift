@@ -2,9 +2,12 @@
 
 import Market
 import Schema
+import Support
 import Testing
 import Wire
 
+@testable import BinanceAPI
+@testable import CustomerAPI
 @testable import Gateway
 
 /// A simulated browser with its cookies and IP address.

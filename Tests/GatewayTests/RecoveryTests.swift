@@ -7,6 +7,7 @@ import Schema
 import Testing
 import Wire
 
+@testable import CustomerAPI
 @testable import Gateway
 
 struct RecoveryTests {

@@ -4,6 +4,7 @@ import Market
 import Schema
 import Testing
 
+@testable import BinanceAPI
 @testable import Gateway
 
 @Suite struct RepetitionTests {

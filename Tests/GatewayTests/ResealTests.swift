@@ -1,6 +1,7 @@
 // ResealTests: cluster secret rotation through the admin API, with the real engine.
 
 import Schema
+import Support
 import Testing
 
 @testable import Admin

@@ -1,5 +1,6 @@
 // SecretBoxTests: encrypted secrets round-trip, and any other input fails to decrypt.
 
+import Support
 import Testing
 import Wire
 

@@ -3,6 +3,7 @@
 
 import Market
 import Schema
+import Support
 import Testing
 
 @testable import Gateway

@@ -5,6 +5,7 @@ import Schema
 import Storage
 import Wire
 
+@testable import BinanceAPI
 @testable import Gateway
 
 /// A sequence of market events, with helpers for creating them.

@@ -3,6 +3,7 @@
 import Market
 import Testing
 
+@testable import BinanceAPI
 @testable import Gateway
 
 @Suite struct StreamsSessionTests {

@@ -1,8 +1,10 @@
 // UserDataTests: order and balance events on the user data stream, both live and replayed.
 
 import Schema
+import Support
 import Testing
 
+@testable import BinanceAPI
 @testable import Gateway
 
 @Suite struct UserDataTests {

@@ -4,9 +4,11 @@ import Engine
 import Market
 import Schema
 import Storage
+import Support
 import Testing
 import Wire
 
+@testable import BinanceAPI
 @testable import Gateway
 
 final class Venue {

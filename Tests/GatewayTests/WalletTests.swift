@@ -2,6 +2,7 @@
 // engine.
 
 import Schema
+import Support
 import Testing
 
 @testable import Gateway

@@ -2,9 +2,11 @@
 
 import Market
 import Schema
+import Support
 import Testing
 import Wire
 
+@testable import BinanceAPI
 @testable import Gateway
 
 /// One connection to an edge.

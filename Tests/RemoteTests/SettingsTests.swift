@@ -1,5 +1,6 @@
 // SettingsTests: endpoints, regions, profile files and request signatures.
 
+import Support
 import Testing
 import Wire
 
@@ -79,7 +80,8 @@ import Wire
     let keys = AWSCredentials(
       id: "example", secret: "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", sessionToken: nil)
     let signed = SignatureV4(service: "s3", region: "us-east-1")
-      .sign(HTTPClientRequest("GET", url, target: target, seconds: 1), with: keys, at: 1_369_353_600)
+      .sign(
+        HTTPClientRequest("GET", url, target: target, seconds: 1), with: keys, at: 1_369_353_600)
     let signature = "34b48302e7b5fa45bde8084f4b7868a86f0a534bc59db6670ed5711ef69dc6f7"
     #expect(signed.header("Authorization")?.hasSuffix(signature) == true)
   }

@@ -198,7 +198,9 @@ import Wire
   /// Loses the end of a log, which records a claim, then corrupts an older group in the same
   /// segment that the state covers. Repair rewrites the entries after the state. The check stops
   /// the machine after each operation of that repair in turn.
-  static func firstForgottenClaim(_ planted: BugInjector<StorageBug> = BugInjector()) throws -> String? {
+  static func firstForgottenClaim(_ planted: BugInjector<StorageBug> = BugInjector()) throws
+    -> String?
+  {
     let (whole, log, blocks) = try single()
     let applied = log.entries[25].id
     whole.flip(file, byte: blocks[39] * 4096 + 300, bit: 3)

@@ -2,6 +2,7 @@
 
 import Raft
 import Storage
+import Support
 import TestSupport
 import Testing
 import Wire

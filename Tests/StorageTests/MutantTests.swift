@@ -22,7 +22,8 @@ import Wire
   }
 
   /// Transfers a snapshot with a flipped bit that the row check cannot detect.
-  static func spoiledTransfer(_ planted: BugInjector<StorageBug> = BugInjector()) throws -> String? {
+  static func spoiledTransfer(_ planted: BugInjector<StorageBug> = BugInjector()) throws -> String?
+  {
     let disk = try SnapshotInstalling.node()
     disk.planted = planted
     let manifest = try SnapshotInstalling.manifest()

@@ -166,7 +166,8 @@ struct SnapshotInstalling {
     }
   }
 
-  static func firstInstalling(_ planted: BugInjector<StorageBug> = BugInjector()) throws -> String? {
+  static func firstInstalling(_ planted: BugInjector<StorageBug> = BugInjector()) throws -> String?
+  {
     let whole = try SnapshotInstalling.node()
     var stopAfter = 0
     while true {

@@ -9,6 +9,7 @@ import Testing
   /// The imports allowed in each module. Unlisted modules (test support) are unrestricted.
   static let allowed: [String: Set<String>] = [
     "Wire": ["CLinux", "COpenSSL", "Synchronization"],
+    "Support": ["Wire", "CGzip", "COpenSSL"],
     "Raft": ["Wire"],
     "Schema": ["Wire", "Synchronization"],
     "Engine": ["Schema", "Wire"],
@@ -17,28 +18,32 @@ import Testing
     "Match": ["Engine", "CMatch"],
     "Replica": ["Raft", "Engine", "Schema", "Wire"],
     "Storage": [
-      "Raft", "Wire", "CRocksDB", "CRocksCheck", "CLinux", "Glibc", "Synchronization",
+      "Raft", "Support", "Wire", "CRocksDB", "CRocksCheck", "CLinux", "Glibc", "Synchronization",
     ],
-    "Remote": ["Gateway", "Wire", "CCurl", "Glibc", "Synchronization"],
+    "Remote": ["Support", "Wire", "CCurl", "Glibc", "Synchronization"],
     "Simulator": ["Replica", "Storage", "Raft", "Engine", "Schema", "Wire", "Glibc"],
     "exsim": ["Simulator", "Glibc"],
     "Gateway": [
-      "Market", "Schema", "Wire", "COpenSSL", "CArgon2", "CQR", "Synchronization",
+      "Market", "Schema", "Support", "Wire", "COpenSSL", "CArgon2", "CQR", "Synchronization",
     ],
-    "Admin": ["Gateway", "Replica", "Raft", "Market", "Schema", "Wire"],
+    "BinanceAPI": ["Gateway", "Market", "Schema", "Support", "Wire", "Synchronization"],
+    "CustomerAPI": ["Gateway", "Market", "Schema", "Support", "Wire", "Synchronization"],
+    "Admin": ["CustomerAPI", "Gateway", "Support", "Replica", "Raft", "Market", "Schema", "Wire"],
     "Node": [
       "Replica", "Raft", "Schema", "Market", "Storage", "Gateway", "Admin", "Wire", "CLinux",
-      "CWeb", "Remote",
+      "CWeb", "Remote", "BinanceAPI", "CustomerAPI", "Support",
       "Glibc", "Synchronization", "Dispatch", "ArgumentParser", "Logging", "NIOCore", "NIOPosix",
       "NIOHTTP1", "NIOWebSocket", "NIOConcurrencyHelpers", "NIOTLS", "NIOSSL",
       "COpenSSL",
     ],
     "ctl": [
       "Storage", "Gateway", "Admin", "Market", "Replica", "Raft", "Schema", "Wire", "Remote",
+      "Support",
       "Glibc", "Synchronization", "Dispatch", "ArgumentParser",
     ],
     "Bench": [
-      "Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Wire", "CMatch", "Glibc",
+      "Replica", "Raft", "Storage", "Gateway", "Market", "Schema", "Support", "Wire", "CMatch",
+      "Glibc",
       "Synchronization", "Dispatch", "ArgumentParser", "Histogram", "NIOCore", "NIOPosix",
       "NIOHTTP1", "NIOWebSocket", "NIOSSL",
     ],

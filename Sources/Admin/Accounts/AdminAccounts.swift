@@ -5,6 +5,7 @@
 import Gateway
 import Market
 import Schema
+import Support
 
 extension AdminContext {
   private static let accountsPerPageMax: Int64 = 10_000

@@ -6,6 +6,7 @@
 
 import Gateway
 import Schema
+import Support
 import Wire
 
 extension AdminContext {

@@ -6,6 +6,7 @@
 import Gateway
 import Market
 import Schema
+import Support
 
 extension AdminContext {
   private static let ordersPerPageMax: Int64 = 1_000

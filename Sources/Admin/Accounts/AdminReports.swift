@@ -5,9 +5,11 @@
 //
 // Not here: reserves (AdminCustody), computing the totals (Market).
 
+import CustomerAPI
 import Gateway
 import Market
 import Schema
+import Support
 
 extension AdminContext {
   private func days() throws(AdminRequestError) -> Int64 {

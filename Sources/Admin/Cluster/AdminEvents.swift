@@ -7,6 +7,7 @@
 import Gateway
 import Market
 import Schema
+import Support
 
 extension AdminContext {
   private static let eventsPerPageMax: Int64 = 5_000

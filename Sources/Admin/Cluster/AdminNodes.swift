@@ -13,6 +13,7 @@
 import Gateway
 import Raft
 import Replica
+import Support
 
 /// A sample of cluster-wide metrics. Times are in microseconds.
 public struct MetricsSample: Sendable {

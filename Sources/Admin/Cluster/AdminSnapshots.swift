@@ -6,7 +6,6 @@
 //
 // Not here: creating snapshots (AdminCluster), reading files (Node).
 
-import Gateway
 import Replica
 import Schema
 

@@ -3,10 +3,10 @@
 // Invariant: the node fills in all fields at once, so they are consistent.
 // Not here: computing the values (Replica, Node), metrics (Node).
 
-import Gateway
 import Raft
 import Replica
 import Schema
+import Support
 import Wire
 
 /// One setting of a node.

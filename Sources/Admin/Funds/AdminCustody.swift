@@ -7,6 +7,7 @@
 import Gateway
 import Market
 import Schema
+import Support
 import Wire
 
 extension AdminContext {

@@ -5,8 +5,8 @@
 // Not here: loading the file and finding an existing cluster's hash (Node), applying the commands
 // (Engine).
 
-import Gateway
 import Schema
+import Support
 import Wire
 
 /// A one-line description of why a genesis is invalid.

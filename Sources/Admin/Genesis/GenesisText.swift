@@ -6,7 +6,7 @@
 // Invariant: the canonical text of a genesis never changes.
 // Not here: validation (Genesis).
 
-import Gateway
+import Support
 
 /// Writes the canonical text of a genesis that contains only known fields.
 struct GenesisText {

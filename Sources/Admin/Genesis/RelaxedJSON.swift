@@ -3,6 +3,7 @@
 // Invariant: byte offsets are preserved, so parse errors point to the original text.
 // Not here: parsing (JSONValue).
 
+import Support
 import Wire
 
 /// Handles line comments (`//` or `#`), trailing commas and unusual whitespace in JSON.

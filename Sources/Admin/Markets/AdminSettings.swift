@@ -7,6 +7,7 @@
 import Gateway
 import Market
 import Schema
+import Support
 
 extension Features {
   /// The features' names in the admin API, in bit order.

@@ -3,7 +3,6 @@
 // Amounts are decimal strings, and "0" disables a bound.
 // Not here: final validation (Engine).
 
-import Gateway
 import Schema
 
 /// Reads definitions of assets and symbols.

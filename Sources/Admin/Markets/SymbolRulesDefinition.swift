@@ -3,8 +3,8 @@
 //
 // Not here: price, quantity and notional filters (SymbolDefinition), exchangeInfo (Gateway).
 
-import Gateway
 import Schema
+import Support
 
 extension SymbolDefinition {
   private static let bands:

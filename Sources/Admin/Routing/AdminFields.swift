@@ -4,6 +4,7 @@
 // Not here: each request's fields (the handlers), their meaning (Engine).
 
 import Gateway
+import Support
 
 /// An admin API error: an HTTP status and a one-sentence message.
 struct AdminFailure: Error, Equatable {

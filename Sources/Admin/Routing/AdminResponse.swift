@@ -6,6 +6,7 @@
 
 import Gateway
 import Schema
+import Support
 
 /// Builds admin API responses.
 enum AdminResponse {

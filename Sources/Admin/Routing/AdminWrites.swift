@@ -4,8 +4,10 @@
 // `apply` consumes.
 // Not here: building commands (the handlers), authorising them (Engine).
 
+import CustomerAPI
 import Gateway
 import Schema
+import Support
 
 /// The authenticated sender of an admin request.
 enum AdminCaller: Sendable {

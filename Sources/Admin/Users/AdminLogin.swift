@@ -2,12 +2,15 @@
 //
 // Not here: the login steps (Gateway's LoginFlow), issuing links (AdminUserChanges).
 
+import CustomerAPI
 import Gateway
 import Schema
 
 enum AdminLogin {
   /// Returns the action for an unauthenticated route, or `nil` for any other request.
-  static func action(_ request: HTTPRequest, _ door: OperatorAuthenticator, at time: Int64) -> Action? {
+  static func action(_ request: HTTPRequest, _ door: OperatorAuthenticator, at time: Int64)
+    -> Action?
+  {
     guard request.path.hasPrefix(AdminAPI.prefix),
       case .found(let route, _) = AdminRoute.anonymous.match(
         request.method, request.path.dropFirst(AdminAPI.prefix.count)),

@@ -2,9 +2,11 @@
 //
 // Not here: enforcing the policy (Engine).
 
+import CustomerAPI
 import Gateway
 import Market
 import Schema
+import Support
 
 extension AdminContext {
   private static let signUps: [(name: String, value: PeoplePolicy.SignUp)] = [

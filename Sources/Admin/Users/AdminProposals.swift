@@ -7,6 +7,7 @@
 import Gateway
 import Market
 import Schema
+import Support
 
 extension AdminContext {
   /// `{"proposals": [{number, person, action, details, command, fields, agreed, ends}]}`, oldest
@@ -69,7 +70,8 @@ extension AdminContext {
   /// Returns the login name of a proposed user. A customer's is masked unless the caller can
   /// approve.
   private func login(of add: AddPerson) -> String {
-    let name = door.flatMap { PersonalDataCipher(add.secrets, $0.vault) }?.profile(add.profile).login ?? ""
+    let name =
+      door.flatMap { PersonalDataCipher(add.secrets, $0.vault) }?.profile(add.profile).login ?? ""
     guard add.roles.isEmpty, (try? require(anyOf: [.decide])) == nil else { return name }
     return Self.masked(name)
   }

@@ -3,6 +3,7 @@
 // Operators never see or choose another user's password; they issue a link instead.
 // Not here: permissions (Engine), accepting a link (Gateway).
 
+import CustomerAPI
 import Gateway
 import Market
 import Schema

@@ -4,9 +4,11 @@
 // been audited.
 // Not here: changing users (AdminUserChanges), logins (AdminLogin).
 
+import CustomerAPI
 import Gateway
 import Market
 import Schema
+import Support
 
 extension AdminContext {
   private static let personsPerPageMax: Int64 = 1_000
@@ -168,7 +170,8 @@ extension AdminContext {
   private static func profileAnswer(
     _ person: Person, _ model: ReadModel, _ door: OperatorAuthenticator
   ) throws -> Response {
-    guard let secrets = try model.secrets(of: person.id), let seal = PersonalDataCipher(secrets, door.vault)
+    guard let secrets = try model.secrets(of: person.id),
+      let seal = PersonalDataCipher(secrets, door.vault)
     else { return AdminResponse.error(AdminFailure(409, "this person is erased")) }
     let profile = seal.profile(try model.profile(of: person.id) ?? [])
     let sessions = try model.catalog.directory.sessions(of: person.id).map { session in

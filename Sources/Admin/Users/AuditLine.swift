@@ -4,8 +4,8 @@
 // those last two. Changing or removing a line within the chain would require a SHA-256 collision.
 // Not here: reading records (Market), permissions (AdminRoutes).
 
-import Gateway
 import Schema
+import Support
 import Wire
 
 /// Formats audit records for export.

@@ -3,10 +3,10 @@
 //
 // Not here: processes (SpawnedCluster), load generation (Load), checking results (Verification).
 
-import Gateway
 import Glibc
 import NIOCore
 import NIOPosix
+import Support
 import Wire
 
 /// A node's response to `GET /admin/v1/status`.

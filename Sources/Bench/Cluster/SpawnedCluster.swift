@@ -5,6 +5,7 @@
 // Not here: sending requests to the nodes (Cluster).
 
 import Glibc
+import Support
 import Wire
 
 /// The connections of a spawned cluster that use TLS.

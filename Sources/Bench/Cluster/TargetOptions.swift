@@ -3,6 +3,7 @@
 import ArgumentParser
 import Glibc
 import NIOPosix
+import Support
 import Wire
 
 /// The target nodes. Without `--spawn`, they come from the flags or `CASTLE_*` environment

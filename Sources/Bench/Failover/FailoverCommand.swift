@@ -6,9 +6,9 @@
 // Not here: the writers (PacedWriter).
 
 import ArgumentParser
-import Gateway
 import Glibc
 import NIOCore
+import Support
 
 struct FailoverCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

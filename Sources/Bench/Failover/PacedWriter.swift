@@ -5,9 +5,9 @@
 // rejected or unknown.
 // Not here: killing nodes and resolving unknown outcomes (FailoverCommand).
 
-import Gateway
 import NIOCore
 import NIOPosix
+import Support
 import Wire
 
 /// The outcomes that a writer has observed.

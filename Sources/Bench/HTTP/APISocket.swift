@@ -4,9 +4,9 @@
 // Invariant: requests sent in one event loop iteration are flushed together.
 // Not here: signing (Signer).
 
-import Gateway
 import NIOCore
 import NIOWebSocket
+import Support
 import Wire
 
 /// A client of `/ws-api/v3`. Use it only on its event loop.

@@ -6,6 +6,7 @@
 
 import NIOCore
 import NIOPosix
+import Support
 import Wire
 
 /// A blocking HTTP client for one address. Call it from the main thread; its connections run on one

@@ -5,6 +5,7 @@
 // Not here: signing (Signer), retries (the callers).
 
 import NIOCore
+import Support
 import Wire
 
 /// An HTTP response.

@@ -6,6 +6,7 @@ import Glibc
 import NIOCore
 import NIOPosix
 import NIOSSL
+import Support
 import Wire
 
 /// The client TLS context. It trusts the PEM certificates in `$CASTLE_CA` if set, or else the

@@ -3,8 +3,8 @@
 //
 // Not here: generating the load (LoadRun).
 
-import Gateway
 import NIOCore
+import Support
 
 /// A node's response to an order, over either transport.
 struct OrderResponse {

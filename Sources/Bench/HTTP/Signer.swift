@@ -5,7 +5,6 @@
 // a repeated signed request with its first result.
 // Not here: sending (Connection, Client, APISocket).
 
-import Gateway
 import Wire
 
 /// Signs requests with an API key.

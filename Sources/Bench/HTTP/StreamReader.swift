@@ -5,9 +5,9 @@
 // previous u + 1); a gap is recorded as an error.
 // Not here: fetching the snapshot (ReplayChecks, over REST).
 
-import Gateway
 import NIOCore
 import NIOWebSocket
+import Support
 import Wire
 
 /// One connection to `/ws`. Use it only on its event loop.

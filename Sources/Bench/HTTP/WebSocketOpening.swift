@@ -4,6 +4,7 @@
 
 import NIOCore
 import NIOWebSocket
+import Support
 import Wire
 
 /// Opens a WebSocket. The future succeeds once the node has switched protocols, and `handler` then

@@ -4,9 +4,9 @@
 // Not here: running a round (LoadRun), checking the results (Verification).
 
 import ArgumentParser
-import Gateway
 import Glibc
 import NIOCore
+import Support
 import Wire
 
 struct LoadCommand: ParsableCommand {

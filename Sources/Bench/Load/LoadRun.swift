@@ -6,7 +6,6 @@
 // Invariant: everything runs on one event loop.
 // Not here: generating orders (OrderFlow), checking the results (Verification).
 
-import Gateway
 import Histogram
 import NIOCore
 import NIOPosix

@@ -5,7 +5,7 @@
 // self-trades.
 // Not here: scheduling and sending requests (LoadRun).
 
-import Gateway
+import Support
 
 /// The action that a request performs.
 enum Intent: Sendable {

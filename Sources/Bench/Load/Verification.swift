@@ -3,9 +3,9 @@
 //
 // Not here: diagnosing a mismatch.
 
-import Gateway
 import Glibc
 import NIOCore
+import Support
 
 /// Order and trade counts of one node for the accounts and symbols of a run.
 struct NodeCounts {

@@ -5,6 +5,7 @@
 import ArgumentParser
 import Glibc
 import NIOPosix
+import Support
 import Wire
 
 struct MakeMarketCommand: ParsableCommand {

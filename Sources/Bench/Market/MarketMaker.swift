@@ -8,8 +8,8 @@
 // empty; after a missing response, the next iteration reloads the open orders from another node.
 // Not here: making a profit.
 
-import Gateway
 import NIOCore
+import Support
 import Wire
 
 /// The quotes of one symbol. Prices are in ticks of 0.01, and amounts in the symbol's lot steps.

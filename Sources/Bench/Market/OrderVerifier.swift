@@ -8,8 +8,8 @@
 //   * after a node was unreachable, the orders that it had confirmed are checked again
 // Not here: writing the report (WitnessCommand).
 
-import Gateway
 import NIOCore
+import Support
 import Wire
 
 /// Tracks the acknowledged orders and the nodes that have them.

@@ -6,6 +6,7 @@
 import ArgumentParser
 import Glibc
 import NIOPosix
+import Support
 import Wire
 
 struct WitnessCommand: ParsableCommand {

@@ -2,7 +2,6 @@
 //
 // Not here: options (RepairCommand), orders (OrderFlow).
 
-import Gateway
 import Glibc
 import NIOCore
 

@@ -8,8 +8,8 @@
 //     result
 // Not here: comparing the nodes' market data (ReplayChecks).
 
-import Gateway
 import NIOCore
+import Support
 
 /// A bug injected into the player, to prove that the checks detect it.
 enum InjectedBug: String, CaseIterable {

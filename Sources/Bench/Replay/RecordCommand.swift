@@ -2,6 +2,7 @@
 // and repeated.
 
 import ArgumentParser
+import Support
 
 struct RecordCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

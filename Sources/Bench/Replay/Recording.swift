@@ -7,8 +7,8 @@
 // quantities are parsed into integer units of 10^-8.
 // Not here: replaying the steps (Player).
 
-import Gateway
 import Glibc
+import Support
 import Wire
 
 /// A price level with its new absolute quantity. A quantity of 0 removes the level.

@@ -6,7 +6,7 @@
 // tickers.
 // Not here: reading recordings (Recording).
 
-import Gateway
+import Support
 
 /// Writes a recording as text.
 struct RecordingGenerator {

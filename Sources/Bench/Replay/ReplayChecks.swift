@@ -3,10 +3,10 @@
 //
 // Not here: sending orders (Player).
 
-import Gateway
 import Glibc
 import NIOCore
 import NIOPosix
+import Support
 import Wire
 
 /// The REST and stream connections to one node under verification.

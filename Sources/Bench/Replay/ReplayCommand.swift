@@ -4,9 +4,9 @@
 // Not here: the steps (Player), the comparisons (ReplayChecks), the files (Recording).
 
 import ArgumentParser
-import Gateway
 import Glibc
 import NIOCore
+import Support
 
 struct ReplayCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

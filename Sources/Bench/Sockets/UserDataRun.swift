@@ -5,10 +5,10 @@
 // and clock.
 // Not here: the load (LoadRun).
 
-import Gateway
 import Glibc
 import Histogram
 import NIOCore
+import Support
 import Wire
 
 final class UserDataRun: @unchecked Sendable {  // bound to one event loop

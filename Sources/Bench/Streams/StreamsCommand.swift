@@ -5,8 +5,8 @@
 // Not here: the subscribers (SubscriberPool), the orders (LoadSession).
 
 import ArgumentParser
-import Gateway
 import Glibc
+import Support
 
 struct StreamsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -8,6 +8,7 @@
 
 import Glibc
 import NIOPosix
+import Support
 import Wire
 
 /// All stream clients of one node.

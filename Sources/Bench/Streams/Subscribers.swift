@@ -8,6 +8,7 @@
 
 import Glibc
 import Histogram
+import Support
 import Wire
 
 /// The totals for one stream's subscribers.

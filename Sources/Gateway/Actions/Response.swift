@@ -3,6 +3,7 @@
 // Not here: HTTP headers (HTTPResponse), error codes (Binance/Frame/APIError).
 
 import Schema
+import Support
 
 /// A response that any transport can send.
 public struct Response: Sendable {

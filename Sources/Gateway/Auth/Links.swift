@@ -5,6 +5,7 @@
 // Not here: delivering links (Admin, Mail).
 
 import Schema
+import Support
 import Wire
 
 /// The contents of a link token.

@@ -3,6 +3,7 @@
 // Invariant: plain HTTP is allowed only on loopback addresses.
 // Not here: TLS (Node), logging in (LoginFlow).
 
+import Support
 import Wire
 
 /// The exchange's URL from `--public-url`: scheme, host and optional port, without a path.

@@ -5,6 +5,7 @@
 // Not here: verifying digits (TOTP), enforcing single use (Engine).
 
 import Schema
+import Support
 import Wire
 
 /// A normalised code. White space and dashes are ignored, and full-width digits are accepted.

@@ -6,6 +6,7 @@
 
 import Market
 import Schema
+import Support
 import Wire
 
 /// An email address, or a short name such as an operator's.

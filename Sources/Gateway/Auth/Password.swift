@@ -7,6 +7,7 @@
 
 import CArgon2
 import Schema
+import Support
 import Synchronization
 import Wire
 

@@ -5,6 +5,7 @@
 // Not here: row layouts (Schema), erasure (Engine).
 
 import Schema
+import Support
 
 /// A user's encryption key.
 public struct PersonalDataCipher: Sendable {

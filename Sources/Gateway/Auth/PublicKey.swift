@@ -6,6 +6,7 @@
 
 import COpenSSL
 import Schema
+import Support
 import Synchronization
 import Wire
 

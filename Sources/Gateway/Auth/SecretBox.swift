@@ -9,6 +9,7 @@
 
 import COpenSSL
 import Schema
+import Support
 import Synchronization
 import Wire
 

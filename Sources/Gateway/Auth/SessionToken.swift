@@ -4,6 +4,7 @@
 // Not here: HTTP headers (People/Browser), session state (Schema's Session).
 
 import Schema
+import Support
 import Wire
 
 /// A session id and 24 random bytes, encoded as 43 characters. A service's allowed address ranges

@@ -3,6 +3,7 @@
 // Not here: enforcing single use (Engine), recovery codes (LoginCode).
 
 import COpenSSL
+import Support
 import Wire
 
 /// A second factor's secret.

@@ -4,6 +4,7 @@
 // addresses, and are read from right to left.
 // Not here: accepting connections (Node).
 
+import Support
 import Wire
 
 /// The address ranges of trusted proxies.

@@ -2,9 +2,9 @@
 //
 // Not here: admitting nodes (Replica's Membership).
 
-import Gateway
 import Raft
 import Storage
+import Support
 import Wire
 
 /// The values of --cluster-state.

@@ -3,6 +3,7 @@
 // Not here: moving history (HistoryMover), archive requests (ArchiveThreads).
 
 import Remote
+import Support
 import Wire
 
 /// The validated history settings.

@@ -6,6 +6,7 @@
 import Gateway
 import NIOSSL
 import Remote
+import Support
 import Wire
 
 /// The mail server and the sender's address.

@@ -8,6 +8,7 @@ import Admin
 import Gateway
 import Raft
 import Replica
+import Support
 import Wire
 
 /// The validated settings of a node.

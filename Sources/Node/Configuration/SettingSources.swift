@@ -5,6 +5,7 @@
 // Not here: validation (NodeSettings), file syntax (Wire's SettingLine).
 
 import Glibc
+import Support
 import Wire
 
 /// An invalid setting, with a one-line message for the operator.
@@ -191,7 +192,8 @@ struct SettingSources {
       }
       guard let name = SettingName(rawValue: line.key), name != .config else {
         let known = SettingName.allCases.filter { $0 != .config }.map(\.rawValue)
-        let meant = SpellingSuggestion.to(line.key, among: known).map { "; did you mean '\($0)'?" } ?? ""
+        let meant =
+          SpellingSuggestion.to(line.key, among: known).map { "; did you mean '\($0)'?" } ?? ""
         refuse("unknown setting '\(line.key)'\(meant)")
         continue
       }

@@ -3,6 +3,7 @@
 // Not here: text decoding (Wire's PlainText), the data directory (Storage).
 
 import Glibc
+import Support
 import Wire
 
 /// Reads small files into memory.

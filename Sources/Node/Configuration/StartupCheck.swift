@@ -6,6 +6,7 @@
 import Glibc
 import NIOCore
 import Storage
+import Support
 import Wire
 
 /// The checks that a node must pass before it opens its data directory.

@@ -2,6 +2,7 @@
 //
 // Not here: the pages (CWeb), serving them (Server/Web).
 
+import Support
 import Wire
 
 /// The validated web settings.

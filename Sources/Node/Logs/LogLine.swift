@@ -3,7 +3,7 @@
 // Invariant: control characters are escaped, so input cannot forge a line.
 // Not here: writing lines (StderrLog, LogThread).
 
-import Gateway
+import Support
 import Synchronization
 
 /// The log line formatter.

@@ -3,7 +3,6 @@
 // Invariant: only this thread blocks if the access log's pipe or disk is slow.
 // Not here: collecting the records (RequestLog).
 
-import Gateway
 import Glibc
 import Logging
 import Market

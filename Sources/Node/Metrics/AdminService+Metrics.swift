@@ -3,7 +3,6 @@
 // Not here: counters and histograms (Metrics).
 
 import Admin
-import Gateway
 import Replica
 import Synchronization
 

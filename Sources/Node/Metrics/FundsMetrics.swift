@@ -5,6 +5,7 @@
 import Gateway
 import Market
 import Schema
+import Support
 import Synchronization
 
 /// Reserve and withdrawal figures, refreshed every few seconds.

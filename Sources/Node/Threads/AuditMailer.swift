@@ -4,10 +4,12 @@
 // `progressInterval` records, so a leader change repeats at most that many, with the same Message-ID.
 // Not here: email texts (Gateway's Notices), sending (MailThread).
 
+import CustomerAPI
 import Gateway
 import Glibc
 import Market
 import Schema
+import Support
 
 /// The emails for one page of the audit log.
 struct AuditMailPage: Sendable {

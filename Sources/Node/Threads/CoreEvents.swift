@@ -14,6 +14,7 @@
 // Not here: the queues themselves (Inbox).
 
 import Admin
+import CustomerAPI
 import Gateway
 import Market
 import Raft

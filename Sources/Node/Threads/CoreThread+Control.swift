@@ -4,7 +4,6 @@
 // Not here: forwarding (CoreThread+ForwardedRequests), membership rules (Raft), JSON (Admin).
 
 import Admin
-import Gateway
 import Raft
 import Replica
 

@@ -5,7 +5,6 @@
 // Not here: executing requests (CoreThread+Control).
 
 import Admin
-import Gateway
 import Raft
 import Replica
 
@@ -26,7 +25,9 @@ struct ForwardedRequests {
   private var askers: [UInt64: Asker] = [:]
 
   /// Registers a forwarded request and returns its local ticket.
-  mutating func begin(_ errand: PeerMessage.ForwardedAdminMessage<ClusterRequest>, for node: NodeID) -> UInt64 {
+  mutating func begin(_ errand: PeerMessage.ForwardedAdminMessage<ClusterRequest>, for node: NodeID)
+    -> UInt64
+  {
     nextTicket += 1
     askers[nextTicket] = Asker(node: node, boot: errand.boot, ticket: errand.ticket)
     return nextTicket
@@ -35,7 +36,8 @@ struct ForwardedRequests {
   /// Returns the reply to the forwarding node, or `nil` if the request was local.
   mutating func end(_ ticket: UInt64, _ outcome: ClusterOutcome) -> Outgoing? {
     guard let asker = askers.removeValue(forKey: ticket) else { return nil }
-    let errand = PeerMessage.ForwardedAdminMessage(boot: asker.boot, ticket: asker.ticket, content: outcome)
+    let errand = PeerMessage.ForwardedAdminMessage(
+      boot: asker.boot, ticket: asker.ticket, content: outcome)
     return Outgoing(
       to: asker.node, message: PeerMessage(wall: SystemClock.wall(), .tell(errand)))
   }
@@ -50,13 +52,16 @@ extension CoreThread {
         coordinator.role == .leader ? nil : coordinator.leader
       }
     guard let doer, coordinator.takesRequests(doer) else { return false }
-    let errand = PeerMessage.ForwardedAdminMessage(boot: errands.boot, ticket: ticket, content: request)
+    let errand = PeerMessage.ForwardedAdminMessage(
+      boot: errands.boot, ticket: ticket, content: request)
     send([Outgoing(to: doer, message: PeerMessage(wall: now.wall, .ask(errand)))])
     return true
   }
 
   /// Executes a request forwarded by another node.
-  func take(_ errand: PeerMessage.ForwardedAdminMessage<ClusterRequest>, from node: NodeID, _ now: Moment) {
+  func take(
+    _ errand: PeerMessage.ForwardedAdminMessage<ClusterRequest>, from node: NodeID, _ now: Moment
+  ) {
     perform(errand.content, errands.begin(errand, for: node), now)
   }
 

@@ -9,6 +9,7 @@ import Gateway
 import Logging
 import Raft
 import Replica
+import Support
 import Wire
 
 /// The thread that owns the Coordinator.

@@ -4,9 +4,11 @@
 // Not here: notifications from the audit log (AuditMailer), queueing and retries (Gateway's Outbox),
 // email texts (Gateway's MailComposer).
 
+import CustomerAPI
 import Gateway
 import Glibc
 import Remote
+import Support
 import Synchronization
 
 /// The thread that sends email.

@@ -3,7 +3,6 @@
 // Invariant: a single low-priority thread does the work, so logins cannot delay trading.
 // Not here: the hashing itself (Gateway's Password), the concurrency limit (Gateway's LoginConcurrencyLimit).
 
-import Gateway
 import Glibc
 
 /// The thread that hashes passwords.

@@ -3,8 +3,6 @@
 // Invariant: one thread works in request order, so a connection's requests are never reordered.
 // Not here: HMAC, which the event loops verify themselves (Gateway).
 
-import Gateway
-
 /// The thread that verifies public key signatures.
 final class SignatureThread: Sendable {
   private let queues: NodeQueues

@@ -1,6 +1,7 @@
 // AWSHost: the environment, files, network and clock that the AWS client uses. Tests substitute their own.
 
 import Glibc
+import Support
 import Wire
 
 /// The AWS client's access to the outside world.
@@ -44,7 +45,9 @@ struct SystemHost: AWSHost {
     return pclose(stream) == 0 ? bytes : nil
   }
 
-  func send(_ request: HTTPClientRequest) -> Result<HTTPClientResponse, HTTPClientError> { request.run() }
+  func send(_ request: HTTPClientRequest) -> Result<HTTPClientResponse, HTTPClientError> {
+    request.run()
+  }
 
   func now() -> Int { time(nil) }
 

@@ -2,6 +2,7 @@
 //
 // Not here: the meaning of the settings (AWSSettings, CredentialSource).
 
+import Support
 import Wire
 
 /// The profiles of both files, merged. The credentials file takes precedence.

@@ -3,6 +3,7 @@
 // Invariant: reading and validating them needs no network.
 // Not here: credentials (CredentialSource).
 
+import Support
 import Wire
 
 /// The validated settings of the AWS client.
@@ -81,7 +82,9 @@ struct AWSSettings: Sendable {
   var stsURL: NodeURL { sts ?? regional("sts") }
 
   /// Returns a request with the trust and proxy settings for S3 and STS.
-  func request(_ method: String, _ url: NodeURL, target: String, seconds: Double) -> HTTPClientRequest {
+  func request(_ method: String, _ url: NodeURL, target: String, seconds: Double)
+    -> HTTPClientRequest
+  {
     var request = HTTPClientRequest(method, url, target: target, seconds: seconds)
     request.caFile = caFile
     request.caSetting = "AWS_CA_BUNDLE"

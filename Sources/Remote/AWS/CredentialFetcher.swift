@@ -3,7 +3,7 @@
 // Invariants: requests to container agents and to instance metadata never use a proxy; errors never quote a secret.
 // Not here: caching (CredentialProvider).
 
-import Gateway
+import Support
 import Wire
 
 /// Fetches the credentials of a source.

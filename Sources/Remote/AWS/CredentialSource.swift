@@ -4,6 +4,7 @@
 // Invariant: selecting needs no network, and a source that is configured wrongly is an error instead of being skipped.
 // Not here: fetching and caching temporary credentials (CredentialProvider).
 
+import Support
 import Wire
 
 /// An access key.

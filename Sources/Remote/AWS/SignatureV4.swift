@@ -1,6 +1,6 @@
 // SignatureV4: signs requests with AWS Signature Version 4.
 
-import Gateway
+import Support
 import Wire
 
 /// The signer for one service in one region.
@@ -11,7 +11,8 @@ struct SignatureV4 {
   /// Returns `request` with the authentication headers added. Its target must already be in canonical form.
   ///
   /// - Parameter time: seconds since 1970.
-  func sign(_ request: HTTPClientRequest, with credentials: AWSCredentials, at time: Int) -> HTTPClientRequest
+  func sign(_ request: HTTPClientRequest, with credentials: AWSCredentials, at time: Int)
+    -> HTTPClientRequest
   {
     let (timestamp, bodyHash) = (Self.timestamp(time), Hex.encode(SHA256.of(request.body)))
     var request = request

@@ -2,7 +2,7 @@
 //
 // Not here: objects too large for one request (S3MultipartUpload).
 
-import Gateway
+import Support
 import Wire
 
 extension S3Bucket {

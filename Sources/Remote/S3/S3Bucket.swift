@@ -3,6 +3,7 @@
 // Not here: the operations (S3Bucket+Objects, S3MultipartUpload), settings and credentials (AWS/).
 
 import Glibc
+import Support
 import Wire
 
 /// The reason why a bucket cannot be used, on one line.

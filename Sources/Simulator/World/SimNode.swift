@@ -44,7 +44,8 @@ final class Boot {
   var behaviour = Behaviour.first
 
   init(
-    _ coordinator: consuming Coordinator, log: LogStore, book: PeerDirectory<NodeID>, published: UInt64,
+    _ coordinator: consuming Coordinator, log: LogStore, book: PeerDirectory<NodeID>,
+    published: UInt64,
     start: Int64, monotonicStart: Int64
   ) {
     self.coordinator = coordinator

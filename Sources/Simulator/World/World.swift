@@ -25,7 +25,8 @@ package final class World {
   var nodes: [SimNode] = []
   let checker = Checker()
   /// The bugs injected into this world. They do not affect other worlds.
-  let planted: (raft: BugInjector<RaftBug>, replica: BugInjector<ReplicaBug>, storage: BugInjector<StorageBug>)
+  let planted:
+    (raft: BugInjector<RaftBug>, replica: BugInjector<ReplicaBug>, storage: BugInjector<StorageBug>)
   var clients: [SimClient] = []
   var tickets: [UInt64: Ticket] = [:]
   var nextTicket: UInt64 = 0
@@ -75,7 +76,9 @@ package final class World {
     self.seed = seed
     self.swarm = swarm
     self.options = options
-    planted = (BugInjector(options.raftBug), BugInjector(options.replicaBug), BugInjector(options.storageBug))
+    planted = (
+      BugInjector(options.raftBug), BugInjector(options.replicaBug), BugInjector(options.storageBug)
+    )
     chance = random.fork()
     let machines = swarm.nodes + swarm.spares
     network = SimNetwork(machines: machines, chance: random.fork())

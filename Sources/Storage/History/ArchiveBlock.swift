@@ -10,6 +10,7 @@
 // Invariant: a fetched block is accepted only if it matches the checksum in the index.
 // Not here: grouping rows into blocks (ArchiveWriter), where objects are stored (Node).
 
+import Support
 import Wire
 
 /// The location of a block of rows in the archive.

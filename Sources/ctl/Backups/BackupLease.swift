@@ -6,7 +6,6 @@
 // expires after an hour.
 // Not here: the work done under the lease (BackupScheduler).
 
-import Gateway
 import Glibc
 
 /// The exclusive right to save the next snapshot.

@@ -8,8 +8,8 @@
 // Not here: copying a snapshot (SnapshotDownload), archiving the log (LogArchive), the retry loop
 // (BackupCommand).
 
-import Gateway
 import Glibc
+import Support
 import Wire
 
 /// The state of one backup run.

@@ -3,9 +3,9 @@
 // Invariants: the backup is not changed; the log is read and replayed by the same code as in a restore.
 // Not here: checking one snapshot (SnapshotCatalog), the output (SnapshotText).
 
-import Gateway
 import Raft
 import Storage
+import Support
 import Wire
 
 /// The result of verifying the snapshots and the archived log at an address.

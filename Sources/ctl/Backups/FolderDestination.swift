@@ -4,9 +4,9 @@
 // read it (mode 0600).
 // Not here: file names (BackupDestination).
 
-import Gateway
 import Glibc
 import Storage
+import Support
 import Wire
 
 /// A backup folder. It is created when the first file is written.

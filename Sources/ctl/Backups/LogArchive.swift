@@ -8,11 +8,11 @@
 // must continue the previous one.
 // Not here: snapshots (BackupSnapshot), applying entries (Replay).
 
-import Gateway
 import Glibc
 import Raft
 import Replica
 import Storage
+import Support
 import Wire
 
 /// The archived log of one exchange.

@@ -4,10 +4,10 @@
 // users whom the old exchange erased after that point are erased again before the node can start.
 // Not here: the files of the new directory (Storage's SnapshotRestore), applying entries (Replay).
 
-import Gateway
 import Raft
 import Schema
 import Storage
+import Support
 import Wire
 
 /// The parameters and the result of a restore.

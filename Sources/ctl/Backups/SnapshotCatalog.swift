@@ -5,10 +5,10 @@
 // Not here: restoring (RestoreCommand), file checksums (Storage).
 
 import Dispatch
-import Gateway
 import Glibc
 import Replica
 import Storage
+import Support
 import Synchronization
 import Wire
 

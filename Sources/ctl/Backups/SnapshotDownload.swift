@@ -5,10 +5,10 @@
 // removed.
 // Not here: taking the snapshot (Node), file names (BackupSnapshot).
 
-import Gateway
 import Glibc
 import Remote
 import Storage
+import Support
 import Wire
 
 /// The download of one snapshot from one node.

@@ -2,9 +2,9 @@
 //
 // Not here: finding and checking snapshots (SnapshotCatalog).
 
-import Gateway
 import Replica
 import Storage
+import Support
 
 private func number(_ value: some BinaryInteger) -> JSONValue { .number(String(value)) }
 

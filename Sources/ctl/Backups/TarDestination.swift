@@ -4,9 +4,9 @@
 // afterwards.
 // Not here: storing several snapshots (FolderDestination).
 
-import Gateway
 import Glibc
 import Storage
+import Support
 import Wire
 
 /// A tar file, such as `venue.tar`.

@@ -2,7 +2,7 @@
 // Not here: API keys (KeyCommands).
 
 import ArgumentParser
-import Gateway
+import Support
 
 /// A permission of an account or an API key.
 enum Permission: String, ExpressibleByArgument, CaseIterable {

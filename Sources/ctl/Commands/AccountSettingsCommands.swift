@@ -1,7 +1,6 @@
 // AccountSettingsCommands: shows and changes the settings of an existing account.
 
 import ArgumentParser
-import Gateway
 
 extension AccountCommand {
   struct Limits: ParsableCommand {

@@ -4,8 +4,8 @@
 
 import Admin
 import ArgumentParser
-import Gateway
 import Glibc
+import Support
 
 struct AuditCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

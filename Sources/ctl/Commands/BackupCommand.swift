@@ -3,8 +3,8 @@
 // Not here: the backup logic (BackupScheduler).
 
 import ArgumentParser
-import Gateway
 import Glibc
+import Support
 import Wire
 
 struct BackupCommand: ParsableCommand {

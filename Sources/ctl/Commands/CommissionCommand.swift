@@ -1,7 +1,7 @@
 // CommissionCommand: shows and sets a symbol's standard, tax and special commission rates.
 
 import ArgumentParser
-import Gateway
+import Support
 
 extension SymbolCommand {
   struct Commission: ParsableCommand {

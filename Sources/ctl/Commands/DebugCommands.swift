@@ -5,9 +5,9 @@
 // Not here: the diagnostic endpoints (Admin).
 
 import ArgumentParser
-import Gateway
 import Glibc
 import Storage
+import Support
 import Wire
 
 struct DebugCommand: ParsableCommand {

@@ -3,7 +3,6 @@
 // Not here: the behaviour of a drained node (Node, Replica).
 
 import ArgumentParser
-import Gateway
 import Glibc
 import Remote
 

@@ -1,7 +1,7 @@
 // FundsCommands: deposits, transfers, and immediate or two-phase withdrawals.
 
 import ArgumentParser
-import Gateway
+import Support
 import Wire
 
 /// The arguments that deposits and withdrawals share.

@@ -2,7 +2,6 @@
 
 import Admin
 import ArgumentParser
-import Gateway
 import Wire
 
 struct GenesisCommand: ParsableCommand {

@@ -4,6 +4,7 @@ import ArgumentParser
 import Gateway
 import Glibc
 import Remote
+import Support
 
 struct KeyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,9 +1,9 @@
 // LeaderCommands: shows the leader and transfers leadership.
 
 import ArgumentParser
-import Gateway
 import Glibc
 import Remote
+import Support
 import Wire
 
 struct LeaderCommand: ParsableCommand {

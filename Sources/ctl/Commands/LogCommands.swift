@@ -1,9 +1,9 @@
 // LogCommands: inspects and verifies the log of a stopped node, without modifying it.
 
 import ArgumentParser
-import Gateway
 import Raft
 import Storage
+import Support
 
 struct LogCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -3,8 +3,8 @@
 // Not here: managing other users (PersonCommands), storing the session (SessionFile).
 
 import ArgumentParser
-import Gateway
 import Glibc
+import Support
 
 struct LoginCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

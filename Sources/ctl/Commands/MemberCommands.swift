@@ -3,9 +3,9 @@
 // Not here: the rules for membership changes (Raft, behind the admin API).
 
 import ArgumentParser
-import Gateway
 import Glibc
 import Remote
+import Support
 
 struct MemberCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -4,8 +4,8 @@
 // admin API directly.
 
 import ArgumentParser
-import Gateway
 import Glibc
+import Support
 
 struct NetworkCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

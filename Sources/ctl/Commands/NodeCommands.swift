@@ -1,10 +1,10 @@
 // NodeCommands: the status, health and verify subcommands, which query every node.
 
 import ArgumentParser
-import Gateway
 import Glibc
 import Raft
 import Remote
+import Support
 import Wire
 
 /// The result of querying the status of every admin URL once.

@@ -1,7 +1,7 @@
 // NoticeCommand: shows and sets the notice to all customers, such as planned maintenance.
 
 import ArgumentParser
-import Gateway
+import Support
 
 struct NoticeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -3,7 +3,7 @@
 // Not here: placing orders, which operators cannot do.
 
 import ArgumentParser
-import Gateway
+import Support
 
 struct OrderCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

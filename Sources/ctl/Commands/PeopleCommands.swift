@@ -3,7 +3,7 @@
 // Not here: individual users (PersonCommands).
 
 import ArgumentParser
-import Gateway
+import Support
 
 struct PeoplePolicyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -3,7 +3,7 @@
 // Not here: logging in (LoginCommands), the policies for all users (PeopleCommands).
 
 import ArgumentParser
-import Gateway
+import Support
 
 struct PersonCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,7 +1,7 @@
 // ProposalCommands: lists, approves and rejects changes that need two-person approval.
 
 import ArgumentParser
-import Gateway
+import Support
 
 struct ProposalCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -3,7 +3,7 @@
 // Not here: enforcing the maximum commission (Engine).
 
 import Admin
-import Gateway
+import Support
 
 /// A commission rate.
 struct Rate {

@@ -4,9 +4,9 @@
 // Not here: rewriting the data directory (Storage/ClusterRecovery).
 
 import ArgumentParser
-import Gateway
 import Glibc
 import Storage
+import Support
 
 struct RecoverCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

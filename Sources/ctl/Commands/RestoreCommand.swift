@@ -4,9 +4,9 @@
 // Not here: the restore logic (Restoration), the new data directory (Storage's SnapshotRestore).
 
 import ArgumentParser
-import Gateway
 import Raft
 import Storage
+import Support
 import Wire
 
 extension SnapshotCommand {

@@ -1,7 +1,6 @@
 // ReversalCommands: lists and clears credited deposits that the chain no longer confirms.
 
 import ArgumentParser
-import Gateway
 
 struct ReversalCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

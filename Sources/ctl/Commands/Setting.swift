@@ -5,7 +5,7 @@
 // Not here: the subcommands.
 
 import ArgumentParser
-import Gateway
+import Support
 
 extension ClusterOptions {
   /// Returns one field of the response to `GET path`.

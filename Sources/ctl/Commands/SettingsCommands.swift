@@ -2,7 +2,7 @@
 // discount asset.
 
 import ArgumentParser
-import Gateway
+import Support
 
 struct SettingsCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -3,10 +3,10 @@
 // Not here: taking a snapshot (Node), the format (Storage), restoring (RestoreCommand).
 
 import ArgumentParser
-import Gateway
 import Glibc
 import Raft
 import Storage
+import Support
 
 struct SnapshotCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

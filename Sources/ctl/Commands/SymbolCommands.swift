@@ -1,7 +1,6 @@
 // SymbolCommands: adds and lists assets and symbols, and halts and resumes trading.
 
 import ArgumentParser
-import Gateway
 
 struct AssetCommand: ParsableCommand {
   static let configuration = CommandConfiguration(

@@ -1,7 +1,7 @@
 // SymbolSettingsCommands: shows and changes the settings of an existing symbol.
 
 import ArgumentParser
-import Gateway
+import Support
 
 extension SymbolCommand {
   struct Show: ParsableCommand {

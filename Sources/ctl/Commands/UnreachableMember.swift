@@ -3,7 +3,7 @@
 //
 // Not here: the status that nodes report directly (StatusPoll).
 
-import Gateway
+import Support
 
 /// A member that did not respond to exctl.
 struct UnreachableMember {

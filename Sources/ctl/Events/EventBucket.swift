@@ -5,7 +5,6 @@
 // no gaps or duplicates.
 // Not here: S3 requests (S3Bucket).
 
-import Gateway
 import Remote
 
 /// An event export in a folder of a bucket.

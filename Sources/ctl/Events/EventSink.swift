@@ -3,8 +3,8 @@
 // Invariant: a sink derives its position from its contents, so an export needs no other state.
 // Not here: buckets (EventBucket), topics (EventTopic), fetching events (EventsCommand).
 
-import Gateway
 import Glibc
+import Support
 
 /// A destination that stores events in order.
 protocol EventSink: AnyObject {

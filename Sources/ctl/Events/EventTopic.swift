@@ -7,6 +7,7 @@
 // Not here: communication with brokers (KafkaPartition).
 
 import Glibc
+import Support
 import Wire
 
 /// A topic that contains only events.

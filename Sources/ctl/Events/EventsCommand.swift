@@ -6,7 +6,6 @@
 // Not here: the event format (AdminEvents), export destinations (EventSink).
 
 import ArgumentParser
-import Gateway
 import Glibc
 
 struct EventsCommand: ParsableCommand {

@@ -6,9 +6,9 @@
 //   * admin traffic never uses a proxy, regardless of the environment
 // Not here: the transport (HTTPClientRequest), interpreting responses (Commands).
 
-import Gateway
 import Glibc
 import Remote
+import Support
 import Wire
 
 /// A client for a cluster's admin ports.

@@ -6,7 +6,7 @@
 //
 // Not here: querying the nodes (AdminClient), the rest of their status (StatusPoll).
 
-import Gateway
+import Support
 import Wire
 
 /// Groups nodes by exchange.

@@ -1,6 +1,6 @@
 // JSONText: formats JSON values as indented text or as table cells.
 
-import Gateway
+import Support
 
 extension JSONValue {
   /// Returns indented JSON. Numbers keep their original text.

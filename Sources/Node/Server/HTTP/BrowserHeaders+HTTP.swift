@@ -2,6 +2,7 @@
 // Not here: interpreting them (Gateway).
 
 import Admin
+import CustomerAPI
 import Gateway
 import NIOHTTP1
 

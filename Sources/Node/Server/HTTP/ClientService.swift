@@ -2,6 +2,8 @@
 //
 // Not here: API semantics (Gateway's RESTAPI and WebSocketAPI).
 
+import BinanceAPI
+import CustomerAPI
 import Gateway
 import Replica
 import Schema

@@ -8,6 +8,7 @@ import Gateway
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import Support
 import Synchronization
 import Wire
 

@@ -12,6 +12,7 @@ import Glibc
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import Support
 import Wire
 
 /// An HTTP/1.1 listener.
@@ -104,7 +105,9 @@ struct HTTPServer {
   }
 
   /// Rejects a connection over the limit with 429.
-  private static func refuse(_ channel: any Channel, _ crowd: OverLimitResponder, _ offer: Offer) throws {
+  private static func refuse(_ channel: any Channel, _ crowd: OverLimitResponder, _ offer: Offer)
+    throws
+  {
     if let certificate = offer.certificate {
       let pipeline = channel.pipeline.syncOperations
       if offer.isFromProxy(channel) { try pipeline.addHandler(ProxyGate { _ in true }) }

@@ -1,7 +1,7 @@
 // Caches the value of the `Date` header for one second.
 // Not here: date formatting (Gateway's CivilTime).
 
-import Gateway
+import Support
 
 /// One event loop's clock for headers.
 final class HeaderClock {

@@ -5,6 +5,7 @@
 // Not here: request handling (services), producing results (core and publisher threads).
 
 import Admin
+import BinanceAPI
 import Gateway
 import NIOCore
 import Synchronization

@@ -6,6 +6,7 @@
 
 import Gateway
 import NIOCore
+import Support
 import Synchronization
 
 /// Tracks the connections being rejected on one port.

@@ -8,12 +8,12 @@
 // the peer.
 // Not here: choosing whom to dial (PeerNetwork).
 
-import Gateway
 import Logging
 import NIOCore
 import NIOSSL
 import NIOTLS
 import Raft
+import Support
 import Wire
 
 /// Callbacks from the transport to the rest of the node, called on the peer event loop.

@@ -20,8 +20,8 @@
 // Invariant: a hello is returned only after its MAC is verified.
 // Not here: sockets (PeerConnections), admitting the peer (Replica).
 
-import Gateway
 import Raft
+import Support
 import Wire
 
 /// The peer rejected this node.

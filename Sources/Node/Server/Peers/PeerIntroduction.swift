@@ -8,6 +8,7 @@
 
 import Raft
 import Replica
+import Support
 import Wire
 
 /// A node of `--peers`.

@@ -3,7 +3,6 @@
 // Invariant: messages that cannot be sent are dropped, so buffers stay bounded.
 // Not here: the set of peers (PeerNetwork), the handshake (PeerConnections).
 
-import Gateway
 import Glibc
 import Logging
 import NIOCore
@@ -11,6 +10,7 @@ import NIOPosix
 import NIOSSL
 import Raft
 import Replica
+import Support
 import Wire
 
 extension PeerMessage {

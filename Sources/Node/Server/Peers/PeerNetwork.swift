@@ -5,13 +5,13 @@
 // Not here: selecting peers (Replica's PeerDirectory), wire formats (PeerFrames, PeerHandshake),
 // handling messages (Replica).
 
-import Gateway
 import Glibc
 import Logging
 import NIOCore
 import NIOPosix
 import Raft
 import Replica
+import Support
 import Synchronization
 import Wire
 

@@ -5,7 +5,6 @@
 // Not here: the handshake (PeerHandshake), the client port's certificate (ServerCertificate).
 
 import COpenSSL
-import Gateway
 import NIOSSL
 import Wire
 

@@ -4,7 +4,6 @@
 // sentence.
 // Not here: reloading (CertificateReloader), peer certificates (PeerCertificate).
 
-import Gateway
 import Glibc
 import NIOCore
 import NIOSSL

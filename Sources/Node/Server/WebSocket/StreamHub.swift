@@ -4,7 +4,7 @@
 // `StreamFeed`.
 // Not here: frames (WebSocketConnection), payloads (Gateway).
 
-import Gateway
+import BinanceAPI
 import Synchronization
 
 /// Collects subscription changes from all loops for the publisher, which keeps the totals.

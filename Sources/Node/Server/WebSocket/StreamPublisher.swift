@@ -2,7 +2,7 @@
 //
 // Not here: subscribers (StreamHub), message formats (Gateway).
 
-import Gateway
+import BinanceAPI
 import Market
 import Schema
 

@@ -4,7 +4,7 @@
 // is bounded, and subscribers that would miss a message are disconnected.
 // Not here: subscribers (StreamHub).
 
-import Gateway
+import BinanceAPI
 import Synchronization
 
 final class StreamQueue: Sendable {

@@ -2,6 +2,7 @@
 //
 // Not here: signatures and response formats (Gateway), event delivery (UserDataStreams).
 
+import BinanceAPI
 import Gateway
 import Schema
 

@@ -5,6 +5,7 @@
 // ends, and gets no event that follows the revocation in the log.
 // Not here: event formats (Gateway's UserDataRenderer), authorisation (the sessions).
 
+import BinanceAPI
 import Gateway
 import NIOCore
 import Schema

@@ -4,6 +4,7 @@
 // Not here: ids, logon and response formats (Gateway's WebSocketAPISession), frames
 // (WebSocketConnection).
 
+import BinanceAPI
 import Gateway
 import NIOCore
 import Schema

@@ -6,6 +6,7 @@
 // handshake.
 // Not here: frame parsing (Gateway's FrameReader), message handling (sessions).
 
+import BinanceAPI
 import Gateway
 import NIOCore
 import Schema

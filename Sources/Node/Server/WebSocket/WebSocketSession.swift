@@ -3,6 +3,7 @@
 // Not here: framing (WebSocketConnection), subscribers (StreamHub), the WebSocket API's session
 // (WebSocketAPISocket).
 
+import BinanceAPI
 import Gateway
 import NIOCore
 import Schema

@@ -2,6 +2,7 @@
 //
 // Not here: changing the pipeline (HTTPConnection), the upgraded connection (WebSocketConnection).
 
+import BinanceAPI
 import Gateway
 import NIOHTTP1
 

@@ -1,0 +1,60 @@
+// Deduplication: decides whether writes with identical signed bytes are deduplicated.
+//
+// Identical bytes may be a retry after a lost response, or two equal requests in the same
+// millisecond. Only a client-supplied id distinguishes these cases. Without one, each request is
+// executed, as at Binance, unless the operation is idempotent.
+// Invariant: endpoints not listed here are executed every time.
+// Not here: request ids (Auth/SignedBytes, CallFrame+Outcome), returning the stored outcome
+// (Replica).
+
+import Gateway
+
+/// The condition under which requests with identical signed bytes are deduplicated.
+enum Deduplication: Sendable {
+  /// Never: each is executed.
+  case each
+  /// Always.
+  case one
+  /// If one of these parameters is sent.
+  case oneUnder([StaticString])
+
+  /// Returns whether a second request with these parameters is a retry.
+  func isOne(_ parameters: Parameters) -> Bool {
+    switch self {
+    case .each: false
+    case .one: true
+    case .oneUnder(let names): names.contains(where: parameters.has)
+    }
+  }
+}
+
+extension Endpoint {
+  /// The deduplication rule for this endpoint's signed writes.
+  var repetition: Deduplication {
+    switch self {
+    // Only the new order's id counts. cancelNewClientOrderId does not identify an order.
+    case .newOrder, .cancelReplace: .oneUnder(["newClientOrderId"])
+    // One leg's id is enough: a second list with it would be rejected as a duplicate.
+    case .newOCO: .list(.above, .below)
+    case .newOTO, .newOPO: .list(.working, .pending)
+    case .newOTOCO, .newOPOCO: .list(.working, .pendingAbove, .pendingBelow)
+    case .oldOCO: .list(.oldLimit, .oldStop)
+    // Cancelling is idempotent.
+    case .cancelOrder, .cancelOpenOrders, .cancelOrderList: .one
+    // The new quantity is absolute and can never increase.
+    case .amendOrder: .one
+    // A retry must not extend the countdown.
+    case .countdownCancelAll: .one
+    case .withdraw: .oneUnder(["withdrawOrderId"])
+    // Setting a flag is idempotent.
+    case .setDiscountSwitch: .one
+    default: .each
+    }
+  }
+}
+
+extension Deduplication {
+  fileprivate static func list(_ legs: LegNames...) -> Deduplication {
+    .oneUnder(["listClientOrderId"] + legs.map(\.clientOrderID))
+  }
+}

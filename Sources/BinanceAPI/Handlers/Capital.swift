@@ -1,0 +1,140 @@
+// Capital: Binance's endpoints for withdrawals and deposit addresses.
+//
+// Invariants: only accounts owned by a user can use them; operators move funds for other accounts.
+// Withdrawals go only to saved payees, which cannot be added here.
+// Not here: history (FundsHistory), coins and networks (Coins), withdrawal rules (Engine/Money).
+
+import Gateway
+import Market
+import Schema
+
+/// The paths below `/sapi/v1/capital/`.
+enum Capital {
+  /// `withdraw/apply`. Each `withdrawOrderId` creates at most one withdrawal.
+  static func withdraw(
+    _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
+  ) throws(APIError) -> Draft {
+    try checkOwner(caller, catalog)
+    let (asset, network) = try network(parameters, catalog)
+    guard let address = try parameters.text("address") else { throw .missing("address") }
+    guard let amount = try parameters.decimal("amount", scale: asset.scale) else {
+      throw .missing("amount")
+    }
+    let tag = try parameters.text("addressTag") ?? ""
+    let name = try parameters.text("withdrawOrderId")
+    // The fee is taken from the amount, and there is one wallet.
+    let isOther = try parameters.integer("walletType") ?? 0 != 0
+    if try parameters.flag("transactionFeeFlag") == true || isOther { throw .notSupported }
+    do throws(FundsRejection) { try network.check(address: address, tag: tag) } catch {
+      throw error.error
+    }
+    let account = caller.account.id
+    let pay = PayOut(
+      account: account, asset: asset.id, amount: amount, network: network.name, address: address,
+      tag: tag, id: name.map { WithdrawalID.of(account, program: $0) } ?? WithdrawalID.draw())
+    return .write(.money(.withdraw(pay)), asked: .money(pay)) { reply in
+      guard case .withdrawal = reply else { return nil }
+      return .json { $0.object { $0.field("id", pay.id) } }
+    }
+  }
+
+  /// `withdraw/address/list`: the address book. Labels are not exposed to API clients.
+  static func payees(_ catalog: Catalog, _ caller: Caller) throws(APIError) -> Draft {
+    try checkOwner(caller, catalog)
+    return .read(linearizable: true) { model in
+      let payees = try model.payees(caller.account.id)
+      return .json(capacity: 16 + 256 * payees.count) {
+        $0.array { json in
+          for payee in payees {
+            json.object {
+              $0.field("address", payee.address)
+              $0.field("addressTag", payee.tag)
+              $0.field("coin", model.catalog.asset(payee.asset)?.name ?? "")
+              $0.field("name", "")
+              $0.field("network", payee.network)
+              $0.field("origin", "")
+              $0.field("originType", "others")
+              $0.field("whiteStatus", payee.usableFrom <= model.stamp)
+            }
+          }
+        }
+      }
+    }
+  }
+
+  /// `withdraw/quota`: the daily withdrawal limit and the amount used, in the first market's quote
+  /// asset.
+  static func quota(_ catalog: Catalog, _ caller: Caller) throws(APIError) -> Draft {
+    try checkOwner(caller, catalog)
+    return .read(linearizable: true) { model in
+      let unit = model.catalog.symbols.first.flatMap { model.catalog.asset($0.quote) }
+      let valuation = unit.map { Valuation(model, in: $0.id) }
+      let allowances = WithdrawalLimits(of: caller.account.id, model, at: model.stamp)
+      var whole: Int64 = 0
+      var used: Int64 = 0
+      if let valuation {
+        for asset in model.catalog.assets {
+          whole = Valuation.sum(
+            whole, valuation.value(of: try allowances.whole(asset.id), asset.id))
+          used = Valuation.sum(used, valuation.value(of: try allowances.used(asset.id), asset.id))
+        }
+      }
+      return .json {
+        $0.object {
+          $0.field("wdQuota", decimal: whole, scale: Int(unit?.scale ?? 8))
+          $0.field("usedWdQuota", decimal: used, scale: Int(unit?.scale ?? 8))
+        }
+      }
+    }
+  }
+
+  /// `deposit/address`. The first call assigns an address.
+  static func depositAddress(
+    _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
+  ) throws(APIError) -> Draft {
+    try checkOwner(caller, catalog)
+    let (asset, network) = try network(parameters, catalog)
+    guard network.takesDeposits else {
+      throw FundsRejection.depositsClosed(asset, network.name).error
+    }
+    let account = caller.account.id
+    let answer: @Sendable (DepositAddress) -> Response = { address in
+      .json {
+        $0.object {
+          $0.field("address", address.address)
+          $0.field("coin", asset.name)
+          $0.field("tag", address.tag)
+          $0.field("url", "")
+        }
+      }
+    }
+    return .look { model in
+      if let known = try model.depositAddress(account, network: network.name) {
+        return .respond(answer(known))
+      }
+      return .write(.money(.takeAddress(account, network: network.name)), asked: .address) {
+        reply in
+        guard case .address(let address) = reply else { return nil }
+        return answer(address)
+      }
+    }
+  }
+
+  private static func checkOwner(_ caller: Caller, _ catalog: Catalog) throws(APIError) {
+    guard catalog.directory.owner(of: caller.account.id) != nil else { throw .notSupported }
+  }
+
+  /// Returns the asset `coin` and the network `network`, or the asset's default network.
+  private static func network(
+    _ parameters: Parameters, _ catalog: Catalog
+  ) throws(APIError) -> (AssetInfo, Network) {
+    guard let coin = try parameters.word("coin") else { throw .missing("coin") }
+    guard let asset = catalog.asset(named: coin) else {
+      throw APIError(400, -4018, "There is no such coin.")
+    }
+    guard let network = catalog.network(asset.id, try parameters.word("network")) else {
+      throw .invalid("network")
+    }
+    return (asset, network)
+  }
+}

@@ -1,0 +1,112 @@
+// Coins: lists each asset with the caller's balance and its deposit and withdrawal networks.
+//
+// Only accounts owned by a user see networks; operators move funds for other accounts.
+// Not here: withdrawals (Capital), order filters (General).
+
+import Market
+import Schema
+import Support
+
+/// `GET /sapi/v1/capital/config/getall`.
+enum Coins {
+  static func all(_ caller: Caller) -> Draft {
+    let account = caller.account.id
+    return .read(linearizable: true) { model in
+      let holdings = try Holdings(of: account, model)
+      let networks = holdings.isCustomer ? model.catalog.networks : []
+      return .json(capacity: 16 + 320 * model.catalog.assets.count + 640 * networks.count) {
+        $0.array { json in
+          for asset in model.catalog.assets {
+            write(asset, holdings[asset.id], networks.filter { $0.asset == asset.id }, into: &json)
+          }
+        }
+      }
+    }
+  }
+
+  private static func write(
+    _ asset: AssetInfo, _ held: Holdings.Amounts, _ networks: [Network],
+    into json: inout JSONWriter
+  ) {
+    let scale = Int(asset.scale)
+    json.object {
+      $0.field("coin", asset.name)
+      $0.field("name", asset.name)
+      $0.field("depositAllEnable", networks.contains { $0.takesDeposits })
+      $0.field("withdrawAllEnable", networks.contains { $0.takesWithdrawals })
+      $0.field("free", decimal: held.free, scale: scale)
+      $0.field("locked", decimal: held.locked, scale: scale)
+      $0.field("freeze", decimal: 0, scale: scale)
+      $0.field("withdrawing", decimal: held.withdrawing, scale: scale)
+      for name: StaticString in ["ipoing", "ipoable", "storage"] {
+        $0.field(name, decimal: 0, scale: scale)
+      }
+      $0.field("isLegalMoney", false)
+      $0.field("trading", true)
+      $0.key("networkList")
+      $0.array { json in for network in networks { write(network, asset, into: &json) } }
+    }
+  }
+
+  private static func write(
+    _ network: Network, _ asset: AssetInfo, into json: inout JSONWriter
+  ) {
+    let scale = Int(asset.scale)
+    json.object {
+      $0.field("network", network.name)
+      $0.field("coin", asset.name)
+      $0.field("name", network.name)
+      $0.field("isDefault", network.isDefault)
+      $0.field("depositEnable", network.takesDeposits)
+      $0.field("withdrawEnable", network.takesWithdrawals)
+      $0.field("withdrawFee", decimal: network.fee, scale: scale)
+      $0.field("withdrawMin", decimal: network.withdrawalMin, scale: scale)
+      $0.field("withdrawMax", decimal: network.withdrawalMax, scale: scale)
+      $0.field("withdrawIntegerMultiple", decimal: network.step, scale: scale)
+      $0.field("withdrawInternalMin", decimal: network.withdrawalMin, scale: scale)
+      $0.field("depositDust", decimal: network.depositMin, scale: scale)
+      $0.field("minConfirm", network.confirmations)
+      $0.field("unLockConfirm", network.confirmations)
+      $0.field("addressRegex", network.addressPattern)
+      $0.field("memoRegex", network.tagPattern)
+      $0.field("withdrawTag", network.needsTag)
+      $0.field("sameAddress", !network.sharedAddress.isEmpty)
+      $0.field("resetAddressStatus", false)
+      $0.field("busy", false)
+    }
+  }
+}
+
+/// An account's balances, split into free, locked and withdrawing amounts.
+struct Holdings {
+  struct Amounts {
+    var free: Int64 = 0
+    /// Locked in open orders.
+    var locked: Int64 = 0
+    /// Locked in open withdrawals, including fees. Part of `locked` if no user owns the account.
+    var withdrawing: Int64 = 0
+
+    var total: Int64 { free + locked + withdrawing }
+  }
+
+  /// Whether a user owns the account.
+  let isCustomer: Bool
+  /// The non-zero balances, in asset order.
+  private(set) var all: [(asset: AssetID, amounts: Amounts)] = []
+
+  init(of account: AccountID, _ model: ReadModel) throws {
+    isCustomer = model.catalog.directory.owner(of: account) != nil
+    let leaving = isCustomer ? try model.withdrawing(account) : [:]
+    for balance in try model.balances(account) where balance.free != 0 || balance.locked != 0 {
+      let withdrawing = leaving[balance.asset] ?? 0
+      all.append(
+        (
+          balance.asset,
+          Amounts(
+            free: balance.free, locked: balance.locked - withdrawing, withdrawing: withdrawing)
+        ))
+    }
+  }
+
+  subscript(asset: AssetID) -> Amounts { all.first { $0.asset == asset }?.amounts ?? Amounts() }
+}

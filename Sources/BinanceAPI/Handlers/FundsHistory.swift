@@ -1,0 +1,161 @@
+// FundsHistory: a customer's deposit and withdrawal history in Binance's format.
+//
+// `amount` is the amount received at the address, and `transactionFee` is charged in addition. As
+// at Binance, times are in milliseconds regardless of X-MBX-TIME-UNIT.
+// Not here: selecting the entries (Money/FundsList).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+/// `GET /sapi/v1/capital/deposit/hisrec` and `GET /sapi/v1/capital/withdraw/history`, newest first.
+struct FundsHistory: Sendable {
+  private let account: AccountID
+  private let coin: String?
+  private let status: Int64?
+  private let start: Int64
+  private let end: Int64
+  private let offset: Int
+  private let limit: Int
+  /// `withdrawOrderId`.
+  private let name: String?
+  /// `idList`; empty selects all.
+  private let ids: Set<String>
+  /// `txId`, normalised.
+  private let transaction: String?
+  private let includesSource: Bool
+
+  init(_ parameters: Parameters, _ caller: Caller) throws(APIError) {
+    account = caller.account.id
+    coin = try parameters.word("coin")
+    status = try parameters.integer("status")
+    start = try parameters.time("startTime") ?? .min
+    end = MarketRoutes.inclusive(try parameters.time("endTime")) ?? .max
+    offset = Int(try parameters.integer("offset", in: 0...9_000) ?? 0)
+    limit = try parameters.limit(standard: 1000)
+    name = try parameters.text("withdrawOrderId")
+    // Some clients send the list as a JSON array.
+    let list = parameters.filter("idList")?.split { ", []\"".contains($0) } ?? []
+    ids = Set(list.map { String($0) })
+    transaction = parameters.filter("txId").map { TransactionID.normalised($0) }
+    includesSource = parameters.filter("includeSource")?.lowercased() == "true"
+  }
+
+  func deposits() -> Draft {
+    answer(deposits: true) { entry in
+      (status == nil || entry.depositStatus == status)
+        && (transaction == nil || TransactionID.normalised(entry.transaction) == transaction)
+    } write: { entry, json in
+      deposit(entry, into: &json)
+    }
+  }
+
+  func withdrawals() -> Draft {
+    answer(deposits: false) { entry in
+      (status == nil || entry.withdrawalStatus == status) && (ids.isEmpty || ids.contains(entry.id))
+    } write: { entry, json in
+      Self.withdrawal(entry, name, into: &json)
+    }
+  }
+
+  private func answer(
+    deposits: Bool, where isWanted: @escaping @Sendable (FundsEntry) -> Bool,
+    write: @escaping @Sendable (FundsEntry, inout JSONWriter) -> Void
+  ) -> Draft {
+    .read(linearizable: true) { model in
+      let found = try entries(model, deposits: deposits, where: isWanted)
+        .dropFirst(offset).prefix(limit)
+      return .json(capacity: 16 + 384 * found.count) {
+        $0.array { for entry in found { write(entry, &$0) } }
+      }
+    }
+  }
+
+  /// Returns the entries that pass all filters, before `offset` and `limit` are applied.
+  private func entries(
+    _ model: ReadModel, deposits: Bool, where isWanted: @escaping (FundsEntry) -> Bool
+  ) throws -> [FundsEntry] {
+    var list = FundsList(model: model, account: account, areDeposits: deposits)
+    if let coin {
+      guard let asset = model.catalog.asset(named: coin) else { return [] }
+      list.asset = asset.id
+    }
+    (list.start, list.end, list.filter) = (start, end, isWanted)
+    guard let name, !deposits else { return try list.entries(limit: offset + limit) }
+    guard let known = try model.withdrawal(WithdrawalID.of(account, program: name)),
+      let entry = FundsEntry(known, model.catalog), list.isWanted(entry)
+    else { return [] }
+    return [entry]
+  }
+
+  private func deposit(_ entry: FundsEntry, into json: inout JSONWriter) {
+    let deposit = entry.deposit
+    json.object {
+      $0.field("id", entry.id)
+      $0.field("amount", decimal: entry.amount, scale: Int(entry.asset.scale))
+      $0.field("coin", entry.asset.name)
+      $0.field("network", entry.network)
+      $0.field("status", entry.depositStatus)
+      $0.field("address", entry.address)
+      $0.field("addressTag", entry.tag)
+      $0.field("txId", entry.transaction)
+      $0.field("insertTime", entry.time / 1000)
+      if let done = entry.doneAt { $0.field("completeTime", done / 1000) }
+      $0.field("transferType", 0)
+      $0.field("confirmTimes", "\(deposit?.confirmations ?? 1)/\(deposit?.needed ?? 1)")
+      $0.field("unlockConfirm", deposit?.needed ?? 1)
+      $0.field("walletType", 0)
+      // Connectors do not report the sender.
+      if includesSource { $0.field("sourceAddress", "") }
+    }
+  }
+
+  private static func withdrawal(
+    _ entry: FundsEntry, _ name: String?, into json: inout JSONWriter
+  ) {
+    let scale = Int(entry.asset.scale)
+    json.object {
+      $0.field("id", entry.id)
+      $0.field("amount", decimal: entry.amount, scale: scale)
+      $0.field("transactionFee", decimal: entry.withdrawal?.fee ?? 0, scale: scale)
+      $0.field("coin", entry.asset.name)
+      $0.field("status", entry.withdrawalStatus)
+      $0.field("address", entry.address)
+      $0.field("addressTag", entry.tag)
+      $0.field("txId", entry.transaction)
+      $0.field("applyTime", CivilTime.text(entry.time))
+      if let done = entry.doneAt { $0.field("completeTime", CivilTime.text(done)) }
+      $0.field("network", entry.network)
+      $0.field("transferType", 0)
+      if let name { $0.field("withdrawOrderId", name) }
+      $0.field("info", "")
+      $0.field("confirmNo", entry.doneAt == nil ? 0 : 1)
+      $0.field("walletType", 0)
+      $0.field("txKey", "")
+    }
+  }
+}
+
+extension FundsEntry {
+  /// Binance's status code. A deposit below the minimum is reported as "wrong deposit".
+  fileprivate var depositStatus: Int64 {
+    switch deposit?.state {
+    case .pending: 0
+    case nil, .credited: 1
+    case .gone: 2
+    case .small: 7
+    }
+  }
+
+  fileprivate var withdrawalStatus: Int64 {
+    switch withdrawal?.state {
+    case .cancelled: 1
+    case .requested: 2
+    case .rejected: 3
+    case .approved, .sending, .sent: 4
+    case .failed: 5
+    case nil, .confirmed: 6
+    }
+  }
+}

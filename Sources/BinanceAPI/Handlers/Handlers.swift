@@ -1,0 +1,34 @@
+// Handlers: the input and output types of endpoint handlers.
+//
+// Handlers have no side effects: they run before the signature is verified, and their result is
+// discarded if it is invalid.
+// Not here: the handlers (Orders, OrderQueries, AccountQueries, General, SAPI), the order of checks
+// (CallFrame).
+
+import Gateway
+import Market
+import Schema
+
+/// The account and key that signed a request.
+struct Caller: Sendable {
+  var account: AccountInfo
+  var key: KeyInfo
+}
+
+/// A handler's result. CallFrame adds signature verification, headers and error handling.
+enum Draft: Sendable {
+  case respond(Response)
+  case read(linearizable: Bool, @Sendable (ReadModel) throws -> Response)
+  /// Reads the state, then continues with the returned draft.
+  case look(@Sendable (ReadModel) throws -> Draft)
+  /// `success` renders a successful reply, or returns `nil` if the reply does not match the
+  /// command.
+  case write(Command, asked: Asked, success: @Sendable (Reply) -> Response?)
+}
+
+extension Draft {
+  /// Returns a fixed JSON response.
+  static func constant(_ json: StaticString) -> Draft {
+    .respond(Response(body: json.withUTF8Buffer { Array($0) }))
+  }
+}

@@ -1,0 +1,103 @@
+// HistoryQueries: pages through an account's closed orders and trades across all markets. Binance
+// offers these only per market.
+//
+// Not here: Binance's queries (OrderQueries), merging markets (Market's HistoryPages).
+
+import Gateway
+import Market
+import Schema
+import Support
+import Wire
+
+/// GET of `/castle/v1/orders` and `/castle/v1/trades`.
+enum HistoryQueries {
+  /// Returns `{orders, next}` with orders in Binance's format, most recently placed first. Pass
+  /// `before=next` for the next page.
+  static func orders(
+    _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
+  ) throws(APIError) -> Draft {
+    let filter = try filter(parameters, catalog)
+    let status = try word("status", parameters) { OrderStatus(text: $0) }
+    let (account, unit) = (caller.account.id, parameters.timeUnit)
+    return .read(linearizable: true) { model in
+      let page = try model.orders(account, filter, status: status)
+      return answer("orders", page, size: 640) { order, json in
+        guard let symbol = model.catalog.symbol(order.symbol) else { return }
+        OrderJSON(symbol, model.catalog, unit).queried(order, into: &json)
+      }
+    }
+  }
+
+  /// Returns `{trades, next}`, paged like `orders`.
+  static func trades(
+    _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
+  ) throws(APIError) -> Draft {
+    let filter = try filter(parameters, catalog)
+    let (account, unit) = (caller.account.id, parameters.timeUnit)
+    return .read(linearizable: true) { model in
+      let page = try model.trades(account, filter)
+      return answer("trades", page, size: 320) { trade, json in
+        guard let symbol = model.catalog.symbol(trade.symbol) else { return }
+        let asset = model.catalog.asset(trade.commissionAsset)
+        OrderJSON(symbol, model.catalog, unit).trade(trade, commissionAsset: asset, into: &json)
+      }
+    }
+  }
+
+  private static func answer<Value>(
+    _ name: StaticString, _ page: HistoryPage<Value>, size: Int,
+    _ write: (Value, inout JSONWriter) -> Void
+  ) -> Response {
+    .json(capacity: 64 + size * page.entries.count) {
+      $0.object { json in
+        json.key(name)
+        json.array { for entry in page.entries { write(entry, &$0) } }
+        json.key("next")
+        if let next = page.next { json.string(next.text) } else { json.null() }
+      }
+    }
+  }
+
+  // MARK: Parameters
+
+  private static func filter(
+    _ parameters: Parameters, _ catalog: Catalog
+  ) throws(APIError) -> HistoryFilter {
+    var filter = HistoryFilter()
+    filter.symbol = try parameters.symbolIfSent(catalog)?.id
+    filter.side = try word("side", parameters) { Side(text: $0) }
+    filter.start = try parameters.time("startTime") ?? .min
+    filter.limit = try parameters.limit()
+    filter.before = try word("before", parameters) { HistoryPosition(text: $0) }
+    if let end = MarketRoutes.inclusive(try parameters.time("endTime")) {
+      guard end >= filter.start else { throw .invalid("endTime") }
+      let place = HistoryPosition(time: end + 1)
+      filter.before = min(filter.before ?? place, place)
+    }
+    return filter
+  }
+
+  private static func word<Value>(
+    _ name: StaticString, _ parameters: Parameters, _ read: (String) -> Value?
+  ) throws(APIError) -> Value? {
+    guard let text = try parameters.word(name) else { return nil }
+    guard let value = read(PlainText.trimmed(text)) else { throw .invalid(name) }
+    return value
+  }
+}
+
+extension HistoryPosition {
+  /// The size of a row key after the account id, for an order or for a trade with its side.
+  private static let rowSizes = 12...13
+
+  /// The opaque cursor that clients send back.
+  var text: String { Hex.encode(UInt64(bitPattern: time)) + Hex.encode(row) }
+
+  init?(text: String) {
+    guard let bytes = Hex.decode(text.utf8), Self.rowSizes.contains(bytes.count - 8) else {
+      return nil
+    }
+    let time = bytes.prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+    self.init(time: Int64(bitPattern: time), row: Array(bytes.dropFirst(8)))
+  }
+}

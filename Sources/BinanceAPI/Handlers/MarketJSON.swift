@@ -1,0 +1,65 @@
+// MarketJSON: JSON fragments shared by REST market data and streams.
+//
+// Not here: complete responses (MarketRoutes) and payloads (StreamPayload).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+extension JSONWriter {
+  /// `[["price","quantity"],...]`; a removed level has quantity 0.00000000.
+  mutating func levels(_ levels: [PriceLevel], base: Int, quote: Int) {
+    array {
+      for level in levels {
+        $0.array {
+          $0.decimal(level.price, scale: quote)
+          $0.decimal(level.quantity, scale: base)
+        }
+      }
+    }
+  }
+
+  /// The fields of a book: `lastUpdateId`, `bids`, `asks`.
+  mutating func depth(_ depth: DepthSnapshot, base: Int, quote: Int) {
+    field("lastUpdateId", depth.lastUpdateID)
+    key("bids")
+    levels(depth.bids, base: base, quote: quote)
+    key("asks")
+    levels(depth.asks, base: base, quote: quote)
+  }
+
+  /// The fields of trades that one taker made at one price.
+  mutating func aggregateTrade(
+    _ trade: AggregateTrade, base: Int, quote: Int, _ unit: TimeUnit
+  ) {
+    field("a", trade.id)
+    field("p", decimal: trade.price, scale: quote)
+    field("q", decimal: trade.quantity, scale: base)
+    field("f", trade.firstTrade.value)
+    field("l", trade.lastTrade.value)
+    time("T", trade.time, unit)
+    field("m", trade.buyerIsMaker)
+    field("M", true)
+  }
+
+  /// Writes a candle as Binance's twelve-element array. The last element is unused.
+  mutating func candle(
+    _ candle: Candle, closeTime: Int64, base: Int, quote: Int, _ unit: TimeUnit
+  ) {
+    array {
+      $0.int(unit.print(candle.openTime))
+      $0.decimal(candle.open, scale: quote)
+      $0.decimal(candle.high, scale: quote)
+      $0.decimal(candle.low, scale: quote)
+      $0.decimal(candle.close, scale: quote)
+      $0.decimal(candle.volume, scale: base)
+      $0.int(unit.print(closeTime))
+      $0.decimal(candle.quoteVolume, scale: quote)
+      $0.int(candle.count)
+      $0.decimal(candle.takerBuyVolume, scale: base)
+      $0.decimal(candle.takerBuyQuoteVolume, scale: quote)
+      $0.string("0")
+    }
+  }
+}

@@ -1,0 +1,193 @@
+// MarketRoutes: the market data endpoints.
+//
+// Invariant: all validation happens before the read is queued, so the read fails only on a storage
+// error.
+// Not here: tickers (MarketTickers), other endpoints (Endpoints).
+
+import Gateway
+import Market
+import Schema
+
+/// Market data over REST.
+enum MarketRoutes {
+  /// Returns the action for a market data request. These reads are not linearizable;
+  /// `X-Castle-Index` reports how fresh they are.
+  ///
+  /// - Throws: an error for invalid parameters.
+  static func handle(
+    _ endpoint: Endpoint, _ parameters: Parameters, catalog: Catalog
+  ) throws(APIError) -> Action {
+    switch endpoint {
+    case .depth: try depth(parameters, catalog)
+    case .trades: try trades(parameters, catalog, fromID: nil)
+    case .historicalTrades:
+      try trades(parameters, catalog, fromID: try parameters.integer("fromId"))
+    case .aggTrades: try aggregateTrades(parameters, catalog)
+    case .klines, .uiKlines: try candles(parameters, catalog)
+    case .avgPrice: try averagePrice(parameters, catalog)
+    case .ticker24h: try MarketTickers.day(parameters, catalog)
+    case .tickerPrice: try MarketTickers.prices(parameters, catalog)
+    case .bookTicker: try MarketTickers.books(parameters, catalog)
+    case .tickerWindow: try MarketTickers.window(parameters, catalog)
+    case .tradingDay: try MarketTickers.tradingDay(parameters, catalog)
+    default: throw .notFound
+    }
+  }
+
+  /// Returns a read that converts failures into an error response.
+  static func read(
+    _ answer: @escaping @Sendable (ReadModel) throws -> Response
+  ) -> Action {
+    .read(linearizable: false) { model in
+      do { return try answer(model) } catch { return .error(.unexpected) }
+    }
+  }
+
+  // MARK: Book and trades
+
+  private static func depth(
+    _ parameters: Parameters, _ catalog: Catalog
+  ) throws(APIError) -> Action {
+    let symbol = try parameters.symbol(catalog)
+    let status = try parameters.symbolStatus()
+    let limit = try parameters.limit(standard: 100, most: 5000)
+    if let status, status != symbol.status { throw .symbolStatusMismatch }
+    let base = catalog.baseScale(symbol)
+    let quote = catalog.quoteScale(symbol)
+    return read { model in
+      guard let depth = model.depth(symbol.id, limit: limit) else { return .error(.invalidSymbol) }
+      return .json(capacity: 64 + 40 * (depth.bids.count + depth.asks.count)) {
+        $0.object { $0.depth(depth, base: base, quote: quote) }
+      }
+    }
+  }
+
+  private static func trades(
+    _ parameters: Parameters, _ catalog: Catalog, fromID: Int64?
+  ) throws(APIError) -> Action {
+    let symbol = try parameters.symbol(catalog)
+    let limit = try parameters.limit()
+    let base = catalog.baseScale(symbol)
+    let quote = catalog.quoteScale(symbol)
+    let unit = parameters.timeUnit
+    return read { model in
+      let trades = try model.trades(symbol.id, fromID: fromID.map { TradeID($0) }, limit: limit)
+      return .json(capacity: 16 + 160 * trades.count) {
+        $0.array {
+          for trade in trades {
+            $0.object {
+              $0.field("id", trade.id.value)
+              $0.field("price", decimal: trade.price, scale: quote)
+              $0.field("qty", decimal: trade.quantity, scale: base)
+              $0.field("quoteQty", decimal: trade.quoteQuantity, scale: quote)
+              $0.time("time", trade.time, unit)
+              $0.field("isBuyerMaker", trade.buyerIsMaker)
+              $0.field("isBestMatch", true)
+            }
+          }
+        }
+      }
+    }
+  }
+
+  private static func aggregateTrades(
+    _ parameters: Parameters, _ catalog: Catalog
+  ) throws(APIError) -> Action {
+    let symbol = try parameters.symbol(catalog)
+    let fromID = try parameters.integer("fromId")
+    let start = try parameters.time("startTime")
+    let end = try parameters.time("endTime")
+    if fromID != nil, start != nil || end != nil { throw .combination }
+    let limit = try parameters.limit()
+    let base = catalog.baseScale(symbol)
+    let quote = catalog.quoteScale(symbol)
+    let unit = parameters.timeUnit
+    return read { model in
+      let trades = try model.aggregateTrades(
+        symbol.id, fromID: fromID, start: start, end: inclusive(end), limit: limit)
+      return .json(capacity: 16 + 128 * trades.count) {
+        $0.array {
+          for trade in trades {
+            $0.object { $0.aggregateTrade(trade, base: base, quote: quote, unit) }
+          }
+        }
+      }
+    }
+  }
+
+  /// Extends an end time in whole milliseconds to include that millisecond, because clients copy it
+  /// from truncated timestamps.
+  static func inclusive(_ end: Int64?) -> Int64? {
+    end.map { $0 % 1000 == 0 ? $0 + 999 : $0 }
+  }
+
+  // MARK: Candles
+
+  private static func candles(
+    _ parameters: Parameters, _ catalog: Catalog
+  ) throws(APIError) -> Action {
+    let symbol = try parameters.symbol(catalog)
+    guard let name = try parameters.text("interval") else { throw .missing("interval") }
+    guard let interval = Interval(name: name) else { throw .invalidInterval }
+    let start = try parameters.time("startTime")
+    let end = try parameters.time("endTime")
+    let offset = try timeZone(parameters)
+    let limit = try parameters.limit()
+    let base = catalog.baseScale(symbol)
+    let quote = catalog.quoteScale(symbol)
+    let unit = parameters.timeUnit
+    let now = parameters.now
+    return read { model in
+      let candles = try model.klines(
+        symbol.id, interval, start: start, end: end, offset: offset, limit: limit, now: now)
+      return .json(capacity: 16 + 200 * candles.count) {
+        $0.array {
+          for candle in candles {
+            let closeTime = interval.end(of: candle.openTime, offset: offset) - 1
+            $0.candle(candle, closeTime: closeTime, base: base, quote: quote, unit)
+          }
+        }
+      }
+    }
+  }
+
+  /// Parses `timeZone` (-12:00 to +14:00; sign and minutes optional) as microseconds east of UTC.
+  /// Defaults to 0.
+  static func timeZone(_ parameters: Parameters) throws(APIError) -> Int64 {
+    guard let text = try parameters.text("timeZone") else { return 0 }
+    var digits = text[...]
+    let isNegative = digits.hasPrefix("-")
+    // An unescaped `+` arrives as a space.
+    if isNegative || digits.hasPrefix("+") || digits.hasPrefix(" ") { digits = digits.dropFirst() }
+    let parts = digits.split(separator: ":", omittingEmptySubsequences: false)
+    guard (1...2).contains(parts.count),
+      parts.allSatisfy({ (1...2).contains($0.count) && $0.allSatisfy(\.isWholeNumber) }),
+      let hours = Int64(parts[0]), let minutes = parts.count == 2 ? Int64(parts[1]) : 0,
+      minutes < 60
+    else { throw .invalid("timeZone") }
+    let offset = (hours * 60 + minutes) * (isNegative ? -1 : 1)
+    guard (-12 * 60...14 * 60).contains(offset) else { throw .invalid("timeZone") }
+    return offset * 60_000_000
+  }
+
+  private static func averagePrice(
+    _ parameters: Parameters, _ catalog: Catalog
+  ) throws(APIError) -> Action {
+    let symbol = try parameters.symbol(catalog)
+    let quote = catalog.quoteScale(symbol)
+    let unit = parameters.timeUnit
+    let now = parameters.now
+    return read { model in
+      guard let average = model.averagePrice(symbol.id, now: now) else {
+        return .error(.invalidSymbol)
+      }
+      return .json(capacity: 96) {
+        $0.object {
+          $0.field("mins", average.minutes)
+          $0.field("price", decimal: average.price, scale: quote)
+          $0.time("closeTime", average.closeTime, unit)
+        }
+      }
+    }
+  }
+}

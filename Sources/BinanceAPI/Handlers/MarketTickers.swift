@@ -1,0 +1,204 @@
+// MarketTickers: the ticker endpoints, for one symbol, a list or all symbols.
+//
+// `symbol` returns an object; other forms return an array. `symbolStatus` filters a list, and
+// rejects a single symbol that does not match.
+// Not here: computing the statistics (Market).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+/// ticker/24hr, ticker/price, ticker/bookTicker, ticker and ticker/tradingDay.
+enum MarketTickers {
+  /// Which symbols a request asks for.
+  private enum Selection: Sendable {
+    case one(SymbolInfo)
+    case some([SymbolInfo], SymbolStatus?)
+    case all(SymbolStatus?)
+  }
+
+  static func day(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
+    let selection = try select(parameters, catalog)
+    let isMini = try isMini(parameters)
+    let unit = parameters.timeUnit
+    let now = parameters.now
+    return answer(selection, capacity: 640) { symbol, model, json in
+      guard let ticker = model.ticker24(symbol.id, now: now) else { return }
+      json.object { ticker.write(symbol, model.catalog, isMini ? .mini : .full, unit, into: &$0) }
+    }
+  }
+
+  private static func isMini(_ parameters: Parameters) throws(APIError) -> Bool {
+    switch try parameters.word("type") {
+    case nil, "FULL": false
+    case "MINI": true
+    default: throw .invalidTickerType
+    }
+  }
+
+  // MARK: Other spans of time
+
+  /// Returns statistics for the last `windowSize`, starting on a whole minute.
+  static func window(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
+    let size = try parameters.text("windowSize") ?? "1d"
+    guard let length = length(size) else { throw .invalid("windowSize") }
+    return try span(parameters, catalog, since: parameters.now - length, end: nil)
+  }
+
+  /// The calendar day in `timeZone`.
+  static func tradingDay(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
+    let offset = try MarketRoutes.timeZone(parameters)
+    let start = Interval.day1.start(of: parameters.now, offset: offset)
+    let end = Interval.day1.end(of: start, offset: offset) - 1
+    return try span(parameters, catalog, since: start, end: end)
+  }
+
+  /// `1m` to `59m`, `1h` to `23h`, `1d` to `7d`, in microseconds.
+  private static func length(_ size: String) -> Int64? {
+    let units: [Character: (length: Int64, most: Int64)] = [
+      "m": (60_000_000, 59), "h": (3_600_000_000, 23), "d": (86_400_000_000, 7),
+    ]
+    guard let unit = size.last.flatMap({ units[$0] }), size.utf8.first != UInt8(ascii: "+"),
+      let count = Int64(size.dropLast()), (1...unit.most).contains(count)
+    else { return nil }
+    return count * unit.length
+  }
+
+  /// - Parameter end: the printed close time; `nil`: now.
+  private static func span(
+    _ parameters: Parameters, _ catalog: Catalog, since: Int64, end: Int64?
+  ) throws(APIError) -> Action {
+    let selection = try select(parameters, catalog)
+    switch selection {
+    case .all: throw .missing("symbol", or: "symbols")
+    case .some(let symbols, _) where symbols.count > 100: throw .tooGreat("symbols", most: 100)
+    default: break
+    }
+    let fields: TickerStatistics.Fields = try isMini(parameters) ? .mini : .span
+    let unit = parameters.timeUnit
+    let now = parameters.now
+    return answer(selection, capacity: 480) { symbol, model, json in
+      guard var ticker = try model.statistics(symbol.id, since: since, now: now) else { return }
+      if let end { ticker.closeTime = end }
+      json.object { ticker.write(symbol, model.catalog, fields, unit, into: &$0) }
+    }
+  }
+
+  static func prices(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
+    answer(try select(parameters, catalog), capacity: 64) { symbol, model, json in
+      let quote = model.catalog.quoteScale(symbol)
+      json.object {
+        $0.field("symbol", symbol.name)
+        $0.field("price", decimal: model.lastPrice(symbol.id) ?? 0, scale: quote)
+      }
+    }
+  }
+
+  static func books(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
+    answer(try select(parameters, catalog), capacity: 160) { symbol, model, json in
+      guard let top = model.bookTicker(symbol.id) else { return }
+      let base = model.catalog.baseScale(symbol)
+      let quote = model.catalog.quoteScale(symbol)
+      json.object {
+        $0.field("symbol", symbol.name)
+        $0.field("bidPrice", decimal: top.bid.price, scale: quote)
+        $0.field("bidQty", decimal: top.bid.quantity, scale: base)
+        $0.field("askPrice", decimal: top.ask.price, scale: quote)
+        $0.field("askQty", decimal: top.ask.quantity, scale: base)
+      }
+    }
+  }
+
+  private static func select(
+    _ parameters: Parameters, _ catalog: Catalog
+  ) throws(APIError) -> Selection {
+    if parameters.has("symbol"), parameters.has("symbols") { throw .combination }
+    let status = try parameters.symbolStatus()
+    if let symbol = try parameters.symbolIfSent(catalog) {
+      if let status, status != symbol.status { throw .symbolStatusMismatch }
+      return .one(symbol)
+    }
+    guard let symbols = try parameters.symbolList(catalog) else { return .all(status) }
+    return .some(symbols, status)
+  }
+
+  private static func answer(
+    _ selection: Selection, capacity: Int,
+    _ write: @escaping @Sendable (SymbolInfo, ReadModel, inout JSONWriter) throws -> Void
+  ) -> Action {
+    MarketRoutes.read { model in
+      let symbols: [SymbolInfo]
+      let wanted: SymbolStatus?
+      switch selection {
+      case .one(let symbol):
+        var json = JSONWriter(capacity: capacity)
+        try write(symbol, model, &json)
+        return Response(body: json.bytes)
+      case .some(let list, let status): (symbols, wanted) = (list, status)
+      case .all(let status): (symbols, wanted) = (model.catalog.symbols, status)
+      }
+      var json = JSONWriter(capacity: 16 + capacity * symbols.count)
+      try json.array {
+        for symbol in symbols {
+          // The status may have changed since the request was read.
+          let now = model.catalog.symbol(symbol.id) ?? symbol
+          if wanted == nil || wanted == now.status { try write(now, model, &$0) }
+        }
+      }
+      return Response(body: json.bytes)
+    }
+  }
+}
+
+extension TickerStatistics {
+  /// The set of fields to write.
+  fileprivate enum Fields {
+    /// FULL for the last 24 hours, including the best bid and ask.
+    case full
+    /// FULL for other windows.
+    case span
+    case mini
+  }
+
+  fileprivate func write(
+    _ symbol: SymbolInfo, _ catalog: Catalog, _ fields: Fields, _ unit: TimeUnit,
+    into json: inout JSONWriter
+  ) {
+    let base = catalog.baseScale(symbol)
+    let quote = catalog.quoteScale(symbol)
+    json.field("symbol", symbol.name)
+    if fields != .mini {
+      json.field("priceChange", decimal: change, scale: quote)
+      json.key("priceChangePercent")
+      json.decimal(changePercent, scale: 3, decimals: 3)
+      json.field("weightedAvgPrice", decimal: weightedAverage, scale: quote)
+    }
+    if fields != .full {
+      prices(quote, into: &json)
+      json.field("lastPrice", decimal: last, scale: quote)
+    } else {
+      json.field("prevClosePrice", decimal: previousClose, scale: quote)
+      json.field("lastPrice", decimal: last, scale: quote)
+      json.field("lastQty", decimal: lastQuantity, scale: base)
+      json.field("bidPrice", decimal: bid.price, scale: quote)
+      json.field("bidQty", decimal: bid.quantity, scale: base)
+      json.field("askPrice", decimal: ask.price, scale: quote)
+      json.field("askQty", decimal: ask.quantity, scale: base)
+      prices(quote, into: &json)
+    }
+    json.field("volume", decimal: volume, scale: base)
+    json.field("quoteVolume", decimal: quoteVolume, scale: quote)
+    json.time("openTime", openTime, unit)
+    json.time("closeTime", closeTime, unit)
+    json.field("firstId", firstTrade)
+    json.field("lastId", lastTrade)
+    json.field("count", count)
+  }
+
+  private func prices(_ quote: Int, into json: inout JSONWriter) {
+    json.field("openPrice", decimal: open, scale: quote)
+    json.field("highPrice", decimal: high, scale: quote)
+    json.field("lowPrice", decimal: low, scale: quote)
+  }
+}

@@ -1,0 +1,202 @@
+// OrderChanges: cancel-replace, and amendments that reduce an order's quantity.
+//
+// A cancel-replace has two halves, and its status reports how many succeeded. A failed half
+// contains the error it would have returned alone. Castle's own ALL_OR_NOTHING mode returns a plain
+// error.
+// Not here: execution (Engine), parsing the new order (OrderParser).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+/// `POST order/cancelReplace` and `PUT order/amend/keepPriority`.
+enum OrderChanges {
+  static func replace(
+    _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
+  ) throws(APIError) -> Draft {
+    let parser = OrderParser(parameters: parameters, catalog: catalog, account: caller.account.id)
+    let order = try parser.parse()
+    let name = try OrderName(parser, id: "cancelOrderId", text: "cancelOrigClientOrderId")
+    let cancel = CancelOrder(
+      account: caller.account.id, symbol: order.symbol.id, orderID: name.id,
+      originalClientOrderID: name.clientID ?? .empty,
+      cancelClientOrderID: try parser.newClientOrderID("cancelNewClientOrderId"),
+      restriction: try Orders.restriction(parameters))
+    let command = CancelReplace(
+      cancel: cancel, order: order.command, mode: try mode(parameters),
+      overLimit: try overLimit(parameters))
+    if command.mode == .allOrNothing {
+      guard command.overLimit == .doNothing else { throw .combination }
+      // Until the version is raised, the cluster may have nodes that cannot decode this mode.
+      guard catalog.behaviour >= Behaviour.atomicReplace else { throw .allOrNothingUnavailable }
+    }
+    let answer = ReplaceResponse(
+      orders: OrderJSON(order.symbol, catalog, parameters.timeUnit), response: order.response,
+      group: caller.account.tradeGroup, assets: CommissionAssets(catalog),
+      placing: .order(order.command.type, order.command.conditional), mode: command.mode,
+      limits: caller.account.limits, now: parameters.now)
+    return .write(.cancelReplace(command), asked: .cancelReplace) { reply in
+      guard case .replaced(let replaced) = reply else { return nil }
+      return answer.render(replaced)
+    }
+  }
+
+  static func amend(
+    _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
+  ) throws(APIError) -> Draft {
+    let symbol = try parameters.symbol(catalog)
+    let parser = OrderParser(parameters: parameters, catalog: catalog, account: caller.account.id)
+    let name = try OrderName(parser)
+    let amend = AmendOrder(
+      account: caller.account.id, symbol: symbol.id, orderID: name.id,
+      originalClientOrderID: name.clientID ?? .empty,
+      quantity: try parser.quantity("newQty", symbol),
+      clientOrderID: try parser.newClientOrderID("newClientOrderId"))
+    let orders = OrderJSON(symbol, catalog, parameters.timeUnit)
+    let unit = parameters.timeUnit
+    return .write(.amendOrder(amend), asked: .amendment) { reply in
+      guard case .amended(let amended) = reply else { return nil }
+      let amendment = amended.amendment
+      var response = Response.json(capacity: 1024) {
+        $0.object {
+          $0.time("transactTime", amendment.stamp, unit)
+          $0.field("executionId", amendment.execution.value)
+          $0.key("amendedOrder")
+          orders.amended(amendment, into: &$0)
+          guard let list = amended.list else { return }
+          $0.key("listStatus")
+          OrderListJSON(orders).status(list, amendment.order, into: &$0)
+        }
+      }
+      // An amendment is free only if it closes the order.
+      if amendment.order.status != .expired { response.weight = Weight.amendment }
+      return response
+    }
+  }
+
+  // MARK: Parameters
+
+  private static func mode(_ parameters: Parameters) throws(APIError) -> ReplaceMode {
+    switch try parameters.word("cancelReplaceMode") {
+    case nil: throw .missing("cancelReplaceMode")
+    case "STOP_ON_FAILURE": .stopOnFailure
+    case "ALLOW_FAILURE": .allowFailure
+    case "ALL_OR_NOTHING": .allOrNothing
+    default: throw .invalid("cancelReplaceMode")
+    }
+  }
+
+  private static func overLimit(_ parameters: Parameters) throws(APIError) -> ReplaceOverLimit {
+    switch try parameters.word("orderRateLimitExceededMode") {
+    case nil, "DO_NOTHING": .doNothing
+    case "CANCEL_ONLY": .cancelOnly
+    default: throw .invalid("orderRateLimitExceededMode")
+    }
+  }
+}
+
+extension APIError {
+  fileprivate static let allOrNothingUnavailable = APIError(
+    400, -1020,
+    "cancelReplaceMode ALL_OR_NOTHING requires behaviour version \(Behaviour.atomicReplace). "
+      + "Use STOP_ON_FAILURE until the exchange has been upgraded.")
+}
+
+/// Renders the response to a cancel-replace.
+private struct ReplaceResponse: Sendable {
+  let orders: OrderJSON
+  let response: ResponseType
+  let group: TradeGroupID
+  let assets: CommissionAssets
+  let placing: Asked
+  let mode: ReplaceMode
+  let limits: OrderLimits
+  let now: Int64
+
+  func render(_ replaced: Replaced) -> Response {
+    var json = JSONWriter(capacity: 2048)
+    let cancelError = cancelError(replaced.cancel)
+    let orderError = orderError(replaced.order)
+    if cancelError == nil, orderError == nil, case .placed(let placed) = replaced.order {
+      halves(replaced, cancelError, orderError, into: &json)
+      var response = Response(body: json.bytes)
+      response.counts = placed.counts
+      return response
+    }
+    let status = status(replaced, orderError)
+    let isPartial = status.partial
+    json.object {
+      $0.field("code", isPartial ? -2021 : -2022)
+      $0.field(
+        "msg",
+        isPartial
+          ? "Order cancel-replace partially failed." : "Order cancel-replace failed.")
+      $0.key("data")
+      halves(replaced, cancelError, orderError, into: &$0)
+    }
+    var response = Response(status: status.number, body: json.bytes)
+    if case .placed(let placed) = replaced.order { response.counts = placed.counts }
+    if status.number == 429 { response.retryAfter = orderError?.retryAfter }
+    return response
+  }
+
+  /// Binance's table of outcomes.
+  private func status(
+    _ replaced: Replaced, _ orderError: APIError?
+  ) -> (number: Int, partial: Bool) {
+    let cancelFailed = if case .failed = replaced.cancel { true } else { false }
+    let isOverLimit = orderError?.code == -1015
+    let placed = if case .placed = replaced.order { true } else { false }
+    let isStopped = isOverLimit && mode == .stopOnFailure
+    if cancelFailed, !placed { return (isStopped ? 429 : 400, false) }
+    return (isStopped ? 429 : 409, true)
+  }
+
+  private func halves(
+    _ replaced: Replaced, _ cancelError: APIError?, _ orderError: APIError?,
+    into json: inout JSONWriter
+  ) {
+    // STOP_ON_FAILURE does not attempt the new order after a failed cancel.
+    let isAttempted = cancelError == nil || mode == .allowFailure
+    json.object {
+      $0.field("cancelResult", cancelError == nil ? "SUCCESS" : "FAILURE")
+      $0.field(
+        "newOrderResult",
+        !isAttempted ? "NOT_ATTEMPTED" : orderError == nil ? "SUCCESS" : "FAILURE")
+      $0.key("cancelResponse")
+      switch replaced.cancel {
+      case .cancelled(let cancelled): orders.cancelled(cancelled, into: &$0)
+      case .cancelledList(let cancelled):
+        OrderListJSON(orders).cancelled(cancelled.list, cancelled.orders, into: &$0)
+      case .failed: Self.error(cancelError, into: &$0)
+      }
+      $0.key("newOrderResponse")
+      switch replaced.order {
+      case .placed(let placed):
+        orders.placed(
+          placed, response, group: group, commissionAsset: assets.find, into: &$0)
+      case .failed where isAttempted: Self.error(orderError, into: &$0)
+      case .failed, .notAttempted: $0.null()
+      }
+    }
+  }
+
+  private static func error(_ error: APIError?, into json: inout JSONWriter) {
+    guard let error else { return json.null() }
+    json.object {
+      $0.field("code", error.code)
+      $0.field("msg", error.message)
+    }
+  }
+
+  private func cancelError(_ cancel: ReplaceCancel) -> APIError? {
+    guard case .failed(let reason) = cancel else { return nil }
+    return ErrorCode.error(reason, asked: .cancel, limits: limits, stamp: now)
+  }
+
+  private func orderError(_ order: ReplaceOrder) -> APIError? {
+    guard case .failed(let reason) = order else { return nil }
+    return ErrorCode.error(reason, asked: placing, limits: limits, stamp: now)
+  }
+}

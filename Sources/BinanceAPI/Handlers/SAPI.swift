@@ -1,0 +1,119 @@
+// SAPI: the account endpoints under /sapi that ccxt, freqtrade and python-binance call.
+//
+// As at Binance, times are in milliseconds regardless of X-MBX-TIME-UNIT.
+// Not here: coins and networks (Coins), funds movements (Capital, FundsHistory), interest (none is
+// charged).
+
+import Gateway
+import Market
+import Schema
+
+/// The /sapi/v1 paths.
+enum SAPI {
+  /// Returns total commission rates for the more expensive side, without discount. The format has
+  /// no layers or sides, and clients must not underestimate fees.
+  static func tradeFees(
+    _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
+  ) throws(APIError) -> Draft {
+    let wanted = try parameters.symbolIfSent(catalog)
+    let account = caller.account.id
+    return .read(linearizable: true) { model in
+      let symbols = wanted.map { [$0] } ?? model.catalog.symbols
+      return .json(capacity: 16 + 96 * symbols.count) {
+        $0.array {
+          for symbol in symbols {
+            let terms = model.catalog.commission(account, symbol)
+            let buy = terms.rates(.buy)
+            let sell = terms.rates(.sell)
+            $0.object {
+              $0.field("symbol", symbol.name)
+              $0.field("makerCommission", decimal: max(buy.maker, sell.maker), scale: 8)
+              $0.field("takerCommission", decimal: max(buy.taker, sell.taker), scale: 8)
+            }
+          }
+        }
+      }
+    }
+  }
+
+  static func restrictions(_ caller: Caller) -> Draft {
+    let key = caller.key
+    return .respond(
+      .json {
+        $0.object {
+          $0.field("ipRestrict", !key.terms.addresses.isEmpty)
+          $0.field("createTime", key.createdAt / 1000)
+          $0.field("enableReading", true)
+          $0.field("enableSpotAndMarginTrading", key.permissions.contains(.trade))
+          $0.field("enableWithdrawals", key.permissions.contains(.withdraw))
+          $0.field("enableInternalTransfer", false)
+          $0.field("enableMargin", false)
+          $0.field("enableFutures", false)
+          $0.field("permitsUniversalTransfer", false)
+          $0.field("enableVanillaOptions", false)
+          $0.field("enablePortfolioMarginTrading", false)
+          if key.terms.end > 0, key.permissions.contains(.trade) {
+            $0.field("tradingAuthorityExpirationTime", key.terms.end / 1000)
+          }
+        }
+      })
+  }
+
+  // MARK: The discount asset
+
+  /// Whether the account pays in the discount asset where it can.
+  static func discount(_ caller: Caller) -> Draft {
+    let account = caller.account
+    return .read(linearizable: true) { model in
+      switches(model.catalog.directory.account(account.id)?.usesDiscount ?? account.usesDiscount)
+    }
+  }
+
+  /// Sets Binance's "BNB burn" flag. Castle charges no interest, so `interestBNBBurn` must be
+  /// false.
+  static func setDiscount(_ parameters: Parameters, _ caller: Caller) throws(APIError) -> Draft {
+    let isUsed = try parameters.flag("spotBNBBurn")
+    let interest = try parameters.flag("interestBNBBurn")
+    if interest == true { throw .notSupported }
+    guard let isUsed else {
+      guard interest != nil else { throw .missing("spotBNBBurn", or: "interestBNBBurn") }
+      return discount(caller)
+    }
+    let command = SetAccountDiscount(account: caller.account.id, isUsed: isUsed)
+    return .write(.setAccountDiscount(command), asked: .setting) { reply in
+      guard case .done = reply else { return nil }
+      return switches(isUsed)
+    }
+  }
+
+  private static func switches(_ isUsed: Bool) -> Response {
+    .json {
+      $0.object {
+        $0.field("spotBNBBurn", isUsed)
+        $0.field("interestBNBBurn", false)
+      }
+    }
+  }
+
+  static func accountStatus(_ caller: Caller, _ catalog: Catalog) -> Draft {
+    let owner = catalog.directory.owner(of: caller.account.id)
+    return owner.map { $0.state == .active } ?? true
+      ? .constant("{\"data\":\"Normal\"}") : .constant("{\"data\":\"Locked\"}")
+  }
+
+  static func tradingStatus(_ parameters: Parameters) -> Draft {
+    .respond(
+      .json {
+        $0.object {
+          $0.key("data")
+          $0.object {
+            $0.field("isLocked", false)
+            $0.field("plannedRecoverTime", 0)
+            $0.key("triggerCondition")
+            $0.object { _ in }
+            $0.field("updateTime", parameters.now / 1000)
+          }
+        }
+      })
+  }
+}

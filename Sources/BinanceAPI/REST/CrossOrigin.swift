@@ -1,0 +1,31 @@
+// CrossOrigin: CORS headers that let pages on any origin read public data.
+//
+// Invariant: responses that require a key are never readable from another origin.
+// Not here: which data is public (Frame/Operation).
+
+import Gateway
+
+/// The headers of the CORS protocol.
+enum CrossOrigin {
+  private static let anyone = ("Access-Control-Allow-Origin", "*")
+
+  /// The response to a preflight request.
+  static var permission: Response {
+    var response = Response(body: Array("{}".utf8))
+    response.headers = [
+      anyone, ("Allow", "GET, HEAD, OPTIONS"), ("Access-Control-Allow-Methods", "GET, HEAD"),
+      ("Access-Control-Allow-Headers", "Content-Type, X-MBX-APIKEY, X-MBX-TIME-UNIT"),
+      ("Access-Control-Max-Age", "86400"),
+    ]
+    return response
+  }
+
+  /// Makes the action's response, including errors, readable from any origin.
+  static func readable(_ action: Action) -> Action {
+    action.answering { response in
+      var response = response
+      response.headers.append(anyone)
+      return response
+    }
+  }
+}

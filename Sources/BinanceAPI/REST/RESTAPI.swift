@@ -1,0 +1,90 @@
+// RESTAPI: converts HTTP requests into calls, and their results into HTTP responses.
+//
+// Not here: common checks (Frame/CallFrame), endpoints (Handlers), sockets (Node).
+
+import Gateway
+import Market
+
+/// The REST API. Stateless and safe to share.
+public struct RESTAPI: Sendable {
+  private let routes = RouteTable.standard
+  private let frame: CallFrame
+  /// `nil` if logins are disabled.
+  private let door: CookieAuthenticator?
+
+  public init(settings: GatewaySettings = GatewaySettings()) {
+    frame = CallFrame(general: General(settings: settings))
+    door = CookieAuthenticator(settings)
+  }
+
+  /// Returns the action for a request. Every resulting response must pass through `finish`.
+  ///
+  /// - Parameters:
+  ///   - time: cluster time in microseconds.
+  ///   - isRetry: true after a `barrier`, so that the request is not charged twice.
+  public func handle(
+    _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, time: Int64,
+    limiter: inout RateLimiter, isRetry: Bool = false
+  ) -> Action {
+    let place = routes.place(request.path)
+    let isOpen = place?.isOpenData ?? false
+    if isOpen, request.method == "OPTIONS" {
+      do throws(APIError) {
+        try limiter.admit(request.address.group, at: time)
+        try limiter.use(1, request.address.group, at: time)
+      } catch {
+        return .respond(.error(error))
+      }
+      return .respond(CrossOrigin.permission)
+    }
+    var action = frame.action(
+      from: request.address, at: time, catalog: catalog, secrets: secrets, limiter: &limiter,
+      isRetry: isRetry
+    ) { () throws(APIError) in try call(request, place, time) }
+    if case .respond(var response) = action, response.status == 405 {
+      let methods = (place?.methods ?? []) + (isOpen ? ["OPTIONS"] : [])
+      response.headers.append(("Allow", methods.joined(separator: ", ")))
+      action = .respond(response)
+    }
+    return isOpen ? CrossOrigin.readable(action) : action
+  }
+
+  private func call(
+    _ request: HTTPRequest, _ place: RouteTable.Place?, _ time: Int64
+  ) throws(APIError) -> Call {
+    guard let route = try place?.route(request.method) else { throw .notFound }
+    var parameters = try Parameters(
+      query: request.query, body: request.method == "GET" ? [] : request.body,
+      timeUnit: try TimeUnit(named: request.timeUnit), now: time)
+    parameters.takesAnyCase = request.path.hasPrefix(CustomerService.prefix)
+    return Call(
+      operation: route.operation, method: route.method, name: route.path, parameters: parameters,
+      apiKey: request.apiKey,
+      voucher: try voucher(request, route.operation))
+  }
+
+  /// Selects the credential. An API key takes precedence over a session cookie.
+  private func voucher(
+    _ request: HTTPRequest, _ operation: Operation
+  ) throws(APIError) -> RequestCredential {
+    if operation.security == .none { return .nobody }
+    if request.apiKey == nil, let headers = request.browser,
+      let token = try door?.token(request.method, headers)
+    {
+      return .person(token, headers.idempotencyKey.map { SignedBytes(request, under: $0) })
+    }
+    return .signature(SignedBytes(query: request.query, body: request.body))
+  }
+
+  /// Charges the remaining weight and returns the HTTP response. Call it once per response.
+  public func finish(
+    _ answer: Response, address: ClientAddress, time: Int64, limiter: inout RateLimiter
+  ) -> HTTPResponse {
+    let used = String(limiter.charge(answer.weight, address.group, at: time))
+    var response = HTTPResponse(answer)
+    // Clients read either Binance's old header or its current one.
+    response.headers.append(("X-MBX-USED-WEIGHT", used))
+    response.headers.append(("X-MBX-USED-WEIGHT-1M", used))
+    return response
+  }
+}

@@ -1,0 +1,54 @@
+// ListenKeyRoutes: the legacy user data routes, which Binance has removed but many bots still use.
+//
+// A listen key is valid for one day regardless of keepalives, so only revocations are stored. A
+// keepalive promises another hour. If less remains it is rejected, so that the client gets a new
+// key before events stop.
+// Not here: the token (ListenKey), the `/ws/<listenKey>` connection (Node).
+
+import Gateway
+import Schema
+import Support
+
+/// POST, PUT and DELETE of `/api/v3/userDataStream`.
+enum ListenKeyRoutes {
+  /// The validity that a client expects after a PUT, in microseconds.
+  private static let hour: Int64 = 3_600_000_000
+  /// The timeout for committing a revocation, in microseconds.
+  private static let patience: Int64 = 5_000_000
+
+  static func action(
+    _ endpoint: Endpoint, _ parameters: Parameters, _ caller: Caller, _ secrets: SecretBox
+  ) throws(APIError) -> Action {
+    if endpoint == .startListening {
+      let key = ListenKey(key: caller.key.id, end: parameters.now + ListenKey.life)
+      return .respond(
+        .json(capacity: 120) { $0.object { $0.field("listenKey", key.text(secrets)) } })
+    }
+    guard let text = try parameters.text("listenKey") else { throw .missing("listenKey") }
+    let until = parameters.now + (endpoint == .extendListening ? hour : 0)
+    guard let key = ListenKey(text, secrets), key.key == caller.key.id, until < key.end,
+      key.made > caller.key.listensAfter
+    else { throw .listenKeyUnknown }
+    return endpoint == .endListening ? end(key, parameters.now) : .respond(done)
+  }
+
+  /// Revokes this listen key, and earlier ones of the same API key, on every node.
+  private static func end(_ key: ListenKey, _ now: Int64) -> Action {
+    let header = CommandHeader(
+      requestID: RequestID(bytes: Random.bytes(32)), key: key.key, timestamp: now,
+      deadline: now + patience)
+    let command = Command.endListening(EndListening(until: key.made))
+    return .write(Request(header: header, command: command)) { outcome in
+      // At older behaviour versions, listen keys cannot be revoked and only expire.
+      if case .refused = outcome { return done }
+      return CallFrame.render(outcome, asked: .setting, limits: .standard, owed: 0) { _ in done }
+    }
+  }
+
+  private static let done = Response(body: Array("{}".utf8))
+}
+
+extension APIError {
+  fileprivate static let listenKeyUnknown = APIError(
+    400, -1125, "This listenKey does not exist.")
+}

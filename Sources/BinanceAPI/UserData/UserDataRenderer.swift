@@ -1,0 +1,235 @@
+// UserDataRenderer: converts a log entry's events into Binance's user data messages.
+//
+// Invariants: an entry produces the same messages and numbers on every node, both live and on
+// replay; a command's reports come first, then one outboundAccountPosition with all changed
+// balances. Clients add each balanceUpdate to their free balance, so one is sent exactly when funds
+// enter or leave it.
+// Not here: report fields (ExecutionReport), subscriptions (Node).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+/// One user data event of one account.
+public struct UserDataMessage: Sendable {
+  public let account: AccountID
+  public let unit: TimeUnit
+  /// Identifies the message, so that a subscriber can resume after it.
+  public let number: EventNumber
+  /// The event as JSON.
+  public let json: [UInt8]
+}
+
+/// Renders the events of log entries.
+public struct UserDataRenderer {
+  private struct Position {
+    var account: AccountID
+    var number: EventNumber
+    var balances: [BalanceChange]
+  }
+
+  private let catalog: Catalog
+  /// Returns the time units that an account's subscribers use; empty if it has none.
+  private let units: (AccountID) -> [TimeUnit]
+  private let deliver: (UserDataMessage) -> Void
+  /// Receives revocations, in log order with the messages.
+  var revoke: (Revocation) -> Void = { _ in }
+
+  private var stamp: Int64 = 0
+  /// Balances that the running command changed.
+  private var positions: [Position] = []
+  /// A funds event whose messages depend on the event that follows it.
+  private var deferred: (event: Event, number: EventNumber)?
+  /// One element for each event of this entry that gave the account two messages. Each message needs a number of its
+  /// own, so the account's later numbers in the entry are raised by their count.
+  private var doubled: [AccountID] = []
+
+  /// `units` returns the time units that an account's subscribers use.
+  public init(
+    _ catalog: Catalog, units: @escaping (AccountID) -> [TimeUnit],
+    deliver: @escaping (UserDataMessage) -> Void
+  ) {
+    self.catalog = catalog
+    self.units = units
+    self.deliver = deliver
+  }
+
+  /// Renders one entry. `events` must be complete and in order, except that price level changes may
+  /// be omitted.
+  public mutating func render(index: UInt64, stamp: Int64, _ events: some Sequence<Event>) {
+    self.stamp = stamp
+    var number = EventNumber(index: index, ordinal: 0)
+    doubled.removeAll()
+    for event in events {
+      if deferred != nil { endFunds(before: event) }
+      if case .balanceChanged(let change) = event {
+        note(change, number)
+      } else {
+        endPositions()
+        var isWanted = false
+        event.forEachAccount { if !units($0).isEmpty { isWanted = true } }
+        if isWanted { tell(event, number) }
+        if case .people(.sessionEnded(let id)) = event { revoke(Revocation(session: id)) }
+      }
+      number.ordinal += event.numbers
+    }
+    endFunds(before: nil)
+    endPositions()
+  }
+
+  // MARK: Events
+
+  private mutating func tell(_ event: Event, _ number: EventNumber) {
+    switch event {
+    case .orderAccepted(let order), .orderTriggered(let order):
+      report(ExecutionReport(order, .new), number)
+    case .orderClosed(let order, let cancelID):
+      // An order expired by self-trade prevention was reported with the prevented match.
+      guard order.status != .expiredInMatch else { return }
+      report(ExecutionReport(order, cancelID.isEmpty ? .expired : .canceled(by: cancelID)), number)
+    case .orderAmended(let amendment):
+      report(ExecutionReport(amendment.order, .replaced(amendment)), number)
+    case .orderRejected(let order, let reason):
+      report(ExecutionReport(order, .rejected(reason)), number)
+    case .trade(let trade):
+      report(ExecutionReport(trade.taker, .trade(trade, isMaker: false)), number)
+      report(ExecutionReport(trade.maker, .trade(trade, isMaker: true)), number.next)
+    case .matchPrevented(let match):
+      if match.takerQuantity > 0 {
+        report(ExecutionReport(match.taker, .prevented(match, isMaker: false)), number)
+      }
+      if match.makerQuantity > 0 {
+        report(ExecutionReport(match.maker, .prevented(match, isMaker: true)), number.next)
+      }
+    case .keyChanged(let key): revoke(Revocation(key))
+    case .listChanged(let list): tell(list, number)
+    case .fundsMoved, .withdrawalChanged: deferred = (event, number)
+    default: return
+    }
+  }
+
+  private func report(_ report: ExecutionReport, _ number: EventNumber) {
+    guard let symbol = catalog.symbol(report.order.symbol) else { return }
+    send(report.order.account, "executionReport", number) { json, unit in
+      report.write(symbol, catalog, number, unit, into: &json)
+    }
+  }
+
+  private func tell(_ list: OrderListView, _ number: EventNumber) {
+    guard let symbol = catalog.symbol(list.symbol) else { return }
+    send(list.account, "listStatus", number) { json, unit in
+      json.field("s", symbol.name)
+      json.field("g", list.id.value)
+      json.field("c", list.kind.contingency)
+      json.field("l", list.statusType.text)
+      json.field("L", list.status.text)
+      json.field("r", "NONE")
+      json.field("C", list.clientListID)
+      json.time("T", list.updatedAt, unit)
+      json.key("O")
+      json.array {
+        for leg in list.legs {
+          $0.object {
+            $0.field("s", symbol.name)
+            $0.field("i", leg.order.value)
+            $0.field("c", leg.clientOrderID)
+          }
+        }
+      }
+    }
+  }
+
+  // MARK: Funds
+
+  /// Sends the messages of the deferred event.
+  private mutating func endFunds(before next: Event?) {
+    guard let (event, number) = deferred else { return }
+    deferred = nil
+    switch (event, next) {
+    // A confirmed withdrawal is paid from locked funds.
+    case (.fundsMoved(let funds), .withdrawalChanged(let paid)?)
+    where paid.state == .confirmed && paid.id == funds.id:
+      return
+    case (.fundsMoved(let funds), _):
+      tell(funds.account, "balanceUpdate", funds.asset, funds.amount, number)
+    case (.withdrawalChanged(let ended), _) where !ended.state.isOpen:
+      tell(ended, locking: -ended.amount - ended.fee, number)
+    // While a withdrawal is open, only the initial request changes a balance.
+    case (.withdrawalChanged(let new), .balanceChanged?):
+      tell(new, locking: new.amount + new.fee, number)
+    default: return
+    }
+  }
+
+  /// Reports that a withdrawal locks `amount`, or unlocks it if negative.
+  private mutating func tell(_ withdrawal: Withdrawal, locking amount: Int64, _ number: EventNumber)
+  {
+    tell(withdrawal.account, "externalLockUpdate", withdrawal.asset, amount, number)
+    guard withdrawal.state != .confirmed else { return }
+    doubled.append(withdrawal.account)
+    tell(withdrawal.account, "balanceUpdate", withdrawal.asset, -amount, number)
+  }
+
+  private func tell(
+    _ account: AccountID, _ name: String, _ asset: AssetID, _ change: Int64, _ number: EventNumber
+  ) {
+    let asset = catalog.asset(asset)
+    send(account, name, number) { json, unit in
+      json.field("a", asset?.name ?? "")
+      json.field("d", decimal: change, scale: asset.map { Int($0.scale) } ?? 8)
+      json.time("T", stamp, unit)
+    }
+  }
+
+  // MARK: Balances
+
+  private mutating func note(_ change: BalanceChange, _ number: EventNumber) {
+    if let at = positions.firstIndex(where: { $0.account == change.account }) {
+      positions[at].balances.append(change)
+      positions[at].number = number
+    } else if !units(change.account).isEmpty {
+      positions.append(Position(account: change.account, number: number, balances: [change]))
+    }
+  }
+
+  private mutating func endPositions() {
+    for position in positions {
+      send(position.account, "outboundAccountPosition", position.number) { json, unit in
+        json.time("u", stamp, unit)
+        json.key("B")
+        json.array {
+          for balance in position.balances {
+            let asset = catalog.asset(balance.asset)
+            let scale = asset.map { Int($0.scale) } ?? 8
+            $0.object {
+              $0.field("a", asset?.name ?? "")
+              $0.field("f", decimal: balance.free, scale: scale)
+              $0.field("l", decimal: balance.locked, scale: scale)
+            }
+          }
+        }
+      }
+    }
+    positions.removeAll(keepingCapacity: true)
+  }
+
+  private func send(
+    _ account: AccountID, _ name: String, _ number: EventNumber,
+    _ fields: (inout JSONWriter, TimeUnit) -> Void
+  ) {
+    var number = number
+    number.ordinal += UInt32(doubled.count { $0 == account })
+    for unit in units(account) {
+      var json = JSONWriter(capacity: 768)
+      json.object {
+        $0.field("e", name)
+        $0.time("E", stamp, unit)
+        fields(&$0, unit)
+        $0.field("sequence", EventMark(number, time: stamp).description)
+      }
+      deliver(
+        UserDataMessage(account: account, unit: unit, number: number, json: json.bytes))
+    }
+  }
+}

@@ -1,0 +1,150 @@
+// UserDataSubscription: delivers one account's events on one connection, live or from a given event
+// number.
+//
+// Past events are read in pages. The publisher thread emits pages and live events in one order, so
+// dropping live events until the last page causes no gaps or duplicates. A slow client falls back
+// to pages and misses nothing.
+// Invariants: event numbers only increase; a subscription ends with its last permit.
+// Not here: authorisation (UserDataPermit), sockets (Node), message formats (the transports).
+
+import Gateway
+import Market
+import Schema
+
+/// A connection's subscription to one account.
+public struct UserDataSubscription: Sendable {
+  public let account: AccountID
+  public let unit: TimeUnit
+  /// The permits, oldest first. A client may use several listen keys for one account.
+  public private(set) var permits: [UserDataPermit]
+  /// The last event that was sent.
+  private var last: EventNumber
+  /// The client's resume position, until the first page validates it.
+  private var claim: EventMark?
+  /// Whether the client's resume position has yet to be validated.
+  public var isClaimed: Bool { claim != nil }
+  /// Whether the subscription is catching up from pages.
+  public private(set) var isBehind: Bool
+
+  /// `after` is the last event that the client received; `nil` for new events only.
+  public init(
+    account: AccountID, permit: UserDataPermit, unit: TimeUnit, after: EventMark? = nil
+  ) {
+    self.account = account
+    self.unit = unit
+    permits = [permit]
+    last = after?.number ?? EventNumber(index: 0, ordinal: 0)
+    claim = after
+    isBehind = after != nil
+  }
+
+  /// The key to subscribe to before requesting the first page.
+  public var streamKey: StreamKey { StreamKey(account: account, unit: unit) }
+
+  /// Returns whether to send a live event, and if so records it as sent. If `hasRoom` is false, the
+  /// client is too slow, and the subscription switches to pages from this event on.
+  public mutating func takes(_ number: EventNumber, hasRoom: Bool = true) -> Bool {
+    guard !isBehind, number > last else { return false }
+    if hasRoom {
+      last = number
+      return true
+    }
+    isBehind = true
+    // The page begins after the number before this one.
+    last =
+      number.ordinal > 0
+      ? EventNumber(index: number.index, ordinal: number.ordinal - 1)
+      : EventNumber(index: number.index - 1, ordinal: .max)
+    return false
+  }
+
+  /// Adds another permit for the same account.
+  public mutating func add(_ permit: UserDataPermit) { permits.append(permit) }
+
+  /// Removes and returns the permits that match `isOver`.
+  public mutating func revoke(_ isOver: (UserDataPermit) -> Bool) -> [UserDataPermit] {
+    let gone = permits.filter(isOver)
+    permits.removeAll(where: isOver)
+    return gone
+  }
+
+  // MARK: Pages
+
+  /// The target number of events per page. A page has at least one log entry, so it may be longer.
+  private static let pageEvents = 500
+
+  /// Reads the next page, with one event per line. Pass the result to `take`.
+  ///
+  /// Run it on the publisher thread after a read index. A number beyond the log is then known to be
+  /// invalid, whichever node the client used before.
+  public var nextPage: @Sendable (ReadModel) -> Response {
+    let (account, unit, last, claim) = (account, unit, last, claim)
+    return { model in
+      guard last.index <= model.appliedIndex else { return .error(.eventAhead(last)) }
+      // The client may have received only part of its last entry.
+      let start = last.ordinal == .max ? last.index + 1 : last.index
+      guard start >= model.oldestEvent else {
+        return .error(.eventsGone(oldest: model.oldestEvent))
+      }
+      guard let isKnown = try? claim.map(model.knows) ?? true,
+        let entries = try? model.events(from: start, of: account, limit: Self.pageEvents)
+      else { return .error(.unexpected) }
+      guard isKnown else { return .error(.eventReplaced(last)) }
+      var lines: [UInt8] = []
+      var renderer = UserDataRenderer(
+        model.catalog, units: { $0 == account ? [unit] : [] },
+        deliver: { event in
+          guard event.number > last else { return }
+          lines += event.json + [UInt8(ascii: "\n")]
+        })
+      for entry in entries {
+        renderer.render(index: entry.index, stamp: entry.stamp, entry.events.map(\.event))
+      }
+      // Stop at the end of the log, so that even an account active in every entry catches up.
+      let isLast = entries.last.map { $0.index >= model.appliedIndex } ?? true
+      var answer = Response(status: isLast ? 200 : 206, body: lines)
+      let end = entries.last.map { EventNumber(index: $0.index, ordinal: .max) } ?? last
+      answer.headers = [("Next", end.description)]
+      return answer
+    }
+  }
+
+  /// Advances past a page and returns its events, or throws the page's error response.
+  public mutating func take(_ page: Response) throws(PageFailure) -> [ArraySlice<UInt8>] {
+    guard page.status == 200 || page.status == 206,
+      let next = page.headers.first.flatMap({ EventNumber($0.1) })
+    else { throw PageFailure(answer: page) }
+    last = max(last, next)
+    claim = nil
+    isBehind = page.status == 206
+    return page.body.split(separator: UInt8(ascii: "\n"))
+  }
+
+  /// A page could not be read, which ends the subscription.
+  public struct PageFailure: Error {
+    public let answer: Response
+  }
+}
+
+extension APIError {
+  /// The requested events are outside the retention period.
+  static func eventsGone(oldest: UInt64) -> APIError {
+    APIError(
+      410, -1130,
+      "Data sent for parameter 'after' is not valid: events before \(oldest)-0 are no longer kept.")
+  }
+
+  /// The exchange was rolled back, and the number now identifies a different event.
+  static func eventReplaced(_ number: EventNumber) -> APIError {
+    APIError(
+      400, -1130,
+      "Data sent for parameter 'after' is not valid: \(number) now identifies a different event, because the exchange was rolled back."
+    )
+  }
+
+  /// The exchange was rolled back, or the number never existed.
+  static func eventAhead(_ number: EventNumber) -> APIError {
+    APIError(
+      400, -1130, "Data sent for parameter 'after' is not valid: \(number) has not happened.")
+  }
+}

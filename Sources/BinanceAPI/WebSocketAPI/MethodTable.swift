@@ -1,0 +1,83 @@
+// MethodTable: maps WebSocket API methods to operations.
+//
+// Invariant: operations shared with REST have their weight and parameters defined only in
+// RouteTable.
+// Not here: parsing (WebSocketRequest), session methods (WebSocketAPISession).
+
+import Gateway
+
+/// Finds the operation of a method.
+struct MethodTable: Sendable {
+  static let standard = MethodTable(RouteTable.standard)
+
+  /// All methods by name.
+  let operations: [String: Operation]
+
+  init(_ routes: RouteTable) {
+    var operations = Self.ofTheSession
+    for route in routes.all {
+      for (name, endpoint) in Self.twins where endpoint == route.operation.endpoint {
+        operations[name] = route.operation
+      }
+    }
+    for name in Self.unsupported {
+      operations[name] = Operation(
+        endpoint: .unsupported, security: .none, weight: 1, parameters: [], isStrict: false)
+    }
+    self.operations = operations
+  }
+
+  /// - Throws: -1135 for an unknown method.
+  func operation(_ method: String) throws(APIError) -> Operation {
+    guard let operation = operations[method] else {
+      throw .invalidJSON("method", "the name of a method")
+    }
+    return operation
+  }
+
+  /// Methods about the connection itself.
+  private static let ofTheSession: [String: Operation] = [
+    "session.logon": session(.session, .userData), "session.status": session(),
+    "session.logout": session(),
+    "session.subscriptions": session(),
+    "userDataStream.subscribe.signature": session(.userStream, .userData, ["after"]),
+    // After a logon, no signature or timestamp is needed.
+    "userDataStream.subscribe": session(.userStream, .none, ["after"]),
+    "userDataStream.unsubscribe": session(.userStream, .none, ["subscriptionId"]),
+  ]
+
+  private static func session(
+    _ endpoint: Endpoint = .session, _ security: Operation.Security = .none,
+    _ parameters: [StaticString] = []
+  ) -> Operation {
+    Operation(
+      endpoint: endpoint, security: security, weight: 2, parameters: parameters, isStrict: true)
+  }
+
+  private static let twins: [(String, Endpoint)] = [
+    ("ping", .ping), ("time", .time), ("exchangeInfo", .exchangeInfo),
+    ("depth", .depth), ("trades.recent", .trades), ("trades.historical", .historicalTrades),
+    ("trades.aggregate", .aggTrades), ("klines", .klines), ("uiKlines", .uiKlines),
+    ("avgPrice", .avgPrice), ("ticker.24hr", .ticker24h), ("ticker.price", .tickerPrice),
+    ("ticker.book", .bookTicker), ("ticker", .tickerWindow), ("ticker.tradingDay", .tradingDay),
+    ("order.place", .newOrder), ("order.test", .testOrder), ("order.cancel", .cancelOrder),
+    ("order.cancelReplace", .cancelReplace), ("order.amend.keepPriority", .amendOrder),
+    ("openOrders.cancelAll", .cancelOpenOrders),
+    ("orderList.place", .oldOCO), ("orderList.place.oco", .newOCO),
+    ("orderList.place.oto", .newOTO), ("orderList.place.otoco", .newOTOCO),
+    ("orderList.place.opo", .newOPO), ("orderList.place.opoco", .newOPOCO),
+    ("orderList.cancel", .cancelOrderList),
+    ("account.status", .account), ("account.commission", .accountCommission),
+    ("account.rateLimits.orders", .rateLimitOrder),
+    ("order.status", .queryOrder), ("openOrders.status", .openOrders), ("allOrders", .allOrders),
+    ("orderList.status", .queryOrderList), ("openOrderLists.status", .openOrderLists),
+    ("allOrderLists", .allOrderLists), ("myTrades", .myTrades),
+    ("myPreventedMatches", .preventedMatches), ("order.amendments", .amendments),
+    ("myFilters", .myFilters),
+  ]
+
+  private static let unsupported = [
+    "executionRules", "blockTrades.historical", "referencePrice", "referencePrice.calculation",
+    "sor.order.place", "sor.order.test", "myAllocations",
+  ]
+}

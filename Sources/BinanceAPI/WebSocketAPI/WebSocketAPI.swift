@@ -1,0 +1,83 @@
+// WebSocketAPI: converts WebSocket API messages into calls.
+//
+// Not here: common checks (Frame/CallFrame), endpoints (Handlers), responses (WebSocketAPISession),
+// sockets (Node).
+
+import Gateway
+import Market
+import Schema
+
+/// The connection state that applies to each request.
+public struct WebSocketSender: Sendable {
+  public var address: ClientAddress
+  /// The unit of times in responses.
+  public var unit: TimeUnit
+  /// The API key under which the connection has logged on.
+  public var apiKey: String?
+  /// The login of the browser that opened the connection.
+  var person: SessionToken?
+}
+
+/// The WebSocket API. Stateless and safe to share.
+public struct WebSocketAPI: Sendable {
+  /// The request weight of opening a connection.
+  public static let connectionWeight = 2
+
+  private let methods = MethodTable.standard
+  private let frame: CallFrame
+  private let door: CookieAuthenticator?
+
+  public init(settings: GatewaySettings = GatewaySettings()) {
+    frame = CallFrame(general: General(settings: settings))
+    door = CookieAuthenticator(settings)
+  }
+
+  /// Returns the session token in an upgrade request, if any.
+  ///
+  /// - Throws: 403 for a cross-origin request.
+  public func login(_ headers: BrowserHeaders) throws(APIError) -> SessionToken? {
+    try door?.webSocketToken(headers)
+  }
+
+  /// Returns the action for a request. Pass its response to the session's `end`.
+  ///
+  /// - Parameters:
+  ///   - time: cluster time in microseconds.
+  ///   - isRetry: true after a `barrier`, so that the request is not charged twice.
+  public func handle(
+    _ request: WebSocketRequest, of sender: WebSocketSender, catalog: Catalog, secrets: SecretBox,
+    time: Int64, limiter: inout RateLimiter, isRetry: Bool = false
+  ) -> Action {
+    frame.action(
+      from: sender.address, at: time, catalog: catalog, secrets: secrets, limiter: &limiter,
+      isRetry: isRetry
+    ) { () throws(APIError) in
+      if let refusal = request.refusal { throw refusal }
+      let operation = try methods.operation(request.method)
+      let own = request.text("timeUnit")
+      let unit = own == nil ? sender.unit : try TimeUnit(named: own)
+      return Call(
+        operation: operation, method: "", name: request.method,
+        parameters: request.parameters(unit, now: time), apiKey: request.apiKey,
+        voucher: voucher(request, operation, sender, catalog))
+    }
+  }
+
+  /// Selects the credential. A request's own key or signature takes precedence over the logon, and
+  /// a logon cannot authenticate another logon.
+  private func voucher(
+    _ request: WebSocketRequest, _ operation: Operation, _ sender: WebSocketSender,
+    _ catalog: Catalog
+  ) -> RequestCredential {
+    if operation.security == .none { return .nobody }
+    let bytes = SignedBytes(
+      parts: [request.signedText()[...]], signature: request.value("signature"))
+    guard operation.endpoint != .session, request.value("apiKey") == nil, bytes.signature == nil
+    else { return .signature(bytes) }
+    guard let apiKey = sender.apiKey else {
+      return sender.person.map { .person($0, nil) } ?? .signature(bytes)
+    }
+    // An unknown key triggers the usual barrier and retry.
+    return .session(catalog.directory.key(named: apiKey)?.id ?? KeyID(0), bytes)
+  }
+}

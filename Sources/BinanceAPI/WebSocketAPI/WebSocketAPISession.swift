@@ -1,0 +1,227 @@
+// WebSocketAPISession: the logon and pending requests of one WebSocket API connection, without I/O.
+//
+// Invariants: each request gets exactly one response, with its id as sent; a logon completes before
+// the next message is read, so that message uses the new key.
+// Not here: sockets (Node), request checks (WebSocketAPI, Frame/CallFrame).
+
+import Gateway
+import Schema
+import Support
+
+/// The state of a connection. Times are cluster time in microseconds.
+public struct WebSocketAPISession: Sendable {
+  /// The maximum number of pending requests.
+  static let unansweredMax = 1024
+
+  private enum Kind {
+    case other, status, logout
+    case logon(apiKey: String)
+    case userData(UserDataRequest)
+  }
+
+  private struct Unanswered {
+    var id: [UInt8]
+    var kind: Kind
+    var showsLimits: Bool
+  }
+
+  private struct Logon {
+    var apiKey: String
+    var since: Int64
+  }
+
+  /// Whether the connection has user data subscriptions. Set by its owner.
+  public var hasUserData = false
+
+  private let connectedSince: Int64
+  private let showsLimits: Bool
+  private let unit: TimeUnit
+  private let address: ClientAddress
+  private var logon: Logon?
+  private let person: SessionToken?
+  /// Pending requests by number. Numbers are reused after the response.
+  private var unanswered: [Unanswered?] = []
+  private var free: [Int] = []
+  private var isLoggingOn = false
+
+  /// True if an upgrade of this path belongs to the WebSocket API.
+  public static func serves(path: String) -> Bool { path == "/ws-api/v3" || path == "/ws-api/v3/" }
+
+  /// - Parameters:
+  ///   - query: may contain `returnRateLimits` and `timeUnit`.
+  ///   - address: the client's address.
+  ///   - person: the browser's session token, if any.
+  /// - Throws: -1194 or -1100 for invalid query values.
+  public init(
+    query: [UInt8], address: ClientAddress, person: SessionToken? = nil, at time: Int64
+  ) throws(APIError) {
+    self.person = person
+    let parameters = try Parameters(query: query)
+    showsLimits = try parameters.flag("returnRateLimits") ?? true
+    unit = try TimeUnit(named: try parameters.text("timeUnit"))
+    connectedSince = time
+    self.address = address
+  }
+
+  /// Whether any requests are pending.
+  public var isBusy: Bool { free.count < unanswered.count }
+
+  /// Whether reading further messages must pause.
+  public var isFull: Bool { isLoggingOn || unanswered.count - free.count >= Self.unansweredMax }
+
+  /// The current context for checking requests.
+  public var sender: WebSocketSender {
+    WebSocketSender(address: address, unit: unit, apiKey: logon?.apiKey, person: person)
+  }
+
+  /// Records a pending request and returns its number.
+  public mutating func begin(_ request: WebSocketRequest) -> UInt64 {
+    let kind: Kind
+    switch request.method {
+    case "session.logon":
+      isLoggingOn = true
+      kind = .logon(apiKey: request.apiKey ?? "")
+    case "session.status": kind = .status
+    case "session.logout": kind = .logout
+    default:
+      let listener = logon.map { .key($0.apiKey) } ?? person.map { UserDataListener.person($0) }
+      kind = UserDataRequest(request, loggedOn: listener).map { .userData($0) } ?? .other
+    }
+    let asked = request.text("returnRateLimits").map { $0.lowercased() != "false" }
+    let entry = Unanswered(id: request.id, kind: kind, showsLimits: asked ?? showsLimits)
+    if let number = free.popLast() {
+      unanswered[number] = entry
+      return UInt64(number)
+    }
+    unanswered.append(entry)
+    return UInt64(unanswered.count - 1)
+  }
+
+  /// Returns the user data change that a pending request implies, if any.
+  public func userData(_ number: UInt64) -> UserDataRequest? {
+    guard number < UInt64(unanswered.count), let entry = unanswered[Int(number)] else { return nil }
+    switch entry.kind {
+    case .userData(let request): return request
+    case .logout: return .endLogon
+    case .logon(let apiKey): return apiKey == logon?.apiKey ? nil : .endLogon
+    case .other, .status: return nil
+    }
+  }
+
+  /// Completes a request and returns the message to send, or `nil` if it is not pending.
+  ///
+  /// - Parameters:
+  ///   - used: the address's request weight in this minute.
+  ///   - weightMax: the weight limit per minute.
+  public mutating func end(
+    _ number: UInt64, _ answer: Response, at time: Int64, used: Int, weightMax: Int
+  ) -> [UInt8]? {
+    guard number < UInt64(unanswered.count), let entry = unanswered[Int(number)] else { return nil }
+    unanswered[Int(number)] = nil
+    free.append(Int(number))
+    let result = conclude(entry.kind, answer, at: time)
+    var json = JSONWriter(capacity: result.count + 320)
+    json.object {
+      $0.key("id")
+      $0.raw(entry.id)
+      $0.field("status", answer.status)
+      $0.key(answer.status == 200 ? "result" : "error")
+      $0.raw(result)
+      guard entry.showsLimits else { return }
+      $0.key("rateLimits")
+      $0.array { Self.write(answer, used: used, weightMax: weightMax, into: &$0) }
+    }
+    return json.bytes
+  }
+
+  /// Ends a logon whose key was revoked or has expired, and returns Binance's notice of that.
+  public mutating func revokeLogon() -> [UInt8] {
+    logon = nil
+    let error = Response.error(.notLoggedOn)
+    var json = JSONWriter(capacity: 160)
+    json.object {
+      $0.key("id")
+      $0.null()
+      $0.field("status", error.status)
+      $0.key("error")
+      $0.raw(error.body)
+    }
+    return json.bytes
+  }
+
+  /// Returns the notice sent before the server shuts down. `time` is in microseconds since 1970.
+  public func shutdownNotice(at time: Int64) -> [UInt8] {
+    .init("{\"event\":{\"e\":\"serverShutdown\",\"E\":\(unit.print(time))}}".utf8)
+  }
+
+  // MARK: The session's own methods
+
+  private mutating func conclude(_ kind: Kind, _ answer: Response, at time: Int64) -> [UInt8] {
+    if case .logon = kind { isLoggingOn = false }
+    guard answer.status == 200 else { return Self.error(answer, at: time) }
+    switch kind {
+    case .other, .userData: return answer.body
+    case .status: break
+    case .logout: logon = nil
+    case .logon(let apiKey): logon = Logon(apiKey: apiKey, since: time)
+    }
+    return status(at: time)
+  }
+
+  private func status(at time: Int64) -> [UInt8] {
+    var json = JSONWriter(capacity: 256)
+    json.object {
+      $0.key("apiKey")
+      if let logon { $0.string(logon.apiKey) } else { $0.null() }
+      $0.key("authorizedSince")
+      if let logon { $0.int(unit.print(logon.since)) } else { $0.null() }
+      $0.time("connectedSince", connectedSince, unit)
+      $0.field("returnRateLimits", showsLimits)
+      $0.time("serverTime", time, unit)
+      $0.field("userDataStream", hasUserData)
+    }
+    return json.bytes
+  }
+
+  // MARK: Forms
+
+  /// Returns the error body, adding `retryAfter` if the client must wait.
+  private static func error(_ answer: Response, at time: Int64) -> [UInt8] {
+    guard let seconds = answer.retryAfter, answer.body.last == UInt8(ascii: "}") else {
+      return answer.body
+    }
+    let now = time / 1000
+    let times = "\"serverTime\":\(now),\"retryAfter\":\(now + seconds * 1000)}}"
+    // Only a cancel-replace error ends with an object, which is its existing `data`.
+    let hasData = answer.body.suffix(2).elementsEqual("}}".utf8)
+    return answer.body.dropLast(hasData ? 2 : 1) + (hasData ? "," : ",\"data\":{").utf8 + times.utf8
+  }
+
+  private static func write(
+    _ answer: Response, used: Int, weightMax: Int, into json: inout JSONWriter
+  ) {
+    func limit(
+      _ type: String, _ interval: String, _ number: Int, _ most: Int, _ count: Int
+    ) {
+      json.object {
+        $0.field("rateLimitType", type)
+        $0.field("interval", interval)
+        $0.field("intervalNum", number)
+        $0.field("limit", most)
+        $0.field("count", count)
+      }
+    }
+    if let counts = answer.counts {
+      limit("ORDERS", "SECOND", 10, Int(answer.limits.per10Seconds), Int(counts.in10Seconds))
+      limit("ORDERS", "DAY", 1, Int(answer.limits.perDay), Int(counts.inDay))
+    }
+    limit("REQUEST_WEIGHT", "MINUTE", 1, weightMax, used)
+  }
+}
+
+extension WebSocketRequest {
+  /// Returns a parameter as text.
+  func text(_ name: StaticString) -> String? {
+    value(name).map { String(decoding: $0, as: UTF8.self) }
+  }
+}

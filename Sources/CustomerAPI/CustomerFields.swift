@@ -1,0 +1,81 @@
+// CustomerFields: reads the JSON body of a request from the web page.
+//
+// Invariant: unread fields are rejected, so a misspelt name is never silently ignored.
+// Not here: each request's fields (the routes).
+
+import Gateway
+import Support
+
+/// The members of one JSON object, with errors that name them.
+struct CustomerFields {
+  private var members: [JSONValue.Field]
+
+  /// Parses a body and passes it to `read`. An empty body counts as an empty object.
+  static func read<Result>(
+    _ body: [UInt8], _ read: (inout CustomerFields) throws(UserError) -> Result
+  ) throws(UserError) -> Result {
+    var fields = try CustomerFields(body)
+    let result = try read(&fields)
+    if let unknown = fields.members.first {
+      throw .input("There is no field \(unknown.name.prefix(40)).")
+    }
+    return result
+  }
+
+  private init(_ body: [UInt8]) throws(UserError) {
+    guard let value = body.isEmpty ? .object([]) : try? JSONValue.parse(body, depthMax: 4),
+      case .object(let members) = value
+    else { throw .input("The body must be a JSON object.") }
+    self.members = members
+  }
+
+  /// The member, or `nil` if it is absent or null.
+  mutating func value(_ name: String) -> JSONValue? {
+    guard let at = members.firstIndex(where: { $0.name == name }) else { return nil }
+    let value = members.remove(at: at).value
+    return value == .null ? nil : value
+  }
+
+  /// Reads a string. Numbers are accepted too, because clients may send codes as numbers.
+  mutating func optionalText(_ name: String) throws(UserError) -> String? {
+    switch value(name) {
+    case nil: return nil
+    case .string(let text): return text
+    case .number(let digits): return digits
+    default: throw .input("\(name) must be a string.")
+    }
+  }
+
+  mutating func text(_ name: String) throws(UserError) -> String {
+    guard let text = try optionalText(name) else { throw .input("\(name) is missing.") }
+    return text
+  }
+
+  /// Reads a second-factor code. An empty code counts as absent.
+  mutating func code() throws(UserError) -> LoginCode? {
+    guard let text = try optionalText("code"), !text.isEmpty else { return nil }
+    guard let code = LoginCode(text) else {
+      throw .input("code must be a 6-digit authenticator code or a recovery code.")
+    }
+    return code
+  }
+
+  mutating func integer(
+    _ name: String, in range: ClosedRange<Int64>
+  ) throws(UserError) -> Int64? {
+    guard let value = value(name) else { return nil }
+    guard let integer = value.integer, range.contains(integer) else {
+      throw .input("\(name) must be a number from \(range.lowerBound) to \(range.upperBound).")
+    }
+    return integer
+  }
+
+  mutating func texts(_ name: String) throws(UserError) -> [String]? {
+    guard let value = value(name) else { return nil }
+    let texts = value.elements?.compactMap(\.text)
+    guard let texts, texts.count == value.elements?.count else {
+      throw .input("\(name) must be a list of strings.")
+    }
+    return texts
+  }
+}

@@ -1,0 +1,273 @@
+// CustomerService: the `/castle/v1/` API that the web page uses for logins and account management.
+//
+// Invariants: API keys are not accepted, so a stolen key cannot affect a login; every read checks
+// the session again after a read index.
+// Not here: trading, which uses `/api/v3` with the same cookie (CallFrame).
+
+import Gateway
+import Market
+import Schema
+import Support
+import Wire
+
+/// The API for logged-in users. Safe to share; its only state is the login concurrency limit.
+public struct CustomerService: Sendable {
+  public static let prefix = "/castle/v1/"
+
+  /// Returns whether this API handles the path. Some REST routes share its prefix.
+  public static func serves(_ path: String) -> Bool {
+    path.hasPrefix(prefix) && RouteTable.standard.place(path) == nil
+  }
+
+  /// The response when logins are disabled.
+  public static let refusal = UserError.unavailable(
+    "Logins require a cluster secret, and TLS unless the port is on loopback."
+  ).response
+
+  let flow: LoginFlow
+  let cookies: Cookies
+  let site: SiteCheck
+  let venue: String
+  /// `nil` without a mail server, in which case operators deliver links themselves.
+  let letters: MailComposer?
+
+  /// Fails if logins are disabled.
+  ///
+  /// - Parameters:
+  ///   - venue: the issuer name shown in authenticator apps.
+  ///   - letters: `nil` without a mail server.
+  public init?(
+    _ flow: LoginFlow, settings: GatewaySettings, venue: String, letters: MailComposer? = nil
+  ) {
+    guard let cookies = Cookies(settings.login) else { return nil }
+    self.flow = flow
+    self.cookies = cookies
+    self.venue = venue
+    self.letters = letters
+    site = SiteCheck(publicURL: settings.publicURL)
+  }
+
+  /// Returns the action for a request.
+  ///
+  /// - Parameters:
+  ///   - time: cluster time in microseconds.
+  ///   - limiter: limits all requests.
+  ///   - tries: limits attempts at passwords, codes and links.
+  ///   - isRetry: true after a `barrier`, when the catalog is up to date.
+  public func handle(
+    _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, time: Int64,
+    limiter: inout RateLimiter, tries: inout RateLimiter, isRetry: Bool
+  ) -> Action {
+    let address = request.address.group
+    let route = CustomerRoute(request.method, request.path.dropFirst(Self.prefix.count))
+    do throws(APIError) {
+      if !isRetry {
+        try limiter.admit(address, at: time)
+        try limiter.use(route?.weight ?? CustomerRoute.usualWeight, address, at: time)
+      }
+    } catch {
+      return UserSteps.fail(.wait(error.retryAfter ?? 60))
+    }
+    do throws(UserError) {
+      let call = CustomerCall(
+        api: self, request: request, headers: request.browser ?? BrowserHeaders(),
+        catalog: catalog, secrets: secrets, steps: UserSteps(time: time))
+      guard let route else { throw .unknown("path") }
+      if route.isTry, !isRetry {
+        do throws(APIError) { try tries.use(1, address, at: time) } catch {
+          throw .wait(error.retryAfter ?? 60)
+        }
+      }
+      return try call.action(route, isRetry: isRetry)
+    } catch {
+      return UserSteps.fail(error)
+    }
+  }
+}
+
+/// The user identified by a session cookie.
+struct AuthenticatedUser: Sendable {
+  let session: Session
+  let person: Person
+  let token: SessionToken
+}
+
+/// A request with the context needed to handle it.
+struct CustomerCall: Sendable {
+  let api: CustomerService
+  let request: HTTPRequest
+  let headers: BrowserHeaders
+  let catalog: Catalog
+  let secrets: SecretBox
+  let steps: UserSteps
+
+  var vault: Vault { api.flow.vault }
+  var time: Int64 { steps.time }
+
+  func action(_ route: CustomerRoute, isRetry: Bool) throws(UserError) -> Action {
+    guard !route.isOpen else {
+      try api.site.check(request.method, headers, nil)
+      return try open(route)
+    }
+    guard let token = api.cookies.token(headers) else { throw .login }
+    guard let visitor = visitor(token) else {
+      // Another node may have just opened the session.
+      if !isRetry, catalog.directory.session(token.session) == nil { return .barrier }
+      throw .login
+    }
+    try api.site.check(request.method, headers, token)
+    let action = try own(route, visitor)
+    guard visitor.session.isStale(at: time) else { return action }
+    return .submit(visitor.use(at: time)) { _ in action }
+  }
+
+  /// Returns the token's user, or `nil` if its session is not valid.
+  func visitor(_ token: SessionToken) -> AuthenticatedUser? {
+    guard let session = catalog.directory.session(token.session), session.scope == .customer,
+      token.opens(session), time < session.end,
+      let person = catalog.directory.person(session.person)
+    else { return nil }
+    return AuthenticatedUser(session: session, person: person, token: token)
+  }
+
+  /// Handles the routes that need no login.
+  private func open(_ route: CustomerRoute) throws(UserError) -> Action {
+    switch route {
+    case .venue: showVenue()
+    case .login: try login()
+    case .confirmInvitation, .confirmRecovery: try choosePassword()
+    case .recover: try recover()
+    case .confirmAddress: try confirmAddress()
+    case .freeze: try freeze()
+    case .signUp: try signUp()
+    default: throw .unknown("path")
+    }
+  }
+
+  /// Handles the routes that need a login.
+  private func own(_ route: CustomerRoute, _ visitor: AuthenticatedUser) throws(UserError) -> Action
+  {
+    switch route {
+    case .logout: logout(visitor)
+    case .me: showMe(visitor)
+    case .setProfile: try setProfile(visitor)
+    case .close: try close(visitor)
+    case .setPassword: try setPassword(visitor)
+    case .setAddress: try setAddress(visitor)
+    case .beginFactor: try beginFactor(visitor)
+    case .confirmFactor: try confirmFactor(visitor)
+    case .endFactor: try endFactor(visitor)
+    case .drawCodes: try drawCodes(visitor)
+    case .listSessions: listSessions(visitor)
+    case .endSessions: endSessions(.allBut(visitor.session.id), visitor)
+    case .endSession(let number):
+      try endSession(number, visitor)
+    case .listKeys: listKeys(visitor)
+    case .createKey: try createKey(visitor)
+    case .revokeKey(let name): revokeKey(name, visitor)
+    case .activity: try activity(visitor)
+    case .wallet: try wallet(visitor)
+    case .statement: try statement(visitor)
+    default: try money(route, visitor)
+    }
+  }
+
+  private func money(_ route: CustomerRoute, _ visitor: AuthenticatedUser) throws(UserError)
+    -> Action
+  {
+    switch route {
+    case .listNetworks: listNetworks(visitor)
+    case .listPayees: listPayees(visitor)
+    case .addPayee: try addPayee(visitor)
+    case .removePayee(let number): try removePayee(number, visitor)
+    case .listDeposits: try listDeposits(visitor)
+    case .depositAddress: try depositAddress(visitor)
+    case .listWithdrawals: try listWithdrawals(visitor)
+    case .withdraw: try withdraw(visitor)
+    case .cancelWithdrawal(let id): cancelWithdrawal(id, visitor)
+    default: throw .unknown("path")
+    }
+  }
+
+  // MARK: Steps
+
+  /// Responds from the current state, if the session is still valid.
+  func read(
+    _ visitor: AuthenticatedUser,
+    _ answer: @escaping @Sendable (ReadModel, Person) throws -> Response
+  ) -> Action {
+    look(visitor) { model, person in
+      var response = try answer(model, person)
+      response.index = model.appliedIndex
+      return .respond(response)
+    }
+  }
+
+  /// Continues with the current state, if the session is still valid.
+  func look(
+    _ visitor: AuthenticatedUser, _ then: @escaping @Sendable (ReadModel, Person) throws -> Action
+  ) -> Action {
+    steps.look { [time] model in
+      let directory = model.catalog.directory
+      guard let session = directory.session(visitor.session.id), time < session.end,
+        let person = directory.person(session.person)
+      else { throw UserError.login }
+      return try then(model, person)
+    }
+  }
+
+  /// Submits a command as the user. Requests with the same `Idempotency-Key` execute once.
+  func write(
+    _ command: Command, _ visitor: AuthenticatedUser,
+    _ answer: @escaping @Sendable (Reply) -> Response
+  ) -> Action {
+    steps.submit(command, as: visitor.session.id, id: repeatedID(visitor.session.id)) { reply, _ in
+      .respond(answer(reply))
+    }
+  }
+
+  /// Submits a command whose response contains a newly generated secret. If it duplicates an
+  /// earlier request, `isStored` finds a different secret, and an error is returned instead.
+  func write(
+    _ command: Command, _ visitor: AuthenticatedUser, showing answer: Response,
+    if isStored: @escaping @Sendable (ReadModel, Reply) throws -> Bool
+  ) -> Action {
+    steps.submit(command, as: visitor.session.id, id: repeatedID(visitor.session.id)) {
+      [steps] reply, _ in
+      steps.look { model in
+        guard try isStored(model, reply) else { throw UserError.shown }
+        return .respond(answer)
+      }
+    }
+  }
+
+  func repeatedID(_ session: KeyID) -> [UInt8]? {
+    headers.idempotencyKey.map {
+      SignedBytes(request, under: $0).requestID(
+        key: session.value, method: request.method, path: request.path)
+    }
+  }
+
+  static let done = Response(body: Array("{}".utf8))
+}
+
+extension Session {
+  /// Returns whether the session's last-used time is due for an update.
+  public func isStale(at time: Int64) -> Bool {
+    scope.life.map { time - usedAt >= $0.idle / 10 } ?? false
+  }
+}
+
+extension AuthenticatedUser {
+  func use(at time: Int64) -> Request { session.id.use(at: time) }
+}
+
+extension KeyID {
+  /// Returns a request that marks the session as used. Callers ignore its outcome.
+  public func use(at time: Int64) -> Request {
+    Request(
+      header: CommandHeader(
+        requestID: RequestID(bytes: Random.bytes(32)), key: self, timestamp: 0,
+        deadline: time + 2_000_000), command: .people(.useSession))
+  }
+}

@@ -1,0 +1,144 @@
+// CustomerCall+Login: login, logout and actions authorised by a link.
+//
+// A link has no effect until the user presses a button on its page, so email scanners cannot
+// trigger it.
+// Not here: the login steps (LoginFlow), issuing links (Admin, CustomerCall+SignUp).
+
+import Gateway
+import Market
+import Schema
+import Support
+import Wire
+
+extension CustomerCall {
+  var device: Device {
+    Device(address: request.address.ip?.description ?? "", program: headers.program)
+  }
+
+  /// `{name, password, code?}` -> `{person, account, csrf, ends}`, and the cookies.
+  func login() throws(UserError) -> Action {
+    let (typed, password, code) = try CustomerFields.read(request.body) {
+      fields throws(UserError) in
+      (try fields.text("name"), try fields.text("password"), try fields.code())
+    }
+    // A malformed name gets the same error as an unknown one.
+    guard let name = LoginName(typed), password.utf8.count <= PasswordRules.bytesMax else {
+      throw .wrong
+    }
+    return api.flow.login(entry(name, password, code), at: time, answer: greet)
+  }
+
+  func entry(_ name: LoginName, _ password: String, _ code: LoginCode?) -> LoginFlow.Entry {
+    var entry = LoginFlow.Entry(
+      name: name, password: password, code: code, scope: .customer, device: device)
+    entry.knownAs = api.cookies.device(headers)
+    entry.before = api.cookies.token(headers)
+    return entry
+  }
+
+  private var greet: @Sendable (LoginFlow.Opened) -> Response {
+    { [cookies = api.cookies] opened in
+      var response = Response.json {
+        $0.object {
+          $0.field("person", opened.person.id.value)
+          $0.field("account", opened.person.account.value)
+          $0.field("csrf", opened.token.csrf)
+          $0.field("ends", opened.end)
+        }
+      }
+      response.headers = cookies.given(opened.token, opened.device)
+      return response
+    }
+  }
+
+  /// Ends the session, on every node.
+  func logout(_ visitor: AuthenticatedUser) -> Action {
+    let end = EndSessions(person: visitor.person.id, which: .one(visitor.session.id))
+    return write(.people(.endSessions(end)), visitor) { [cookies = api.cookies] _ in
+      var response = Self.done
+      response.headers = cookies.taken
+      return response
+    }
+  }
+
+  // MARK: By a link
+
+  /// `{token, password, code?}`: sets the password from an invitation or reset link, and logs in.
+  ///
+  /// With a second factor, a code is required, so that the mailbox alone is not enough. That
+  /// consumes the code, so the response is `{}` and the user logs in with the next one.
+  func choosePassword() throws(UserError) -> Action {
+    let (token, password, code) = try CustomerFields.read(request.body) {
+      fields throws(UserError) in
+      (try fields.text("token"), try fields.text("password"), try fields.code())
+    }
+    guard let link = Link(token, vault, at: time) else { throw .link }
+    if link.purpose == .signUp { return try openAccount(link, password) }
+    guard [.invitation, .password, .laterPassword].contains(link.purpose) else { throw .link }
+    guard link.start <= time else {
+      throw .input("This link can be used from \(CivilTime.text(link.start)) UTC.")
+    }
+    guard let place = api.flow.places.take(isKnown: false) else { throw .busy }
+    let choose: @Sendable () -> Action = { [self] in
+      steps.look { model in
+        guard let person = model.catalog.directory.person(link.person), link.holds(for: person),
+          !person.isOperator, let secrets = try model.secrets(of: person.id),
+          let seal = PersonalDataCipher(secrets, vault),
+          let sealed = try model.profile(of: person.id),
+          let name = LoginName(seal.profile(sealed).login)
+        else { throw UserError.link }
+        guard person.state != .locked else { throw UserError.locked }
+        if let objection = PasswordRules.objection(to: password, of: name) {
+          throw UserError.input(objection)
+        }
+        let proof = try api.flow.proof(code, of: person, secrets, at: time)
+        let job = PasswordJob.fresh(password, place)
+        return steps.hash(job) { hash in
+          let verifier = PasswordVerifier(job, hash: hash, vault)
+          let change = SetCredentials(
+            person: person.id, version: person.version,
+            change: .password(secrets.with(verifier, of: person, at: time)), vault)
+          let command = proven(.people(.setCredentials(change)), proof, secrets)
+          return steps.submit(command, as: .edge) { _, _ in
+            guard proof.factor == .password else { return .respond(Self.done) }
+            return enter(person.id, entry(name, "", nil), link.subject)
+          }
+        }
+      }
+    }
+    return steps.book(BookAttempt(subject: link.subject), then: choose)
+  }
+
+  /// Opens a session for a user who has just set a password and has no second factor.
+  func enter(_ id: PersonID, _ entry: LoginFlow.Entry, _ subject: ShortHash) -> Action {
+    steps.look { [flow = api.flow, steps, greet] model in
+      guard let person = model.catalog.directory.person(id),
+        let secrets = try model.secrets(of: id)
+      else { throw UserError.link }
+      return flow.open(
+        person, secrets, Proof(version: person.version, factor: .password), entry,
+        subject: subject, replaced: .edge, steps, greet)
+    }
+  }
+
+  /// `{token}` from a notification: locks the account immediately, without a login.
+  func freeze() throws(UserError) -> Action {
+    let token = try CustomerFields.read(request.body) { fields throws(UserError) in
+      try fields.text("token")
+    }
+    guard let link = Link(token, vault, at: time), link.purpose == .freeze else { throw .link }
+    // Skip the version check, because an attacker may already have changed the credentials.
+    let lock = SetPerson(person: link.person, change: .state(.locked))
+    return steps.submit(.people(.setPerson(lock)), as: .edge) { _, _ in .respond(Self.done) }
+  }
+}
+
+extension PersonSecrets {
+  /// Replaces the password. Removes an expired second factor, which would otherwise apply again.
+  func with(_ verifier: PasswordVerifier, of person: Person, at time: Int64) -> PersonSecrets {
+    var secrets = self
+    if !person.needsCode(at: time) { (secrets.factor, secrets.codes) = ([], []) }
+    secrets.verifier = verifier.stored
+    return secrets
+  }
+}

@@ -1,0 +1,277 @@
+// CustomerCall+SignUp: sign-up, password recovery and changes of email address.
+//
+// Invariants: responses do not reveal whether a name is registered; no user is stored until the
+// link is opened; a name gets at most three emails an hour across all nodes.
+// Not here: email contents (MailComposer), links issued by operators (Admin).
+
+import Gateway
+import Market
+import Schema
+import Support
+import Wire
+
+extension CustomerCall {
+  /// The response whether or not an email was sent.
+  private static let accepted = Response(status: 202, body: Array("{}".utf8))
+
+  /// Returns `{signUp, mail, notice}`, which the page needs before login.
+  func showVenue() -> Action {
+    let (policy, notice) = (catalog.directory.policy, catalog.directory.notice)
+    return .respond(
+      .json {
+        $0.object {
+          $0.field("signUp", "\(policy.signUp)")
+          $0.field("mail", api.letters != nil)
+          $0.key("notice")
+          guard let notice, time < notice.ends else { return $0.null() }
+          notice.write(to: &$0)
+        }
+      })
+  }
+
+  /// Sends the email from `write` unless the name is rate limited. Responds with 202 either way.
+  private func mail(
+    to name: LoginName, _ write: @escaping @Sendable (ReadModel) throws -> Mail?
+  ) -> Action {
+    guard api.flow.places.takeMail(at: time) else { return UserSteps.fail(.busy) }
+    return steps.submit(.people(.bookMail(vault.mailSubject(of: name))), as: .edge) {
+      [steps] reply, _ in
+      steps.look { model in
+        guard reply == .wait(until: 0), let mail = try write(model) else {
+          return .respond(Self.accepted)
+        }
+        return .mail(mail, isAwaited: false) { _ in .respond(Self.accepted) }
+      }
+    }
+  }
+
+  private func mailAddress(_ typed: String) throws(UserError) -> LoginName {
+    guard let name = LoginName(typed), name.isMailAddress else {
+      throw .input("name must be an e-mail address.")
+    }
+    return name
+  }
+
+  // MARK: An account
+
+  /// `{name}` -> 202, and emails a link for choosing a password. Without a mail server the body is
+  /// `{name, password}`, and an operator must approve the unverified account.
+  func signUp() throws(UserError) -> Action {
+    let (typed, password) = try CustomerFields.read(request.body) { fields throws(UserError) in
+      (try fields.text("name"), try fields.optionalText("password"))
+    }
+    try checkSignUp()
+    let name = try mailAddress(typed)
+    guard let letters = api.letters else {
+      guard let password else { throw .input("password is missing.") }
+      return try signUp(name, password)
+    }
+    guard password == nil else {
+      throw .input("Omit password. You will choose it after opening the emailed link.")
+    }
+    return mail(to: name) { [vault, time] model in
+      vault.person(named: name, in: model.catalog.directory) == nil
+        ? letters.signUp(name, at: model.stamp) : letters.known(name, at: time)
+    }
+  }
+
+  private func checkSignUp() throws(UserError) {
+    guard catalog.directory.policy.signUp != .off else {
+      throw .unavailable("Accounts are opened by invitation only. Contact the exchange.")
+    }
+  }
+
+  private func signUp(_ name: LoginName, _ password: String) throws(UserError) -> Action {
+    if let objection = PasswordRules.objection(to: password, of: name) { throw .input(objection) }
+    guard let place = api.flow.places.take(isKnown: false) else { throw .busy }
+    // Counted in the log, so that the limit applies across all nodes.
+    let subject = ShortHash(SHA256.of("castle signup \(request.address.group)".utf8))
+    return steps.book(BookAttempt(subject: subject)) { [self] in
+      add(name, password, place, .pending, level: 0) { _ in .respond(Self.accepted) }
+    }
+  }
+
+  /// `{token, password}` from the emailed link: opens the account and logs in. The link verifies
+  /// the address, which grants verification level 1.
+  func openAccount(_ link: Link, _ password: String) throws(UserError) -> Action {
+    try checkSignUp()
+    guard let name = LoginName(link.name), name.isMailAddress else { throw .link }
+    if let objection = PasswordRules.objection(to: password, of: name) { throw .input(objection) }
+    guard let place = api.flow.places.take(isKnown: false) else { throw .busy }
+    let state = catalog.directory.policy.signUp == .open ? PersonState.active : .pending
+    return steps.look { [self] model in
+      // A used link must not work again once its account has moved to another address or was erased.
+      for hash in vault.hashes(of: name) {
+        if let released = try model.attempts(hash.released)?.last, link.start <= released {
+          throw UserError.link
+        }
+      }
+      return add(name, password, place, state, level: 1) { [self] person in
+        guard let person else { return UserSteps.fail(.link) }
+        return enter(person, entry(name, "", nil), .none)
+      }
+    }
+  }
+
+  /// Adds a customer and an account. `then` receives `nil` if the name is taken.
+  private func add(
+    _ name: LoginName, _ password: String, _ place: LoginSlot, _ state: PersonState,
+    level: UInt8, then: @escaping @Sendable (PersonID?) -> Action
+  ) -> Action {
+    let job = PasswordJob.fresh(password, place)
+    return steps.hash(job) { [steps, vault, catalog] hash in
+      // During secret rotation, the name may be stored under a hash that `apply` does not check.
+      guard vault.person(named: name, in: catalog.directory) == nil else { return then(nil) }
+      let verifier = PasswordVerifier(job, hash: hash, vault)
+      let (add, _) = AddPerson.draw(
+        name, .newAccount, state, [], level: level, password: verifier, vault)
+      return steps.submit(
+        .people(.addPerson(add)), as: .edge, refused: { $0 == .personExists ? then(nil) : nil }
+      ) { reply, _ in
+        guard case .person(let id, _) = reply else { return UserSteps.fail(.unclear) }
+        return then(id)
+      }
+    }
+  }
+
+  // MARK: A password
+
+  /// `{name}` -> 202, and emails a reset link if the name is registered. Using the link also
+  /// requires any second factor.
+  func recover() throws(UserError) -> Action {
+    let typed = try CustomerFields.read(request.body) { fields throws(UserError) in
+      try fields.text("name")
+    }
+    guard let letters = api.letters else {
+      throw .unavailable(
+        "This exchange does not send email. Contact it for a password reset link.")
+    }
+    let name = try mailAddress(typed)
+    return mail(to: name) { [self] model in
+      guard let person = vault.person(named: name, in: model.catalog.directory),
+        !person.isOperator, person.state == .active || person.state == .pending
+      else { return nil }
+      return letters.password(try profile(of: person, model), person, at: time)
+    }
+  }
+
+  // MARK: An address
+
+  /// `{name, password, code?}` -> 202, and emails a link to the new address. Without a mail server
+  /// the change applies immediately, unverified, and the response is `{}`.
+  func setAddress(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let (typed, sent) = try CustomerFields.read(request.body) { fields throws(UserError) in
+      (try fields.text("name"), try ProofFields(&fields))
+    }
+    let name = try mailAddress(typed)
+    return try prove(sent, visitor, needsPassword: true) {
+      [self] proof, person, secrets throws(UserError) in
+      guard let letters = api.letters else { return rename(visitor, name, proof) }
+      // Consumes the code and notifies the old address.
+      let note = AuditNote(subject: person.id, action: "person.address", details: "")
+      let command = proven(.people(.note(note)), proof, secrets)
+      return steps.submit(command, as: visitor.session.id) { [self] _, _ in
+        mail(to: name) { [self] model in
+          let directory = model.catalog.directory
+          // A credentials change in the meantime cancels this request.
+          guard let person = directory.person(person.id), person.version == proof.version,
+            vault.person(named: name, in: directory) == nil
+          else { return nil }
+          return letters.address(name, person, at: time)
+        }
+      }
+    }
+  }
+
+  /// Changes the name, at most three times an hour, so that customers cannot probe for other users.
+  private func rename(_ visitor: AuthenticatedUser, _ name: LoginName, _ proof: Proof) -> Action {
+    let subject = ShortHash(SHA256.of("castle address \(visitor.person.id.value)".utf8))
+    return steps.submit(.people(.bookMail(subject)), as: .edge) { [self] reply, stamp in
+      guard case .wait(let until) = reply, until <= stamp else {
+        return UserSteps.fail(.wait(3_600))
+      }
+      return change(visitor.person.id, at: proof.version, to: name) { [steps] change in
+        steps.submit(
+          .proven(ProvenCommand(proof: proof, command: change)), as: visitor.session.id
+        ) { _, _ in .respond(Self.done) }
+      }
+    }
+  }
+
+  /// `{token, password?}` from the emailed link -> `{}`. Ends all sessions. A mistyped address may
+  /// belong to a stranger, so this requires the user's session or password.
+  func confirmAddress() throws(UserError) -> Action {
+    let (token, password) = try CustomerFields.read(request.body) { fields throws(UserError) in
+      (try fields.text("token"), try fields.optionalText("password"))
+    }
+    guard let link = Link(token, vault, at: time), link.purpose == .address,
+      let name = LoginName(link.name), name.isMailAddress
+    else { throw .link }
+    let confirm: @Sendable () -> Action = { [self] in
+      change(link.person, at: link.version, to: name) { [steps] change in
+        steps.submit(
+          change, as: .edge, refused: { $0 == .proofOutdated ? UserSteps.fail(.link) : nil }
+        ) { _, _ in .respond(Self.done) }
+      }
+    }
+    if let token = api.cookies.token(headers), visitor(token)?.person.id == link.person {
+      try api.site.check(request.method, headers, token)
+      return confirm()
+    }
+    guard let password else { throw .password }
+    return try compare(password, of: link, then: confirm)
+  }
+
+  /// Continues if `password` belongs to the link's user.
+  private func compare(
+    _ password: String, of link: Link, then: @escaping @Sendable () -> Action
+  ) throws(UserError) -> Action {
+    guard let place = api.flow.places.take(isKnown: false) else { throw .busy }
+    return steps.book(BookAttempt(subject: link.subject)) { [steps, vault] in
+      steps.look { model in
+        guard let person = model.catalog.directory.person(link.person), link.holds(for: person),
+          let verifier = PasswordVerifier(stored: try model.secrets(of: person.id)?.verifier ?? [])
+        else { throw UserError.link }
+        return steps.hash(PasswordJob(password, against: verifier, place)) { hash in
+          verifier.fits(hash, vault) ? then() : UserSteps.fail(.wrong)
+        }
+      }
+    }
+  }
+
+  /// Builds the command that changes the login name, and passes it to `then`.
+  private func change(
+    _ id: PersonID, at version: UInt32, to name: LoginName,
+    then: @escaping @Sendable (Command) -> Action
+  ) -> Action {
+    steps.look { [vault, device] model in
+      guard let person = model.catalog.directory.person(id), person.version == version,
+        let seal = PersonalDataCipher(try model.secrets(of: id), vault),
+        let sealed = try model.profile(of: id)
+      else { throw UserError.link }
+      var (profile, device) = (seal.profile(sealed), device)
+      device.formerLogin = profile.login
+      profile.login = name.text
+      guard profile.bytes.count <= Profile.bytesMax else {
+        throw UserError.input("The profile is too long.")
+      }
+      let secret = vault.secrets.named
+      let change = SetCredentials.Change.name(
+        vault.hash(of: name), profile: seal.seal(profile), before: seal.seal(device))
+      let set = SetCredentials(person: id, version: version, secret: secret, change: change)
+      return then(.people(.setCredentials(set)))
+    }
+  }
+}
+
+extension VenueNotice {
+  /// Writes the notice as JSON, for the web page and the admin API.
+  public func write(to w: inout JSONWriter) {
+    w.object {
+      $0.field("text", text)
+      $0.field("begins", begins)
+      $0.field("ends", ends)
+      $0.field("stops", stops)
+    }
+  }
+}

@@ -1,0 +1,161 @@
+// LoginFlow: logs in customers and operators.
+//
+// The steps are: acquire a hashing slot, record the attempt in the log, look up the user, verify
+// the password, verify the code, and open the session. `apply` consumes the code.
+// Invariant: an unknown name goes through the same steps and gets the same response as a wrong
+// password.
+// Not here: cookies and bearer tokens (CustomerService, Admin), delays between attempts (Engine).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+/// Authenticates users. Safe to share; its only state is the concurrency limit.
+public struct LoginFlow: Sendable {
+  public let vault: Vault
+  public let places: LoginConcurrencyLimit
+
+  public init(vault: Vault, places: LoginConcurrencyLimit = LoginConcurrencyLimit()) {
+    self.vault = vault
+    self.places = places
+  }
+
+  /// A login request.
+  public struct Entry: Sendable {
+    public var name: LoginName
+    public var password: String
+    public var code: LoginCode?
+    public var scope: SessionScope
+    public var device: Device
+    /// The browser's device cookie, if any.
+    var knownAs: String?
+    /// The browser's previous session, if any.
+    var before: SessionToken?
+
+    public init(
+      name: LoginName, password: String, code: LoginCode?, scope: SessionScope, device: Device
+    ) {
+      self.name = name
+      self.password = password
+      self.code = code
+      self.scope = scope
+      self.device = device
+    }
+  }
+
+  /// A session that was just opened.
+  public struct Opened: Sendable {
+    public var person: Person
+    public var token: SessionToken
+    /// The session's absolute expiry, in microseconds.
+    public var end: Int64
+    /// The new device cookie.
+    var device: DeviceCookie
+  }
+
+  /// Logs in, and responds with the result of `answer`.
+  public func login(
+    _ entry: Entry, at time: Int64, answer: @escaping @Sendable (Opened) -> Response
+  ) -> Action {
+    let steps = UserSteps(time: time)
+    let device = entry.knownAs.flatMap { DeviceCookie($0, for: entry.name, vault) }
+    guard let place = places.take(isKnown: device != nil) else { return UserSteps.fail(.busy) }
+    var entry = entry
+    // Operators' clients keep no device cookie.
+    entry.device.isNew = device == nil && entry.scope == .customer
+    let name = vault.hash(of: entry.name)
+    let subject = device?.subject ?? (entry.scope == .customer ? name : name.ofOperator)
+    return steps.book(BookAttempt(subject: subject)) { [entry] in
+      steps.look { model in
+        let directory = model.catalog.directory
+        let found = vault.person(named: entry.name, in: directory)
+        let person = found.flatMap { Self.belongs($0, entry.scope) ? $0 : nil }
+        let secrets = try model.secrets(of: person?.id ?? .nobody)
+        let verifier = secrets.flatMap { PasswordVerifier(stored: $0.verifier) }
+        let job = PasswordJob(entry.password, against: verifier ?? .nobody, place)
+        let before = entry.before.flatMap { token in
+          directory.session(token.session).flatMap { token.opens($0) ? $0.id : nil }
+        }
+        return steps.hash(job) { hash in
+          guard let person, let secrets, let verifier, verifier.fits(hash, vault) else {
+            return UserSteps.fail(.wrong)
+          }
+          guard person.state == .active || person.state == .pending else {
+            return UserSteps.fail(person.state == .locked ? .locked : .wrong)
+          }
+          do throws(UserError) {
+            let proof = try proof(entry.code, of: person, secrets, at: time)
+            return open(
+              person, secrets, proof, entry, subject: subject, replaced: before ?? .edge, steps,
+              answer)
+          } catch {
+            guard error == .wrong else { return UserSteps.fail(error) }
+            return tellOfWrongCode(person, secrets, entry.device, steps)
+          }
+        }
+      }
+    }
+  }
+
+  private static func belongs(_ person: Person, _ scope: SessionScope) -> Bool {
+    person.isOperator == (scope != .customer)
+  }
+
+  /// Verifies the second factor, if the user has one, and returns the proof.
+  ///
+  /// - Throws: `.code` if a code is missing, `.wrong` if it is incorrect, `.used` if it was used.
+  public func proof(
+    _ code: LoginCode?, of person: Person, _ secrets: PersonSecrets, at time: Int64
+  ) throws(UserError) -> Proof {
+    guard person.needsCode(at: time) else {
+      return Proof(version: person.version, factor: .password)
+    }
+    switch code {
+    case nil: throw .code
+    case .digits(let digits):
+      guard let secret = vault.people.open(secrets.factor),
+        let step = TOTP(secret: secret).step(of: digits, at: time)
+      else { throw .wrong }
+      guard step > person.lastStep else { throw .used }
+      return Proof(version: person.version, factor: .step(step))
+    case .recovery(let text):
+      guard let place = RecoveryCodes.place(of: text, in: secrets.codes) else {
+        throw .wrong
+      }
+      guard person.codesLeft >> place & 1 == 1 else { throw .used }
+      return Proof(version: person.version, factor: .recovery(place))
+    }
+  }
+
+  /// Opens a session for an authenticated user.
+  func open(
+    _ person: Person, _ secrets: PersonSecrets, _ proof: Proof, _ entry: Entry, subject: ShortHash,
+    replaced: KeyID, _ steps: UserSteps, _ answer: @escaping @Sendable (Opened) -> Response
+  ) -> Action {
+    guard let seal = PersonalDataCipher(secrets, vault) else { return UserSteps.fail(.state) }
+    let secret = Random.bytes(SessionToken.secretBytes)
+    let command = OpenSession(
+      person: person.id, proof: proof, scope: entry.scope, token: SessionToken.hash(of: secret),
+      device: seal.seal(entry.device), subject: subject, replaced: replaced)
+    return steps.submit(.people(.openSession(command)), as: .edge) { reply, stamp in
+      guard case .key(let id) = reply else { return UserSteps.fail(.unclear) }
+      return .respond(
+        answer(
+          Opened(
+            person: person, token: SessionToken(session: id, secret: secret),
+            end: entry.scope.life.map { stamp + $0.most } ?? .max,
+            device: DeviceCookie(for: entry.name, vault))))
+    }
+  }
+
+  /// Records a correct password with a wrong code, so that the user is warned.
+  private func tellOfWrongCode(
+    _ person: Person, _ secrets: PersonSecrets, _ device: Device, _ steps: UserSteps
+  ) -> Action {
+    let note = AuditNote(
+      subject: person.id, action: "login.code", details: "",
+      sealed: PersonalDataCipher(secrets, vault)?.seal(device) ?? [])
+    return steps.submit(.people(.note(note)), as: .edge) { _, _ in UserSteps.fail(.wrong) }
+  }
+}

@@ -1,0 +1,199 @@
+// OperatorAcceptance: lets an operator use a link to set a password and a confirmed second factor.
+//
+// Invariants: an operator never has a password without a second factor; nothing is stored before
+// the last step, and the client holds the new secret in encrypted form until then; a password reset
+// also requires a code, because the link alone may be stolen.
+// Not here: customers' links (CustomerCall+Login), issuing links (Admin).
+
+import Gateway
+import Market
+import Schema
+import Support
+import Wire
+
+extension OperatorAuthenticator {
+  /// A request to accept a link.
+  public struct Acceptance: Sendable {
+    public var token: String
+    public var password: String
+    public var code: LoginCode?
+    /// The `setup` value from the first response, which `code` confirms.
+    public var setup: String?
+
+    public init(token: String, password: String, code: LoginCode?, setup: String?) {
+      self.token = token
+      self.password = password
+      self.code = code
+      self.setup = setup
+    }
+  }
+
+  /// Accepts a link. The first call returns `{name, secret, uri, qr, setup}` for an authenticator
+  /// app. A second call with `setup` and a code returns `{name, recoveryCodes}`. A password reset
+  /// returns `{name}`.
+  public func accept(_ sent: Acceptance, at time: Int64) -> Action {
+    let steps = UserSteps(time: time)
+    guard let link = Link(sent.token, vault, at: time), link.purpose != .freeze else {
+      return UserSteps.fail(.link)
+    }
+    guard let place = flow.places.take(isKnown: true) else { return UserSteps.fail(.busy) }
+    return steps.look { [self] model in
+      guard let person = model.catalog.directory.person(link.person), link.holds(for: person),
+        let secrets = try model.secrets(of: person.id),
+        let seal = PersonalDataCipher(secrets, vault),
+        let sealed = try model.profile(of: person.id),
+        let name = LoginName(seal.profile(sealed).login)
+      else { throw UserError.link }
+      guard person.isOperator else {
+        throw UserError.input("This link is for a customer. Open it in a browser.")
+      }
+      guard person.heldUntil <= time else {
+        throw UserError.input(
+          "The admin token issued this invitation, so it can be accepted only from "
+            + "\(CivilTime.text(person.heldUntil)) UTC.")
+      }
+      if let objection = PasswordRules.objection(to: sent.password, of: name, isOperator: true) {
+        throw UserError.input(objection)
+      }
+      let applicant = Applicant(
+        person: person, secrets: secrets, name: name, place: place,
+        behaviour: try model.settings().behaviour)
+      if person.needsCode(at: time) {
+        guard let code = sent.code else { throw UserError.code }
+        return steps.book(BookAttempt(subject: link.subject.ofOperator)) {
+          do throws(UserError) {
+            let proof = try flow.proof(code, of: person, secrets, at: time)
+            return choose(sent.password, applicant, proof, steps)
+          } catch {
+            return UserSteps.fail(error == .wrong ? .wrongCode : error)
+          }
+        }
+      }
+      guard let setup = sent.setup else { return begin(applicant, at: time) }
+      return try confirm(setup, sent, applicant, steps)
+    }
+  }
+
+  /// The operator who is accepting a link.
+  private struct Applicant: Sendable {
+    var person: Person
+    var secrets: PersonSecrets
+    var name: LoginName
+    var place: LoginSlot
+    var behaviour: UInt32
+  }
+
+  /// Generates a second factor and returns it for setup.
+  private func begin(_ applicant: Applicant, at time: Int64) -> Action {
+    let factor = TOTP.draw()
+    let uri = factor.uri(venue: venue, name: applicant.name.text)
+    let setup = OperatorFactor(person: applicant.person, secret: factor.secret, at: time)
+    return .respond(
+      .json(capacity: 4096) {
+        $0.object {
+          $0.field("name", applicant.name.text)
+          $0.field("secret", factor.text)
+          $0.field("uri", uri)
+          $0.key("qr")
+          $0.array { json in for row in QRCode(uri)?.rows ?? [] { json.string(row) } }
+          $0.field("setup", setup.text(vault))
+        }
+      })
+  }
+
+  /// Stores password, second factor and recovery codes in one command.
+  private func confirm(
+    _ setup: String, _ sent: Acceptance, _ applicant: Applicant, _ steps: UserSteps
+  ) throws(UserError) -> Action {
+    guard let factor = OperatorFactor(setup, vault), factor.person == applicant.person.id,
+      factor.version == applicant.person.version, steps.time < factor.end
+    else { throw .link }
+    guard case .digits(let digits) = sent.code else { throw .code }
+    guard let step = TOTP(secret: factor.secret).step(of: digits, at: steps.time) else {
+      throw .wrongCode
+    }
+    var applicant = applicant
+    let codes = RecoveryCodes.draw()
+    applicant.secrets.factor = vault.people.seal(factor.secret)
+    applicant.secrets.codes = codes.hashes
+    let proof = Proof(version: applicant.person.version, factor: .password)
+    return choose(sent.password, applicant, proof, steps, codes: codes.texts, confirmedStep: step)
+  }
+
+  private func choose(
+    _ password: String, _ applicant: Applicant, _ proof: Proof, _ steps: UserSteps,
+    codes: [String] = [], confirmedStep: Int64 = 0
+  ) -> Action {
+    let job = PasswordJob.fresh(password, applicant.place)
+    return steps.hash(job) { [vault] hash in
+      var secrets = applicant.secrets
+      secrets.verifier = PasswordVerifier(job, hash: hash, vault).stored
+      var set = SetCredentials(
+        person: applicant.person.id, version: applicant.person.version, change: .password(secrets),
+        vault)
+      if applicant.behaviour >= Behaviour.accountRecovery { set.confirmedStep = confirmedStep }
+      let command = ProvenCommand(proof: proof, command: .people(.setCredentials(set)))
+      return steps.submit(.proven(command), as: .edge) { _, _ in
+        .respond(
+          .json {
+            $0.object {
+              $0.field("name", applicant.name.text)
+              guard !codes.isEmpty else { return }
+              $0.key("recoveryCodes")
+              $0.array { json in for text in codes { json.string(text) } }
+            }
+          })
+      }
+    }
+  }
+}
+
+extension UserError {
+  /// A specific error for users with a session or link, where there is no account name to conceal.
+  static let wrongCode = UserError.input(
+    "This code is wrong or has expired. Enter the latest one.")
+}
+
+/// An unconfirmed second factor, which the client holds in encrypted form.
+private struct OperatorFactor {
+  /// Half an hour: long enough to install an app.
+  private static let life: Int64 = 1_800_000_000
+  private static let mark = Array("operator factor".utf8)
+
+  let person: PersonID
+  let version: UInt32
+  let end: Int64
+  let secret: [UInt8]
+
+  init(person: Person, secret: [UInt8], at time: Int64) {
+    self.person = person.id
+    version = person.version
+    end = time + Self.life
+    self.secret = secret
+  }
+
+  func text(_ vault: Vault) -> String {
+    var w = ByteWriter(capacity: 64)
+    w.raw(Self.mark)
+    w.u64(person.value)
+    w.u32(version)
+    w.i64(end)
+    w.raw(secret)
+    return Base64URL.encode(vault.people.seal(w.bytes))
+  }
+
+  init?(_ text: String, _ vault: Vault) {
+    guard let sealed = Base64URL.decode(text), let bytes = vault.people.open(sealed) else {
+      return nil
+    }
+    var r = ByteReader(bytes)
+    guard (try? r.raw(Self.mark.count)) == Self.mark, let person = try? r.u64(),
+      let version = try? r.u32(), let end = try? r.i64(), let secret = try? r.raw(r.left),
+      !secret.isEmpty
+    else { return nil }
+    self.person = PersonID(person)
+    self.version = version
+    self.end = end
+    self.secret = secret
+  }
+}

@@ -1,0 +1,107 @@
+// OperatorAuthenticator: authenticates operators on the admin port by bearer token and second-factor code.
+//
+// Not here: routes (Admin), role permissions (Engine's Permits).
+
+import Gateway
+import Market
+import Schema
+import Wire
+
+/// A logged-in operator or service.
+public struct OperatorLogin: Sendable {
+  public let session: Session
+  public let person: Person
+}
+
+/// Authenticates operators. Safe to share; its only state is the login concurrency limit.
+public struct OperatorAuthenticator: Sendable {
+  public let flow: LoginFlow
+  /// The issuer name shown in authenticator apps.
+  public let venue: String
+  /// The exchange's public URL, used in links for customers.
+  public let site: String
+  /// `nil` without a mail server.
+  public var letters: MailComposer?
+
+  public var vault: Vault { flow.vault }
+
+  public init(_ flow: LoginFlow, venue: String, site: String) {
+    self.flow = flow
+    self.venue = venue
+    self.site = site
+  }
+
+  /// Returns the login for a token, or `nil` if this node knows no valid session for it.
+  public func login(_ token: SessionToken, _ directory: Directory, at time: Int64) -> OperatorLogin?
+  {
+    guard let session = directory.session(token.session), session.scope != .customer,
+      token.opens(session), time < session.end, let person = directory.person(session.person)
+    else { return nil }
+    return OperatorLogin(session: session, person: person)
+  }
+
+  /// Extends the session's idle timeout if due, then waits for a read index and publisher pass.
+  public func refresh(_ login: OperatorLogin?, at time: Int64) -> Action {
+    guard let login, login.session.isStale(at: time) else { return .barrier }
+    return .submit(login.session.id.use(at: time)) { _ in .barrier }
+  }
+
+  /// Records an attempt, verifies the code, and continues with a single-use proof.
+  public func prove(
+    _ code: LoginCode, _ login: OperatorLogin, at time: Int64,
+    then: @escaping @Sendable (Proof) -> Action
+  ) -> Action {
+    let steps = UserSteps(time: time)
+    return steps.book(BookAttempt(session: login.session.id)) { [flow] in
+      steps.look { model in
+        guard let person = model.catalog.directory.person(login.person.id),
+          let secrets = try model.secrets(of: person.id)
+        else { throw UserError.login }
+        do throws(UserError) {
+          return then(try flow.proof(code, of: person, secrets, at: time))
+        } catch {
+          return steps.fail(error == .wrong ? .wrongCode : error, in: login.session.id)
+        }
+      }
+    }
+  }
+
+  /// Opens the session of a service that was just added. Used below `Behaviour.strictApprovals`, which has no
+  /// `AddService` command.
+  public func open(
+    service id: PersonID, _ credentials: ServiceCredentials, at time: Int64,
+    then: @escaping @Sendable (KeyID) -> Action
+  ) -> Action {
+    let command = OpenSession(
+      person: id, proof: Proof(version: 1, factor: .password), scope: .service,
+      token: credentials.hash, device: credentials.device, subject: .none)
+    return UserSteps(time: time).submit(.people(.openSession(command)), as: .edge) { reply, _ in
+      guard case .key(let session) = reply else { return UserSteps.fail(.unclear) }
+      return then(session)
+    }
+  }
+}
+
+/// The secret of a new service's token. A service has neither password nor code, and its session does not expire.
+public struct ServiceCredentials: Sendable {
+  private let secret: [UInt8]
+  /// The encrypted address ranges, which the service's profile shows.
+  public let device: [UInt8]
+
+  /// Generates a secret that works from `addresses`, or from everywhere if there are none.
+  public init(_ addresses: [AddressRange], _ seal: PersonalDataCipher) {
+    secret = SessionToken.drawSecret(for: addresses)
+    device = seal.seal(
+      Device(
+        address: addresses.first?.description ?? "",
+        program: addresses.dropFirst().map(\.description).joined(separator: " ")))
+  }
+
+  /// The value for `Session.token`.
+  public var hash: ShortHash { SessionToken.hash(of: secret) }
+
+  /// Returns the bearer token for the service's session.
+  public func token(_ session: KeyID) -> String {
+    SessionToken(session: session, secret: secret).text
+  }
+}

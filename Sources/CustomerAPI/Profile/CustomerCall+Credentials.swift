@@ -1,0 +1,284 @@
+// CustomerCall+Credentials: lets users change their password, second factor and recovery codes.
+//
+// Invariants: each change requires fresh authentication and ends all other sessions; a new second
+// factor takes effect only after a code confirms it.
+// Not here: the resulting withdrawal holds (Engine).
+
+import Gateway
+import Market
+import Schema
+import Wire
+
+/// The credentials with which a logged-in user re-authenticates.
+struct ProofFields: Sendable {
+  var password: String?
+  var code: LoginCode?
+
+  init(_ fields: inout CustomerFields) throws(UserError) {
+    password = try fields.optionalText("password")
+    code = try fields.code()
+  }
+
+  init(password: String?, code: LoginCode?) {
+    self.password = password
+    self.code = code
+  }
+}
+
+extension CustomerCall {
+  /// Records an attempt, verifies the credentials, and continues with a single-use proof.
+  ///
+  /// - Parameter needsPassword: require the password even if the user has a second factor.
+  func prove(
+    _ sent: ProofFields, _ visitor: AuthenticatedUser, needsPassword: Bool = false,
+    then: @escaping @Sendable (Proof, Person, PersonSecrets) throws(UserError) -> Action
+  ) throws(UserError) -> Action {
+    // A missing field does not count as an attempt.
+    let needsCode = visitor.person.needsCode(at: time)
+    if needsCode, sent.code == nil { throw .code }
+    let needsPassword = needsPassword || !needsCode
+    if needsPassword, sent.password == nil { throw .password }
+    guard let place = api.flow.places.take(isKnown: true) else { throw .busy }
+    return steps.book(BookAttempt(session: visitor.session.id)) { [self] in
+      steps.look { model in
+        guard let person = model.catalog.directory.person(visitor.person.id),
+          person.version == visitor.person.version, let secrets = try model.secrets(of: person.id),
+          let verifier = PasswordVerifier(stored: secrets.verifier)
+        else { throw UserError.outdated }
+        let goOn: @Sendable () -> Action = {
+          do throws(UserError) {
+            return try then(
+              try api.flow.proof(sent.code, of: person, secrets, at: time), person, secrets)
+          } catch {
+            guard error == .wrong || error == .used else { return UserSteps.fail(error) }
+            return steps.fail(error, in: visitor.session.id)
+          }
+        }
+        guard needsPassword else { return goOn() }
+        return steps.hash(PasswordJob(sent.password ?? "", against: verifier, place)) { hash in
+          verifier.fits(hash, vault) ? goOn() : steps.fail(.wrong, in: visitor.session.id)
+        }
+      }
+    }
+  }
+
+  /// Wraps a command with its proof, and with the device for notifications.
+  func proven(_ command: Command, _ proof: Proof, _ secrets: PersonSecrets) -> Command {
+    .proven(
+      ProvenCommand(
+        proof: proof, command: command,
+        device: PersonalDataCipher(secrets, vault)?.seal(device) ?? []))
+  }
+
+  private func change(
+    _ change: SetCredentials.Change, _ proof: Proof, _ secrets: PersonSecrets,
+    _ visitor: AuthenticatedUser
+  ) -> Action {
+    let set = SetCredentials(
+      person: visitor.person.id, version: proof.version, change: change, vault)
+    return write(proven(.people(.setCredentials(set)), proof, secrets), visitor) { _ in Self.done }
+  }
+
+  // MARK: Password
+
+  /// `{current, new, code?}` -> `{}`.
+  func setPassword(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let (sent, new) = try CustomerFields.read(request.body) { fields throws(UserError) in
+      (
+        ProofFields(password: try fields.text("current"), code: try fields.code()),
+        try fields.text("new")
+      )
+    }
+    return steps.look { [self] model in
+      let name = LoginName(try profile(of: visitor.person, model).login)
+      if let objection = PasswordRules.objection(to: new, of: name) {
+        throw UserError.input(objection)
+      }
+      return try prove(sent, visitor, needsPassword: true) {
+        [self] proof, person, secrets throws(UserError) in
+        guard let place = api.flow.places.take(isKnown: true) else { throw .busy }
+        let job = PasswordJob.fresh(new, place)
+        return steps.hash(job) { hash in
+          let verifier = PasswordVerifier(job, hash: hash, vault)
+          let new = secrets.with(verifier, of: person, at: time)
+          return change(.password(new), proof, new, visitor)
+        }
+      }
+    }
+  }
+
+  // MARK: Second factor
+
+  /// `{password, code?}` -> `{secret, uri, qr, setup}`. Nothing is stored yet: `setup` holds the
+  /// encrypted secret until the client confirms it with a code.
+  func beginFactor(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let sent = try CustomerFields.read(request.body, ProofFields.init)
+    return try prove(sent, visitor, needsPassword: true) {
+      [self] proof, person, secrets throws(UserError) in
+      steps.look { [self] model in
+        guard try model.settings().behaviour >= Behaviour.accountRecovery else {
+          // Older versions require the code in the command that stores the factor, and consume it there.
+          return showNewFactor(visitor, proof)
+        }
+        let note = AuditNote(subject: person.id, action: "person.factorSetup", details: "")
+        return steps.submit(proven(.people(.note(note)), proof, secrets), as: visitor.session.id) {
+          [self] _, _ in
+          showNewFactor(visitor, Proof(version: proof.version, factor: .password))
+        }
+      }
+    }
+  }
+
+  /// Generates a second factor. `proof` is the one that its confirmation will carry.
+  private func showNewFactor(_ visitor: AuthenticatedUser, _ proof: Proof) -> Action {
+    let factor = TOTP.draw()
+    let setup = FactorSetup(
+      session: visitor.session.id, proof: proof, end: time + FactorSetup.life, secret: factor.secret
+    )
+    return read(visitor) { [self] model, person in
+      let login = try profile(of: person, model).login
+      let uri = factor.uri(venue: api.venue, name: login)
+      return .json(capacity: 4096) {
+        $0.object {
+          $0.field("secret", factor.text)
+          $0.field("uri", uri)
+          $0.key("qr")
+          $0.array { json in for row in QRCode(uri)?.rows ?? [] { json.string(row) } }
+          $0.field("setup", setup.text(vault))
+        }
+      }
+    }
+  }
+
+  /// `{setup, code}` -> `{recoveryCodes}`, which are shown this once.
+  func confirmFactor(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let (text, code) = try CustomerFields.read(request.body) { fields throws(UserError) in
+      (try fields.text("setup"), try fields.code())
+    }
+    guard let setup = FactorSetup(text, vault), setup.session == visitor.session.id,
+      time < setup.end
+    else { throw .link }
+    guard case .digits(let digits) = code else { throw .code }
+    return steps.book(BookAttempt(session: visitor.session.id)) { [self] in
+      guard let step = TOTP(secret: setup.secret).step(of: digits, at: time) else {
+        return steps.fail(.wrong, in: visitor.session.id)
+      }
+      return replace(visitor, setup.proof, confirmedStep: step) { secrets, codes in
+        secrets.factor = vault.people.seal(setup.secret)
+        secrets.codes = codes.hashes
+        return .factor(secrets)
+      }
+    }
+  }
+
+  /// `{password, code}` -> `{}`.
+  func endFactor(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let sent = try CustomerFields.read(request.body, ProofFields.init)
+    guard visitor.person.hasFactor else { throw .state }
+    guard !catalog.directory.policy.requiresFactor else { throw .forbidden }
+    return try prove(sent, visitor, needsPassword: true) {
+      [self] proof, _, secrets throws(UserError) in
+      var secrets = secrets
+      secrets.factor = []
+      secrets.codes = []
+      return change(.factor(secrets), proof, secrets, visitor)
+    }
+  }
+
+  /// `{password, code}` -> `{recoveryCodes}`. Invalidates the previous codes.
+  func drawCodes(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let sent = try CustomerFields.read(request.body, ProofFields.init)
+    guard visitor.person.hasFactor else { throw .state }
+    return try prove(sent, visitor, needsPassword: true) {
+      [self] proof, _, _ throws(UserError) in
+      replace(visitor, proof) { secrets, codes in
+        secrets.codes = codes.hashes
+        return .codes(secrets)
+      }
+    }
+  }
+
+  /// Generates recovery codes, stores them through `change`, and returns them.
+  private func replace(
+    _ visitor: AuthenticatedUser, _ proof: Proof, confirmedStep: Int64 = 0,
+    _ change: @escaping @Sendable (inout PersonSecrets, RecoveryCodes) -> SetCredentials.Change
+  ) -> Action {
+    steps.look { [self] model in
+      guard var secrets = try model.secrets(of: visitor.person.id) else {
+        throw UserError.outdated
+      }
+      let codes = RecoveryCodes.draw()
+      var set = SetCredentials(
+        person: visitor.person.id, version: proof.version, change: change(&secrets, codes), vault)
+      if try model.settings().behaviour >= Behaviour.accountRecovery {
+        set.confirmedStep = confirmedStep
+      }
+      let command = proven(.people(.setCredentials(set)), proof, secrets)
+      let answer = Response.json {
+        $0.object {
+          $0.key("recoveryCodes")
+          $0.array { json in for text in codes.texts { json.string(text) } }
+        }
+      }
+      return write(command, visitor, showing: answer) { model, _ in
+        try model.secrets(of: visitor.person.id)?.codes == codes.hashes
+      }
+    }
+  }
+}
+
+/// An unconfirmed second factor, encrypted and bound to the requesting session.
+private struct FactorSetup {
+  /// Ten minutes.
+  static let life: Int64 = 600_000_000
+
+  var session: KeyID
+  /// The proof given when the setup began.
+  var proof: Proof
+  var end: Int64
+  var secret: [UInt8]
+
+  init(session: KeyID, proof: Proof, end: Int64, secret: [UInt8]) {
+    self.session = session
+    self.proof = proof
+    self.end = end
+    self.secret = secret
+  }
+
+  func text(_ vault: Vault) -> String {
+    var w = ByteWriter(capacity: 64)
+    w.u64(session.value)
+    w.u32(proof.version)
+    switch proof.factor {
+    case .password:
+      w.u8(0)
+      w.i64(0)
+    case .step(let step):
+      w.u8(1)
+      w.i64(step)
+    case .recovery(let place):
+      w.u8(2)
+      w.i64(Int64(place))
+    }
+    w.i64(end)
+    w.raw(secret)
+    return Base64URL.encode(vault.people.seal(w.bytes))
+  }
+
+  init?(_ text: String, _ vault: Vault) {
+    guard let sealed = Base64URL.decode(text), let bytes = vault.people.open(sealed) else {
+      return nil
+    }
+    var r = ByteReader(bytes)
+    guard let session = try? r.u64(), let version = try? r.u32(), let kind = try? r.u8(),
+      let value = try? r.i64(), let end = try? r.i64(), let secret = try? r.raw(20)
+    else { return nil }
+    self.session = KeyID(session)
+    proof = Proof(
+      version: version,
+      factor: kind == 0
+        ? .password : kind == 1 ? .step(value) : .recovery(UInt8(truncatingIfNeeded: value)))
+    self.end = end
+    self.secret = secret
+  }
+}

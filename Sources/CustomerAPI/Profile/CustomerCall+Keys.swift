@@ -1,0 +1,146 @@
+// CustomerCall+Keys: lets customers manage their API keys.
+//
+// Invariants: a secret is shown once; a key without an IP restriction expires within 30 days and
+// cannot withdraw, which limits the harm of theft.
+// Not here: the limit on key creation (Engine), keys created by operators (Admin).
+
+import Gateway
+import Market
+import Schema
+import Support
+import Wire
+
+extension CustomerCall {
+  /// The maximum number of active keys.
+  private static let livingMax = 30
+  private static let letters = 64
+  private static let daysMax: Int64 = 3650
+  private static let daysUnbound: Int64 = 30
+  private static let day: Int64 = 86_400_000_000
+
+  /// Lists active keys as `{keys: [{apiKey, label, permissions, addresses, until, created}]}`.
+  func listKeys(_ visitor: AuthenticatedUser) -> Action {
+    read(visitor) { [time] model, person in
+      let keys = model.catalog.directory.keys(of: person.account).filter { $0.isLiving(at: time) }
+      return .json(capacity: 256 * keys.count + 32) {
+        $0.object {
+          $0.key("keys")
+          $0.array { json in
+            for key in keys {
+              json.object {
+                $0.field("apiKey", key.apiKey)
+                Self.write(key.permissions, key.terms, to: &$0)
+                $0.field("created", key.createdAt)
+              }
+            }
+          }
+        }
+      }
+    }
+  }
+
+  /// `{label?, permissions?, addresses?, days?, publicKey?, code}` -> `{apiKey, secretKey, ...}`.
+  /// Users without a second factor send `password`. With `publicKey` there is no `secretKey`.
+  func createKey(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let (permissions, terms, sent) = try CustomerFields.read(request.body) {
+      fields throws(UserError) in
+      let permissions = try Self.permissions(&fields)
+      return (permissions, try self.terms(permissions, &fields), try ProofFields(&fields))
+    }
+    let living = catalog.directory.keys(of: visitor.person.account).count {
+      $0.isLiving(at: time)
+    }
+    guard living < Self.livingMax else { throw .full }
+    guard visitor.person.hasFactor || !catalog.directory.policy.requiresFactor else {
+      throw .factor
+    }
+    return try prove(sent, visitor) { [self] proof, person, own throws(UserError) in
+      let key = Random.alphanumeric(Self.letters)
+      let secret = terms.kind == .hmac ? Random.alphanumeric(Self.letters) : nil
+      let create = CreateKey(
+        account: person.account, permissions: permissions, apiKey: key,
+        sealedSecret: secret.map { secrets.seal(Array($0.utf8)) } ?? [], terms: terms)
+      let answer = Response.json {
+        $0.object {
+          $0.field("apiKey", key)
+          if let secret { $0.field("secretKey", secret) }
+          Self.write(permissions, terms, to: &$0)
+        }
+      }
+      return write(proven(.createKey(create), proof, own), visitor, showing: answer) { model, _ in
+        model.catalog.directory.key(named: key) != nil
+      }
+    }
+  }
+
+  /// Revokes a key. No code is required, so that a stolen key can be disabled quickly.
+  func revokeKey(_ name: String, _ visitor: AuthenticatedUser) -> Action {
+    write(.revokeKey(RevokeKey(apiKey: String(name.prefix(Self.letters)))), visitor) { _ in
+      Self.done
+    }
+  }
+
+  // MARK: Terms
+
+  private static let names: [(Permissions, String)] = [
+    (.trade, "trade"), (.withdraw, "withdraw"), (.transfer, "transfer"),
+  ]
+
+  private static func permissions(
+    _ fields: inout CustomerFields
+  ) throws(UserError) -> Permissions {
+    var permissions: Permissions = []
+    for name in try fields.texts("permissions") ?? ["trade"] {
+      guard let known = names.first(where: { $0.1 == name }) else {
+        throw .input("permissions may contain only trade, withdraw and transfer.")
+      }
+      permissions.insert(known.0)
+    }
+    return permissions
+  }
+
+  private func terms(
+    _ permissions: Permissions, _ fields: inout CustomerFields
+  ) throws(UserError) -> KeyTerms {
+    var terms = KeyTerms(
+      label: try Self.line("label", CommandCodec.Limit.label, &fields) ?? "")
+    if let text = try fields.optionalText("publicKey") {
+      do throws(PublicKey.Refusal) {
+        let key = try PublicKey(text: Array(text.utf8))
+        (terms.kind, terms.publicKey) = (key.kind, key.der)
+      } catch {
+        throw .input("publicKey \(error.reason).")
+      }
+    }
+    for text in try fields.texts("addresses") ?? [] {
+      guard let range = AddressRange(PlainText.trimmed(text)) else {
+        throw .input("addresses must contain IP addresses or ranges such as 203.0.113.0/24.")
+      }
+      if !terms.addresses.contains(range) { terms.addresses.append(range) }
+    }
+    guard terms.addresses.count <= KeyTerms.rangesMax else {
+      throw .input("addresses may have at most \(KeyTerms.rangesMax) entries.")
+    }
+    let isBound = !terms.addresses.isEmpty
+    guard isBound || !permissions.contains(.withdraw) else {
+      throw .input("A key with withdrawal permission must be restricted to IP addresses.")
+    }
+    let most = isBound ? Self.daysMax : Self.daysUnbound
+    let days = try fields.integer("days", in: 1...most)
+    if let days = days ?? (isBound ? nil : most) { terms.end = time + days * Self.day }
+    return terms
+  }
+
+  /// `permissions`, `label`, `addresses`, and `until` in microseconds or null.
+  private static func write(
+    _ permissions: Permissions, _ terms: KeyTerms, to w: inout JSONWriter
+  ) {
+    w.key("permissions")
+    w.array { w in for (one, name) in names where permissions.contains(one) { w.string(name) } }
+    w.field("label", terms.label)
+    w.key("addresses")
+    w.array { w in for range in terms.addresses { w.string(range.description) } }
+    w.key("until")
+    if terms.end == 0 { w.null() } else { w.int(terms.end) }
+  }
+}

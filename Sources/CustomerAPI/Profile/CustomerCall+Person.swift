@@ -1,0 +1,189 @@
+// CustomerCall+Person: a user's profile, sessions and account activity.
+//
+// Not here: credentials (CustomerCall+Credentials), balances (CustomerCall+Wallet).
+
+import Gateway
+import Market
+import Schema
+import Support
+import Wire
+
+extension CustomerCall {
+  /// Returns the decrypted profile.
+  func profile(of person: Person, _ model: ReadModel) throws -> Profile {
+    guard let seal = PersonalDataCipher(try model.secrets(of: person.id), vault),
+      let sealed = try model.profile(of: person.id)
+    else { throw UserError.outdated }
+    return seal.profile(sealed)
+  }
+
+  /// `{person, account, login, name, phishingWord, quote, state, level, heldUntil, factor, codesLeft, factorRequired,
+  /// csrf, ends}`
+  func showMe(_ visitor: AuthenticatedUser) -> Action {
+    read(visitor) { [self] model, person in
+      let profile = try profile(of: person, model)
+      let directory = model.catalog.directory
+      return .json {
+        $0.object {
+          $0.field("person", person.id.value)
+          $0.field("account", person.account.value)
+          $0.field("accountName", directory.account(person.account)?.name ?? "")
+          $0.field("login", profile.login)
+          $0.field("name", profile.name)
+          $0.field("phishingWord", profile.phishingWord)
+          $0.field("quote", profile.quote)
+          $0.field("state", "\(person.state)")
+          $0.field("level", person.level(at: time))
+          $0.field("heldUntil", person.heldUntil > time ? person.heldUntil : 0)
+          $0.field("factor", person.needsCode(at: time))
+          $0.field("factorRequired", directory.policy.requiresFactor)
+          $0.field("codesLeft", person.codesLeft.nonzeroBitCount)
+          $0.field("csrf", visitor.token.csrf)
+          $0.field("ends", visitor.session.openedAt + (visitor.session.scope.life?.most ?? 0))
+        }
+      }
+    }
+  }
+
+  /// `{name?, phishingWord?, quote?}` -> `{}`. Absent fields are unchanged.
+  func setProfile(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let (name, word, quote) = try CustomerFields.read(request.body) { fields throws(UserError) in
+      (
+        try Self.line("name", Profile.nameMax, &fields),
+        try Self.line("phishingWord", Profile.phishingWordMax, &fields),
+        try fields.optionalText("quote").map { PlainText.trimmed($0).uppercased() }
+      )
+    }
+    if let quote, !quote.isEmpty, catalog.asset(named: quote) == nil { throw .unknown("asset") }
+    return steps.look { [self] model in
+      guard let seal = PersonalDataCipher(try model.secrets(of: visitor.person.id), vault),
+        let sealed = try model.profile(of: visitor.person.id)
+      else { throw UserError.outdated }
+      var profile = seal.profile(sealed)
+      if let name { profile.name = name }
+      if let word { profile.phishingWord = word }
+      if let quote { profile.quote = quote }
+      guard profile.bytes.count <= Profile.bytesMax else {
+        throw UserError.input("The profile is too long.")
+      }
+      let change = PeopleCommand.setProfile(visitor.person.id, profile: seal.seal(profile))
+      return write(.people(change), visitor) { _ in Self.done }
+    }
+  }
+
+  /// Reads a single-line field and trims its white space.
+  static func line(
+    _ name: String, _ most: Int, _ fields: inout CustomerFields
+  ) throws(UserError) -> String? {
+    guard let text = try fields.optionalText(name).map({ PlainText.trimmed($0) }) else {
+      return nil
+    }
+    guard text.utf8.count <= most, text.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
+      throw .input("\(name) must have at most \(most) bytes, and no line breaks.")
+    }
+    return text
+  }
+
+  /// `{password, code?}` -> `{}`: closes the account, which must be empty.
+  func close(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let sent = try CustomerFields.read(request.body, ProofFields.init)
+    return try prove(sent, visitor, needsPassword: true) {
+      [self] proof, person, secrets throws(UserError) in
+      let close = SetPerson(person: person.id, change: .state(.closed))
+      return write(proven(.people(.setPerson(close)), proof, secrets), visitor) {
+        [cookies = api.cookies] _ in
+        var response = Self.done
+        response.headers = cookies.taken
+        return response
+      }
+    }
+  }
+
+  // MARK: Sessions
+
+  /// `{sessions: [{number, address, program, opened, used, isThis}]}`, the newest first.
+  func listSessions(_ visitor: AuthenticatedUser) -> Action {
+    read(visitor) { [self] model, person in
+      let seal = PersonalDataCipher(try model.secrets(of: person.id), vault)
+      let sessions = try model.catalog.directory.sessions(of: person.id)
+        .filter { time < $0.end }
+        .map { session in
+          (session, seal?.device(try model.device(of: session.id) ?? []))
+        }
+      return .json(capacity: 256 * sessions.count + 32) {
+        $0.object {
+          $0.key("sessions")
+          $0.array { json in
+            for (session, device) in sessions {
+              json.object {
+                $0.field("number", session.id.openingRecord)
+                $0.field("address", device?.address ?? "")
+                $0.field("program", device?.program ?? "")
+                $0.field("opened", session.openedAt)
+                $0.field("used", session.usedAt)
+                $0.field("isThis", session.id == visitor.session.id)
+              }
+            }
+          }
+        }
+      }
+    }
+  }
+
+  func endSessions(_ which: EndSessions.Which, _ visitor: AuthenticatedUser) -> Action {
+    let end = EndSessions(person: visitor.person.id, which: which)
+    return write(.people(.endSessions(end)), visitor) { _ in Self.done }
+  }
+
+  func endSession(_ number: String, _ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    guard let record = UInt64(number), record < 1 << 63 else { throw .unknown("session") }
+    let end = EndSessions(person: visitor.person.id, which: .one(KeyID(openedIn: record)))
+    return steps.submit(
+      .people(.endSessions(end)), as: visitor.session.id,
+      refused: { rejection in
+        // The unknown session is either the caller's or the one to be ended.
+        rejection == .sessionUnknown ? UserSteps.fail(.unknown("session")) : nil
+      }, then: { _, _ in .respond(Self.done) })
+  }
+
+  // MARK: Activity
+
+  private static let linesMax: Int64 = 100
+
+  /// Returns `{records: [{number, time, action, details, address, program, byOther}], next}`,
+  /// newest first. Pass `?before=next` for the next page.
+  func activity(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let parameters = try parameters()
+    let before = try Self.integer("before", parameters).map { UInt64($0) }
+    let limit = Int(min(max(1, try Self.integer("limit", parameters) ?? 50), Self.linesMax))
+    return read(visitor) { [self] model, person in
+      let seal = PersonalDataCipher(try model.secrets(of: person.id), vault)
+      let records = try model.records(of: person.id, before: before, limit: limit)
+      return .json(capacity: 256 * records.count + 32) {
+        $0.object {
+          $0.key("records")
+          $0.array { json in
+            for record in records {
+              let device = seal?.device(record.note.sealed)
+              json.object {
+                $0.field("number", record.number)
+                $0.field("time", record.stamp)
+                $0.field("action", record.note.action)
+                $0.field("details", record.note.details)
+                $0.field("address", device?.address ?? "")
+                $0.field("program", device?.program ?? "")
+                $0.field("byOther", record.person != person.id && record.person != .nobody)
+              }
+            }
+          }
+          $0.key("next")
+          if records.count == limit, let last = records.last {
+            $0.int(last.number)
+          } else {
+            $0.null()
+          }
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,222 @@
+// CustomerCall+Money: a customer's deposits and withdrawals.
+//
+// Invariant: a withdrawal is prechecked before its code is verified, because five rejections would
+// otherwise end the session.
+// Not here: the address book (CustomerCall+Payees), error messages (FundsRejection), API clients
+// (Binance/Handlers).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+extension CustomerCall {
+  private static let entriesMax: Int64 = 500
+
+  // MARK: Lists
+
+  /// Returns `{deposits: [{id, asset, network, amount, address, tag, txId, confirmations, needed,
+  /// state, time}], next}`, newest first. Pass `?before=next` for the next page.
+  func listDeposits(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    try list("deposits", visitor) { entry, w in
+      w.field("amount", decimal: entry.amount, scale: Int(entry.asset.scale))
+      w.field("confirmations", entry.deposit?.confirmations ?? 0)
+      w.field("needed", entry.deposit?.needed ?? 0)
+      w.field("state", "\(entry.deposit?.state ?? .credited)")
+    }
+  }
+
+  /// Returns `{withdrawals: [{id, asset, network, address, tag, txId, amount, arrives, fee, state,
+  /// time, updated}], next}`, paged like `listDeposits`. `amount` includes the fee.
+  func listWithdrawals(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    try list("withdrawals", visitor) { entry, w in
+      let (scale, fee) = (Int(entry.asset.scale), entry.withdrawal?.fee ?? 0)
+      w.field("amount", decimal: entry.amount + fee, scale: scale)
+      w.field("arrives", decimal: entry.amount, scale: scale)
+      w.field("fee", decimal: fee, scale: scale)
+      w.field("state", "\(entry.withdrawal?.state ?? .confirmed)")
+      w.field("updated", entry.withdrawal?.updatedAt ?? entry.time)
+    }
+  }
+
+  private func list(
+    _ name: StaticString, _ visitor: AuthenticatedUser,
+    _ write: @escaping @Sendable (FundsEntry, inout JSONWriter) -> Void
+  ) throws(UserError) -> Action {
+    let parameters = try parameters()
+    let before = try Self.integer("before", parameters) ?? .max
+    let limit = Int(min(max(1, try Self.integer("limit", parameters) ?? 50), Self.entriesMax))
+    let areDeposits = "\(name)" == "deposits"
+    return read(visitor) { model, person in
+      var list = FundsList(model: model, account: person.account, areDeposits: areDeposits)
+      list.end = before - 1
+      let entries = try list.entries(limit: limit)
+      return .json(capacity: 32 + 384 * entries.count) {
+        $0.object {
+          $0.key(name)
+          $0.array { json in
+            for entry in entries {
+              json.object {
+                $0.field("id", entry.id)
+                $0.field("asset", entry.asset.name)
+                $0.field("network", entry.network)
+                $0.field("address", entry.address)
+                $0.field("tag", entry.tag)
+                $0.field("txId", entry.transaction)
+                write(entry, &$0)
+                $0.field("time", entry.time)
+              }
+            }
+          }
+          $0.key("next")
+          if entries.count >= limit, let last = entries.last {
+            $0.int(last.time)
+          } else {
+            $0.null()
+          }
+        }
+      }
+    }
+  }
+
+  // MARK: Deposits
+
+  /// `?asset=&network=` -> `{asset, network, address, tag, qr}`, where `qr` is `QRCode.rows`. The
+  /// first call assigns an address.
+  func depositAddress(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let parameters = try parameters()
+    let names: (asset: String?, network: String?)
+    do throws(APIError) {
+      names = (try parameters.text("asset"), try parameters.text("network"))
+    } catch {
+      throw .input(error.message)
+    }
+    guard let name = names.asset else { throw .input("asset is missing.") }
+    let (asset, network) = try terms(of: name, over: names.network)
+    guard network.takesDeposits else { throw .money(.depositsClosed(asset, network.name)) }
+    let answer: @Sendable (DepositAddress) -> Response = { address in
+      .json {
+        $0.object {
+          $0.field("asset", asset.name)
+          $0.field("network", address.network)
+          $0.field("address", address.address)
+          $0.field("tag", address.tag)
+          $0.key("qr")
+          $0.array { json in for row in QRCode(address.address)?.rows ?? [] { json.string(row) } }
+        }
+      }
+    }
+    return steps.look { [self] model in
+      let account = visitor.person.account
+      if let known = try model.depositAddress(account, network: network.name) {
+        return read(visitor) { _, _ in answer(known) }
+      }
+      return write(.money(.takeAddress(account, network: network.name)), visitor) { reply in
+        guard case .address(let address) = reply else { return UserError.unclear.response }
+        return answer(address)
+      }
+    }
+  }
+
+  // MARK: Withdrawals
+
+  /// `{payee, amount, asset?, code}` -> `{id, state, arrives, fee}`. `amount` includes the fee, and
+  /// `asset` defaults to the payee's.
+  func withdraw(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let (number, amount, name, sent) = try CustomerFields.read(request.body) {
+      fields throws(UserError) in
+      guard let payee = try fields.integer("payee", in: 1...Int64.max) else {
+        throw .input("payee is missing.")
+      }
+      return (
+        UInt64(payee), try fields.text("amount"), try fields.optionalText("asset"),
+        try ProofFields(&fields)
+      )
+    }
+    // Using a recovery code puts withdrawals on hold, including this one.
+    if case .recovery = sent.code {
+      throw .input("Withdrawals require a 6-digit authenticator code, not a recovery code.")
+    }
+    let account = visitor.person.account
+    let id =
+      headers.idempotencyKey.map { WithdrawalID.of(account, page: $0) } ?? WithdrawalID.draw()
+    return steps.look { [self] model in
+      guard let payee = try model.payees(account).first(where: { $0.number == number }) else {
+        throw UserError.unknown("address")
+      }
+      let asset =
+        try name.map { try terms(of: $0, over: payee.network).0 }
+        ?? model.catalog.asset(payee.asset)
+      guard let asset else { throw UserError.unknown("asset") }
+      let pay = PayOut(
+        account: account, asset: asset.id,
+        amount: try PastedText.amount(amount, scale: asset.scale),
+        network: payee.network, address: payee.address, tag: payee.tag, id: id)
+      // A retry after a lost response carries a code that is already consumed.
+      if let known = try model.withdrawal(id) {
+        guard known.isSame(as: pay) else { throw UserError(.fundsIDReused) }
+        return .respond(Self.answer(known, asset))
+      }
+      if let refusal = try WithdrawalPrecheck(pay, to: payee, model, at: time).refusal() {
+        throw UserError.money(refusal)
+      }
+      return try prove(sent, visitor) { [self] proof, _, secrets throws(UserError) in
+        submit(proven(.money(.withdraw(pay)), proof, secrets), pay, asset, visitor)
+      }
+    }
+  }
+
+  private func submit(
+    _ command: Command, _ pay: PayOut, _ asset: AssetInfo, _ visitor: AuthenticatedUser
+  ) -> Action {
+    steps.submit(
+      command, as: visitor.session.id, id: repeatedID(visitor.session.id),
+      refused: { [steps, time] rejection in
+        steps.look { model in
+          let refusal = try FundsRejection(rejection, of: pay, model, at: time)
+          return UserSteps.fail(refusal.map { .money($0) } ?? UserError(rejection))
+        }
+      },
+      then: { [steps] _, _ in
+        steps.look { model in
+          guard let made = try model.withdrawal(pay.id) else { return UserSteps.fail(.unclear) }
+          return .respond(Self.answer(made, asset))
+        }
+      })
+  }
+
+  private static func answer(_ withdrawal: Withdrawal, _ asset: AssetInfo) -> Response {
+    .json {
+      $0.object {
+        $0.field("id", withdrawal.id)
+        $0.field("state", "\(withdrawal.state)")
+        $0.field("arrives", decimal: withdrawal.amount, scale: Int(asset.scale))
+        $0.field("fee", decimal: withdrawal.fee, scale: Int(asset.scale))
+      }
+    }
+  }
+
+  func cancelWithdrawal(_ id: String, _ visitor: AuthenticatedUser) -> Action {
+    let cancel = MoveWithdrawal(
+      account: visitor.person.account, id: String(id.prefix(CommandCodec.Limit.evidence)),
+      state: .cancelled)
+    return steps.submit(
+      .moveWithdrawal(cancel), as: visitor.session.id,
+      refused: { [steps] rejection in
+        // This may be a retry of a cancel that succeeded.
+        steps.look { model in
+          let known = try model.withdrawal(cancel.id)
+          return known?.account == cancel.account && known?.state == .cancelled
+            ? .respond(Self.done) : UserSteps.fail(UserError(rejection))
+        }
+      }, then: { _, _ in .respond(Self.done) })
+  }
+}
+
+extension Withdrawal {
+  /// Returns whether this withdrawal matches the request `pay`.
+  fileprivate func isSame(as pay: PayOut) -> Bool {
+    (account, asset, amount + fee) == (pay.account, pay.asset, pay.amount)
+      && (network, address, tag) == (pay.network, pay.address, pay.tag)
+  }
+}

@@ -1,0 +1,142 @@
+// CustomerCall+Payees: a customer's available networks and address book.
+//
+// Invariant: payees can be added only here, with a fresh code, so a stolen API key cannot add one.
+// Not here: deposits and withdrawals (CustomerCall+Money).
+
+import Gateway
+import Market
+import Schema
+import Support
+
+extension CustomerCall {
+  private static let labelMax = 60
+
+  /// Returns `{networks: [{asset, network, default, deposits, withdrawals, fee, min, max, step,
+  /// confirmations, depositMin, addressPattern, tagPattern, needsTag, allowance, left}]}`. A `max`
+  /// of 0 is unlimited. `allowance` and `left` are per asset and 24 hours, across all networks.
+  func listNetworks(_ visitor: AuthenticatedUser) -> Action {
+    read(visitor) { [time] model, person in
+      let allowances = WithdrawalLimits(of: person.account, model, at: time)
+      let networks = try model.catalog.networks.compactMap { network in
+        try model.catalog.asset(network.asset).map {
+          (network, $0, whole: try allowances.whole($0.id), left: try allowances.left($0.id))
+        }
+      }
+      return .json(capacity: 32 + 512 * networks.count) {
+        $0.object {
+          $0.key("networks")
+          $0.array { json in
+            for (network, asset, whole, left) in networks {
+              json.object {
+                Self.write(network, asset, to: &$0)
+                $0.field("allowance", decimal: whole, scale: Int(asset.scale))
+                $0.field("left", decimal: left, scale: Int(asset.scale))
+              }
+            }
+          }
+        }
+      }
+    }
+  }
+
+  private static func write(_ network: Network, _ asset: AssetInfo, to w: inout JSONWriter) {
+    let scale = Int(asset.scale)
+    w.field("asset", asset.name)
+    w.field("network", network.name)
+    w.field("default", network.isDefault)
+    w.field("deposits", network.takesDeposits)
+    w.field("withdrawals", network.takesWithdrawals)
+    w.field("fee", decimal: network.fee, scale: scale)
+    w.field("min", decimal: network.withdrawalMin, scale: scale)
+    let most = network.withdrawalMax >= Amounts.amountMax ? 0 : network.withdrawalMax
+    w.field("max", decimal: most, scale: scale)
+    w.field("step", decimal: network.step, scale: scale)
+    w.field("confirmations", network.confirmations)
+    w.field("depositMin", decimal: network.depositMin, scale: scale)
+    w.field("addressPattern", network.addressPattern)
+    w.field("tagPattern", network.tagPattern)
+    w.field("needsTag", network.needsTag)
+  }
+
+  /// `{payees: [{number, asset, network, address, tag, label, added, usableFrom}]}`, the oldest first.
+  func listPayees(_ visitor: AuthenticatedUser) -> Action {
+    read(visitor) { [self] model, person in
+      let seal = PersonalDataCipher(try model.secrets(of: person.id), vault)
+      let payees = try model.payees(person.account)
+      return .json(capacity: 32 + 256 * payees.count) {
+        $0.object {
+          $0.key("payees")
+          $0.array { json in
+            for payee in payees {
+              json.object {
+                $0.field("number", payee.number)
+                $0.field("asset", model.catalog.asset(payee.asset)?.name ?? "")
+                $0.field("network", payee.network)
+                $0.field("address", payee.address)
+                $0.field("tag", payee.tag)
+                $0.field("label", seal?.text(payee.label) ?? "")
+                $0.field("added", payee.addedAt)
+                $0.field("usableFrom", payee.usableFrom)
+              }
+            }
+          }
+        }
+      }
+    }
+  }
+
+  /// `{asset, network?, address, tag?, label?, code}` -> `{number, usableFrom}`.
+  func addPayee(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let (network, address, tag, label, sent) = try CustomerFields.read(request.body) {
+      fields throws(UserError) in
+      let (_, network) = try terms(
+        of: try fields.text("asset"), over: try fields.optionalText("network"))
+      return (
+        network, PastedText.word(try fields.text("address")),
+        PastedText.word(try fields.optionalText("tag") ?? ""),
+        try Self.line("label", Self.labelMax, &fields) ?? "", try ProofFields(&fields)
+      )
+    }
+    do throws(FundsRejection) { try network.check(address: address, tag: tag) } catch {
+      throw .money(error)
+    }
+    return try prove(sent, visitor) { [self] proof, person, secrets throws(UserError) in
+      guard let seal = PersonalDataCipher(secrets, vault) else { throw .outdated }
+      let add = AddPayee(
+        account: person.account, asset: network.asset, network: network.name, address: address,
+        tag: tag, label: seal.seal(text: label))
+      return write(proven(.money(.addPayee(add)), proof, secrets), visitor) { reply in
+        guard case .payee(let number, let usableFrom) = reply else {
+          return UserError.unclear.response
+        }
+        return .json {
+          $0.object {
+            $0.field("number", number)
+            $0.field("usableFrom", usableFrom)
+          }
+        }
+      }
+    }
+  }
+
+  func removePayee(_ number: String, _ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    guard let number = UInt64(number) else { throw .unknown("address") }
+    return write(.money(.removePayee(visitor.person.account, number: number)), visitor) { _ in
+      Self.done
+    }
+  }
+
+  /// Looks up an asset and network from user input, defaulting to the asset's default network.
+  func terms(
+    of asset: String, over network: String?
+  ) throws(UserError) -> (AssetInfo, Network) {
+    guard let asset = catalog.asset(named: PastedText.word(asset).uppercased()) else {
+      throw .unknown("asset")
+    }
+    let name = network.map { PastedText.word($0).uppercased() }
+    guard let network = catalog.network(asset.id, name?.isEmpty == true ? nil : name) else {
+      throw .unknown("network")
+    }
+    return (asset, network)
+  }
+}

@@ -1,0 +1,97 @@
+// CustomerCall+Wallet: an account's balances and CSV statement.
+//
+// Not here: computing the statement (Market's Statement), moving funds (CustomerCall+Money).
+
+import Gateway
+import Market
+import Schema
+import Support
+import Wire
+
+extension CustomerCall {
+  /// The parameters of a GET.
+  func parameters() throws(UserError) -> Parameters {
+    do throws(APIError) {
+      var parameters = try Parameters(query: request.query, now: time)
+      parameters.takesAnyCase = true
+      return parameters
+    } catch {
+      throw .input(error.message)
+    }
+  }
+
+  /// Returns an integer query parameter, or `nil` if absent.
+  static func integer(
+    _ name: StaticString, _ parameters: Parameters
+  ) throws(UserError) -> Int64? {
+    do throws(APIError) { return try parameters.integer(name) } catch {
+      throw .input("\(name) must be a whole number.")
+    }
+  }
+
+  /// Returns `{quote, total, balances: [{asset, free, locked, withdrawing, value}]}`. Values are in
+  /// `?quote=`, defaulting to the profile's quote asset and then the first market's. A value is
+  /// null if there is no price.
+  func wallet(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let parameters = try parameters()
+    let name: String?
+    do throws(APIError) { name = try parameters.text("quote") } catch {
+      throw .input(error.message)
+    }
+    let asked = name.flatMap { catalog.asset(named: PlainText.trimmed($0).uppercased()) }
+    if name != nil, asked == nil { throw .unknown("asset") }
+    return read(visitor) { [self, asked] model, person in
+      let own = try profile(of: person, model).quote
+      let first = model.catalog.symbols.first.flatMap { model.catalog.asset($0.quote) }
+      let quote = asked ?? model.catalog.asset(named: own) ?? first
+      let valuation = quote.map { Valuation(model, in: $0.id) }
+      let scale = Int(quote?.scale ?? 8)
+      let holdings = try Holdings(of: person.account, model)
+      var total: Int64 = 0
+      return .json(capacity: 1024) {
+        $0.object {
+          $0.field("quote", quote?.name ?? "")
+          $0.key("balances")
+          $0.array { json in
+            for (id, held) in holdings.all {
+              guard let asset = model.catalog.asset(id) else { continue }
+              let value = valuation.flatMap { $0.knows(id) ? $0.value(of: held.total, id) : nil }
+              total = Valuation.sum(total, value ?? 0)
+              json.object {
+                $0.field("asset", asset.name)
+                $0.field("free", decimal: held.free, scale: Int(asset.scale))
+                $0.field("locked", decimal: held.locked, scale: Int(asset.scale))
+                $0.field("withdrawing", decimal: held.withdrawing, scale: Int(asset.scale))
+                $0.key("value")
+                if let value { $0.decimal(value, scale: scale) } else { $0.null() }
+              }
+            }
+          }
+          $0.field("total", decimal: total, scale: scale)
+        }
+      }
+    }
+  }
+
+  // MARK: Statement
+
+  private static let month: Int64 = 31 * 86_400_000_000
+
+  /// Returns all balance changes as CSV (RFC 4180). `?from=&to=` are in microseconds and default to
+  /// the last 31 days. After 5,000 lines, `X-Castle-Next` holds the query for the next page.
+  func statement(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+    let parameters = try parameters()
+    let to = min(try Self.integer("to", parameters) ?? time, time)
+    let from = try Self.integer("from", parameters) ?? max(0, to - Self.month)
+    let after = try Self.integer("after", parameters) ?? from
+    guard from < to else { throw .input("from must be before to.") }
+    guard (from..<to).contains(after) else { throw .input("after must be between from and to.") }
+    return look(visitor) { [self] model, person in
+      let reader = try StatementReader(
+        of: person.account, from: from, to: to, start: after, model)
+      return try StatementTable.page(
+        reader, model, next: { "from=\(from)&to=\(to)&after=\($0)" },
+        again: { then in look(visitor) { model, _ in try then(model) } })
+    }
+  }
+}

@@ -1,0 +1,22 @@
+// OrderText: writes orders and lists for operators, in the customer format with microsecond times.
+//
+// Not here: the fields (OrderJSON, OrderListJSON).
+
+import Market
+import Schema
+import Support
+
+/// Writes orders outside the Binance API.
+public enum OrderText {
+  /// An order as `GET /api/v3/order` shows it. An unknown symbol has an empty object.
+  public static func write(_ order: OrderView, _ catalog: Catalog, into json: inout JSONWriter) {
+    guard let symbol = catalog.symbol(order.symbol) else { return json.object { _ in } }
+    OrderJSON(symbol, catalog, .microsecond).queried(order, into: &json)
+  }
+
+  /// A list as `GET /api/v3/orderList` shows it.
+  public static func write(_ list: OrderListView, _ catalog: Catalog, into json: inout JSONWriter) {
+    guard let symbol = catalog.symbol(list.symbol) else { return json.object { _ in } }
+    OrderListJSON(symbol, catalog, .microsecond).queried(list, into: &json)
+  }
+}

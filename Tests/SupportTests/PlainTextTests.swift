@@ -1,0 +1,106 @@
+// PlainTextTests: decoding the encodings that editors save, and rejecting binary files.
+
+import Support
+import Testing
+import Wire
+
+@Suite struct PlainTextTests {
+  static let clean = "id = 1\n\n# zwölf\ndata-dir = node1\n"
+
+  private static func utf16(_ text: String, high: Int) -> [UInt8] {
+    text.utf16.flatMap { unit in
+      let pair = [UInt8(truncatingIfNeeded: unit), UInt8(truncatingIfNeeded: unit >> 8)]
+      return high == 1 ? pair : pair.reversed()
+    }
+  }
+
+  private static func ends(_ end: String) -> String {
+    clean.split(separator: "\n", omittingEmptySubsequences: false).joined(separator: end)
+  }
+
+  static let forms: [(name: String, bytes: [UInt8])] = [
+    ("UTF-8", Array(clean.utf8)),
+    ("UTF-8 with a mark", [0xEF, 0xBB, 0xBF] + Array(clean.utf8)),
+    ("UTF-16, low byte first", [0xFF, 0xFE] + utf16(clean, high: 1)),
+    ("UTF-16, high byte first", [0xFE, 0xFF] + utf16(clean, high: 0)),
+    ("Windows", Array(ends("\r\n").utf8)),
+    ("old Macintosh", Array(ends("\r").utf8)),
+    ("mixed", Array("id = 1\r\n\r# zwölf\ndata-dir = node1\r\n".utf8)),
+    ("UTF-16 of Windows", [0xFF, 0xFE] + utf16(ends("\r\n"), high: 1)),
+  ]
+
+  @Test(arguments: forms.indices)
+  func `one text has the same bytes however it was saved`(form: Int) throws {
+    let text = try PlainText(Self.forms[form].bytes)
+    #expect(text.bytes == Array(Self.clean.utf8), "\(Self.forms[form].name)")
+    #expect(text.lines == ["id = 1", "", "# zwölf", "data-dir = node1", ""])
+  }
+
+  @Test func `UTF-16 without a mark is known by its NUL bytes`() throws {
+    for high in 0...1 {
+      #expect(try PlainText(Self.utf16("secret\r\n", high: high)).bytes == Array("secret\n".utf8))
+    }
+  }
+
+  /// Returns the reason that the bytes are rejected as text or as settings lines.
+  private func failure(_ bytes: [UInt8]) -> String? {
+    do throws(PlainText.Failure) {
+      _ = try SettingLine.all(in: PlainText(bytes))
+      return nil
+    } catch {
+      return error.description
+    }
+  }
+
+  @Test func `what is no text is refused with its line`() {
+    #expect(
+      failure(Array("#\r\rb".utf8) + [0]) == "line 3: found a NUL byte: this is not a text file")
+    #expect(failure([0xFF, 0xFE, 0x41])?.hasPrefix("line 1: truncated or invalid UTF-16") == true)
+    #expect(failure([0x7F, 0x45, 0x4C, 0x46, 0, 0, 1])?.contains("not a text file") == true)
+    #expect(failure([]) == nil)
+  }
+
+  @Test func `characters of an old code page may stand in a comment only`() throws {
+    let cafe = Array("caf".utf8) + [0xE9]
+    let reason = "line 2: invalid UTF-8: save the file as UTF-8"
+    #expect(failure(Array("# ".utf8) + cafe + Array("\r\na = 1 # ".utf8) + cafe) == nil)
+    #expect(failure(Array("a = 1\r\nb = ".utf8) + cafe + [0x0A]) == reason)
+    #expect(throws: PlainText.Failure.self) { try PlainText(cafe).firstWords() }
+  }
+
+  @Test func `the first words are the first line that shows something`() throws {
+    func words(_ text: String) throws -> String { try PlainText(Array(text.utf8)).firstWords() }
+    #expect(try words("\u{FEFF}\n \u{A0}\r\n\t two words \u{202F}\nmore") == "two words")
+    #expect(try words(" \n\u{200B}\n") == "")
+  }
+
+  @Test(arguments: [
+    ("data-dir = node1", "node1"),
+    ("data-dir=node1", "node1"),
+    ("DATA_DIR\t=\u{A0}node1\u{A0}", "node1"),
+    ("\u{A0}Data-Dir = \u{202A}node1\u{202C}", "node1"),
+    ("data-dir = node1 # of three", "node1"),
+    ("data-dir = node1\u{A0}# of three", "node1"),
+    ("data-dir = \"node1\" # \"of\" three", "node1"),
+    ("data-dir = \"node1\"# of three", "node1"),
+    ("data-dir = node#1", "node#1"),
+    ("data-dir = \"node # 1\"", "node # 1"),
+    ("data-dir = \"a \"small\" node\"", "a \"small\" node"),
+    ("data-dir = \" node1 \"", " node1 "),
+    ("data-dir = # of three", ""),
+    ("data-dir =", ""),
+    ("data-dir = a=b", "a=b"),
+  ])
+  func `a value is what stands between blanks, quotes and a comment`(line: String, value: String)
+    throws
+  {
+    let text = try PlainText(Array("\n # data-dir = other\n\(line)\n\n".utf8))
+    #expect(
+      try SettingLine.all(in: text) == [SettingLine(number: 3, key: "data-dir", value: value)])
+  }
+
+  @Test func `a line that is none is named by its number`() {
+    #expect(failure(Array("a = 1\r\n\r\nb: 2\r\n".utf8)) == "line 3: expected 'key = value'")
+    #expect(failure(Array("a = 1\r\rb = \"2\r".utf8)) == "line 3: missing closing quotation mark")
+  }
+}
