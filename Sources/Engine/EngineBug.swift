@@ -4,9 +4,9 @@
 
 /// Bugs that tests inject to verify their own checks. Never set outside tests.
 package enum EngineBug: UInt8, Sendable, CaseIterable {
-  /// The next order on `plantedSymbol` hits an engine fault.
+  /// The next order on `injectedSymbol` hits an engine fault.
   case fault
-  /// The next activation on `plantedSymbol` hits an engine fault.
+  /// The next activation on `injectedSymbol` hits an engine fault.
   case activationFault
   /// Like `fault`, but the symbol is not halted.
   case faultUnhalted

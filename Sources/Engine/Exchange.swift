@@ -65,10 +65,10 @@ public struct Exchange: ~Copyable {
   var activationsRun = 0
   package var activationsMax = Exchange.activationsPerCommandMax
   /// The bugs injected by a test. Empty in production.
-  package var planted = BugInjector<EngineBug>() {
-    didSet { ledger.planted = planted }
+  package var injector = BugInjector<EngineBug>() {
+    didSet { ledger.injector = injector }
   }
-  package var plantedSymbol = SymbolID(0)
+  package var injectedSymbol = SymbolID(0)
   /// Rows written or deleted directly by commands since the last `collectRows`.
   var written = RowBatch()
   var countersHash: UInt128 = 0
@@ -320,7 +320,7 @@ public struct Exchange: ~Copyable {
     _ key: KeyID, for account: AccountID, at stamp: Int64
   ) throws(Rejection) -> Int32 {
     let index = try trader(key, for: account, at: stamp)
-    guard !accounts.isLocked(index) || planted.has(.lockIgnored) else { throw .personStateRefused }
+    guard !accounts.isLocked(index) || injector.has(.lockIgnored) else { throw .personStateRefused }
     return index
   }
 
@@ -340,7 +340,7 @@ public struct Exchange: ~Copyable {
       guard isAt(Behaviour.people) else { throw .keyUnknown }
       return try keyState(session: key, stamp)
     }
-    guard stamp < state.end || (state.end != .min && planted.has(.keyOutlivesEnd)) else {
+    guard stamp < state.end || (state.end != .min && injector.has(.keyOutlivesEnd)) else {
       throw .keyRevoked
     }
     return state
@@ -370,7 +370,7 @@ public struct Exchange: ~Copyable {
   mutating func report(_ events: inout EventBatch) {
     for i in 0..<book.touched.count {
       let change = book.untouch(i)
-      if planted.has(.levelUntold), change.quantity == 0 { continue }
+      if injector.has(.levelUntold), change.quantity == 0 { continue }
       symbols.states[change.symbol].counters.depthUpdate += 1
       symbols.markCounters(change.symbol)
       events.noteLevel(

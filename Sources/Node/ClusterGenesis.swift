@@ -17,7 +17,7 @@ struct ClusterGenesis {
   /// Holds only the genesis mark if this node cannot bootstrap a cluster.
   var contents: Genesis.Contents
   /// Whether the genesis commands are known, which bootstrapping requires.
-  var mayFound: Bool
+  var mayBootstrap: Bool
   /// The genesis stored in the data directory; `nil` if an older version created the directory.
   var kept: [UInt8]?
   /// The parsed genesis file. Older versions identify the cluster by `hash`, the hash of its bytes.
@@ -38,14 +38,14 @@ struct ClusterGenesis {
     guard let path = settings.genesisFile else { return try withoutFile(settings) }
     do {
       let file = try read(path)
-      if settings.mayFound, let fee = file.contents.unconfirmedFee {
+      if settings.mayBootstrap, let fee = file.contents.unconfirmedFee {
         throw SettingError(
           "\(path): \(fee) (a node that joins an existing cluster can use --cluster-state existing)"
         )
       }
       return ClusterGenesis(
-        contents: file.contents, mayFound: true, kept: file.contents.text, file: file)
-    } catch  where !settings.mayFound {
+        contents: file.contents, mayBootstrap: true, kept: file.contents.text, file: file)
+    } catch  where !settings.mayBootstrap {
       warn("\(error); ignored, because a joining node needs no genesis file")
       return joining(cluster: noHash)
     }
@@ -66,7 +66,7 @@ struct ClusterGenesis {
   }
 
   private static func withoutFile(_ settings: NodeSettings) throws -> ClusterGenesis {
-    guard settings.mayFound else { return joining(cluster: noHash) }
+    guard settings.mayBootstrap else { return joining(cluster: noHash) }
     guard settings.isOnLoopback else {
       throw SettingError(
         "\(settings.dataDirectory) is empty, and a new cluster needs a genesis: edit the output of `exctl genesis` and start"
@@ -74,13 +74,13 @@ struct ClusterGenesis {
       )
     }
     let contents = try Genesis.read(Genesis.standard)
-    return ClusterGenesis(contents: contents, mayFound: true, kept: contents.text)
+    return ClusterGenesis(contents: contents, mayBootstrap: true, kept: contents.text)
   }
 
   /// Returns the genesis of a joining node. `hash` identifies the cluster, if it is known.
   private static func joining(cluster hash: [UInt8]) -> ClusterGenesis {
     ClusterGenesis(
-      contents: Genesis.Contents(foundedElsewhere: hash), mayFound: false, kept: [])
+      contents: Genesis.Contents(bootstrappedElsewhere: hash), mayBootstrap: false, kept: [])
   }
 
   // MARK: Existing data directory
@@ -111,13 +111,15 @@ struct ClusterGenesis {
 
   private mutating func begin(with genesis: Genesis.Contents) {
     contents = genesis.named(contents.hash)
-    mayFound = true
+    mayBootstrap = true
   }
 
   /// Checks the log entries that follow an empty state store. If an older version started a cluster
   /// but never logged its genesis, the operator must supply the file.
   func checkBeginning(_ entries: [Entry], _ directory: String, _ log: Logger) throws(SettingError) {
-    guard !mayFound, kept == nil, !entries.contains(where: { $0.kind == .command }) else { return }
+    guard !mayBootstrap, kept == nil, !entries.contains(where: { $0.kind == .command }) else {
+      return
+    }
     let way = "start the node with its original --genesis file"
     guard entries.isEmpty else {
       throw SettingError(
@@ -133,7 +135,7 @@ struct ClusterGenesis {
     guard let file, !files.directory.isNew else { return }
     let place = "\(files.directory.path) already identifies its cluster"
     let isSame = [file.contents.hash, file.hash].contains(files.directory.genesisHash)
-    let founded = mayFound ? contents.commands : Self.firstCommands(files.log)
+    let founded = mayBootstrap ? contents.commands : Self.firstCommands(files.log)
     let name = files.marker.clusterID
     let isOther =
       founded.map { Self.terms($0) != Self.terms(file.contents.commands) }

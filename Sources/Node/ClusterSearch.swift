@@ -32,16 +32,16 @@ final class ClusterSearch: Sendable {
       hasJoined || files.recovered.last != .zero || files.marker.configuration != nil)
   }
 
-  /// Handles a failed connection to a peer. `hello` is the peer's authenticated handshake, if it
+  /// Handles a failed connection to a peer. `handshake` is the peer's authenticated handshake, if it
   /// rejected this node.
-  func refused(by peer: NodeID, _ reason: String, _ hello: [UInt8]?) {
+  func refused(by peer: NodeID, _ reason: String, _ handshake: [UInt8]?) {
     let isAlone = shared.status.withLock { $0.configuration == nil && $0.lastIndex == 0 }
     guard !isOver.load(ordering: .relaxed), isAlone else { return }
-    if let hello = hello.flatMap({ try? HandshakeMessage(decoding: $0) }) {
-      guard hello.configuration != nil, hello.genesisHash != directory.genesisHash,
-        hello.genesisHash.count == LogIdentity.genesisHashBytes
+    if let handshake = handshake.flatMap({ try? HandshakeMessage(decoding: $0) }) {
+      guard handshake.configuration != nil, handshake.genesisHash != directory.genesisHash,
+        handshake.genesisHash.count == LogIdentity.genesisHashBytes
       else { return }
-      return join(hello.genesisHash, of: peer)
+      return join(handshake.genesisHash, of: peer)
     }
     if let file, file.hash != directory.genesisHash,
       reason.contains(Genesis.digits(file.hash))

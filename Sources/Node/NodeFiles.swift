@@ -31,7 +31,7 @@ struct NodeFiles {
   var state: StateStore
   var marker: AppliedMarker
   /// Why the stored rows are unusable. If set, `state` must be ignored.
-  var storeDamage: String?
+  var storeCorruption: String?
   /// The configuration found in the discarded rows.
   private var oldConfiguration: Configuration?
   let reserve: SpaceReserve
@@ -55,11 +55,11 @@ struct NodeFiles {
     if let note = boots.note { log.warning("\(note)") }
     // Check the reserve first, so that it can be released if the log needs the space.
     try reserve.check()
-    var storeDamage: String?
+    var storeCorruption: String?
     var state: StateStore
     var marker = AppliedMarker.initial
     do {
-      if let damage = directory.stateDamage { throw damage }
+      if let damage = directory.stateCorruption { throw damage }
       state = try openStore(directory.statePath, reserve)
       let summary = try StateSummary(of: state)
       try checkProgram(summary.behaviourVersion)
@@ -69,20 +69,20 @@ struct NodeFiles {
     } catch let error as BinaryTooOld {
       throw error
     } catch {
-      storeDamage = "\(error)"
+      storeCorruption = "\(error)"
       state = try scratch(directory, reserve)
     }
     var (store, recovered) = try openLog(directory, settings, reserve, marker, log)
-    if storeDamage == nil, marker.applied.index < recovered.base.index {
-      storeDamage = "the state store ends at \(marker.applied), and the log begins after it"
+    if storeCorruption == nil, marker.applied.index < recovered.base.index {
+      storeCorruption = "the state store ends at \(marker.applied), and the log begins after it"
     }
-    if storeDamage == nil {
+    if storeCorruption == nil {
       recovered = try store.fit(to: marker.applied)
       store.stateIsDurable(upTo: marker.applied.index)
     }
     return NodeFiles(
       directory: directory, log: store, recovered: recovered, state: state, marker: marker,
-      storeDamage: storeDamage, oldConfiguration: nil, reserve: reserve, boots: boots)
+      storeCorruption: storeCorruption, oldConfiguration: nil, reserve: reserve, boots: boots)
   }
 
   /// Rejects a state that requires a newer binary.
@@ -103,7 +103,7 @@ struct NodeFiles {
     var (store, recovered) = try directory.openLog(options: options)
     switch recovered.tail {
     case .suspect(let place):
-      let rest = try store.forgive(below: marker.applied)
+      let rest = try store.discardCorruptPrefix(below: marker.applied)
       log.error(
         rest != nil
           ? "the log is damaged (\(place)) in a part that the state store covers; discarding that part"
@@ -155,7 +155,7 @@ struct NodeFiles {
   private mutating func distrust(_ damage: String) throws {
     state.close()
     state = try Self.scratch(directory, reserve)
-    storeDamage = damage
+    storeCorruption = damage
     oldConfiguration = marker.configuration
     marker = .initial
   }
@@ -169,7 +169,7 @@ struct NodeFiles {
   ) throws -> LoadedState {
     do {
       return try loadOnce(settings, genesis, log)
-    } catch let damage as StateDamage where storeDamage == nil {
+    } catch let damage as StateCorruption where storeCorruption == nil {
       try distrust(damage.description)
       return try loadOnce(settings, genesis, log)
     }
@@ -217,15 +217,15 @@ struct NodeFiles {
     _ settings: NodeSettings, _ genesis: ClusterGenesis, _ log: Logger,
     _ accounts: AccountRegister
   ) throws -> Coordinator {
-    if let storeDamage { try requirePeer(settings, storeDamage) }
-    if storeDamage == nil, recovered.last.index < marker.applied.index {
+    if let storeCorruption { try requirePeer(settings, storeCorruption) }
+    if storeCorruption == nil, recovered.last.index < marker.applied.index {
       throw SettingError(
         "the state store is at index \(marker.applied.index), after the end of the log at "
           + "\(recovered.last.index): the log does not belong to this state store")
     }
-    let base = storeDamage == nil ? marker.applied.index : recovered.base.index
+    let base = storeCorruption == nil ? marker.applied.index : recovered.base.index
     let entries = try recovered.entries(after: base)
-    if storeDamage == nil, marker.genesisHash.isEmpty {
+    if storeCorruption == nil, marker.genesisHash.isEmpty {
       try genesis.checkBeginning(entries, directory.path, log)
     }
     // The headers are placeholders, which the replica replaces.
@@ -242,10 +242,10 @@ struct NodeFiles {
     }
     if let interval = Drills.hashInterval() { replica.hashInterval = UInt64(interval) }
     if let silence = Drills.readerMilliseconds() {
-      replica.readerSilenceTicks = silence * 1000 / Int(CoreThread.tick)
+      replica.readReplicaTimeoutTicks = silence * 1000 / Int(CoreThread.tick)
     }
     replica.newestBehaviour = Drills.newestBehaviour()
-    replica.mayFound = settings.mayFound && genesis.mayFound
+    replica.mayBootstrap = settings.mayBootstrap && genesis.mayBootstrap
     replica.snapshotBytesPerSecond = Int64(settings.snapshotMiBPerSecond) << 20
     replica.duplicatesMax = settings.outcomesMax
     replica.duplicateBytesMax = settings.outcomesMax * 350
@@ -262,7 +262,8 @@ struct NodeFiles {
       restored: RestoredReplica(
         hardState: recovered.hardState, last: recovered.last, entries: entries,
         logBase: recovered.base, suspect: suspicion,
-        voteUnreadable: recovered.voteUnreadable, storeDamage: storeDamage, history: boots.history,
+        voteUnreadable: recovered.voteUnreadable, storeCorruption: storeCorruption,
+        history: boots.history,
         boots: boots.peers),
       rows: state, seed: Random.u64(), accounts: accounts)
   }
@@ -273,6 +274,6 @@ struct NodeFiles {
       entriesPerAppendMax: 64, bytesPerAppendMax: 1 << 20, inflightAppendsMax: 64,
       windowBytesMax: Drills.keptBytes().map { max($0, 256 << 10) } ?? 64 << 20,
       priority: settings.priority,
-      floorTicks: max(1, absence * 1000 / Int(CoreThread.tick)))
+      logRetentionTicks: max(1, absence * 1000 / Int(CoreThread.tick)))
   }
 }

@@ -140,16 +140,17 @@ struct NodePorts {
   ) -> PeerHooks {
     let deafness = Drills.deafness()
     return PeerHooks(
-      hello: { shared.hello.withLock { $0 } },
+      handshake: { shared.handshake.withLock { $0 } },
       greet: { peer, bytes, connection, verdict in
-        guard let hello = try? HandshakeMessage(decoding: bytes) else {
+        guard let handshake = try? HandshakeMessage(decoding: bytes) else {
           return verdict("its handshake is malformed")
         }
-        let arrival = Arrival(hello: hello, peer: peer, connection: connection, verdict: verdict)
+        let arrival = Arrival(
+          handshake: handshake, peer: peer, connection: connection, verdict: verdict)
         queues.core.post(.greet(arrival))
       },
-      refused: { node, reason, hello in
-        search.refused(by: node, reason, hello)
+      refused: { node, reason, handshake in
+        search.refused(by: node, reason, handshake)
         queues.core.post(.refused(by: node, reason: reason))
       },
       receive: { node, connection, payload in
@@ -160,7 +161,9 @@ struct NodePorts {
           return
         }
         shared.metrics.peerMessages.received.add()
-        if case .news(let news) = message.body { return shared.watch.hear(news, from: node) }
+        if case .statusReport(let statusReport) = message.body {
+          return shared.watch.hear(statusReport, from: node)
+        }
         if !queues.core.offer(.message(message, from: node, connection: connection)) {
           shared.metrics.peerMessages.refused.add()
         }

@@ -128,7 +128,7 @@ final class NodeProcess: Sendable {
       loops.allSatisfy { $0.openConnections == 0 }
     }
     for loop in loops { loop.closeIdle() }
-    queues.core.post(.refuseWrites)
+    queues.core.post(.rejectWrites)
     wait(until: end) { [self] in loops.allSatisfy { $0.pendingRequests == 0 } }
     ports.adminServer.stop()
     for loop in loops { loop.giveUp() }

@@ -40,12 +40,12 @@ final class ReadSide: @unchecked Sendable {  // `result` is read after its write
 
   /// Waits for the result and returns it.
   ///
-  /// - Throws: `StateDamage` if the rows cannot be read.
-  func contents() throws(StateDamage) -> (buffer: StoreBuffer, model: ReadModel) {
+  /// - Throws: `StateCorruption` if the rows cannot be read.
+  func contents() throws(StateCorruption) -> (buffer: StoreBuffer, model: ReadModel) {
     wait()
     switch result {
     case .success(let contents): return contents
-    case .failure(let error): throw StateDamage("\(error)")
+    case .failure(let error): throw StateCorruption("\(error)")
     case nil: preconditionFailure("the loader thread exited without a result")
     }
   }

@@ -99,7 +99,7 @@ extension Consensus {
   mutating func advanceCompactable() {
     guard role == .leader else { return }
     var floor = min(commit, durableIndex)
-    let retention = UInt64(settings.floorTicks)
+    let retention = UInt64(settings.logRetentionTicks)
     for i in progress.indices {
       if progress[i].state == .snapshot {
         guard retainsLog(for: progress[i]) else { continue }
@@ -112,9 +112,9 @@ extension Consensus {
   }
 
   /// Returns whether to retain the log for a member that is fetching a snapshot. Retention ends
-  /// `floorTicks` after its last progress report, or after `snapshotFloors * floorTicks` in total.
+  /// `logRetentionTicks` after its last progress report, or after `snapshotFloors * logRetentionTicks` in total.
   private func retainsLog(for member: Progress) -> Bool {
-    let retention = UInt64(settings.floorTicks)
+    let retention = UInt64(settings.logRetentionTicks)
     return now - member.snapshotHeard <= retention
       && now - member.snapshotSince <= Self.snapshotFloors * retention
   }
@@ -130,7 +130,7 @@ extension Consensus {
   public mutating func reportSnapshotProgress(to node: NodeID) {
     guard role == .leader, let i = position(of: node) else { return }
     // If retention had already lapsed, treat this as a new attempt.
-    if now - progress[i].snapshotHeard > UInt64(settings.floorTicks) {
+    if now - progress[i].snapshotHeard > UInt64(settings.logRetentionTicks) {
       progress[i].snapshotSince = now
     }
     progress[i].snapshotHeard = now

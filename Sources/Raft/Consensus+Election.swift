@@ -63,7 +63,7 @@ extension Consensus {
     let isLeaving =
       configurations.effectiveIndex > commit && configurations.previous?.isVoter(id) ?? false
     guard configuration.isVoter(id) || isLeaving else { return false }
-    let isIntact = !isRecovering || settings.planted.bug == .suspectCampaigns
+    let isIntact = !isRecovering || settings.injector.bug == .suspectCampaigns
     return isIntact && !isDiskHanging
   }
 
@@ -116,7 +116,7 @@ extension Consensus {
         nextWrite.afterDurable.append(request)
       }
     }
-    if settings.planted.bug == .voteBeforeDurable { election.votes.record(id, granted: true) }
+    if settings.injector.bug == .voteBeforeDurable { election.votes.record(id, granted: true) }
   }
 
   /// Counts the candidate's own vote once it is durable.

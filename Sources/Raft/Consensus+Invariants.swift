@@ -8,7 +8,7 @@ extension Consensus {
   /// A precondition that is disabled while a bug is injected, so that the tests' checkers detect
   /// the bug instead of the process trapping.
   func require(_ condition: @autoclosure () -> Bool, _ message: StaticString) {
-    if settings.planted.bug == nil, !condition() { preconditionFailure("\(message)") }
+    if settings.injector.bug == nil, !condition() { preconditionFailure("\(message)") }
   }
 
   /// Traps if this node's state is inconsistent.

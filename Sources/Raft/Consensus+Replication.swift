@@ -30,7 +30,9 @@ extension Consensus {
     _ payload: [UInt8], _ kind: Entry.Kind = .command, _ out: inout Output
   ) -> EntryID? {
     precondition(payload.count <= Entry.payloadBytesMax, "payload exceeds the size limit")
-    guard role == .leader, leading.transfer == nil, makeRoom(for: payload.count) else { return nil }
+    guard role == .leader, leading.transfer == nil, makeSpace(for: payload.count) else {
+      return nil
+    }
     if kind == .configuration {
       guard payload == configurations.effective?.encoded,
         configurations.effectiveIndex <= commit
@@ -66,7 +68,7 @@ extension Consensus {
   /// The highest index that may be dropped from memory, because it is both applied and durable.
   private var trimmable: LogIndex { min(applied, durableIndex) }
 
-  private mutating func makeRoom(for count: Int) -> Bool {
+  private mutating func makeSpace(for count: Int) -> Bool {
     let limit = settings.windowBytesMax - count - LogWindow.entryOverhead
     log.trim(to: max(limit, 0), upTo: trimmable)
     return log.bytes <= limit || log.count == 0

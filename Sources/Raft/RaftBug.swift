@@ -65,5 +65,5 @@ package enum RaftBug: String, CaseIterable, Sendable {
 
 extension Consensus {
   /// Returns whether `bug` is injected into this node.
-  func has(_ bug: RaftBug) -> Bool { settings.planted.has(bug) }
+  func has(_ bug: RaftBug) -> Bool { settings.injector.has(bug) }
 }

@@ -28,12 +28,12 @@ public struct Settings: Sendable {
   /// Peers' priorities are set with `learnPriority`.
   public let priority: UInt8
   /// How long the log is retained for a member that is unresponsive or fetching a snapshot.
-  public let floorTicks: Int
+  public let logRetentionTicks: Int
   /// How long a leader serves before transferring leadership to a voter of higher priority.
   public let stableTicks: Int
 
   /// The injected bug, if any. For tests only.
-  package var planted = BugInjector<RaftBug>()
+  package var injector = BugInjector<RaftBug>()
 
   /// The maximum number of reads awaiting confirmation. Further reads fail immediately.
   static let readsWaitingMax = 1 << 16
@@ -44,7 +44,7 @@ public struct Settings: Sendable {
   public init(
     heartbeatTicks: Int = 5, electionTicks: Int = 40, entriesPerAppendMax: Int = 1024,
     bytesPerAppendMax: Int = 1 << 20, inflightAppendsMax: Int = 64,
-    windowBytesMax: Int = 64 << 20, priority: UInt8 = 100, floorTicks: Int = 60_000,
+    windowBytesMax: Int = 64 << 20, priority: UInt8 = 100, logRetentionTicks: Int = 60_000,
     stableTicks: Int? = nil
   ) {
     precondition(heartbeatTicks > 0, "heartbeatTicks must be positive")
@@ -53,7 +53,7 @@ public struct Settings: Sendable {
       entriesPerAppendMax > 0 && entriesPerAppendMax <= MessageCodec.entriesMax,
       "entriesPerAppendMax out of range")
     precondition(bytesPerAppendMax > 0 && inflightAppendsMax > 0 && windowBytesMax > 0)
-    precondition(floorTicks > 0 && stableTicks ?? 1 > 0)
+    precondition(logRetentionTicks > 0 && stableTicks ?? 1 > 0)
     self.heartbeatTicks = heartbeatTicks
     self.electionTicks = electionTicks
     self.entriesPerAppendMax = entriesPerAppendMax
@@ -61,7 +61,7 @@ public struct Settings: Sendable {
     self.inflightAppendsMax = inflightAppendsMax
     self.windowBytesMax = windowBytesMax
     self.priority = priority
-    self.floorTicks = floorTicks
+    self.logRetentionTicks = logRetentionTicks
     self.stableTicks = stableTicks ?? 10 * electionTicks
   }
 }

@@ -23,7 +23,7 @@ extension Coordinator {
   /// of the current term, and has no fault that forbids serving.
   public var ready: Bool {
     consensus.leader != nil && machine.marker.applied.term == consensus.term
-      && !machine.marker.genesisHash.isEmpty && isSound
+      && !machine.marker.genesisHash.isEmpty && mayServe
   }
 
   /// Returns the cluster time in microseconds since 1970. It is never before the last applied
@@ -120,7 +120,7 @@ extension Coordinator {
     add(.haltedApply, .outside)
     if !consensus.isActive, !has(.outside) {
       let missing = admission.voters.filter { peer in
-        peer != identity.id && peers.hello(of: peer) == nil
+        peer != identity.id && peers.handshake(of: peer) == nil
       }
       faults.append("first start: waiting to hear from nodes \(missing)")
     }
@@ -137,7 +137,7 @@ extension Coordinator {
     if diskHangs(now) {
       faults.append("a log write has been pending for longer than an election timeout")
     }
-    if !applied.hasRoom {
+    if !applied.hasCapacity {
       faults.append("applying entries is paused until the state store catches up")
     }
     return faults

@@ -29,7 +29,7 @@ public struct Coordinator: ~Copyable {
   // Replicated state.
   var machine: StateMachine
   /// The reason why the stored rows were unusable at startup, if they were.
-  let storeDamage: String?
+  let storeCorruption: String?
   /// The error that halted `apply`, if any.
   var fault: ApplyFault?
   var applied: AppliedQueue
@@ -64,7 +64,7 @@ public struct Coordinator: ~Copyable {
 
   /// The counters maintained here. `status` fills in the other fields.
   var load = ReplicaStatus.Load()
-  var planted = BugInjector<ReplicaBug>()
+  var injector = BugInjector<ReplicaBug>()
 
   /// Creates a replica from its log and stored rows.
   ///
@@ -79,8 +79,8 @@ public struct Coordinator: ~Copyable {
   ///   - seed: A random value that differs between nodes and processes.
   ///   - accounts: An empty register, which the replica keeps filled with accounts and keys for
   ///     other components to look up.
-  /// - Throws: `StateDamage` if the rows are unusable, in which case retry with
-  ///   `RestoredReplica.storeDamage` set. `BinaryTooOld` if their behaviour version is newer than
+  /// - Throws: `StateCorruption` if the rows are unusable, in which case retry with
+  ///   `RestoredReplica.storeCorruption` set. `BinaryTooOld` if their behaviour version is newer than
   ///   the settings allow. `ReplicaError` if the arguments are inconsistent.
   public init(
     identity: Member, voters: [NodeID], genesis: [Request], genesisHash: [UInt8],
@@ -101,7 +101,7 @@ public struct Coordinator: ~Copyable {
     try Self.check(marker, restored, genesisHash)
     self.machine = machine
     self.bootstrap = bootstrap
-    storeDamage = restored.storeDamage
+    storeCorruption = restored.storeCorruption
     server = SnapshotServer(
       transfersMax: settings.snapshotTransfersMax,
       bytesPerSecond: settings.snapshotBytesPerSecond, makeEvery: settings.snapshotEveryBytes)
@@ -115,7 +115,8 @@ public struct Coordinator: ~Copyable {
     gate = BehaviourGate(node: identity.id, newest: settings.newestBehaviour)
     rollbacks = RollbackDetector(
       own: identity, history: restored.history, heard: restored.boots)
-    admission = Admission(own: identity, voters: voters.sorted(), mayFound: settings.mayFound)
+    admission = Admission(
+      own: identity, voters: voters.sorted(), mayBootstrap: settings.mayBootstrap)
     self.identity = identity
     self.settings = settings
     consensus = Consensus(
@@ -123,7 +124,7 @@ public struct Coordinator: ~Copyable {
       restored: Restored(
         hardState: restored.hardState,
         configuration: marker.configuration,
-        base: restored.storeDamage == nil ? marker.applied : restored.logBase,
+        base: restored.storeCorruption == nil ? marker.applied : restored.logBase,
         entries: restored.entries, logBase: restored.logBase, suspect: restored.suspect,
         voteUnreadable: restored.voteUnreadable), seed: seed)
     origin = Origin(consensus.configuration, last: restored.entries.last, of: identity)
@@ -194,10 +195,10 @@ public struct Coordinator: ~Copyable {
       take(refusal, from: peer, &effects)
     case .age(let age): note(age: age, of: peer, &effects)
     // Node handles these messages itself.
-    case .ask, .tell, .news: break
-    case .hello(let hello):
-      guard hello.node == peer else { return }
-      _ = greet(hello, now, &effects)
+    case .ask, .tell, .statusReport: break
+    case .handshake(let handshake):
+      guard handshake.node == peer else { return }
+      _ = greet(handshake, now, &effects)
     }
   }
 

@@ -120,7 +120,7 @@ public struct Effects: Sendable {
   /// new base.
   public var compactUpTo: LogIndex?
   /// Responses to `changeMembers`.
-  public var memberAnswers: [MemberResponse] = []
+  public var memberResponses: [MemberResponse] = []
   /// The reason why this node's state must be replaced with a peer's. Emitted at most once per
   /// process. The node keeps voting and acknowledging, and fetches a snapshot automatically (see
   /// `snapshots`).
@@ -146,7 +146,7 @@ public struct Effects: Sendable {
     writes.isEmpty && messages.isEmpty && answers.isEmpty && readsReady.isEmpty
       && readsFailed.isEmpty && applied.isEmpty && fetches.isEmpty && roleChange == nil
       && compactUpTo == nil
-      && memberAnswers.isEmpty && snapshots.isEmpty && rebuild == nil && !suspectCleared
+      && memberResponses.isEmpty && snapshots.isEmpty && rebuild == nil && !suspectCleared
       && boots == nil
   }
 
@@ -161,7 +161,7 @@ public struct Effects: Sendable {
     fetches.clear()
     roleChange = nil
     compactUpTo = nil
-    memberAnswers.clear()
+    memberResponses.clear()
     rebuild = nil
     snapshots.clear()
     suspectCleared = false

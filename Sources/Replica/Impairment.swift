@@ -57,10 +57,10 @@ enum Impairment: CaseIterable {
 extension Coordinator {
   func has(_ impairment: Impairment) -> Bool {
     switch impairment {
-    case .damagedStore: storeDamage != nil && !planted.has(.servesFenced)
-    case .wrongState: machine.record.fence != nil && !planted.has(.servesFenced)
+    case .damagedStore: storeCorruption != nil && !injector.has(.servesFenced)
+    case .wrongState: machine.record.fence != nil && !injector.has(.servesFenced)
     case .haltedApply: fault != nil
-    case .rolledBackDirectory: rollbacks.isOwnRolledBack && !planted.has(.takesOldDisks)
+    case .rolledBackDirectory: rollbacks.isOwnRolledBack && !injector.has(.takesOldDisks)
     case .olderExchange: origin.standing != .free
     case .outside: admission.outside != nil
     case .damagedLog: consensus.isRecovering
@@ -73,7 +73,7 @@ extension Coordinator {
   }
 
   /// Whether this node is allowed to serve clients once it knows the leader.
-  public var isSound: Bool { may(.serve) }
+  public var mayServe: Bool { may(.serve) }
 
   /// Whether the local state is unusable and must be replaced with a peer's.
   var needsState: Bool { has(.damagedStore) || has(.wrongState) }
@@ -83,7 +83,7 @@ extension Coordinator {
   func reason(_ impairment: Impairment) -> String? {
     guard has(impairment) else { return nil }
     switch impairment {
-    case .damagedStore: return storeDamage
+    case .damagedStore: return storeCorruption
     case .wrongState: return machine.record.fence?.description
     case .haltedApply: return fault.map { "apply halted at index \($0.index): \($0)" }
     case .rolledBackDirectory:

@@ -24,7 +24,7 @@ public struct PeerMessage: Sendable {
   /// not delay other messages.
   public var isBulk: Bool {
     switch body {
-    case .snapshot(.manifest), .snapshot(.piece): true
+    case .snapshot(.manifest), .snapshot(.chunk): true
     default: false
     }
   }
@@ -36,7 +36,7 @@ public struct PeerMessage: Sendable {
     case forward(Forward)
     /// A handshake, resent on an open connection, for example when the sender gets its first
     /// configuration.
-    case hello(HandshakeMessage)
+    case handshake(HandshakeMessage)
     /// A voter's state hash, for the leader to log.
     case report(HashReport)
     case health(NodeHealth)
@@ -50,7 +50,7 @@ public struct PeerMessage: Sendable {
     /// The response to a forwarded admin request.
     case tell(ForwardedAdminMessage<ClusterOutcome>)
     /// The sender's status report for operators. Older versions ignore it.
-    case news(NodeStatusReport)
+    case statusReport(NodeStatusReport)
   }
 
   /// The leader's reason for not logging a forwarded write.
@@ -115,7 +115,7 @@ public enum PeerCodec {
       writer.u32(body.number)
       writer.u32(UInt32(body.requests.count))
       for request in body.requests { writer.blob32(request) }
-    case .hello(let body):
+    case .handshake(let body):
       writer.u8(3)
       writer.i64(message.wall)
       writer.blob32(body.encoded)
@@ -142,18 +142,18 @@ public enum PeerCodec {
       writer.u8(8)
       writer.i64(message.wall)
       writer.u64(age)
-    case .ask(let errand):
+    case .ask(let adminMessage):
       writer.u8(9)
       writer.i64(message.wall)
-      errand.encode(into: &writer) { $0.encode(into: &$1) }
-    case .tell(let errand):
+      adminMessage.encode(into: &writer) { $0.encode(into: &$1) }
+    case .tell(let adminMessage):
       writer.u8(10)
       writer.i64(message.wall)
-      errand.encode(into: &writer) { $0.encode(into: &$1) }
-    case .news(let news):
+      adminMessage.encode(into: &writer) { $0.encode(into: &$1) }
+    case .statusReport(let statusReport):
       writer.u8(11)
       writer.i64(message.wall)
-      writer.blob32(news.encoded)
+      writer.blob32(statusReport.encoded)
     }
   }
 
@@ -168,7 +168,7 @@ public enum PeerCodec {
     case 1: body = .raft(try MessageCodec.decode(&reader))
     case 2: body = .forward(try forward(&reader))
     case 3:
-      body = .hello(
+      body = .handshake(
         try HandshakeMessage(decoding: try reader.blob32(limit: HandshakeMessage.bytesMax)))
     case 4: body = .report(try HashReport(decoding: &reader))
     case 5: body = .health(NodeHealth(rawValue: try reader.u8()))
@@ -186,7 +186,7 @@ public enum PeerCodec {
           try ClusterOutcome(decoding: &reader)
         })
     case 11:
-      body = .news(
+      body = .statusReport(
         try NodeStatusReport(decoding: try reader.blob32(limit: NodeStatusReport.bytesMax)))
     default: throw .invalid("peer message kind")
     }

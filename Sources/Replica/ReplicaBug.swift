@@ -53,14 +53,14 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
 
 extension Coordinator {
   /// Injects a bug into all components. For tests and the simulator.
-  package mutating func plant(_ planted: BugInjector<ReplicaBug>) {
-    self.planted = planted
-    forwarding.planted = planted
-    retention.planted = planted
-    gate.planted = planted
+  package mutating func plant(_ injector: BugInjector<ReplicaBug>) {
+    self.injector = injector
+    forwarding.injector = injector
+    retention.injector = injector
+    gate.injector = injector
     // This bug causes divergence only if some replicas have it and others do not.
-    let isSpared = planted.bug == .raisesLate && forwarding.boot & 1 == 0
-    machine.planted = isSpared ? BugInjector() : planted
+    let isSpared = injector.bug == .raisesLate && forwarding.boot & 1 == 0
+    machine.injector = isSpared ? BugInjector() : injector
   }
 
   /// Silently corrupts this replica's state, as a memory error or bug would. For tests and the

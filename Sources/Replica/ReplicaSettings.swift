@@ -56,10 +56,10 @@ public struct ReplicaSettings: Sendable {
   public var retainedBytesMax: UInt64 = 1 << 30
   /// The ticks without a response after which the leader removes a read replica. The default is one
   /// hour.
-  public var readerSilenceTicks = 360_000
+  public var readReplicaTimeoutTicks = 360_000
   /// Whether this node may bootstrap a cluster with other new nodes. If `false`, it can only join
   /// one.
-  public var mayFound = true
+  public var mayBootstrap = true
   /// The newest behaviour version that this node supports. Lower it to emulate an older binary.
   public var newestBehaviour = Behaviour.newest
   /// The maximum number of pending reads on this node. Further reads fail immediately.
@@ -96,7 +96,7 @@ public struct RestoredReplica: Sendable {
   /// If it is set, the rows are not read, `entries` must hold the whole log after `logBase`, and
   /// the node waits for a snapshot from a peer. If the log contains no configuration, the node gets
   /// one from a peer's handshake.
-  public var storeDamage: String?
+  public var storeCorruption: String?
   /// The data directory's history. Its age is 0 if age is not tracked.
   public var history: DirectoryHistory
   /// The latest boots of the peers' data directories, as last emitted in `Effects.boots`.
@@ -105,7 +105,7 @@ public struct RestoredReplica: Sendable {
   public init(
     hardState: HardState = HardState(), last: EntryID = .zero, entries: [Entry] = [],
     logBase: EntryID = .zero, suspect: Suspect? = nil, voteUnreadable: Bool = false,
-    storeDamage: String? = nil, history: DirectoryHistory = DirectoryHistory(),
+    storeCorruption: String? = nil, history: DirectoryHistory = DirectoryHistory(),
     boots: [DirectoryBoot] = []
   ) {
     self.history = history
@@ -116,12 +116,12 @@ public struct RestoredReplica: Sendable {
     self.logBase = logBase
     self.suspect = suspect
     self.voteUnreadable = voteUnreadable
-    self.storeDamage = storeDamage
+    self.storeCorruption = storeCorruption
   }
 }
 
 /// The stored rows are unreadable or do not match their hash, and must be replaced with a peer's.
-public struct StateDamage: Error, Hashable, Sendable, CustomStringConvertible {
+public struct StateCorruption: Error, Hashable, Sendable, CustomStringConvertible {
   public var description: String
   public init(_ description: String) { self.description = description }
 }

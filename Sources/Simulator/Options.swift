@@ -54,7 +54,7 @@ package struct Tally: Sendable {
   /// The number of hits for each coverage mark.
   package var marks: [Int] = Array(repeating: 0, count: Marks.names.count)
   /// The number of times an injected bug's code ran.
-  package var planted = 0
+  package var injector = 0
 
   package var kinds: Int { faults.count { $0 > 0 } }
 }

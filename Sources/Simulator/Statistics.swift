@@ -14,7 +14,7 @@ package struct Statistics: Sendable {
   private var events: UInt64 = 0
   package private(set) var faults = [Int](repeating: 0, count: FaultKind.allCases.count)
   package private(set) var marks: [Int] = []
-  package private(set) var planted = 0
+  package private(set) var injector = 0
 
   package init() {}
 
@@ -27,7 +27,7 @@ package struct Statistics: Sendable {
     acknowledged.append(Int64(report.tally.acknowledged))
     kinds.append(Int64(report.tally.kinds))
     leaders.append(Int64(report.tally.leaders))
-    planted += report.tally.planted
+    injector += report.tally.injector
     for (position, count) in report.tally.faults.enumerated() where position < faults.count {
       faults[position] += count
     }

@@ -109,7 +109,7 @@ struct Swarm {
   /// When the operator starts raising the version, or `nil` for never.
   var raiseAfter: Int64?
   /// The nodes that start with an older binary, and the highest version that each supports.
-  var oldPrograms: [Int: UInt32] = [:]
+  var oldBinaries: [Int: UInt32] = [:]
   /// Whether operators replace the nodes one by one, oldest first, until no initial member is left.
   var renewsMachines = false
   // Faults
@@ -159,7 +159,7 @@ struct Swarm {
     raiseAfter = random.among(2_000_000..<40_000_000)
     guard isOld else { return }
     for position in 0..<nodes + spares where random.chance(40) {
-      oldPrograms[position] = random.pick(Array(Behaviour.first..<Behaviour.newest))
+      oldBinaries[position] = random.pick(Array(Behaviour.first..<Behaviour.newest))
     }
   }
 
@@ -190,10 +190,10 @@ struct Swarm {
 
   private mutating func drawFaults(_ random: inout SeededRandom) {
     let count = 3 + random.below(5)
-    let damages: [FaultKind] = [
+    let corruptions: [FaultKind] = [
       .bitRot, .misdirectedWrite, .lostDisk, .lostStore, .wrongState, .oldDisk,
     ]
-    var left = FaultKind.allCases.filter { !damages.contains($0) }
+    var left = FaultKind.allCases.filter { !corruptions.contains($0) }
     // Always include one fault that kills a process or deposes a leader.
     let first: [FaultKind] = [
       .crashPower, .crashLeader, .crashAfterOne, .shortReigns, .partition, .isolateLeader,
@@ -201,13 +201,13 @@ struct Swarm {
     faults = [random.pick(first)]
     left.removeAll { faults.contains($0) }
     while faults.count < count { faults.append(left.remove(at: random.below(left.count))) }
-    if random.chance(35) { faults.append(random.pick(damages)) }
+    if random.chance(35) { faults.append(random.pick(corruptions)) }
     if !faults.contains(.churn), random.chance(20) { faults.append(.churn) }
     if faults.contains(.churn) {
       renewsMachines = random.chance(40)
       spares = renewsMachines ? nodes + 1 : 4
     }
-    snapshots.rotPercent = faults.contains { damages.contains($0) } && random.chance(30) ? 2 : 0
+    snapshots.rotPercent = faults.contains { corruptions.contains($0) } && random.chance(30) ? 2 : 0
     faultPause = random.pick([200_000..<1_500_000, 500_000..<3_000_000, 1_000_000..<8_000_000])
   }
 
@@ -217,7 +217,7 @@ struct Swarm {
       entriesPerAppendMax: batching.entriesPerAppend, bytesPerAppendMax: batching.bytesPerAppend,
       inflightAppendsMax: batching.inflightAppends, windowBytesMax: batching.windowBytes,
       priority: position < priorities.count ? priorities[position] : 100,
-      floorTicks: Int(floor / tick),
+      logRetentionTicks: Int(floor / tick),
       stableTicks: stableTimeouts * electionTicks)
   }
 
@@ -241,7 +241,7 @@ struct Swarm {
     "nodes=\(nodes) tick=\(tick) append=\(batching.entriesPerAppend)x\(batching.inflightAppends)"
       + " delay=\(network.delay) disk=\(diskDelay) loss=\(network.lossPercent)% repeat=\(network.repeatPercent)%"
       + " hashes=\(hashInterval) trailing=\(trailingBytes) retained=\(retainedBytes) floor=\(floor)"
-      + (raiseAfter == nil ? "" : " version=\(genesisBehaviour) old=\(oldPrograms.values.sorted())")
+      + (raiseAfter == nil ? "" : " version=\(genesisBehaviour) old=\(oldBinaries.values.sorted())")
       + (renewsMachines ? " renews" : "")
       + (priorities.isEmpty ? "" : " priorities=\(priorities)/\(stableTimeouts)")
       + " inOrder=\(network.inOrder) bytes=\(network.asBytes) flush=\(batchesPerFlush) clients=\(clients)"

@@ -14,7 +14,7 @@ package enum WorkerProtocol {
       "\(report.seed)", "\(report.simulated)", "\(cpuNanoseconds)", "\(report.events)",
       "\(report.digest)", "\(tally.acknowledged)", "\(tally.reads)", "\(tally.leaders)",
       "\(tally.committed)", tally.faults.map(String.init).joined(separator: ","),
-      tally.marks.map(String.init).joined(separator: ","), "\(tally.planted)",
+      tally.marks.map(String.init).joined(separator: ","), "\(tally.injector)",
     ]
     var fields = ["R"] + numbers
     if let failure = report.failure {
@@ -44,7 +44,7 @@ package enum WorkerProtocol {
     tally.committed = Int(fields[9]) ?? 0
     tally.faults = numbers(fields[10])
     tally.marks = numbers(fields[11])
-    tally.planted = Int(fields[12]) ?? 0
+    tally.injector = Int(fields[12]) ?? 0
     var report = SeedReport(
       seed: seed, failure: nil, simulated: simulated, events: events, digest: digest, tally: tally,
       world: "")

@@ -32,7 +32,7 @@ public struct ClusterRecovery {
     /// The last entry applied to the state store. Zero if the store was not read or is unusable.
     public let applied: EntryID
     /// The reason the state store is unusable, if it is.
-    public let stateDamage: StorageError?
+    public let stateCorruption: StorageError?
     let store: LogStore
     let memory: Memory
 
@@ -88,9 +88,9 @@ public struct ClusterRecovery {
       }
       candidates.append(try candidate(directory, disk, describe))
     }
-    let usable = candidates.indices.filter { candidates[$0].stateDamage == nil }
+    let usable = candidates.indices.filter { candidates[$0].stateCorruption == nil }
     guard let best = usable.max(by: { candidates[$0].last < candidates[$1].last }) else {
-      guard let damage = candidates.compactMap(\.stateDamage).first else {
+      guard let damage = candidates.compactMap(\.stateCorruption).first else {
         preconditionFailure("at least one directory is required")
       }
       throw StorageError(
@@ -107,7 +107,7 @@ public struct ClusterRecovery {
     var (store, log) = try LogStore.open(
       disk: disk, directory: directory.logPath, identity: directory.logIdentity)
     var state: SnapshotContents?
-    var damage = directory.stateDamage
+    var damage = directory.stateCorruption
     do {
       if damage == nil { state = try describe?(directory.statePath) }
     } catch let error as StorageError {
@@ -116,7 +116,7 @@ public struct ClusterRecovery {
       damage = StorageError(directory.statePath, "the state store cannot be used (\(error))")
     }
     // As at startup, discard corruption that the state store covers. The log's tail is unaffected.
-    if let state { log = try store.forgive(below: state.applied) ?? log }
+    if let state { log = try store.discardCorruptPrefix(below: state.applied) ?? log }
     var configuration = try lastConfiguration(log, store)
     if let state {
       if configuration == nil || log.term(at: state.applied.index) != state.applied.term {
@@ -130,7 +130,8 @@ public struct ClusterRecovery {
     }
     return Candidate(
       directory: directory, log: log, configuration: configuration,
-      applied: damage == nil ? state?.applied ?? .zero : .zero, stateDamage: damage, store: store,
+      applied: damage == nil ? state?.applied ?? .zero : .zero, stateCorruption: damage,
+      store: store,
       memory: try Memory(directory))
   }
 
@@ -181,7 +182,7 @@ public struct ClusterRecovery {
     let base = max(source.applied, log?.base ?? .zero)
     // Clear the corruption marker: the whole store was just verified, and there is no other copy.
     if source.applied != .zero {
-      try StateStore.forgetDamage(directory.statePath, directory.disk)
+      try StateStore.forgetCorruption(directory.statePath, directory.disk)
     }
     try NewLog.write(
       directory, member: member, term: newTerm, base: base, from: log, store: source.store,
@@ -194,9 +195,9 @@ public struct ClusterRecovery {
     var found: Configuration?
     var position = log.base.index
     while position < log.last.index {
-      let piece = try store.read(after: position, bytesMax: 1 << 20).entries
-      guard let end = piece.last else { break }
-      for entry in piece where entry.kind == .configuration {
+      let chunk = try store.read(after: position, bytesMax: 1 << 20).entries
+      guard let end = chunk.last else { break }
+      for entry in chunk where entry.kind == .configuration {
         found = (try? Configuration(decoding: entry.payload)) ?? found
       }
       position = end.index
@@ -238,13 +239,13 @@ enum NewLog {
     }
     var position = base.index
     while let source, let log, position < log.last.index {
-      var piece = try source.read(after: position, bytesMax: 1 << 20).entries
-      guard let end = piece.last else { break }
-      for i in piece.indices where piece[i].kind == .configuration {
-        piece[i].payload = configuration.encoded
+      var chunk = try source.read(after: position, bytesMax: 1 << 20).entries
+      guard let end = chunk.last else { break }
+      for i in chunk.indices where chunk[i].kind == .configuration {
+        chunk[i].payload = configuration.encoded
       }
       let state = HardState(term: max(end.term, base.term), commit: position)
-      try store.write([LogWrite(sequence: 0, entries: piece, hardState: state)])
+      try store.write([LogWrite(sequence: 0, entries: chunk, hardState: state)])
       position = end.index
     }
     let entry = Entry(

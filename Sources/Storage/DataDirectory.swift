@@ -49,7 +49,7 @@ public struct DataDirectory: Sendable {
   public let installed: EntryID
   /// Set if the current state store is missing or cannot be identified. `statePath` is then
   /// meaningless, but the log is unaffected.
-  public let stateDamage: StorageError?
+  public let stateCorruption: StorageError?
   /// Non-fatal corruption found while opening the directory.
   public let notes: [StorageError]
   static let snapshotsName = "snapshots"
@@ -100,7 +100,7 @@ public struct DataDirectory: Sendable {
     try disk.syncDirectory(path)
     let directory = DataDirectory(
       path: path, identity: stored ?? (wanted, 0), isNew: stored == nil, pointer: pointer,
-      stateDamage: damage, notes: damage == nil ? try removeUnused(path, pointer, disk) : [],
+      stateCorruption: damage, notes: damage == nil ? try removeUnused(path, pointer, disk) : [],
       disk: disk, lock: lock)
     try disk.makeDirectory(directory.logPath)
     if pointer == .initial, damage == nil { try disk.makeDirectory(directory.statePath) }
@@ -121,7 +121,8 @@ public struct DataDirectory: Sendable {
     }
     let (pointer, damage) = findState(path, disk)
     return DataDirectory(
-      path: path, identity: stored, isNew: false, pointer: pointer, stateDamage: damage, notes: [],
+      path: path, identity: stored, isNew: false, pointer: pointer, stateCorruption: damage,
+      notes: [],
       disk: disk, lock: lock)
   }
 
@@ -165,7 +166,7 @@ public struct DataDirectory: Sendable {
 
   private init(
     path: String, identity stored: (identity: LogIdentity, epoch: UInt32), isNew: Bool,
-    pointer: StatePointer, stateDamage: StorageError?, notes: [StorageError], disk: any Disk,
+    pointer: StatePointer, stateCorruption: StorageError?, notes: [StorageError], disk: any Disk,
     lock: any DiskLock
   ) {
     self.path = path
@@ -176,7 +177,7 @@ public struct DataDirectory: Sendable {
     self.isNew = isNew
     statePath = DiskPath.join(path, pointer.name)
     installed = pointer.installed
-    self.stateDamage = stateDamage
+    self.stateCorruption = stateCorruption
     self.notes = notes
     self.disk = disk
     self.lock = lock

@@ -28,5 +28,5 @@ public enum StorageBug: String, CaseIterable, Sendable {
 
 extension Disk {
   /// Real disks never have an injected bug.
-  public var planted: BugInjector<StorageBug> { BugInjector() }
+  public var injector: BugInjector<StorageBug> { BugInjector() }
 }

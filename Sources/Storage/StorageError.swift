@@ -40,10 +40,10 @@ public struct StorageError: Error, Equatable, Sendable, CustomStringConvertible 
 
   /// Whether RocksDB resumes by itself once there is space. After a quota error it rejects writes
   /// until it is reopened.
-  public var passesWithSpace: Bool { code == ENOSPC }
+  public var resumesWithFreeSpace: Bool { code == ENOSPC }
 
   /// Whether RocksDB found corrupt data or hit a device read error. Write failures do not count.
-  public var isDamage: Bool {
+  public var isCorruption: Bool {
     message.contains("Corruption")
       || message.contains("While pread") && message.contains("Input/output error")
   }

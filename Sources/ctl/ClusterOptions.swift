@@ -150,7 +150,7 @@ struct ClusterOptions: ParsableArguments {
   private static func token(_ file: String) throws(CtlFailure) -> String {
     let bytes = try smallFile(file, what: "admin token file", bytesMax: 4096)
     do throws(PlainText.Failure) {
-      let token = try PlainText(bytes).firstWords()
+      let token = try PlainText(bytes).firstNonBlankLine()
       guard !token.isEmpty, token.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
         throw PlainText.Failure(line: 1, "expected a token of printable ASCII characters")
       }

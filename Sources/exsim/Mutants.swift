@@ -40,7 +40,7 @@ enum Mutants {
       Console.out(line(plant, result))
       if plant.isForScenarios || plant.isOptional, result.caught == nil {
         left.append(plant.name)
-      } else if result.caught == nil || result.planted == 0 {
+      } else if result.caught == nil || result.injector == 0 {
         survivors.append(plant.name)
       }
       if let place = used.firstIndex(where: { $0.focus == plant.focus }) {
@@ -61,7 +61,7 @@ enum Mutants {
     var caught: SeedReport?
     /// The number of seeds run until the bug was caught.
     var seeds: UInt64 = 0
-    var planted = 0
+    var injector = 0
     var cpuNanoseconds: Int64 = 0
   }
 
@@ -75,13 +75,13 @@ enum Mutants {
       early[report.seed] = report
       while let report = early.removeValue(forKey: next) {
         next += 1
-        result.planted += report.tally.planted
+        result.injector += report.tally.injector
         if result.caught == nil {
           result.seeds += 1
           if let failure = report.failure, failure.check != "evidence" { result.caught = report }
         }
         // A crashed worker cannot report how often the bug ran, so continue until a seed does.
-        if result.caught != nil, result.planted > 0 { return false }
+        if result.caught != nil, result.injector > 0 { return false }
       }
       return true
     }
@@ -90,7 +90,7 @@ enum Mutants {
 
   private static func line(_ plant: InjectableBug, _ result: Result) -> String {
     let name = plant.name + String(repeating: " ", count: max(1, 36 - plant.name.count))
-    let runs = "branch ran \(result.planted) times, \(result.cpuNanoseconds / 1_000_000_000) CPU s"
+    let runs = "branch ran \(result.injector) times, \(result.cpuNanoseconds / 1_000_000_000) CPU s"
     guard let caught = result.caught, let failure = caught.failure else {
       let isLeft = plant.isForScenarios || plant.isOptional
       let verdict = isLeft ? "left to tests, not caught by" : "SURVIVED"

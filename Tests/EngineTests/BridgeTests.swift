@@ -38,7 +38,7 @@ import Wire
             .setAccountDiscount(SetAccountDiscount(account: World.account(1), isUsed: true)),
             .setBehaviour(SetBehaviour(version: level)),
           ])
-      world.exchange.planted = BugInjector(bug)
+      world.exchange.injector = BugInjector(bug)
     }
 
     /// Runs each command in a separate minute, so that the average price equals the last price.

@@ -9,7 +9,7 @@ import Wire
 @Suite struct ConditionalPropertyTests {
   static func run(_ seed: UInt64, _ bug: EngineBug?, steps: Int = 400) -> ConditionalRun {
     var run = ConditionalRun(seed)
-    run.world.exchange.planted = BugInjector(bug)
+    run.world.exchange.injector = BugInjector(bug)
     var commands = RandomCommands(seed: seed &+ 7_000, clientIDs: seed % 2 == 0 ? 60 : 400)
     var replaces = RandomCommands(seed: seed &+ 9_000)
     for step in 0..<steps {
@@ -71,7 +71,7 @@ import Wire
   static func extremes(_ seed: UInt64, _ bug: EngineBug?) -> ConditionalRun {
     var random = SeededRandom(test: seed)
     var run = ConditionalRun(seed)
-    run.world.exchange.planted = BugInjector(bug)
+    run.world.exchange.injector = BugInjector(bug)
     for step in 0..<60 {
       // Keep the total within 2^62, so that the injected bug does not itself trap.
       let amount = step < 3 ? Int64(1) << 60 : random.pick(1...1 << 55)
@@ -117,7 +117,7 @@ import Wire
       filters.applyMinToMarket = true
       var world = World()
       world.begin(World.setUp(filters: filters))
-      world.exchange.planted = BugInjector(bug)
+      world.exchange.injector = BugInjector(bug)
       world.run(World.limit(0, .sell, 100, at: 10_000, id: "a"))
       world.run(World.limit(1, .buy, 100, at: 10_000, id: "b"))
       world.run(
@@ -141,7 +141,7 @@ import Wire
   static func outcome(_ seed: UInt64, plain: Bool, _ bug: EngineBug? = nil) -> [Event] {
     var world = World(horizon: StateTests.horizon)
     world.begin(World.setUp(accounts: 4, funds: 60_000))
-    world.exchange.planted = BugInjector(bug)
+    world.exchange.injector = BugInjector(bug)
     var commands = RandomCommands(seed: seed)
     var told: [Event] = []
     for _ in 0..<300 {

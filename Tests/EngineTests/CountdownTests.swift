@@ -17,7 +17,7 @@ import Wire
       world.run(World.limit(0, .buy, 100, at: 10_000, id: "o\(number)", symbol: symbol))
     }
     world.run(World.countdown(0, 1_000_000))
-    world.exchange.planted = BugInjector(bug)
+    world.exchange.injector = BugInjector(bug)
     return world
   }
 
@@ -55,13 +55,13 @@ import Wire
   @Test func `one account does not take the room of all`() throws {
     var countdowns = Countdowns()
     for symbol in 0..<Countdowns.perAccountMax {
-      #expect(countdowns.hasRoom(for: 1))
+      #expect(countdowns.hasCapacity(for: 1))
       countdowns.add(Countdown(deadline: 5, account: 1, symbol: symbol))
     }
-    #expect(!countdowns.hasRoom(for: 1))
-    #expect(countdowns.hasRoom(for: 2))
+    #expect(!countdowns.hasCapacity(for: 1))
+    #expect(countdowns.hasCapacity(for: 2))
     countdowns.remove(try #require(countdowns.first))
-    #expect(countdowns.hasRoom(for: 1))
+    #expect(countdowns.hasCapacity(for: 1))
   }
 
   @Test func `a countdown that spares orders is found`() {

@@ -68,7 +68,7 @@ import Wire
   /// Returns the number of commands executed with an expired key.
   static func lateCommands(_ bug: EngineBug?) -> Int {
     var world = Self.world()
-    world.exchange.planted = BugInjector(bug)
+    world.exchange.injector = BugInjector(bug)
     world.run(.createKey(Self.create(KeyTerms(end: World.start + 10))))
     world.stamp = World.start + 9
     #expect(world.run(World.limit(0, .buy, 100, at: 10_000, id: "a"), key: KeyID(4)).placed != nil)

@@ -36,7 +36,7 @@ import Wire
   static func dust(_ seed: UInt64, trades: Int, _ bug: EngineBug?) throws -> [Int: String] {
     let rate: Int64 = 9_999_998
     var world = world(rate: rate)
-    world.exchange.planted = BugInjector(bug)
+    world.exchange.injector = BugInjector(bug)
     var random = SeededRandom(test: seed)
     var wrong: [Int: String] = [:]
     var fees: [AssetID: Int64] = [:]
@@ -93,7 +93,7 @@ import Wire
   /// number of open orders and the final slot and row counts.
   static func churn(ids: Int, open: Int, _ bug: EngineBug?) -> (most: Int, slots: Int, rows: Int) {
     var world = world(rate: 100)
-    world.exchange.planted = BugInjector(bug)
+    world.exchange.injector = BugInjector(bug)
     var random = SeededRandom(test: 32)
     var most = 0
     var id: Int64 = 0

@@ -194,7 +194,7 @@ struct RandomMoney {
   private func difference(_ seed: UInt64, _ bug: EngineBug?, steps: Int = 600) throws -> String? {
     var world = World()
     var naive = begin(&world)
-    world.exchange.planted = BugInjector(bug)
+    world.exchange.injector = BugInjector(bug)
     var commands = RandomMoney(seed: seed)
     for step in 0..<steps {
       world.stamp += commands.random.pick(0...1_800) * 1_000_000
@@ -222,7 +222,7 @@ struct RandomMoney {
       if step % 40 == 39 {
         let hash = world.collect()
         world.exchange = try Exchange(loading: world.rows)
-        world.exchange.planted = BugInjector(bug)
+        world.exchange.injector = BugInjector(bug)
         if world.exchange.stateHash != hash { return "\(place): rows give another state" }
       }
     }

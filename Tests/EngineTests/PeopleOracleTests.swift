@@ -152,7 +152,7 @@ struct RandomPeople {
     world.begin(World.setUp(accounts: 3))
     let behaviour = seed.isMultiple(of: 2) ? Behaviour.people : Behaviour.newest
     world.run(.setBehaviour(SetBehaviour(version: behaviour)))
-    world.exchange.planted = BugInjector(bug)
+    world.exchange.injector = BugInjector(bug)
     var naive = NaivePeople(accounts: (0..<3).map(World.account), behaviour: behaviour)
     var commands = RandomPeople(seed: seed)
     var accepted: [String: Int] = [:]
@@ -182,7 +182,7 @@ struct RandomPeople {
       if step % 60 == 59 {
         let hash = world.collect()
         world.exchange = try Exchange(loading: world.rows)
-        world.exchange.planted = BugInjector(bug)
+        world.exchange.injector = BugInjector(bug)
         if world.exchange.stateHash != hash { return "\(place): rows give another state" }
       }
     }

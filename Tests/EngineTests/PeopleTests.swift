@@ -152,7 +152,7 @@ import Wire
     var policy = PeoplePolicy.standard
     policy.others = 2
     world.run(.people(.setPolicy(policy)))
-    world.exchange.planted = BugInjector(bug)
+    world.exchange.injector = BugInjector(bug)
     func proven(_ command: Command, _ person: Int) -> Reply {
       world.stamp += 60_000_000
       let command = ProvenCommand(proof: Self.code(world.stamp), command: command)
@@ -184,7 +184,7 @@ import Wire
       world.begin()
       _ = Self.people(&world)
       world.run(.people(.setPerson(SetPerson(person: PersonID(4), change: .state(.locked)))))
-      world.exchange.planted = BugInjector(bug)
+      world.exchange.injector = BugInjector(bug)
       let reply = world.run(World.limit(0, .buy, 100, at: 10_000, id: "a"))
       #expect((reply == .rejected(.personStateRefused)) == (bug == nil), "\(reply)")
     }
@@ -243,7 +243,7 @@ import Wire
       var world = World()
       world.begin()
       world.run(.setBehaviour(SetBehaviour(version: Behaviour.people)))
-      world.exchange.planted = BugInjector(bug)
+      world.exchange.injector = BugInjector(bug)
       let replies = (1...6).map { _ in
         world.run(.people(.bookAttempt(BookAttempt(subject: Self.admin))), key: .edge)
       }

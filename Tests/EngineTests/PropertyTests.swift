@@ -12,8 +12,8 @@ import Wire
     _ seed: UInt64, _ bug: EngineBug?, steps: Int = 400, movements: Int64 = 8
   ) throws -> [Int: String] {
     var run = PropertyRun()
-    run.world.exchange.planted = BugInjector(bug)
-    run.world.exchange.plantedSymbol = World.first
+    run.world.exchange.injector = BugInjector(bug)
+    run.world.exchange.injectedSymbol = World.first
     var commands = RandomCommands(seed: seed)
     for step in 0..<4 * steps {
       if step >= steps, bug != .none || run.trades >= 20 { break }
@@ -73,7 +73,7 @@ import Wire
     ] {
       #expect(world.run(command).rejection == nil)
     }
-    world.exchange.planted = BugInjector(bug)
+    world.exchange.injector = BugInjector(bug)
     let placed = world.run(World.market(0, .buy, 10_000, id: "c")).placed
     #expect(placed?.fills.map(\.commissionAsset) == [World.base, World.base])
     #expect(world.balance(0, World.quote).free == 0)
@@ -82,7 +82,7 @@ import Wire
   @Test func `an account that would owe ends the program, rather than go on`() async {
     await #expect(processExitsWith: .failure) {
       var run = PropertyRun()
-      run.world.exchange.planted = BugInjector(.overdraft)
+      run.world.exchange.injector = BugInjector(.overdraft)
       run.run(
         .withdraw(Funds(account: World.account(0), asset: World.quote, amount: 60_001, id: "x")))
     }
@@ -96,7 +96,7 @@ import Wire
     for (often, bug) in [(true, EngineBug?.none), (false, nil), (false, .tradeIDSkips)] {
       var world = World()
       world.begin(World.setUp(accounts: 4, funds: 60_000))
-      world.exchange.planted = BugInjector(bug)
+      world.exchange.injector = BugInjector(bug)
       var commands = RandomCommands(seed: seed)
       for _ in 0..<500 {
         world.stamp += commands.pause()
@@ -115,12 +115,12 @@ import Wire
       world.begin()
       world.run(World.limit(0, .sell, 100, at: 10_000, id: "a"))
       if collects { world.collect() }
-      world.exchange.planted = BugInjector(.fault)
-      world.exchange.plantedSymbol = World.first
+      world.exchange.injector = BugInjector(.fault)
+      world.exchange.injectedSymbol = World.first
       #expect(
         world.run(World.limit(1, .buy, 50, at: 10_000, id: "b")).rejection == .engineFault)
       #expect(world.lastEvents.count == 1, "the symbol is halted, and nothing else happened")
-      world.exchange.planted = BugInjector()
+      world.exchange.injector = BugInjector()
       #expect(
         world.run(World.limit(1, .buy, 50, at: 10_000, id: "c")).rejection == .marketClosed)
       let other = World.limit(1, .buy, 100, at: 10_000, id: "d", symbol: World.second)

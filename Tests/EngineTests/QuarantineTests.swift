@@ -40,11 +40,11 @@ import Wire
       let events = history.world.lastEvents
       if habit == .collects { history.world.collect() }
       if habit == .restarts, step % 25 == 24 {
-        let planted = history.world.exchange.planted.bug
+        let injector = history.world.exchange.injector.bug
         history.world.collect()
         history.world.exchange = try Exchange(
           loading: history.world.rows, horizon: StateTests.horizon)
-        plant(planted, &history.world)
+        plant(injector, &history.world)
       }
       if history.fault == nil, isFault(reply, events, next.command) {
         history.fault = step
@@ -57,8 +57,8 @@ import Wire
   }
 
   private static func plant(_ bug: EngineBug?, _ world: inout World) {
-    world.exchange.planted = BugInjector(bug)
-    world.exchange.plantedSymbol = World.first
+    world.exchange.injector = BugInjector(bug)
+    world.exchange.injectedSymbol = World.first
   }
 
   static func isFault(_ reply: Reply, _ events: [Event], _ command: Command) -> Bool {

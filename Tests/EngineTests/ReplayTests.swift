@@ -31,7 +31,7 @@ import Wire
   /// Applies a log and returns its lines with the hashes that this build computes.
   static func replay(_ lines: [Line], _ bug: EngineBug?) throws -> [Line] {
     var world = World(horizon: StateTests.horizon)
-    world.exchange.planted = BugInjector(bug)
+    world.exchange.injector = BugInjector(bug)
     return try lines.map { line in
       switch line {
       case .command(let stamp, let bytes):
@@ -197,7 +197,7 @@ import Wire
   static func restarts(_ seed: UInt64, _ bug: EngineBug?) throws -> Int {
     var world = World(horizon: StateTests.horizon)
     world.begin(World.setUp(accounts: 4, funds: 400_000, filters: World.filters(step: 10)))
-    world.exchange.planted = BugInjector(bug)
+    world.exchange.injector = BugInjector(bug)
     var random = RandomCommands(seed: seed)
     var log: [(stamp: Int64, command: Command, events: [Event], reply: Reply)] = []
     var rows = [world.rows.rows]
@@ -216,7 +216,7 @@ import Wire
       var twin = World(horizon: StateTests.horizon)
       twin.exchange = try Exchange(
         loading: RowTable(rows[stored].filter { !$0.value.isEmpty }), horizon: StateTests.horizon)
-      twin.exchange.planted = BugInjector(bug)
+      twin.exchange.injector = BugInjector(bug)
       for entry in log[stored..<min(kill + 8, log.count)] {
         twin.stamp = entry.stamp
         let reply = twin.run(entry.command)

@@ -140,7 +140,7 @@ private final class NoRows: RowReader {
     #expect(command.permissions == .trade)
     #expect(command.limits == .standard)
     #expect(request.header.key == .admin && request.header.timestamp == 0)
-    #expect(request.header.deadline == 1000 + AdminAPI.patience)
+    #expect(request.header.deadline == 1000 + AdminAPI.timeout)
     let answer = render(.reply(.account(AccountID(1002), KeyID(2)), index: 9, stamp: 0))
     #expect(answer.status == 200 && answer.header("X-Castle-Index") == "9")
     let json = try JSONValue.parse(answer.body)
@@ -393,7 +393,7 @@ private final class NoRows: RowReader {
     }
     #expect(record.action == "snapshot.copy" && record.details == "snapshot=5 node=2")
     guard
-      case .control(.copySnapshot(.piece(snapshot: 5, file: 3, offset: 1_048_576))) =
+      case .control(.copySnapshot(.chunk(snapshot: 5, file: 3, offset: 1_048_576))) =
         try adminAction("GET", "/admin/v1/snapshots/5/files/3", query: "from=1048576")
     else {
       Issue.record("no piece of a file")

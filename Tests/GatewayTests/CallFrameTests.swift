@@ -49,7 +49,7 @@ import Testing
         operation: operation, method: "", name: "order.place",
         parameters: try Parameters(query: Array(texts.parameters.utf8), now: time),
         apiKey: session == nil ? Edge.apiKey : nil,
-        voucher: session.map { .session($0, bytes) } ?? .signature(bytes))
+        credential: session.map { .session($0, bytes) } ?? .signature(bytes))
     }
   }
 

@@ -27,9 +27,9 @@ import Wire
     var messages: [FrameReader.Message] = []
     var rest = bytes[...]
     while !rest.isEmpty {
-      let piece = rest.prefix(size)
+      let chunk = rest.prefix(size)
       rest = rest.dropFirst(size)
-      piece.withUnsafeBytes { reader.append($0) }
+      chunk.withUnsafeBytes { reader.append($0) }
       while let message = reader.next() { messages.append(message) }
     }
     return messages

@@ -94,10 +94,10 @@ import Wire
   @Test func `a cookie from before the login never works`() throws {
     let victim = try house.customer("ada@example.com")
     let thief = try house.customer("mallory@example.com")
-    let planted = try #require(thief.cookies["castle"])
-    victim.cookies["castle"] = planted
+    let injector = try #require(thief.cookies["castle"])
+    victim.cookies["castle"] = injector
     #expect(house.login("ada@example.com", by: victim).status == 200)
-    #expect(victim.cookies["castle"] != planted)
+    #expect(victim.cookies["castle"] != injector)
     // Logging in ends the session that the attacker planted.
     #expect(house.send("GET", "me", by: thief).code == "login")
   }
@@ -247,13 +247,13 @@ import Wire
     let (_, codes) = try house.addFactor(browser)
     let profile = #"{"name":"BugInjector Person","phishingWord":"planted word"}"#
     #expect(house.send("PUT", "profile", profile, by: browser).status == 200)
-    let planted =
+    let injector =
       ["planted", "Planted Person", PeopleVenue.password, browser.address, "Test/1"] + codes
     var (rows, told) = (0, Set<String>())
     try house.venue.model.rows.scan(from: [], upTo: [0xFF], reverse: false) { key, value in
       let text = String(decoding: key + value, as: UTF8.self)
       rows += 1
-      told.formUnion(planted.filter(text.contains))
+      told.formUnion(injector.filter(text.contains))
       // Finding a non-secret value shows that the search would find a secret.
       if text.contains("alice") { told.insert("alice") }
       return true

@@ -288,7 +288,7 @@ import Testing
         account: AccountID(1001), permit: Self.permit, unit: .millisecond)
       var told: [JSONValue] = []
       for (at, number) in numbers.enumerated() {
-        if subscription.takes(number, hasRoom: at != room) { told.append(live[at]) }
+        if subscription.takes(number, hasCapacity: at != room) { told.append(live[at]) }
       }
       #expect(subscription.isBehind)
       while subscription.isBehind {

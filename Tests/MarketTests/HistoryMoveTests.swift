@@ -72,7 +72,7 @@ private final class MovingStore {
   /// Moves the rows older than `end`, then completes only `share` quarters of the deletions.
   func move(before end: Int64, deleting share: Int) throws -> Int {
     let past = ArchivableRows(before: end)
-    let moved = try store.moveOut { try past.next(in: $0) }
+    let moved = try store.moveToHistory { try past.next(in: $0) }
     while try moved.step() {}
     for _ in 0..<(moved.count * share + 3) / 4 {
       guard let row = try moved.take(1).first else { break }
@@ -83,7 +83,7 @@ private final class MovingStore {
     return moved.count
   }
 
-  func join() throws { while let copy = try store.joinHistory() { while try copy.step() {} } }
+  func join() throws { while let copy = try store.mergeHistory() { while try copy.step() {} } }
 
   /// Flushes and reopens the store.
   func restart() throws {

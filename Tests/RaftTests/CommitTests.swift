@@ -72,7 +72,7 @@ import Testing
   /// Otherwise the log would be compacted during each attempt and the follower would fetch forever.
   @Test func `a log is kept anew when a snapshot goes on after a long silence`() throws {
     let settings = Settings(
-      heartbeatTicks: 2, electionTicks: 10, windowBytesMax: 300, floorTicks: 20)
+      heartbeatTicks: 2, electionTicks: 10, windowBytesMax: 300, logRetentionTicks: 20)
     let lab = Lab(settings: settings)
     lab.elect(1, [2, 3])
     lab.exchange()

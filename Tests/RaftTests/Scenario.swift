@@ -45,7 +45,7 @@ final class Scenario {
     }
     return ScenarioResult(
       text: lines.joined(separator: "\n"), violation: scenario.lab.checker.violation,
-      plantedRuns: scenario.lab.settings.planted.runs)
+      plantedRuns: scenario.lab.settings.injector.runs)
   }
 
   /// Starts a new cluster and forgets the states printed so far.

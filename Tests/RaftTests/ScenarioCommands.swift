@@ -83,7 +83,7 @@ extension Scenario {
     let settings = Settings(
       heartbeatTicks: 2, electionTicks: 10, entriesPerAppendMax: numbers["perappend"] ?? 1024,
       inflightAppendsMax: numbers["inflight"] ?? 64, windowBytesMax: numbers["window"] ?? 64 << 20,
-      floorTicks: numbers["floor"] ?? 60_000, stableTicks: numbers["stable"])
+      logRetentionTicks: numbers["floor"] ?? 60_000, stableTicks: numbers["stable"])
     begin(
       Lab(
         voters: sets["voters"] ?? [], learners: sets["learners"] ?? [], spares: sets["spare"] ?? [],

@@ -24,21 +24,21 @@ import Wire
     _ behaviours: ClosedRange<UInt16>, _ node: SimNode, to leader: SimNode, _ world: World
   ) throws {
     let boot = try #require(leader.boot)
-    var hello = try #require(node.boot).coordinator.hello
-    hello.versions = behaviours
+    var handshake = try #require(node.boot).coordinator.handshake
+    handshake.versions = behaviours
     node.firstNewestBehaviour = min(node.firstNewestBehaviour, UInt32(behaviours.upperBound))
-    #expect(boot.coordinator.greet(hello, leader.now(world.time), &boot.effects) == .accept)
+    #expect(boot.coordinator.greet(handshake, leader.now(world.time), &boot.effects) == .accept)
   }
 
   /// Sends the leader a handshake from node 4, a non-member running an old binary.
   private static func knock(at leader: SimNode, _ boot: Boot, _ world: World) {
-    var hello = boot.coordinator.hello
-    hello.node = NodeID(4)
-    hello.incarnation = 44
-    hello.founders = [Member(id: NodeID(4), incarnation: 44)]
-    hello.configuration = nil
-    hello.versions = 1...1
-    #expect(boot.coordinator.greet(hello, leader.now(world.time), &boot.effects) != .accept)
+    var handshake = boot.coordinator.handshake
+    handshake.node = NodeID(4)
+    handshake.incarnation = 44
+    handshake.initialMembers = [Member(id: NodeID(4), incarnation: 44)]
+    handshake.configuration = nil
+    handshake.versions = 1...1
+    #expect(boot.coordinator.greet(handshake, leader.now(world.time), &boot.effects) != .accept)
   }
 
   static func raise(to behaviour: UInt32, at node: SimNode, _ world: World) -> Outcome? {
@@ -205,7 +205,7 @@ import Wire
     let boot = try #require(leader.boot)
     let request = MemberRequest.add(NodeID(4), address: "d:1", promote: true)
     boot.coordinator.changeMembers(request, 7, leader.now(world.time), &boot.effects)
-    let codes = boot.effects.memberAnswers.map { answer in
+    let codes = boot.effects.memberResponses.map { answer in
       if case .refused(_, let code) = answer.outcome { code } else { nil as String? }
     }
     #expect(codes == ["notHeardFrom"])
@@ -223,7 +223,7 @@ import Wire
     let request = MemberRequest.add(NodeID(4), address: "d:1", promote: true)
     boot.coordinator.changeMembers(request, 7, leader.now(world.time), &boot.effects)
     #expect(
-      boot.effects.memberAnswers.map(\.outcome) == [
+      boot.effects.memberResponses.map(\.outcome) == [
         .refused(
           "node 4 supports behaviour versions 1 to 1, but the cluster is at version 2; upgrade the node first"
         )

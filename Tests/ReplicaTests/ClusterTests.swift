@@ -256,7 +256,7 @@ import Testing
     world.run(1_000)
     #expect(world.outcomes(writes[limit]) == [.overloaded])
     #expect(world.waits(writes[limit - 1]))
-    try #require(leader.boot).coordinator.refuseWrites()
+    try #require(leader.boot).coordinator.rejectWrites()
     let drained = world.ask(at: leader)
     world.run(1_000)
     #expect(world.outcomes(drained) == [.overloaded])

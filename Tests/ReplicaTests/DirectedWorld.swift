@@ -21,7 +21,7 @@ extension Swarm {
     swarm.batching.windowBytes = 64 << 20
     swarm.trailingBytes = 0
     swarm.segmentBytes = 32 << 10
-    (swarm.snapshots.cuts.fileBytes, swarm.snapshots.cuts.pieceBytes) = (24_000, 3_000)
+    (swarm.snapshots.cuts.fileBytes, swarm.snapshots.cuts.chunkBytes) = (24_000, 3_000)
     return swarm
   }
 }
@@ -220,6 +220,6 @@ extension SimNode {
   /// Returns the number of chunks in the other nodes' snapshots.
   func snapshotPieces(_ world: World) -> Int {
     let blobs = world.nodes.compactMap { $0.snapshot?.blob.count }
-    return (blobs.max() ?? 0) / world.swarm.snapshots.cuts.pieceBytes
+    return (blobs.max() ?? 0) / world.swarm.snapshots.cuts.chunkBytes
   }
 }

@@ -85,8 +85,8 @@ import Wire
 
   @Test func `peer messages come back as they were, and broken ones never trap`() throws {
     let member = Member(id: NodeID(1), incarnation: 9)
-    let hello = HandshakeMessage(
-      genesisHash: [1, 2], node: NodeID(1), incarnation: 9, founders: [member],
+    let handshake = HandshakeMessage(
+      genesisHash: [1, 2], node: NodeID(1), incarnation: 9, initialMembers: [member],
       configuration: Configuration(voters: [member]), priority: 7)
     let heartbeat = Message(
       from: NodeID(1), to: NodeID(2), term: Term(3),
@@ -94,7 +94,7 @@ import Wire
         .init(
           commit: EntryID(term: Term(3), index: LogIndex(4)), compactable: LogIndex(1), round: 5)))
     let bodies: [PeerMessage.Body] = [
-      .raft(heartbeat), .hello(hello),
+      .raft(heartbeat), .handshake(handshake),
       .forward(.init(boot: 3, epoch: 2, number: 1, requests: [[1], [2, 3]])),
       .report(.init(node: NodeID(2), incarnation: 7, index: 64, hash: 1 << 100)),
       .health([.lowSpace, .draining]),
@@ -104,7 +104,7 @@ import Wire
       .ask(.init(boot: 1, ticket: 2, content: .drain(NodeID(3), true))),
       .tell(.init(boot: 1, ticket: 2, content: .refused("it lags", code: "lagging"))),
       .tell(.init(boot: 1, ticket: 2, content: .done(index: 7))),
-      .news(Self.news),
+      .statusReport(Self.statusReport),
     ]
     var random = SeededRandom(6)
     for body in bodies {
@@ -125,17 +125,18 @@ import Wire
     }
   }
 
-  static var news: NodeStatusReport {
-    var news = NodeStatusReport()
-    news.isLeader = true
-    news.reason = "catching up"
-    news.clockOffset = -5
-    news.slowestLag = 9
-    news.zone = "eu-central-1a"
-    return news
+  static var statusReport: NodeStatusReport {
+    var statusReport = NodeStatusReport()
+    statusReport.isLeader = true
+    statusReport.reason = "catching up"
+    statusReport.clockOffset = -5
+    statusReport.slowestLag = 9
+    statusReport.zone = "eu-central-1a"
+    return statusReport
   }
 
   @Test func whatLaterProgramsAddToNewsIsPassedOver() throws {
-    #expect(try NodeStatusReport(decoding: Self.news.encoded + [1, 2, 3]) == Self.news)
+    #expect(
+      try NodeStatusReport(decoding: Self.statusReport.encoded + [1, 2, 3]) == Self.statusReport)
   }
 }

@@ -14,10 +14,10 @@ import Wire
 
   static func coordinator(
     _ id: UInt64 = 1, voters: [UInt64] = [1, 2, 3], restored: RestoredReplica = RestoredReplica(),
-    rows: MemoryStore = MemoryStore(), mayFound: Bool = true
+    rows: MemoryStore = MemoryStore(), mayBootstrap: Bool = true
   ) throws -> Coordinator {
     var settings = ReplicaSettings()
-    settings.mayFound = mayFound
+    settings.mayBootstrap = mayBootstrap
     return try Coordinator(
       identity: Member(id: NodeID(id), incarnation: id * 10), voters: voters.map { NodeID($0) },
       genesis: Venue.definitions, genesisHash: Venue.genesisHash,
@@ -34,13 +34,13 @@ import Wire
     for write in writes { node.logPersisted(write.sequence, now, &effects) }
   }
 
-  static func hello(
-    _ id: UInt64, incarnation: UInt64? = nil, empty: Bool = true, founders: [Member]? = nil,
+  static func handshake(
+    _ id: UInt64, incarnation: UInt64? = nil, empty: Bool = true, initialMembers: [Member]? = nil,
     configuration: Configuration? = nil, hash: [UInt8] = Venue.genesisHash
   ) -> HandshakeMessage {
     HandshakeMessage(
       genesisHash: hash, node: NodeID(id), incarnation: incarnation ?? id * 10,
-      founders: empty ? founders ?? members : [], configuration: configuration)
+      initialMembers: empty ? initialMembers ?? members : [], configuration: configuration)
   }
 
   static let members = (1...3 as ClosedRange<UInt64>).map {
@@ -55,9 +55,9 @@ import Wire
     var node = try Self.coordinator()
     var effects = Effects()
     #expect(Self.faults(node).contains("waiting to hear from nodes [2, 3]"))
-    #expect(node.greet(Self.hello(2), Self.now, &effects) == .accept)
+    #expect(node.greet(Self.handshake(2), Self.now, &effects) == .accept)
     #expect(node.configuration == nil)
-    #expect(node.greet(Self.hello(3), Self.now, &effects) == .accept)
+    #expect(node.greet(Self.handshake(3), Self.now, &effects) == .accept)
     #expect(node.configuration?.voters == Self.members)
     #expect(Self.faults(node) == "")
   }
@@ -65,11 +65,11 @@ import Wire
   @Test func `a cluster is founded once all named the same founders`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
-    _ = node.greet(Self.hello(2, founders: Array(Self.members[..<2])), Self.now, &effects)
-    _ = node.greet(Self.hello(3), Self.now, &effects)
-    #expect(node.hello.founders == Self.members)
+    _ = node.greet(Self.handshake(2, initialMembers: Array(Self.members[..<2])), Self.now, &effects)
+    _ = node.greet(Self.handshake(3), Self.now, &effects)
+    #expect(node.handshake.initialMembers == Self.members)
     #expect(node.configuration == nil, "node 2 has not heard of node 3")
-    _ = node.greet(Self.hello(2), Self.now, &effects)
+    _ = node.greet(Self.handshake(2), Self.now, &effects)
     #expect(node.configuration?.voters == Self.members)
   }
 
@@ -79,26 +79,27 @@ import Wire
   @Test func `a node that lost its disk founds nothing on what a member said before`() throws {
     var node = try Self.coordinator(3)
     var effects = Effects()
-    _ = node.greet(Self.hello(1), Self.now, &effects)
+    _ = node.greet(Self.handshake(1), Self.now, &effects)
     let wiped = Member(id: NodeID(2), incarnation: 2222)
-    let founders = [Self.members[0], wiped, Self.members[2]]
-    let hello = Self.hello(2, incarnation: wiped.incarnation, founders: founders)
-    #expect(node.greet(hello, Self.now, &effects) == .accept)
+    let initialMembers = [Self.members[0], wiped, Self.members[2]]
+    let handshake = Self.handshake(
+      2, incarnation: wiped.incarnation, initialMembers: initialMembers)
+    #expect(node.greet(handshake, Self.now, &effects) == .accept)
     for _ in 0..<500 { node.tick(Self.now, &effects) }
     #expect(node.configuration == nil)
     // If node 1 really were new, it would report that again.
-    _ = node.greet(Self.hello(1, founders: founders), Self.now, &effects)
-    #expect(node.configuration?.voters == founders)
+    _ = node.greet(Self.handshake(1, initialMembers: initialMembers), Self.now, &effects)
+    #expect(node.configuration?.voters == initialMembers)
   }
 
   @Test func `nodes that were told of different peers found nothing, and say why`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
     let others = Self.members[..<2] + [Member(id: NodeID(4), incarnation: 40)]
-    _ = node.greet(Self.hello(2, founders: Array(others)), Self.now, &effects)
+    _ = node.greet(Self.handshake(2, initialMembers: Array(others)), Self.now, &effects)
     #expect(Self.faults(node).contains("start all nodes with the same --peers"))
-    _ = node.greet(Self.hello(2), Self.now, &effects)
-    _ = node.greet(Self.hello(3), Self.now, &effects)
+    _ = node.greet(Self.handshake(2), Self.now, &effects)
+    _ = node.greet(Self.handshake(3), Self.now, &effects)
     #expect(node.configuration != nil && Self.faults(node) == "")
   }
 
@@ -114,9 +115,9 @@ import Wire
 
   /// Returns a handshake from node 2 with the given directory history.
   private static func aged(_ history: DirectoryHistory) -> HandshakeMessage {
-    var hello = hello(2)
-    hello.history = history
-    return hello
+    var handshake = handshake(2)
+    handshake.history = history
+    return handshake
   }
 
   @Test func `a peer whose disk was put back to an older copy is refused, however old it grows`()
@@ -166,7 +167,7 @@ import Wire
     let copy = Self.history((7, 3), (8, 4))
     var node = try Self.coordinator(restored: RestoredReplica(history: copy))
     var effects = Effects()
-    var informed = Self.hello(3)
+    var informed = Self.handshake(3)
     informed.boots = [DirectoryBoot(node: NodeID(1), incarnation: 10, age: 6, nonce: 7)]
     #expect(node.greet(informed, Self.now, &effects) != .accept)
     #expect(Self.faults(node).contains("rolled back"))
@@ -174,7 +175,7 @@ import Wire
     // A peer that has been down since the copy was taken would not detect the rollback.
     var later = try Self.coordinator(
       restored: RestoredReplica(history: Self.history((7, 3), (8, 4), (9, 900)), boots: kept))
-    #expect(later.greet(Self.hello(2), Self.now, &effects) != .accept)
+    #expect(later.greet(Self.handshake(2), Self.now, &effects) != .accept)
   }
 
   /// All machines are rolled back together. One then gets its current disk back while the others
@@ -189,7 +190,7 @@ import Wire
     var effects = Effects()
     #expect(node.greet(copy, Self.now, &effects) != .accept)
     #expect(effects.boots == nil)
-    #expect(node.greet(Self.hello(3), Self.now, &effects) == .accept)
+    #expect(node.greet(Self.handshake(3), Self.now, &effects) == .accept)
     #expect(!Self.faults(node).contains("rolled back"))
   }
 
@@ -217,8 +218,8 @@ import Wire
         restored: RestoredReplica(history: Self.history((7, 3), (8, 4))))
       var effects = Effects()
       _ = node.greet(
-        Self.hello(2, empty: false, configuration: configuration), Self.now, &effects)
-      var third = Self.hello(3, empty: false, configuration: configuration)
+        Self.handshake(2, empty: false, configuration: configuration), Self.now, &effects)
+      var third = Self.handshake(3, empty: false, configuration: configuration)
       if isInformed {
         third.boots = [DirectoryBoot(node: NodeID(1), incarnation: 10, age: 6, nonce: 7)]
       }
@@ -231,11 +232,11 @@ import Wire
   @Test func `peers hear that a directory has become older`() throws {
     var node = try Self.coordinator(restored: RestoredReplica(history: Self.history((1, 4))))
     var effects = Effects()
-    _ = node.greet(Self.hello(3), Self.now, &effects)
-    #expect(node.hello.history.age == 4)
+    _ = node.greet(Self.handshake(3), Self.now, &effects)
+    #expect(node.handshake.history.age == 4)
     effects.removeAll()
     node.grow(to: 5, Self.now, &effects)
-    #expect(node.hello.history.age == 5)
+    #expect(node.handshake.history.age == 5)
     let told = effects.messages.compactMap { outgoing -> UInt64? in
       if case .age(let age) = outgoing.message.body { age } else { nil }
     }
@@ -248,7 +249,7 @@ import Wire
     let learner = Member(id: NodeID(4), incarnation: 40)
     let configuration = Configuration(voters: Self.members, learners: [learner])
     _ = node.greet(
-      Self.hello(2, empty: false, configuration: configuration), Self.now, &effects)
+      Self.handshake(2, empty: false, configuration: configuration), Self.now, &effects)
     for id in [2, 4] as [UInt64] {
       let message = PeerMessage(wall: Self.now.wall - 10_000_000, .health([]))
       node.receive(message, from: NodeID(id), Self.now, &effects)
@@ -266,9 +267,9 @@ import Wire
     let new = try #require(
       Configuration(
         voters: Self.members, learners: [Member(id: NodeID(4), incarnation: 40)]))
-    _ = node.greet(Self.hello(2, empty: false, configuration: old), Self.now, &effects)
+    _ = node.greet(Self.handshake(2, empty: false, configuration: old), Self.now, &effects)
     #expect(node.configuration == nil)
-    _ = node.greet(Self.hello(3, empty: false, configuration: new), Self.now, &effects)
+    _ = node.greet(Self.handshake(3, empty: false, configuration: new), Self.now, &effects)
     #expect(node.configuration == new)
     #expect(Self.faults(node) == "")
   }
@@ -278,26 +279,26 @@ import Wire
   @Test func `a member that lags lets those in who joined later, but not those who left`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
-    for id in [2, 3] as [UInt64] { _ = node.greet(Self.hello(id), Self.now, &effects) }
+    for id in [2, 3] as [UInt64] { _ = node.greet(Self.handshake(id), Self.now, &effects) }
     try #require(node.configuration != nil)
     let newcomer = Member(id: NodeID(4), incarnation: 40)
     let newer = try #require(Configuration(voters: [Self.members[0], Self.members[1], newcomer]))
-    let joined = Self.hello(4, empty: false, configuration: newer)
+    let joined = Self.handshake(4, empty: false, configuration: newer)
     #expect(node.greet(joined, Self.now, &effects) == .accept)
     let elsewhere = try #require(Configuration(voters: [Self.members[1], newcomer]))
     let refused = [
-      Self.hello(4, empty: false), Self.hello(4, empty: false, configuration: elsewhere),
-      Self.hello(4, incarnation: 41, empty: false, configuration: newer),
+      Self.handshake(4, empty: false), Self.handshake(4, empty: false, configuration: elsewhere),
+      Self.handshake(4, incarnation: 41, empty: false, configuration: newer),
     ]
-    for hello in refused {
-      #expect(node.greet(hello, Self.now, &effects) != .accept)
+    for handshake in refused {
+      #expect(node.greet(handshake, Self.now, &effects) != .accept)
     }
     // A removed node presents an older configuration that lists both nodes. Its id is already used.
     var later = try Self.coordinator(2, voters: [1, 2, 3])
-    let left = Self.hello(3, empty: false, configuration: Configuration(voters: Self.members))
+    let left = Self.handshake(3, empty: false, configuration: Configuration(voters: Self.members))
     let shrunk = try #require(
       Configuration(voters: Array(Self.members[..<2]), highestID: NodeID(3)))
-    _ = later.greet(Self.hello(1, empty: false, configuration: shrunk), Self.now, &effects)
+    _ = later.greet(Self.handshake(1, empty: false, configuration: shrunk), Self.now, &effects)
     #expect(later.configuration == shrunk)
     #expect(later.greet(left, Self.now, &effects) != .accept)
   }
@@ -316,8 +317,9 @@ import Wire
             payload: anew.encoded)
         ]))
     #expect(
-      member.greet(Self.hello(2, empty: false, configuration: anew), Self.now, &effects) == .accept)
-    let old = Self.hello(3, empty: false, configuration: Configuration(voters: Self.members))
+      member.greet(Self.handshake(2, empty: false, configuration: anew), Self.now, &effects)
+        == .accept)
+    let old = Self.handshake(3, empty: false, configuration: Configuration(voters: Self.members))
     guard case .refuse(let reason) = member.greet(old, Self.now, &effects) else {
       Issue.record("the old member is let in")
       return
@@ -330,19 +332,19 @@ import Wire
     var effects = Effects()
     func told() -> [NodeID] {
       effects.messages.compactMap { outgoing in
-        guard case .hello(let hello) = outgoing.message.body else { return nil }
-        return hello.configuration?.voters == Self.members ? outgoing.to : nil
+        guard case .handshake(let handshake) = outgoing.message.body else { return nil }
+        return handshake.configuration?.voters == Self.members ? outgoing.to : nil
       }
     }
-    _ = node.greet(Self.hello(2), Self.now, &effects)
-    _ = node.greet(Self.hello(3), Self.now, &effects)
+    _ = node.greet(Self.handshake(2), Self.now, &effects)
+    _ = node.greet(Self.handshake(3), Self.now, &effects)
     #expect(told() == [NodeID(2), NodeID(3)])
     effects.removeAll()
     // Node 3 missed the handshake with the new configuration: its connection was still opening.
-    #expect(node.greet(Self.hello(3), Self.now, &effects) == .accept)
+    #expect(node.greet(Self.handshake(3), Self.now, &effects) == .accept)
     #expect(told() == [NodeID(3)])
     effects.removeAll()
-    let informed = Self.hello(3, configuration: node.configuration)
+    let informed = Self.handshake(3, configuration: node.configuration)
     #expect(node.greet(informed, Self.now, &effects) == .accept)
     #expect(told() == [])
   }
@@ -350,14 +352,16 @@ import Wire
   @Test func `without a configuration a node neither votes nor writes`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
-    _ = node.greet(Self.hello(2), Self.now, &effects)
+    _ = node.greet(Self.handshake(2), Self.now, &effects)
     let request = Message(
       from: NodeID(2), to: NodeID(1), term: Term(5),
       body: .voteRequest(last: .zero, transfer: false))
     node.receive(PeerMessage(wall: 1, .raft(request)), from: NodeID(2), Self.now, &effects)
     for _ in 0..<500 { node.tick(Self.now, &effects) }
     #expect(effects.writes.isEmpty)
-    let isHello = effects.messages.map { if case .hello = $0.message.body { true } else { false } }
+    let isHello = effects.messages.map {
+      if case .handshake = $0.message.body { true } else { false }
+    }
     #expect(isHello.allSatisfy { $0 })
     #expect(node.role == .follower)
   }
@@ -365,8 +369,8 @@ import Wire
   @Test func `an empty node stays out when a peer has a log`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
-    _ = node.greet(Self.hello(2), Self.now, &effects)
-    _ = node.greet(Self.hello(3, empty: false), Self.now, &effects)
+    _ = node.greet(Self.handshake(2), Self.now, &effects)
+    _ = node.greet(Self.handshake(3, empty: false), Self.now, &effects)
     #expect(node.configuration == nil)
     #expect(Self.faults(node).contains("exctl member replace"))
   }
@@ -378,48 +382,48 @@ import Wire
     var effects = Effects()
     func toldToBeNew() -> [Bool] {
       effects.messages.compactMap { outgoing in
-        guard case .hello(let hello) = outgoing.message.body else { return nil }
-        return hello.isNew
+        guard case .handshake(let handshake) = outgoing.message.body else { return nil }
+        return handshake.isNew
       }
     }
-    #expect(node.hello.isNew)
-    _ = node.greet(Self.hello(2), Self.now, &effects)
+    #expect(node.handshake.isNew)
+    _ = node.greet(Self.handshake(2), Self.now, &effects)
     effects.removeAll()
     // A replacement node dials all initial members and is rejected by those that do not know it.
     let present = try #require(
       Configuration(voters: (5...7).map { Member(id: NodeID($0), incarnation: $0 * 10) }))
-    let member = Self.hello(5, empty: false, configuration: present)
+    let member = Self.handshake(5, empty: false, configuration: present)
     #expect(node.greet(member, Self.now, &effects) != .accept)
-    #expect(!node.hello.isNew)
+    #expect(!node.handshake.isNew)
     #expect(toldToBeNew() == [false], "the peer that believed it to be new has to hear otherwise")
-    _ = node.greet(Self.hello(3), Self.now, &effects)
+    _ = node.greet(Self.handshake(3), Self.now, &effects)
     for _ in 0..<500 { node.tick(Self.now, &effects) }
     #expect(node.configuration == nil)
     #expect(Self.faults(node).contains("exctl member add"))
     // Peers that have not learned of the live cluster do not bootstrap without this node.
     var other = try Self.coordinator(2)
-    _ = other.greet(Self.hello(3), Self.now, &effects)
-    _ = other.greet(node.hello, Self.now, &effects)
+    _ = other.greet(Self.handshake(3), Self.now, &effects)
+    _ = other.greet(node.handshake, Self.now, &effects)
     #expect(other.configuration == nil)
     // A cluster with a different genesis has no effect on this one.
     var stranger = member
     stranger.genesisHash = [UInt8](repeating: 0xAB, count: 32)
     var unrelated = try Self.coordinator()
     #expect(unrelated.greet(stranger, Self.now, &effects) != .accept)
-    #expect(unrelated.hello.isNew)
+    #expect(unrelated.handshake.isNew)
   }
 
   @Test(arguments: [[1, 2, 3], [1]] as [[UInt64]])
   func `a node that may only join founds nothing, and joins`(voters: [UInt64]) throws {
-    var node = try Self.coordinator(voters: voters, mayFound: false)
+    var node = try Self.coordinator(voters: voters, mayBootstrap: false)
     var effects = Effects()
     node.tick(Self.now, &effects)
     #expect(Self.faults(node).contains("is set to join an existing cluster"))
-    for id in voters.dropFirst() { _ = node.greet(Self.hello(id), Self.now, &effects) }
+    for id in voters.dropFirst() { _ = node.greet(Self.handshake(id), Self.now, &effects) }
     #expect(node.configuration == nil)
-    #expect(!node.hello.isNew)
+    #expect(!node.handshake.isNew)
     guard voters.count > 1 else { return }
-    let naming = Self.hello(2, empty: false, configuration: Configuration(voters: Self.members))
+    let naming = Self.handshake(2, empty: false, configuration: Configuration(voters: Self.members))
     #expect(node.greet(naming, Self.now, &effects) == .accept)
     #expect(node.configuration?.voters == Self.members)
     #expect(Self.faults(node) == "")
@@ -430,7 +434,7 @@ import Wire
     var effects = Effects()
     var listed = try Self.coordinator()
     let configuration = Configuration(voters: Self.members)
-    let known = Self.hello(2, empty: false, configuration: configuration)
+    let known = Self.handshake(2, empty: false, configuration: configuration)
     #expect(listed.greet(known, Self.now, &effects) == .accept)
     #expect(listed.configuration == configuration)
 
@@ -438,8 +442,8 @@ import Wire
     let other = Configuration(
       voters: [Member(id: NodeID(1), incarnation: 777)] + Self.members[1...])
     _ = wiped.greet(
-      Self.hello(2, empty: false, configuration: other), Self.now, &effects)
-    _ = wiped.greet(Self.hello(3), Self.now, &effects)
+      Self.handshake(2, empty: false, configuration: other), Self.now, &effects)
+    _ = wiped.greet(Self.handshake(3), Self.now, &effects)
     #expect(wiped.configuration == nil)
     #expect(Self.faults(wiped).contains("exctl member replace"))
     wiped.submit(
@@ -451,7 +455,7 @@ import Wire
     var node = try Self.coordinator()
     var effects = Effects()
     let other = [UInt8](repeating: 0xAB, count: 32)
-    guard case .refuse(let reason) = node.greet(Self.hello(2, hash: other), Self.now, &effects)
+    guard case .refuse(let reason) = node.greet(Self.handshake(2, hash: other), Self.now, &effects)
     else { return #expect(Bool(false), "it was let in") }
     #expect(reason.contains(Hex.encode(other)))
     #expect(reason.contains(Hex.encode(Venue.genesisHash)))
@@ -460,11 +464,11 @@ import Wire
   @Test func `another incarnation of a known node is refused with both numbers`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
-    _ = node.greet(Self.hello(2), Self.now, &effects)
-    _ = node.greet(Self.hello(3), Self.now, &effects)
+    _ = node.greet(Self.handshake(2), Self.now, &effects)
+    _ = node.greet(Self.handshake(3), Self.now, &effects)
     guard
       case .refuse(let reason) = node.greet(
-        Self.hello(3, incarnation: 0xBEEF), Self.now, &effects)
+        Self.handshake(3, incarnation: 0xBEEF), Self.now, &effects)
     else { return #expect(Bool(false), "it was let in") }
     #expect(reason.contains("000000000000beef"))
     #expect(reason.contains(Hex.encode(30 as UInt64)))
@@ -474,16 +478,16 @@ import Wire
     var node = try Self.coordinator()
     var effects = Effects()
     for id in [1, 9] as [UInt64] {
-      #expect(node.greet(Self.hello(id), Self.now, &effects) != .accept)
+      #expect(node.greet(Self.handshake(id), Self.now, &effects) != .accept)
     }
   }
 
   @Test func `a late node learns from a peer that already started`() throws {
     var two = try Self.coordinator(2)
     var effects = Effects()
-    _ = two.greet(Self.hello(1), Self.now, &effects)
-    let update = Self.hello(1, configuration: Configuration(voters: Self.members))
-    two.receive(PeerMessage(wall: 1, .hello(update)), from: NodeID(1), Self.now, &effects)
+    _ = two.greet(Self.handshake(1), Self.now, &effects)
+    let update = Self.handshake(1, configuration: Configuration(voters: Self.members))
+    two.receive(PeerMessage(wall: 1, .handshake(update)), from: NodeID(1), Self.now, &effects)
     #expect(two.configuration?.voters == Self.members)
   }
 
@@ -527,7 +531,7 @@ import Wire
     var rows = RowBatch()
     rows.put(ReplicaRows.markerKey, ReplicaRows.markerValue(marker))
     store.write(rows)
-    let damage = #expect(throws: StateDamage.self) { _ = try Self.coordinator(rows: store) }
+    let damage = #expect(throws: StateCorruption.self) { _ = try Self.coordinator(rows: store) }
     #expect(try #require(damage).description.contains("do not match the state hash"))
   }
 
@@ -535,9 +539,9 @@ import Wire
     var node = try Self.coordinator()
     var effects = Effects()
     for id: UInt64 in 2...3 {
-      var hello = Self.hello(id)
-      hello.priority = UInt8(id)
-      #expect(node.greet(hello, Self.now, &effects) == .accept)
+      var handshake = Self.handshake(id)
+      handshake.priority = UInt8(id)
+      #expect(node.greet(handshake, Self.now, &effects) == .accept)
     }
     #expect(node.status(Self.now).members.map(\.priority) == [100, 2, 3])
   }

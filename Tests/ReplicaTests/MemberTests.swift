@@ -19,9 +19,9 @@ import Testing
 
   /// Returns the message with which `node` rejects a handshake from `peer`.
   private static func refusal(of peer: SimNode, by node: SimNode, _ world: World) throws -> String {
-    let hello = try #require(peer.boot).coordinator.hello
+    let handshake = try #require(peer.boot).coordinator.handshake
     let boot = try #require(node.boot)
-    let greeting = boot.coordinator.greet(hello, node.now(world.time), &boot.effects)
+    let greeting = boot.coordinator.greet(handshake, node.now(world.time), &boot.effects)
     if case .refuse(let reason) = greeting { return reason }
     return ""
   }
@@ -39,10 +39,10 @@ import Testing
   ) throws -> ClusterOutcome? {
     let node = try #require(node ?? world.leader)
     let boot = try #require(node.boot)
-    let ticket = UInt64(world.memberAnswers.count + 1)
+    let ticket = UInt64(world.memberResponses.count + 1)
     boot.coordinator.changeMembers(request, ticket, node.now(world.time), &boot.effects)
-    _ = world.run(upTo: 5_000_000) { world.memberAnswers.count == Int(ticket) }
-    return world.memberAnswers.first { $0.ticket == ticket }?.outcome
+    _ = world.run(upTo: 5_000_000) { world.memberResponses.count == Int(ticket) }
+    return world.memberResponses.first { $0.ticket == ticket }?.outcome
   }
 
   static func voters(_ world: World) -> [UInt64] {
@@ -133,7 +133,7 @@ import Testing
     world.run(100_000)
     world.start(follower)
     #expect(world.run(upTo: 5_000_000) { follower.boot?.coordinator.leader == leader.id })
-    #expect(try #require(follower.boot).coordinator.takesRequests(leader.id))
+    #expect(try #require(follower.boot).coordinator.acceptsAdminRequests(leader.id))
   }
 
   @Test func `mistakes get one sentence and change nothing`() throws {

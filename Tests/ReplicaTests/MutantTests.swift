@@ -23,7 +23,7 @@ import Wire
 
     init(_ world: World, _ wrong: [String] = []) {
       self.wrong = world.violations + wrong
-      runs = world.planted.replica.runs
+      runs = world.injector.replica.runs
     }
   }
 
@@ -98,7 +98,7 @@ import Wire
   /// A request retried after its deadline gets the recorded reply.
   static func repetition(_ bug: ReplicaBug?) throws -> Verdict {
     var machine = try StateMachineTests.machine()
-    machine.planted = BugInjector(bug)
+    machine.injector = BugInjector(bug)
     let stamp = StateMachineTests.stamp
     let request = StateMachineTests.request(1, deadline: stamp + 100)
     let first = try StateMachineTests.apply(
@@ -107,25 +107,25 @@ import Wire
       &machine, StateMachineTests.entry(3, stamp: stamp + 9_000_000, [request]))
     var verdict = Verdict()
     if first.map(\.reply) != later.map(\.reply) { verdict.wrong = ["two replies to one request"] }
-    verdict.runs = machine.planted.runs
+    verdict.runs = machine.injector.runs
     return verdict
   }
 
   /// A peer connects with a data directory that was rolled back since its last handshake.
   static func ages(_ bug: ReplicaBug?) throws -> Verdict {
     var node = try GreetingTests.coordinator()
-    let planted = BugInjector(bug)
-    node.plant(planted)
+    let injector = BugInjector(bug)
+    node.plant(injector)
     var effects = Effects()
     var verdict = Verdict()
     for (age, isWelcome) in [(9, true), (8, false)] as [(UInt64, Bool)] {
-      var hello = GreetingTests.hello(2)
-      hello.history = GreetingTests.history((age, age))
-      if (node.greet(hello, GreetingTests.now, &effects) == .accept) != isWelcome {
+      var handshake = GreetingTests.handshake(2)
+      handshake.history = GreetingTests.history((age, age))
+      if (node.greet(handshake, GreetingTests.now, &effects) == .accept) != isWelcome {
         verdict.wrong.append("a directory of age \(age) is judged wrongly")
       }
     }
-    verdict.runs = planted.runs
+    verdict.runs = injector.runs
     return verdict
   }
 
@@ -204,7 +204,7 @@ import Wire
     world.run(3_000_000)
     // Skip the checker, which would only report the deliberate divergence.
     var verdict = Verdict()
-    verdict.runs = world.planted.replica.runs
+    verdict.runs = world.injector.replica.runs
     if try world.status(leader).ready { verdict.wrong.append("a wrong state serves") }
     if world.count(of: .fenced) == 0 { verdict.wrong.append("no other state is asked for") }
     return verdict
@@ -228,7 +228,7 @@ import Wire
     }
     world.run(20_000_000)
     var verdict = Verdict()
-    verdict.runs = world.planted.replica.runs
+    verdict.runs = world.injector.replica.runs
     let hashes = try world.nodes.map { try world.status($0).stateHash }
     if Set(hashes).count != 1 { verdict.wrong.append("a wrong state is left") }
     if world.installs.count(where: { $0 == node.id }) != 1 {
@@ -297,7 +297,7 @@ extension MutantTests {
   /// deliberate divergence.
   private static func spared(_ world: World) -> Verdict {
     var verdict = Verdict()
-    verdict.runs = world.planted.replica.runs
+    verdict.runs = world.injector.replica.runs
     verdict.wrong = world.installs.map { "node \($0) installs what it must not" }
     return verdict
   }

@@ -33,7 +33,7 @@ import Wire
   /// Returns a handshake from a member of the original cluster or of a later lineage.
   private static func member(_ id: UInt64, lineage: UInt64 = 0) -> HandshakeMessage {
     let configuration = Configuration(voters: GreetingTests.members, lineage: lineage)
-    return GreetingTests.hello(id, empty: false, configuration: configuration)
+    return GreetingTests.handshake(id, empty: false, configuration: configuration)
   }
 
   /// Advances time by `seconds`, completing disk writes immediately.
@@ -50,11 +50,11 @@ import Wire
     var now = GreetingTests.now
     var effects = Effects()
     Self.run(&node, seconds: 3, &now, &effects)
-    #expect(!node.isSound && node.role == .follower)
+    #expect(!node.mayServe && node.role == .follower)
     #expect(GreetingTests.faults(node).contains("waits 5 s to see whether nodes 1, 2"))
     #expect(node.contacts?.members.map(\.id) == [3, 1, 2].map { NodeID($0) })
     Self.run(&node, seconds: 5, &now, &effects)
-    #expect(node.isSound && node.role == .leader)
+    #expect(node.mayServe && node.role == .leader)
   }
 
   @Test func `nobody else in its peers is waited for`() throws {
@@ -62,7 +62,7 @@ import Wire
     var now = GreetingTests.now
     var effects = Effects()
     Self.run(&node, seconds: 2, &now, &effects)
-    #expect(node.isSound && node.role == .leader)
+    #expect(node.mayServe && node.role == .leader)
   }
 
   @Test(arguments: [false, true])
@@ -76,8 +76,8 @@ import Wire
     if isRefusal {
       // Use a real peer's rejection message. The next test covers the wording of older versions.
       var other = try GreetingTests.coordinator(1)
-      for id in [2, 3] as [UInt64] { _ = other.greet(GreetingTests.hello(id), now, &effects) }
-      guard case .refuse(let reason) = other.greet(node.hello, now, &effects) else {
+      for id in [2, 3] as [UInt64] { _ = other.greet(GreetingTests.handshake(id), now, &effects) }
+      guard case .refuse(let reason) = other.greet(node.handshake, now, &effects) else {
         Issue.record("it is let in")
         return
       }
@@ -88,7 +88,7 @@ import Wire
     }
     let kept = try #require(effects.boots)
     Self.run(&node, seconds: 100, &now, &effects)
-    #expect(!node.isSound && node.role == .follower)
+    #expect(!node.mayServe && node.role == .follower)
     #expect(GreetingTests.faults(node).contains("exctl member replace"))
     effects.removeAll()
     node.submit([Submission(ticket: 1, request: EntryPayloadTests.request)], now, &effects)
@@ -96,10 +96,10 @@ import Wire
 
     var later = try GreetingTests.coordinator(3, restored: Self.restored(boots: kept))
     Self.run(&later, seconds: 100, &now, &effects)
-    #expect(!later.isSound && later.role == .follower)
+    #expect(!later.mayServe && later.role == .follower)
     var alone = try GreetingTests.coordinator(3, voters: [3], restored: Self.restored(boots: kept))
     Self.run(&alone, seconds: 2, &now, &effects)
-    #expect(alone.isSound == true)
+    #expect(alone.mayServe == true)
   }
 
   @Test func `what e1fb382 answers is understood`() throws {
@@ -129,12 +129,12 @@ import Wire
     #expect(node.role == .leader)
     _ = node.greet(Self.member(1), now, &effects)
     Self.run(&node, seconds: 1, &now, &effects)
-    #expect(node.isSound == true, "one of three serves nobody")
+    #expect(node.mayServe == true, "one of three serves nobody")
     _ = node.greet(Self.member(2), now, &effects)
     Self.run(&node, seconds: 1, &now, &effects)
-    #expect(!node.isSound && node.role == .follower)
+    #expect(!node.mayServe && node.role == .follower)
     Self.run(&node, seconds: 70, &now, &effects)
-    #expect(node.isSound && node.role == .leader)
+    #expect(node.mayServe && node.role == .leader)
   }
 
   @Test func `the older one is not disturbed by a younger one`() throws {
@@ -146,6 +146,6 @@ import Wire
       #expect(node.greet(Self.member(id, lineage: 31), now, &effects) != .accept)
     }
     Self.run(&node, seconds: 1, &now, &effects)
-    #expect(node.isSound && node.role == .leader && effects.boots == nil)
+    #expect(node.mayServe && node.role == .leader && effects.boots == nil)
   }
 }

@@ -21,7 +21,7 @@ import Testing
     var node = try GreetingTests.coordinator()
     var effects = Effects()
     node.submit([Self.submission(1, 7)], GreetingTests.now, &effects)
-    node.refuseWrites()
+    node.rejectWrites()
     node.submit([Self.submission(2, 7)], GreetingTests.now, &effects)
     #expect(effects.answers.isEmpty)
     node.submit([Self.submission(3, 8)], GreetingTests.now, &effects)
@@ -51,7 +51,7 @@ import Testing
     var node = try GreetingTests.coordinator()
     var effects = Effects()
     _ = node.queue.add(RequestID(0, 0, 0, 7), [1])
-    node.refuseWrites()
+    node.rejectWrites()
     node.submit(
       [Self.submission(1, 7), Self.submission(2, 8)], GreetingTests.now, &effects)
     #expect(effects.answers.map(\.outcome) == [.unknown, .overloaded])

@@ -67,7 +67,7 @@ import Testing
     let node = try #require(world.nodes.first { $0 !== world.leader })
     let other = try #require(world.nodes.first { $0 !== world.leader && $0 !== node })
     world.crash(node)
-    node.storeDamage = "a block of the store cannot be read"
+    node.storeCorruption = "a block of the store cannot be read"
     world.crash(other)
     world.start(node)
     world.run(400_000)
@@ -141,7 +141,7 @@ extension SnapshotTests {
     let status = try world.status(leader)
     #expect(status.faults.contains { $0.contains("differ, and too few voters") })
     world.crash(wrong)
-    wrong.storeDamage = "an operator took it away"
+    wrong.storeCorruption = "an operator took it away"
     world.start(wrong)
     #expect(
       world.run(upTo: 90_000_000) { Set(world.installs) == [node.id, wrong.id] })
@@ -162,7 +162,7 @@ extension SnapshotTests {
     let empty = try #require(world.nodes.first { $0 !== wrong })
     let away = try #require(world.nodes.last { $0 !== wrong })
     world.crash(empty)
-    empty.storeDamage = "a block of the store cannot be read"
+    empty.storeCorruption = "a block of the store cannot be read"
     try world.corrupt(wrong, lasting: lasting)
     world.start(empty)
     let isTold = world.run(upTo: 10_000_000) {
@@ -224,7 +224,7 @@ extension SnapshotTests {
     let empty = try #require(world.nodes.first { $0 !== wrong })
     let away = try #require(world.nodes.last { $0 !== wrong })
     for node in [empty, away] { world.crash(node) }
-    empty.storeDamage = "a block of the store cannot be read"
+    empty.storeCorruption = "a block of the store cannot be read"
     try world.corrupt(wrong)
     world.start(empty)
     try #require(world.run(upTo: 20_000_000) { empty.fetches(world) }, "nothing is sent")

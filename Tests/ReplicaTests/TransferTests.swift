@@ -9,7 +9,7 @@ import Wire
 
 @Suite struct TransferTests {
   static let id = EntryID(term: Term(2), index: LogIndex(100))
-  static let piece = SnapshotChunk(file: 1, offset: 0, count: 1000)
+  static let chunk = SnapshotChunk(file: 1, offset: 0, count: 1000)
 
   static func server(_ bytesPerSecond: Int64 = 1 << 30, transfers: Int = 1) -> SnapshotServer {
     var server = SnapshotServer(transfersMax: transfers, bytesPerSecond: bytesPerSecond)
@@ -94,37 +94,37 @@ import Wire
     #expect(silent.isAgreed(for: NodeID(2)) == false)
     // The transfer is aborted once the sender's own state becomes unusable.
     let gone = SnapshotMessage.refused(transfer: 5, .gone)
-    let piece = SnapshotMessage.pieceRequest(transfer: 5, piece: Self.piece)
-    #expect(silent.receive(piece, from: NodeID(2), stored: nil, .open, limit, &effects) == gone)
+    let chunk = SnapshotMessage.chunkRequest(transfer: 5, chunk: Self.chunk)
+    #expect(silent.receive(chunk, from: NodeID(2), stored: nil, .open, limit, &effects) == gone)
   }
 
   @Test func `a transfer that nobody confirmed ends when it is contradicted`() {
-    let piece = SnapshotMessage.pieceRequest(transfer: 5, piece: Self.piece)
+    let chunk = SnapshotMessage.chunkRequest(transfer: 5, chunk: Self.chunk)
     var effects: [SnapshotEffect] = []
     func begun() -> SnapshotServer {
       var server = Self.server()
       for time in [0, SnapshotServer.compareMax] {
         _ = server.receive(Self.ask(5), from: NodeID(2), stored: 100, .open, time, &effects)
       }
-      _ = server.receive(piece, from: NodeID(2), stored: 100, .open, 0, &effects)
+      _ = server.receive(chunk, from: NodeID(2), stored: 100, .open, 0, &effects)
       return server
     }
     var server = begun()
     #expect(effects.count == 1 && server.unconfirmed == [Self.id])
-    let refused = server.receive(piece, from: NodeID(2), stored: 100, .disputed, 0, &effects)
+    let refused = server.receive(chunk, from: NodeID(2), stored: 100, .disputed, 0, &effects)
     #expect(refused == .refused(transfer: 5, .unable))
     #expect(effects.count == 1 && server.transferCount == 0)
     // This also holds between two requests, and a chunk already being read is not sent.
     server = begun()
     server.contradicted(Self.id)
     let bytes = [UInt8](repeating: 0, count: 1000)
-    #expect(server.read(NodeID(2), 5, Self.piece, bytes, 0) == nil)
+    #expect(server.read(NodeID(2), 5, Self.chunk, bytes, 0) == nil)
     // The transfer continues if a majority has confirmed the snapshot in the meantime.
     server = begun()
     let count = effects.count
     let next = SnapshotChunk(file: 2, offset: 0, count: 1000)
-    for (trust, piece) in [(StateTrust.agreed, Self.piece), (.disputed, next)] {
-      let ask = SnapshotMessage.pieceRequest(transfer: 5, piece: piece)
+    for (trust, chunk) in [(StateTrust.agreed, Self.chunk), (.disputed, next)] {
+      let ask = SnapshotMessage.chunkRequest(transfer: 5, chunk: chunk)
       #expect(server.receive(ask, from: NodeID(2), stored: 100, trust, 0, &effects) == nil)
       server.contradicted(Self.id)
     }
@@ -156,11 +156,11 @@ import Wire
     var server = Self.server(1_000_000)
     var effects: [SnapshotEffect] = []
     _ = server.receive(Self.ask(5), from: NodeID(2), stored: 100, .agreed, 0, &effects)
-    let big = UInt32(SnapshotMessage.pieceBytesMax)
+    let big = UInt32(SnapshotMessage.chunkBytesMax)
     for i in 0..<4 as Range<UInt32> {
-      let piece = SnapshotChunk(file: i, offset: 0, count: big)
+      let chunk = SnapshotChunk(file: i, offset: 0, count: big)
       _ = server.receive(
-        .pieceRequest(transfer: 5, piece: piece), from: NodeID(2), stored: 100, .agreed, 0, &effects
+        .chunkRequest(transfer: 5, chunk: chunk), from: NodeID(2), stored: 100, .agreed, 0, &effects
       )
     }
     #expect(effects.count == 1, "the bucket begins with one piece")
@@ -172,7 +172,7 @@ import Wire
     var server = Self.server()
     var effects: [SnapshotEffect] = []
     _ = server.receive(Self.ask(5), from: NodeID(2), stored: 100, .agreed, 0, &effects)
-    #expect(server.read(NodeID(2), 5, Self.piece, nil, 0) == .refused(transfer: 5, .gone))
+    #expect(server.read(NodeID(2), 5, Self.chunk, nil, 0) == .refused(transfer: 5, .gone))
     #expect(server.latest == nil && server.isIdle)
   }
 
@@ -210,37 +210,37 @@ import Wire
       client.receive(message, from: source, moment, &output)
     }
 
-    func begin(_ pieces: [SnapshotChunk]) {
+    func begin(_ chunks: [SnapshotChunk]) {
       tick()
       hear(.manifest(transfer: transfer, id: id, total: 1, offset: 0, bytes: [7]))
-      client.began(pieces, moment, &output)
+      client.began(chunks, moment, &output)
     }
 
     var asked: [SnapshotChunk] {
-      messages.compactMap { if case .pieceRequest(_, let piece) = $0 { piece } else { nil } }
+      messages.compactMap { if case .chunkRequest(_, let chunk) = $0 { chunk } else { nil } }
     }
   }
 
-  static let pieces = (0..<10).map { SnapshotChunk(file: 0, offset: UInt64($0) * 10, count: 10) }
+  static let chunks = (0..<10).map { SnapshotChunk(file: 0, offset: UInt64($0) * 10, count: 10) }
 
   @Test func `a few pieces are asked for at a time, and the end comes when all are written`() {
     let fetch = Fetch()
-    fetch.begin(Self.pieces)
-    #expect(fetch.asked == Array(Self.pieces.prefix(SnapshotClient.windowMax)))
-    for piece in Self.pieces {
+    fetch.begin(Self.chunks)
+    #expect(fetch.asked == Array(Self.chunks.prefix(SnapshotClient.windowMax)))
+    for chunk in Self.chunks {
       fetch.hear(
-        .piece(
-          transfer: fetch.transfer, piece: piece, bytes: [UInt8](repeating: 0, count: 10)))
-      fetch.client.wrote(piece, again: [], fetch.moment, &fetch.output)
+        .chunk(
+          transfer: fetch.transfer, chunk: chunk, bytes: [UInt8](repeating: 0, count: 10)))
+      fetch.client.wrote(chunk, again: [], fetch.moment, &fetch.output)
     }
-    #expect(fetch.asked == Self.pieces)
+    #expect(fetch.asked == Self.chunks)
     #expect(fetch.effects.last == .finish)
     #expect(fetch.effects.count { if case .write = $0 { true } else { false } } == 10)
   }
 
   @Test func `a silent source is left for the next, with what was written kept`() {
     let fetch = Fetch()
-    fetch.begin(Self.pieces)
+    fetch.begin(Self.chunks)
     #expect(fetch.client.source == NodeID(2))
     for _ in 0..<600 where fetch.client.source == NodeID(2) { fetch.tick() }
     fetch.tick()
@@ -250,10 +250,10 @@ import Wire
 
   @Test func `a source from which pieces came is asked once more before the next`() {
     let fetch = Fetch()
-    fetch.begin(Self.pieces)
+    fetch.begin(Self.chunks)
     let bytes = [UInt8](repeating: 0, count: 10)
-    fetch.hear(.piece(transfer: fetch.transfer, piece: Self.pieces[0], bytes: bytes))
-    fetch.client.wrote(Self.pieces[0], again: [], fetch.moment, &fetch.output)
+    fetch.hear(.chunk(transfer: fetch.transfer, chunk: Self.chunks[0], bytes: bytes))
+    fetch.client.wrote(Self.chunks[0], again: [], fetch.moment, &fetch.output)
     for source in [2, 3] as [UInt64] {
       fetch.hear(.refused(transfer: fetch.transfer, .gone))
       fetch.tick(SnapshotClient.pauseMin)
@@ -299,32 +299,32 @@ import Wire
 
   @Test func `what belongs to an earlier transfer, or does not fit, is not written`() {
     let fetch = Fetch()
-    fetch.begin(Self.pieces)
+    fetch.begin(Self.chunks)
     let before = fetch.effects.count
-    fetch.hear(.piece(transfer: fetch.transfer - 1, piece: Self.pieces[0], bytes: [1]))
+    fetch.hear(.chunk(transfer: fetch.transfer - 1, chunk: Self.chunks[0], bytes: [1]))
     #expect(fetch.effects.count == before)
-    fetch.hear(.piece(transfer: fetch.transfer, piece: Self.pieces[0], bytes: [1]))
+    fetch.hear(.chunk(transfer: fetch.transfer, chunk: Self.chunks[0], bytes: [1]))
     #expect(fetch.effects.count == before)
     #expect(fetch.client.source == nil, "the source is left")
   }
 
   @Test func `a fetch can be ended until all is written`() {
-    for pieces in 0..<4 {
+    for chunks in 0..<4 {
       let fetch = Fetch()
-      if pieces > 0 { fetch.begin(Array(Self.pieces.prefix(pieces - 1))) }
-      let isSwapping = pieces == 1
+      if chunks > 0 { fetch.begin(Array(Self.chunks.prefix(chunks - 1))) }
+      let isSwapping = chunks == 1
       #expect((fetch.client.installing == Self.id) == isSwapping)
       fetch.client.cancel(fetch.moment, &fetch.output)
       #expect(fetch.client.isActive == isSwapping)
       #expect((fetch.effects.last == .discard) == !isSwapping)
-      if pieces > 1 {
+      if chunks > 1 {
         #expect(fetch.messages.last == .done(transfer: fetch.transfer))
-        let late = SnapshotMessage.piece(
-          transfer: fetch.transfer, piece: Self.pieces[0],
+        let late = SnapshotMessage.chunk(
+          transfer: fetch.transfer, chunk: Self.chunks[0],
           bytes: [UInt8](repeating: 0, count: 10))
         let count = fetch.effects.count
         fetch.client.receive(late, from: NodeID(2), fetch.moment, &fetch.output)
-        fetch.client.wrote(Self.pieces[0], again: [], fetch.moment, &fetch.output)
+        fetch.client.wrote(Self.chunks[0], again: [], fetch.moment, &fetch.output)
         #expect(fetch.effects.count == count)
       }
     }

@@ -35,7 +35,7 @@ import Wire
           value: (0..<100).map { _ in UInt8(truncatingIfNeeded: random.next()) })
       }
     ]
-    let copy = try store.moveOut { _ in parts.popLast() }
+    let copy = try store.moveToHistory { _ in parts.popLast() }
     while try copy.step() {}
   }
 
@@ -80,7 +80,7 @@ import Wire
     #expect(objects.count == 4 && objects.allSatisfy { Hex.encode(SHA256.of($1)) == $0 })
     #expect(store.historyBytes < before / 20)
     try move(3, store, count: 50)
-    #expect(try store.joinHistory() == nil)
+    #expect(try store.mergeHistory() == nil)
     try store.checkpoint(to: folder.file("copy"))
     for place in [path, folder.file("copy")] {
       #expect(try names(place) == ["1-00000001.idx", "2-00000002.idx", "3-00000003.sst"])

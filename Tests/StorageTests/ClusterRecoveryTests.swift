@@ -237,7 +237,7 @@ import Testing
     do {
       let recovery = try ClusterRecovery.survey(["/n1", "/n2"], disk: disk, describe: look)
       #expect(recovery.source.directory.node == NodeID(2))
-      #expect(recovery.candidates[0].stateDamage != nil)
+      #expect(recovery.candidates[0].stateCorruption != nil)
     }
     let alone = try line { _ = try ClusterRecovery.survey(["/n1"], disk: disk, describe: look) }
     #expect(alone.contains("do not add up") && alone.contains("restore a snapshot"))

@@ -16,7 +16,7 @@ import Wire
   /// Writes rows into a history file.
   private func move(_ rows: [RowChange], _ store: StateStore) throws {
     var parts = rows.isEmpty ? [] : [[], rows]
-    let copy = try store.moveOut { _ in parts.popLast() }
+    let copy = try store.moveToHistory { _ in parts.popLast() }
     while try copy.step() {}
     #expect(copy.count == rows.count)
     #expect(try copy.take(.max) == rows)
@@ -28,7 +28,7 @@ import Wire
   }
 
   private func join(_ store: StateStore) throws {
-    while let copy = try store.joinHistory() { while try copy.step() {} }
+    while let copy = try store.mergeHistory() { while try copy.step() {} }
   }
 
   private func names(_ path: String) throws -> [String] {
@@ -63,11 +63,11 @@ import Wire
     let store = try StateStore.open(path: path, options: options)
     var parts = (1...6).reversed().map(rows)
     for left in [3, 0] {
-      let copy = try store.moveOut { _ in parts.popLast() }
+      let copy = try store.moveToHistory { _ in parts.popLast() }
       while try copy.step() {}
       #expect(copy.isFull && copy.count == 300 && parts.count == left)
     }
-    #expect(try store.joinHistory() == nil)
+    #expect(try store.mergeHistory() == nil)
     #expect(try names(path).count == 2)
     #expect(try count(store) == 600)
   }

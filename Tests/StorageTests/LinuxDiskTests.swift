@@ -97,12 +97,12 @@ import Testing
   @Test func `what is removed gently is gone, and a second name of it keeps every byte`() throws {
     let bytes = [UInt8](repeating: 7, count: (16 << 20) + 5)
     try disk.create(place.file("alone")).write(bytes, at: 0)
-    try disk.removeGently(place.file("alone"))
+    try disk.removeGradually(place.file("alone"))
     #expect(try !disk.exists(place.file("alone")))
 
     try disk.create(place.file("shared")).write(bytes, at: 0)
     try disk.link(place.file("shared"), to: place.file("other"))
-    try disk.removeGently(place.file("shared"))
+    try disk.removeGradually(place.file("shared"))
     #expect(try !disk.exists(place.file("shared")))
     let other = try disk.open(place.file("other"), writable: false)
     #expect(try other.size() == bytes.count)
@@ -114,7 +114,7 @@ import Testing
     try disk.removeTree(place.file("tree"), gently: true)
     #expect(try !disk.exists(place.file("tree")))
     #expect(try other.size() == bytes.count && disk.exists(place.file("other")))
-    #expect(throws: StorageError.self) { try disk.removeGently(place.file("missing")) }
+    #expect(throws: StorageError.self) { try disk.removeGradually(place.file("missing")) }
   }
 
   @Test func `allocated space is there and reads as zeros`() throws {

@@ -17,7 +17,7 @@ import Wire
 
   /// Returns the first violation over all stop points and crash kinds, if any.
   static func firstViolation(
-    _ crashes: [FaultDisk.Crash] = crashes, _ planted: BugInjector<StorageBug> = BugInjector(),
+    _ crashes: [FaultDisk.Crash] = crashes, _ injector: BugInjector<StorageBug> = BugInjector(),
     _ plant: (inout FaultDisk.Faults) -> Void = { _ in }
   ) -> String? {
     let scenario = LogScenario.standard()
@@ -26,7 +26,7 @@ import Wire
       var faults = FaultDisk.Faults(stopAfter: stopAfter)
       plant(&faults)
       let disk = FaultDisk(faults)
-      disk.planted = planted
+      disk.injector = injector
       let run = LogRun(scenario, on: disk)
       for crash in crashes {
         if let violation = run.violation(on: disk.after(crash)) {
@@ -58,9 +58,9 @@ import Wire
     let run = LogRun(LogScenario.standard(), on: disk)
     #expect(!run.underWay.isEmpty, "a write must be under way at this stop point")
     let restarted = disk.after(.process)
-    var planted = FaultDisk.Faults()
-    planted.ignoresSync = true
-    restarted.setFaults(planted)
+    var injector = FaultDisk.Faults()
+    injector.ignoresSync = true
+    restarted.setFaults(injector)
     #expect(run.violation(on: restarted) == "what was found after the crash was not durable")
     #expect(run.violation(on: disk.after(.process)) == nil)
   }

@@ -28,7 +28,7 @@ import Wire
   @Test func `one flipped bit anywhere in use is reported with its file and offset`() throws {
     let (disk, _, _) = try finished()
     let whole = try report(disk)
-    #expect(whole.damages.isEmpty && whole.tail == .clean)
+    #expect(whole.corruptions.isEmpty && whole.tail == .clean)
     var random = SeededRandom(3)
     for segment in whole.segments {
       for block in 0..<segment.bytesUsed / 4096 {
@@ -46,8 +46,8 @@ import Wire
             Issue.record("flip at \(segment.file) byte \(byte): \(found.tail)")
             continue
           }
-          let damages = try report(damaged).damages
-          #expect(damages.map(\.file).contains(segment.file), "verify missed byte \(byte)")
+          let corruptions = try report(damaged).corruptions
+          #expect(corruptions.map(\.file).contains(segment.file), "verify missed byte \(byte)")
         }
       }
     }

@@ -78,7 +78,8 @@ import Wire
         try again.clearSuspect()
         #expect(try Self.open(restarted.after(.power)).1.claim == .none, "\(place)")
         #expect(
-          try LogStore.verify(disk: restarted, directory: LogScenario.directory).damages.isEmpty,
+          try LogStore.verify(disk: restarted, directory: LogScenario.directory).corruptions
+            .isEmpty,
           "\(place)")
       }
     }
@@ -200,7 +201,7 @@ import Wire
   /// Corrupts and repairs a log, appends to it and clears the claim, stopping after each operation
   /// in turn.
   static func firstViolation(
-    _ planted: BugInjector<StorageBug> = BugInjector()
+    _ injector: BugInjector<StorageBug> = BugInjector()
   ) throws -> String? {
     let (whole, log, report) = try finished()
     let last = report.segments.count - 1
@@ -211,7 +212,7 @@ import Wire
       var stopAfter = 0
       while true {
         let disk = damaged.after(.power)
-        disk.planted = planted
+        disk.injector = injector
         disk.setFaults(FaultDisk.Faults(stopAfter: stopAfter))
         var progress = 0
         do {

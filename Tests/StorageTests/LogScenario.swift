@@ -239,7 +239,7 @@ struct LogRun {
       return "entries were lost after writing on"
     }
     let report = try LogStore.verify(disk: disk, directory: LogScenario.directory)
-    return report.damages.first.map { "verify: \($0)" }
+    return report.corruptions.first.map { "verify: \($0)" }
   }
 
   static func reopen(_ disk: FaultDisk) throws -> RecoveredLog {

@@ -10,15 +10,15 @@ import Wire
 
 @Suite struct LogScrubTests {
   /// Runs one full scrub and returns the corruption found.
-  private func round(_ store: LogStore, bytes: Int) -> (damages: [LogDamage], steps: Int) {
+  private func round(_ store: LogStore, bytes: Int) -> (corruptions: [LogCorruption], steps: Int) {
     var cursor = LogScrubCursor()
-    var damages: [LogDamage] = []
+    var corruptions: [LogCorruption] = []
     var steps = 0
     while cursor.rounds == 0 {
-      damages += store.scrub(&cursor, bytes: bytes)
+      corruptions += store.scrub(&cursor, bytes: bytes)
       steps += 1
     }
-    return (damages, steps)
+    return (corruptions, steps)
   }
 
   @Test func `a scrub reads every cold block once, in steps`() throws {
@@ -26,11 +26,11 @@ import Wire
     let (store, _) = try LogRepairTests.open(disk)
     let blocks = report.segments.dropLast().reduce(0) { $0 + $1.bytesUsed / 4096 }
     let single = round(store, bytes: 1)
-    #expect(single.damages.isEmpty && single.steps == blocks + 1)
+    #expect(single.corruptions.isEmpty && single.steps == blocks + 1)
     #expect(round(store, bytes: 1 << 20).steps == report.segments.count)
     try LogRepairTests.write(store, 10)
     try store.reset(to: EntryID(term: Term(9), index: LogIndex(1000)))
-    #expect(round(store, bytes: 8192).damages.isEmpty)
+    #expect(round(store, bytes: 8192).corruptions.isEmpty)
   }
 
   @Test func `a scrub names every damaged block`() throws {
@@ -56,14 +56,14 @@ import Wire
             $0.replaceSubrange(start..<start + 4096, with: other[..<4096])
           }
         }
-        let found = round(store, bytes: 1 << 20).damages
+        let found = round(store, bytes: 1 << 20).corruptions
         #expect(
           found.contains { $0.file == segment.file && $0.offset == start },
           "\(segment.file) block \(block): \(found)")
         disk.damage(segment.file) { $0 = before }
       }
     }
-    #expect(round(store, bytes: 1 << 20).damages.isEmpty)
+    #expect(round(store, bytes: 1 << 20).corruptions.isEmpty)
   }
 
   @Test func `what a repair left behind is no damage`() throws {
@@ -72,8 +72,8 @@ import Wire
     let (store, _) = try LogRepairTests.open(disk)
     try store.repair()
     try LogRepairTests.write(store, 5)
-    #expect(round(store, bytes: 4096).damages.isEmpty)
-    #expect(round(try LogRepairTests.open(disk.after(.power)).0, bytes: 4096).damages.isEmpty)
+    #expect(round(store, bytes: 4096).corruptions.isEmpty)
+    #expect(round(try LogRepairTests.open(disk.after(.power)).0, bytes: 4096).corruptions.isEmpty)
   }
 
   @Test func `a scrub of snapshots goes through all files, and takes a damaged one off the list`()

@@ -63,13 +63,13 @@ import Testing
     let inner = FaultDisk()
     let disk = TightDisk(inner)
     let store = try open(disk)
-    #expect(store.roomBytes == Self.segment - 2 * 4096)
+    #expect(store.preallocatedBytes == Self.segment - 2 * 4096)
     try store.prepareSpare()
-    #expect(store.roomBytes == 2 * (Self.segment - 2 * 4096))
+    #expect(store.preallocatedBytes == 2 * (Self.segment - 2 * 4096))
     disk.free.store(0, ordering: .relaxed)
-    let before = store.roomBytes
+    let before = store.preallocatedBytes
     try LogRepairTests.write(store)
-    #expect(store.roomBytes == before - 2 * 4096)
+    #expect(store.preallocatedBytes == before - 2 * 4096)
   }
 
   @Test
@@ -129,12 +129,12 @@ import Testing
   }
 
   @Test func `a log that has no room to be written anew is repaired in less`() throws {
-    let (inner, log, _) = try LogForgivingTests.single()
-    let file = LogForgivingTests.file
+    let (inner, log, _) = try LogCorruptPrefixTests.single()
+    let file = LogCorruptPrefixTests.file
     inner.flip(file, byte: 9 * 4096 + 300, bit: 3)
     let disk = TightDisk(inner)
     let store = try open(disk)
-    let rest = try store.forgive(below: log.entries[25].id)
+    let rest = try store.discardCorruptPrefix(below: log.entries[25].id)
     #expect(rest?.last == log.last)
     disk.free.store(Self.segment, ordering: .relaxed)
     let refused = #expect(throws: StorageError.self) { try store.repair() }

@@ -46,7 +46,7 @@ import Testing
     #expect(try found.entries(after: .zero) == (1...20).map { entry($0, bytes: 3000) })
     #expect(try found.entries(after: LogIndex(18)).map(\.index.value) == [19, 20])
     let report = try LogStore.verify(disk: disk, directory: directory.file("log"))
-    #expect(report.damages.isEmpty && report.last == found.last)
+    #expect(report.corruptions.isEmpty && report.last == found.last)
     #expect(report.segments.reduce(0) { $0 + $1.entries } == 20)
   }
 
@@ -180,8 +180,8 @@ import Testing
     let reader = Task.detached { () throws -> Int in
       var position = LogIndex.zero
       while position < LogIndex(200) {
-        let piece = try store.read(after: position, bytesMax: 4000)
-        for entry in piece.entries {
+        let chunk = try store.read(after: position, bytesMax: 4000)
+        for entry in chunk.entries {
           #expect(entry.index == position.next)
           position = entry.index
         }

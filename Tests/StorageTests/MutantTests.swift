@@ -10,22 +10,22 @@ import Wire
 
 @Suite struct MutantTests {
   /// Runs the check that must catch the injected bug. Returns the violation, or `nil` if none.
-  static func proof(_ planted: BugInjector<StorageBug>) throws -> String? {
-    switch planted.bug {
+  static func proof(_ injector: BugInjector<StorageBug>) throws -> String? {
+    switch injector.bug {
     case .ackBeforeSync, .hardStateNotInGroup, .spareNotZeroed:
-      LogCrashTests.firstViolation(LogCrashTests.crashes, planted)
-    case .damageTakenForTorn, .claimForgotten: try LogRepairTests.firstViolation(planted)
-    case .pointerBeforeFiles: try SnapshotCrashTests.firstInstalling(planted)
-    case .snapshotNotSynced: SnapshotCrashTests.firstMaking(planted)
-    case .checksumNotChecked, nil: try spoiledTransfer(planted)
+      LogCrashTests.firstViolation(LogCrashTests.crashes, injector)
+    case .damageTakenForTorn, .claimForgotten: try LogRepairTests.firstViolation(injector)
+    case .pointerBeforeFiles: try SnapshotCrashTests.firstInstalling(injector)
+    case .snapshotNotSynced: SnapshotCrashTests.firstMaking(injector)
+    case .checksumNotChecked, nil: try spoiledTransfer(injector)
     }
   }
 
   /// Transfers a snapshot with a flipped bit that the row check cannot detect.
-  static func spoiledTransfer(_ planted: BugInjector<StorageBug> = BugInjector()) throws -> String?
+  static func spoiledTransfer(_ injector: BugInjector<StorageBug> = BugInjector()) throws -> String?
   {
     let disk = try SnapshotInstalling.node()
-    disk.planted = planted
+    disk.injector = injector
     let manifest = try SnapshotInstalling.manifest()
     let install = try SnapshotInstall(try SnapshotInstalling.open(disk), manifest: manifest)
     _ = try SnapshotInstalling.send(install) { bytes, number in
@@ -42,17 +42,17 @@ import Wire
 
   @Test(arguments: StorageBug.allCases)
   func `a planted bug is caught, and runs`(_ bug: StorageBug) throws {
-    let planted = BugInjector(bug)
+    let injector = BugInjector(bug)
     let caught: String?
     do {
-      caught = try Self.proof(planted)
+      caught = try Self.proof(injector)
     } catch {
       caught = "\(error)"
     }
     #expect(caught != nil, "\(bug) survived")
-    #expect(planted.runs > 0, "\(bug) never ran")
+    #expect(injector.runs > 0, "\(bug) never ran")
     if let caught {
-      print("storage:\(bug) caught by MutantTests, branch ran \(planted.runs) times: \(caught)")
+      print("storage:\(bug) caught by MutantTests, branch ran \(injector.runs) times: \(caught)")
     }
   }
 

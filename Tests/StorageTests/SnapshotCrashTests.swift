@@ -92,19 +92,19 @@ struct SnapshotInstalling {
     return try model.make(store, disk).manifest
   }
 
-  /// Sends up to `pieces` missing chunks. `spoil` corrupts bytes in transit.
+  /// Sends up to `chunks` missing chunks. `spoil` corrupts bytes in transit.
   static func send(
-    _ install: SnapshotInstall, pieces: Int = .max, of model: ModelSnapshot = new,
+    _ install: SnapshotInstall, chunks: Int = .max, of model: ModelSnapshot = new,
     spoil: (inout [UInt8], Int) -> Void = { _, _ in }
   ) throws -> [SnapshotInstall.Received] {
     var results: [SnapshotInstall.Received] = []
-    while !install.isComplete, results.count < pieces {
-      for piece in try install.wanted(pieces: 2, bytes: 2000) where results.count < pieces {
-        let all = model.files[install.manifest.files[piece.file].name] ?? []
-        var bytes = Array(all[piece.offset..<piece.offset + piece.count])
+    while !install.isComplete, results.count < chunks {
+      for chunk in try install.wanted(chunks: 2, bytes: 2000) where results.count < chunks {
+        let all = model.files[install.manifest.files[chunk.file].name] ?? []
+        var bytes = Array(all[chunk.offset..<chunk.offset + chunk.count])
         spoil(&bytes, results.count)
         results.append(
-          try install.receive(file: piece.file, offset: piece.offset, bytes: bytes))
+          try install.receive(file: chunk.file, offset: chunk.offset, bytes: bytes))
       }
     }
     return results
@@ -150,11 +150,11 @@ struct SnapshotInstalling {
   static let crashes: [FaultDisk.Crash] =
     [.process, .power] + (0..<6).map { FaultDisk.Crash.tornPower(seed: $0) }
 
-  static func firstMaking(_ planted: BugInjector<StorageBug> = BugInjector()) -> String? {
+  static func firstMaking(_ injector: BugInjector<StorageBug> = BugInjector()) -> String? {
     var stopAfter = 0
     while true {
       let disk = FaultDisk(FaultDisk.Faults(stopAfter: stopAfter))
-      disk.planted = planted
+      disk.injector = injector
       let run = SnapshotMaking(disk)
       for crash in crashes {
         if let violation = run.violation(on: disk.after(crash)) {
@@ -166,14 +166,14 @@ struct SnapshotInstalling {
     }
   }
 
-  static func firstInstalling(_ planted: BugInjector<StorageBug> = BugInjector()) throws -> String?
+  static func firstInstalling(_ injector: BugInjector<StorageBug> = BugInjector()) throws -> String?
   {
     let whole = try SnapshotInstalling.node()
     var stopAfter = 0
     while true {
       let disk = whole.after(.power)
       disk.setFaults(FaultDisk.Faults(stopAfter: stopAfter))
-      disk.planted = planted
+      disk.injector = injector
       let run = SnapshotInstalling(disk)
       for crash in crashes {
         if let violation = run.violation(on: disk.after(crash)) {

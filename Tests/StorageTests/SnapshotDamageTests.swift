@@ -20,12 +20,12 @@ import Testing
     let reused = first.bytesReused
     #expect(reused == 3000 + 2 * 1000 + 3000 + 3 * 1000, "two of the four tables are here")
     #expect(first.bytesReused + first.bytesMissing == manifest.bytes)
-    _ = try Installing.send(first, pieces: 4)
+    _ = try Installing.send(first, chunks: 4)
     let missing = first.bytesMissing
     #expect(missing < manifest.bytes - reused && missing > 0)
     let restarted = disk.after(.process)
     let again = try SnapshotInstall(try Installing.open(restarted), manifest: manifest)
-    let wanted = try again.wanted(pieces: 1, bytes: SnapshotInstall.pieceBytesMax)
+    let wanted = try again.wanted(chunks: 1, bytes: SnapshotInstall.chunkBytesMax)
     #expect(wanted.first?.offset ?? 0 > 0, "in the middle of a file")
     _ = try Installing.send(again)
     try again.finishFiles { try ModelSnapshot.read(restarted, $0) }
@@ -55,13 +55,13 @@ import Testing
     let before = try disk.list("/data")
     let manifest = try Installing.manifest()
     let needed = try SnapshotInstall(data, manifest: manifest).bytesMissing
-    disk.free.store(needed + SnapshotInstall.roomBytes - 1, ordering: .relaxed)
+    disk.free.store(needed + SnapshotInstall.preallocatedBytes - 1, ordering: .relaxed)
     let refused = #expect(throws: StorageError.self) {
       try SnapshotInstall(data, manifest: manifest)
     }
     #expect(refused?.isFull == true)
     #expect(try disk.list("/data") == before)
-    disk.free.store(needed + SnapshotInstall.roomBytes, ordering: .relaxed)
+    disk.free.store(needed + SnapshotInstall.preallocatedBytes, ordering: .relaxed)
     _ = try SnapshotInstall(data, manifest: manifest)
   }
 
@@ -166,7 +166,7 @@ import Testing
     let disk = try Installing.node()
     let data = try Installing.open(disk)
     let install = try SnapshotInstall(data, manifest: try Installing.manifest())
-    _ = try Installing.send(install, pieces: 3)
+    _ = try Installing.send(install, chunks: 3)
     for byte in 0..<disk.bytes("/data/incoming").count {
       let damaged = disk.after(.process)
       damaged.flip("/data/incoming", byte: byte, bit: byte % 8)
@@ -179,7 +179,7 @@ import Testing
     for byte in 0..<disk.bytes("/data/CURRENT").count {
       let damaged = disk.after(.process)
       damaged.flip("/data/CURRENT", byte: byte, bit: byte % 8)
-      let text = try #require(try Installing.open(damaged).stateDamage).description
+      let text = try #require(try Installing.open(damaged).stateCorruption).description
       #expect(text.hasPrefix("/data/CURRENT: ") && text.contains("damaged"), "\(text)")
       #expect(!text.contains("\n"))
     }
@@ -188,7 +188,7 @@ import Testing
     _ = try Installing.open(lost)
     let restarted = lost.after(.process)
     try restarted.remove("/data/CURRENT")
-    let text = try #require(try Installing.open(restarted).stateDamage).description
+    let text = try #require(try Installing.open(restarted).stateCorruption).description
     #expect(text.hasPrefix("/data/CURRENT: "), "\(text)")
     let name = try #require(try restarted.list("/data").first { $0.hasPrefix("state-") })
     let kept = try ModelSnapshot.read(restarted, "/data/" + name)
@@ -200,7 +200,7 @@ import Testing
     _ = try Installing.send(again, of: newest)
     try again.finishFiles { try ModelSnapshot.read(restarted, $0) }
     let whole = try Installing.open(restarted.after(.power))
-    #expect(whole.stateDamage == nil && whole.installed == newest.applied)
+    #expect(whole.stateCorruption == nil && whole.installed == newest.applied)
   }
 
   @Test
@@ -215,9 +215,9 @@ import Testing
     let before = disk.after(.process)
     try before.removeTree(install.path)
     let data = try Installing.open(before)
-    #expect(data.stateDamage?.description.contains("is missing") == true)
+    #expect(data.stateCorruption?.description.contains("is missing") == true)
     #expect(try before.exists("/data/state"), "the old store is still there")
     try data.startFreshState()
-    #expect(try Installing.open(before.after(.power)).stateDamage == nil)
+    #expect(try Installing.open(before.after(.power)).stateCorruption == nil)
   }
 }

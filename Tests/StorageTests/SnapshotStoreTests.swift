@@ -48,10 +48,10 @@ import Wire
     _ snapshot: Snapshot, of source: SnapshotStore, to install: SnapshotInstall, bytes: Int
   ) throws {
     while !install.isComplete {
-      for piece in try install.wanted(pieces: 4, bytes: bytes) {
+      for chunk in try install.wanted(chunks: 4, bytes: bytes) {
         let data = try source.read(
-          snapshot, file: piece.file, at: piece.offset, count: piece.count)
-        let received = try install.receive(file: piece.file, offset: piece.offset, bytes: data)
+          snapshot, file: chunk.file, at: chunk.offset, count: chunk.count)
+        let received = try install.receive(file: chunk.file, offset: chunk.offset, bytes: data)
         #expect(received == .taken || received == .fileDone)
       }
     }
@@ -94,7 +94,7 @@ import Wire
     let again = try SnapshotInstall(receiver, manifest: second.manifest)
     #expect(again.bytesReused > second.manifest.bytes / 2)
     #expect(again.bytesReused + again.bytesMissing == second.manifest.bytes)
-    try send(second, of: snapshots, to: again, bytes: SnapshotInstall.pieceBytesMax)
+    try send(second, of: snapshots, to: again, bytes: SnapshotInstall.chunkBytesMax)
     try again.finish(reading: Self.describe)
 
     try snapshots.removeOld(keeping: 1, inUse: [first.applied])
@@ -122,7 +122,7 @@ import Wire
     let install = try SnapshotInstall(receiver, manifest: lying)
     let early = #expect(throws: StorageError.self) { try install.finish(reading: Self.describe) }
     #expect(early?.description.contains("not complete") == true)
-    try send(snapshot, of: snapshots, to: install, bytes: SnapshotInstall.pieceBytesMax)
+    try send(snapshot, of: snapshots, to: install, bytes: SnapshotInstall.chunkBytesMax)
     let error = #expect(throws: StorageError.self) { try install.finish(reading: Self.describe) }
     #expect(error?.description.contains("state hash") == true)
     try install.discard()

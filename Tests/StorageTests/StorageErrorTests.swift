@@ -12,18 +12,18 @@ import Testing
   }
 
   @Test func `what cannot be read is damage, and what cannot be written is none`() {
-    #expect(error("Corruption: block checksum mismatch").isDamage)
+    #expect(error("Corruption: block checksum mismatch").isCorruption)
     #expect(
       error("IO error: While pread offset 0 len 4077: /state/000008.sst: Input/output error")
-        .isDamage)
+        .isCorruption)
     let refused = error("IO error: While appending to file: /state/000009.sst: Input/output error")
-    #expect(!refused.isDamage && !refused.isFull)
+    #expect(!refused.isCorruption && !refused.isFull)
   }
 
   @Test(arguments: ["No space left on device", "Disk quota exceeded"])
   func `a disk without space or quota is full`(_ reason: String) {
     let full = error("IO error: While appending to file: /state/000009.sst: \(reason)")
-    #expect(full.isFull && !full.isDamage)
-    #expect(full.passesWithSpace == (reason == "No space left on device"))
+    #expect(full.isFull && !full.isCorruption)
+    #expect(full.resumesWithFreeSpace == (reason == "No space left on device"))
   }
 }

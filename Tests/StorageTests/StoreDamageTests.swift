@@ -99,10 +99,10 @@ import Wire
     #expect(snapshots.verify(snapshot).isEmpty)
     let receiver = try Self.directory(place.file("receiver"))
     let install = try SnapshotInstall(receiver, manifest: snapshot.manifest)
-    while let piece = try install.wanted().first {
+    while let chunk = try install.wanted().first {
       let bytes = try snapshots.read(
-        snapshot, file: piece.file, at: piece.offset, count: piece.count)
-      _ = try install.receive(file: piece.file, offset: piece.offset, bytes: bytes)
+        snapshot, file: chunk.file, at: chunk.offset, count: chunk.count)
+      _ = try install.receive(file: chunk.file, offset: chunk.offset, bytes: bytes)
     }
     let error = #expect(throws: StorageError.self) { try install.finish(reading: Self.describe) }
     #expect(error?.description.contains("Corruption") == true && !install.isSwapped)

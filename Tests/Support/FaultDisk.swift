@@ -69,7 +69,7 @@ public final class FaultDisk: Disk {
   }
 
   struct State {
-    var planted = BugInjector<StorageBug>()
+    var injector = BugInjector<StorageBug>()
     var faults = Faults()
     var calls = 0
     var stopped = false
@@ -98,9 +98,9 @@ public final class FaultDisk: Disk {
   init(_ state: State) { self.state = Mutex(state) }
 
   /// The injected bug. It carries over to the disk that a crash leaves.
-  public var planted: BugInjector<StorageBug> {
-    get { state.withLock { $0.planted } }
-    set { state.withLock { $0.planted = newValue } }
+  public var injector: BugInjector<StorageBug> {
+    get { state.withLock { $0.injector } }
+    set { state.withLock { $0.injector = newValue } }
   }
 
   /// Replaces the injected faults and resets the call count.

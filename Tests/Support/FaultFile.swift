@@ -68,7 +68,7 @@ final class FaultFile: DiskFile {
     }
   }
 
-  func forgetCached() throws(StorageError) {
+  func evictFromCache() throws(StorageError) {
     disk.state.withLock { state in
       let lost = state.contents[id].lost
       let zeros = [UInt8](repeating: 0, count: FaultDisk.sectorBytes)

@@ -65,11 +65,13 @@ import Wire
     let reason = "line 2: invalid UTF-8: save the file as UTF-8"
     #expect(failure(Array("# ".utf8) + cafe + Array("\r\na = 1 # ".utf8) + cafe) == nil)
     #expect(failure(Array("a = 1\r\nb = ".utf8) + cafe + [0x0A]) == reason)
-    #expect(throws: PlainText.Failure.self) { try PlainText(cafe).firstWords() }
+    #expect(throws: PlainText.Failure.self) { try PlainText(cafe).firstNonBlankLine() }
   }
 
   @Test func `the first words are the first line that shows something`() throws {
-    func words(_ text: String) throws -> String { try PlainText(Array(text.utf8)).firstWords() }
+    func words(_ text: String) throws -> String {
+      try PlainText(Array(text.utf8)).firstNonBlankLine()
+    }
     #expect(try words("\u{FEFF}\n \u{A0}\r\n\t two words \u{202F}\nmore") == "two words")
     #expect(try words(" \n\u{200B}\n") == "")
   }

@@ -92,7 +92,7 @@ struct Venue: ~Copyable {
 
   /// Plants the bug with this name.
   mutating func plant(_ name: String) {
-    exchange.planted = BugInjector(EngineBug.allCases.first { "\($0)" == name })
+    exchange.injector = BugInjector(EngineBug.allCases.first { "\($0)" == name })
   }
 
   /// Invariants that do not hold.

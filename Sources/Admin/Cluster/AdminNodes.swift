@@ -101,22 +101,24 @@ extension NodeStatus {
       w.field("address", addresses[id] ?? seen.member.address)
       w.field("connected", id == replica.id || connected.contains(id))
       w.key("lastSeen")
-      guard let (news, heard) = news[id] else { return w.null() }
+      guard let (statusReport, heard) = statusReport[id] else { return w.null() }
       w.int(heard)
-      w.field("leader", news.isLeader)
-      w.field("ready", news.isReady)
-      w.field("reason", news.reason)
-      w.field("version", news.version)
-      w.field("newestLevel", news.newestBehaviour)
-      w.field("clientAddress", news.clientAddress)
-      w.field("zone", news.zone)
-      w.field("appliedIndex", news.appliedIndex)
-      w.field("behind", news.commitIndex - min(news.commitIndex, news.appliedIndex))
-      w.field("syncTime", news.syncTime)
-      w.field("clockOffset", news.clockOffset)
-      w.field("freeBytes", news.freeBytes)
-      w.field("residentBytes", news.residentBytes)
-      w.field("uptimeSeconds", news.uptimeSeconds)
+      w.field("leader", statusReport.isLeader)
+      w.field("ready", statusReport.isReady)
+      w.field("reason", statusReport.reason)
+      w.field("version", statusReport.version)
+      w.field("newestLevel", statusReport.newestBehaviour)
+      w.field("clientAddress", statusReport.clientAddress)
+      w.field("zone", statusReport.zone)
+      w.field("appliedIndex", statusReport.appliedIndex)
+      w.field(
+        "behind",
+        statusReport.commitIndex - min(statusReport.commitIndex, statusReport.appliedIndex))
+      w.field("syncTime", statusReport.syncTime)
+      w.field("clockOffset", statusReport.clockOffset)
+      w.field("freeBytes", statusReport.freeBytes)
+      w.field("residentBytes", statusReport.residentBytes)
+      w.field("uptimeSeconds", statusReport.uptimeSeconds)
     }
   }
 

@@ -41,14 +41,16 @@ extension AdminContext {
   private func checkMembers(know secret: SecretName) throws(AdminRequestError) {
     for seen in status.replica.members where seen.member.id != status.replica.id {
       let id = seen.member.id
-      guard let (news, heard) = status.news[id], status.time - heard < Self.reportAgeMax else {
+      guard let (statusReport, heard) = status.statusReport[id],
+        status.time - heard < Self.reportAgeMax
+      else {
         throw .failure(
           AdminFailure(
             409,
             "node \(id) has not reported which secrets it has: retry if a node was just restarted; "
               + "otherwise start node \(id), or remove it from the cluster", code: "notReported"))
       }
-      guard news.secrets.contains(secret) else {
+      guard statusReport.secrets.contains(secret) else {
         throw .failure(
           AdminFailure(
             409,

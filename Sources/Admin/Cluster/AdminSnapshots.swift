@@ -23,7 +23,7 @@ extension AdminContext {
   func snapshotChunk(_ text: String, file: String) throws(AdminRequestError) -> ControlRequest {
     guard let snapshot = UInt64(text), let file = Int(file), file >= 0 else { throw noPath }
     let offset = Int(try number("from", in: 0...Int64.max) ?? 0)
-    return .copySnapshot(.piece(snapshot: snapshot, file: file, offset: offset))
+    return .copySnapshot(.chunk(snapshot: snapshot, file: file, offset: offset))
   }
 
   func snapshotCopied(_ text: String) throws(AdminRequestError) -> ControlRequest {

@@ -36,11 +36,11 @@ public enum SnapshotCopyStep: Hashable, Sendable {
   /// Reads the list of files, in Storage's format.
   case manifest(snapshot: UInt64)
   /// Reads up to 1 MiB of a file, identified by its index in the manifest.
-  case piece(snapshot: UInt64, file: Int, offset: Int)
+  case chunk(snapshot: UInt64, file: Int, offset: Int)
   /// Reports that the copy is complete.
   case done(snapshot: UInt64)
 
-  public static let pieceBytes = 1 << 20
+  public static let chunkBytes = 1 << 20
 }
 
 /// The result of a control request.

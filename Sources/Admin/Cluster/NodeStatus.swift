@@ -62,7 +62,7 @@ public struct NodeStatus: Sendable {
   public var connected: Set<NodeID> = []
   /// The latest status report of each member, including this one, with its arrival time on this
   /// node's clock.
-  public var news: [NodeID: (news: NodeStatusReport, time: Int64)] = [:]
+  public var statusReport: [NodeID: (statusReport: NodeStatusReport, time: Int64)] = [:]
   /// Metric samples of the last 15 minutes, oldest first.
   public var figures: [MetricsSample] = []
   /// This node's wall clock, microseconds since 1970.

@@ -77,7 +77,7 @@ public enum Genesis {
 
     /// Creates the contents for a node that joins an existing cluster: only the genesis mark and
     /// hash.
-    public init(foundedElsewhere hash: [UInt8]) {
+    public init(bootstrappedElsewhere hash: [UInt8]) {
       let mark = Command.genesis(GenesisMark(clusterID: "", hash: hash))
       self.init(clusterID: "", hash: hash, text: [], commands: [mark])
     }

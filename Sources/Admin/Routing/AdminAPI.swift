@@ -18,7 +18,7 @@ public struct AdminAPI: Sendable {
   /// The minimum token length, in bytes.
   public static let tokenBytesMin = 16
   /// The timeout of an admin command, in microseconds.
-  public static let patience: Int64 = 10_000_000
+  public static let timeout: Int64 = 10_000_000
 
   private let tokenHash: [UInt8]
   /// Authenticates operators; `nil` if this node does not support logins.

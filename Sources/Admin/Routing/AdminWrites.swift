@@ -85,7 +85,7 @@ extension AdminContext {
   func request(_ command: Command) -> Request? {
     let header = CommandHeader(
       requestID: RequestID(bytes: Random.bytes(32)), key: caller.key, timestamp: 0,
-      deadline: time + AdminAPI.patience)
+      deadline: time + AdminAPI.timeout)
     let request = Request(header: header, command: command)
     // The handlers already limit field lengths. Check again, because an undecodable command in the
     // log would permanently stop `apply` on every node.

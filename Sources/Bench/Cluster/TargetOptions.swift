@@ -50,7 +50,7 @@ struct TargetOptions: ParsableArguments {
     else { throw BenchError("no readable admin token file; pass --admin-token-file") }
     let token: String
     do throws(PlainText.Failure) {
-      token = try PlainText(bytes).firstWords()
+      token = try PlainText(bytes).firstNonBlankLine()
     } catch {
       throw BenchError("admin token file \(file), \(error)")
     }

@@ -149,7 +149,7 @@ private struct HistoryRun {
     var rows = 0
     for end in stride(from: Self.beginning, to: stamp, by: Int(HistoryCommand.day)) {
       let past = ArchivableRows(before: end)
-      let copy = try store.moveOut { try past.next(in: $0) }
+      let copy = try store.moveToHistory { try past.next(in: $0) }
       while try copy.step() {}
       while case let moved = try copy.take(200_000), !moved.isEmpty {
         var batch = RowBatch()
@@ -157,7 +157,7 @@ private struct HistoryRun {
         try store.write(batch)
         store.compact(from: moved[0].key, upTo: moved[moved.count - 1].key)
       }
-      while let joined = try store.joinHistory() { while try joined.step() {} }
+      while let joined = try store.mergeHistory() { while try joined.step() {} }
       rows += copy.count
     }
     return (rows, Double(EngineClock.threadTime() - since) / 1e9)

@@ -80,7 +80,7 @@ extension CallFrame {
   /// Returns whether identical bytes mean a retry. Browser requests have no timestamp, so they need
   /// an idempotency key.
   private static func isOne(_ call: Call) -> Bool {
-    if case .person(_, let bytes) = call.voucher { return bytes != nil }
+    if case .person(_, let bytes) = call.credential { return bytes != nil }
     return call.operation.endpoint.repetition.isOne(call.parameters)
   }
 

@@ -19,7 +19,7 @@ struct Call {
   let parameters: Parameters
   /// The request's API key. A session that has logged on needs none.
   let apiKey: String?
-  let voucher: RequestCredential
+  let credential: RequestCredential
 }
 
 /// Checks calls and dispatches them to handlers. Stateless and safe to share.
@@ -83,7 +83,7 @@ struct CallFrame: Sendable {
         call.operation.endpoint, call.parameters, caller, secrets)
     }
     let action = try signed(call, catalog, caller, secrets, owed: owed)
-    guard case .person(let token, _) = call.voucher,
+    guard case .person(let token, _) = call.credential,
       let session = catalog.directory.session(token.session),
       session.isStale(at: call.parameters.now)
     else { return action }
@@ -107,7 +107,7 @@ struct CallFrame: Sendable {
   }
 
   private func key(_ call: Call, _ catalog: Catalog) throws(APIError) -> KeyInfo? {
-    switch call.voucher {
+    switch call.credential {
     case .session(let id, _): return catalog.directory.credential(id)
     case .person(let token, _):
       guard let session = catalog.directory.session(token.session) else { return nil }
@@ -168,7 +168,7 @@ struct CallFrame: Sendable {
   private static func proof(
     _ call: Call
   ) throws(APIError) -> (SignedBytes, signature: ArraySlice<UInt8>?) {
-    switch call.voucher {
+    switch call.credential {
     case .session(_, let bytes): return (bytes, nil)
     case .person(_, let bytes): return (bytes ?? SignedBytes(parts: [], signature: nil), nil)
     case .nobody: throw .missing("signature")

@@ -60,11 +60,11 @@ public struct RESTAPI: Sendable {
     return Call(
       operation: route.operation, method: route.method, name: route.path, parameters: parameters,
       apiKey: request.apiKey,
-      voucher: try voucher(request, route.operation))
+      credential: try credential(request, route.operation))
   }
 
   /// Selects the credential. An API key takes precedence over a session cookie.
-  private func voucher(
+  private func credential(
     _ request: HTTPRequest, _ operation: Operation
   ) throws(APIError) -> RequestCredential {
     if operation.security == .none { return .nobody }

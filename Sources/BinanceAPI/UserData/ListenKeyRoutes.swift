@@ -14,7 +14,7 @@ enum ListenKeyRoutes {
   /// The validity that a client expects after a PUT, in microseconds.
   private static let hour: Int64 = 3_600_000_000
   /// The timeout for committing a revocation, in microseconds.
-  private static let patience: Int64 = 5_000_000
+  private static let timeout: Int64 = 5_000_000
 
   static func action(
     _ endpoint: Endpoint, _ parameters: Parameters, _ caller: Caller, _ secrets: SecretBox
@@ -36,7 +36,7 @@ enum ListenKeyRoutes {
   private static func end(_ key: ListenKey, _ now: Int64) -> Action {
     let header = CommandHeader(
       requestID: RequestID(bytes: Random.bytes(32)), key: key.key, timestamp: now,
-      deadline: now + patience)
+      deadline: now + timeout)
     let command = Command.endListening(EndListening(until: key.made))
     return .write(Request(header: header, command: command)) { outcome in
       // At older behaviour versions, listen keys cannot be revoked and only expire.

@@ -41,11 +41,11 @@ public struct UserDataSubscription: Sendable {
   /// The key to subscribe to before requesting the first page.
   public var streamKey: StreamKey { StreamKey(account: account, unit: unit) }
 
-  /// Returns whether to send a live event, and if so records it as sent. If `hasRoom` is false, the
+  /// Returns whether to send a live event, and if so records it as sent. If `hasCapacity` is false, the
   /// client is too slow, and the subscription switches to pages from this event on.
-  public mutating func takes(_ number: EventNumber, hasRoom: Bool = true) -> Bool {
+  public mutating func takes(_ number: EventNumber, hasCapacity: Bool = true) -> Bool {
     guard !isBehind, number > last else { return false }
-    if hasRoom {
+    if hasCapacity {
       last = number
       return true
     }

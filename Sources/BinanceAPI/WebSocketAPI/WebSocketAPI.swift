@@ -59,13 +59,13 @@ public struct WebSocketAPI: Sendable {
       return Call(
         operation: operation, method: "", name: request.method,
         parameters: request.parameters(unit, now: time), apiKey: request.apiKey,
-        voucher: voucher(request, operation, sender, catalog))
+        credential: credential(request, operation, sender, catalog))
     }
   }
 
   /// Selects the credential. A request's own key or signature takes precedence over the logon, and
   /// a logon cannot authenticate another logon.
-  private func voucher(
+  private func credential(
     _ request: WebSocketRequest, _ operation: Operation, _ sender: WebSocketSender,
     _ catalog: Catalog
   ) -> RequestCredential {

@@ -10,7 +10,7 @@ import Support
 /// One request that takes several steps.
 public struct UserSteps: Sendable {
   /// The timeout for commands, measured from the first step, in microseconds.
-  private static let patience: Int64 = 20_000_000
+  private static let timeout: Int64 = 20_000_000
 
   /// The cluster time at which the request arrived, in microseconds.
   public let time: Int64
@@ -28,7 +28,7 @@ public struct UserSteps: Sendable {
   ) -> Action {
     let header = CommandHeader(
       requestID: RequestID(bytes: id ?? Random.bytes(32)), key: actor, timestamp: 0,
-      deadline: time + Self.patience)
+      deadline: time + Self.timeout)
     let request = Request(header: header, command: command)
     // An undecodable command in the log would permanently stop `apply` on every node.
     guard CommandCodec.reads(request) else { return Self.fail(.input("A field is too long.")) }

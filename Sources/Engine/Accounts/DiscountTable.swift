@@ -127,7 +127,7 @@ extension Exchange {
       let index = accounts.index(of: account), accounts.states[index].usesDiscount
     else { return .none }
     var terms = commission(account, symbol)
-    if planted.has(.discountOnTax) {
+    if injector.has(.discountOnTax) {
       for layer in [terms.tax, terms.special] {
         terms.standard.maker += layer.maker
         terms.standard.taker += layer.taker

@@ -35,7 +35,7 @@ struct Ledger: ~Copyable {
   /// Balances that the current command changed, in order of first change.
   private(set) var touched = List<BalanceName>()
 
-  var planted = BugInjector<EngineBug>()
+  var injector = BugInjector<EngineBug>()
 
   /// The number of accounts.
   var accountCount: Int32 { blocks.count }
@@ -109,7 +109,7 @@ struct Ledger: ~Copyable {
       amount >= 0 && fee >= 0 && fee <= amount, "the fee must be between 0 and the amount")
     change(payer, asset, free: fromLocked - amount, locked: -fromLocked)
     change(payee, asset, free: amount - fee, locked: 0)
-    if fee > 0, !planted.has(.feeLost) { change(collector, asset, free: fee, locked: 0) }
+    if fee > 0, !injector.has(.feeLost) { change(collector, asset, free: fee, locked: 0) }
   }
 
   // Posts one side. Private, so that callers cannot make an unbalanced posting.

@@ -19,7 +19,7 @@ extension Exchange {
   /// Halts the symbol if `reason` is an engine fault.
   mutating func halt(_ symbol: Int32, after reason: Rejection, _ events: inout EventBatch) {
     guard reason == .engineFault, symbols.states[symbol].status != .halt,
-      !planted.has(.faultUnhalted)
+      !injector.has(.faultUnhalted)
     else { return }
     symbols.setStatus(symbol, .halt)
     noteChanged(symbol, &events)
@@ -46,7 +46,7 @@ extension Exchange {
         ledger.locked(record.account, asset) > 0
       else { throw .engineFault }
     }
-    if planted.has(.fault) || planted.has(.faultUnhalted), state.id == plantedSymbol {
+    if injector.has(.fault) || injector.has(.faultUnhalted), state.id == injectedSymbol {
       throw .engineFault
     }
   }

@@ -14,7 +14,7 @@ extension Exchange {
     precondition(
       index >= 0 && book.conditionals[index].hidden > 0, "the order has no hidden quantity")
     let slice =
-      planted.has(.sliceWhole)
+      injector.has(.sliceWhole)
       ? book.conditionals[index].hidden
       : min(book.orders[view: slot].extras.terms.icebergQuantity, book.conditionals[index].hidden)
     book.conditionals[index].hidden -= slice

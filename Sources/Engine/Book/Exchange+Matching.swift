@@ -21,9 +21,9 @@ extension Exchange {
         bestOpposite(taker.side, admission.symbol), for: taker.side, limit: admission.price)
       guard maker >= 0 else { break }
       let price = book.orders[maker].price
-      guard admission.range.contains(price) || planted.has(.rangeIgnored) else { break }
+      guard admission.range.contains(price) || injector.has(.rangeIgnored) else { break }
       if admission.mode != .none, isSelf(admission, maker),
-        !planted.has(.selfTradeAllowed) || taker.type != .limit
+        !injector.has(.selfTradeAllowed) || taker.type != .limit
       {
         prevent(&taker, admission, maker, price, &left, stamp, &events)
         if taker.status == .expiredInMatch { break }
@@ -52,11 +52,11 @@ extension Exchange {
       ? settleDiscounted(taker, admission, maker, price, quantity, quote, stamp)
       : settle(taker, admission, maker, price, quantity, quote)
     let id = TradeID(symbols.states[symbol].counters.nextTrade)
-    symbols.states[symbol].counters.nextTrade += planted.has(.tradeIDSkips) ? 2 : 1
+    symbols.states[symbol].counters.nextTrade += injector.has(.tradeIDSkips) ? 2 : 1
     symbols.noteTrade(symbol, price: price, base: quantity, quote: quote, stamp: stamp)
     if symbols.states[symbol].watchers > 0 { note(price: price, symbol) }
 
-    if isAt(Behaviour.loweredCounts), !planted.has(.countsNotLowered) {
+    if isAt(Behaviour.loweredCounts), !injector.has(.countsNotLowered) {
       if taker.executed == 0 {
         accounts.countFirstFill(admission.account, isMaker: false, at: stamp)
       }
@@ -126,7 +126,7 @@ extension Exchange {
     var unlocked =
       hold(.buy, price: price, left: left, symbol)
       - hold(.buy, price: price, left: left - quantity, symbol)
-    if planted.has(.holdKept), unlocked > quote { unlocked -= 1 }
+    if injector.has(.holdKept), unlocked > quote { unlocked -= 1 }
     ledger.settle(
       money, from: makerAccount, unlocking: unlocked, to: admission.account, amount: quote,
       fee: takerFee, feesTo: AccountTable.fees)

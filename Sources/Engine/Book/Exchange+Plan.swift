@@ -56,7 +56,7 @@ extension Exchange {
     }
     if order.type == .limit, order.timeInForce == .fok {
       admission.killed =
-        !planted.has(.fokPartial)
+        !injector.has(.fokPartial)
         && (admission.mode == .none
           ? !isFillable(order, admission) : !isFillableByOthers(order, admission))
     }
@@ -188,7 +188,7 @@ extension Exchange {
       budget -= cost
       quantity += traded
       if traded < visit.quantity {
-        let more = planted.has(.overspends) ? min(step, visit.quantity - traded) : 0
+        let more = injector.has(.overspends) ? min(step, visit.quantity - traded) : 0
         return (quantity + more, false)
       }
     }

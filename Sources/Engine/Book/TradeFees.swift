@@ -42,7 +42,7 @@ extension Exchange {
   /// the budget is the free balance beyond the most that the order can need.
   mutating func openBudget(_ taker: OrderView, _ admission: OrderAdmission) {
     let asset = heldAsset(taker.side, admission.symbol)
-    guard taker.extras.discount.isOn, asset == discount.asset, !planted.has(.discountPromised)
+    guard taker.extras.discount.isOn, asset == discount.asset, !injector.has(.discountPromised)
     else {
       discount.budget = .max
       return
@@ -132,7 +132,7 @@ extension Exchange {
   }
 
   private mutating func pay(_ fee: Int64, _ asset: AssetID, _ account: Int32) {
-    if planted.has(.discountUntaken), asset == discount.asset { return }
+    if injector.has(.discountUntaken), asset == discount.asset { return }
     if fee > 0 { ledger.transfer(asset, from: account, to: AccountTable.fees, amount: fee) }
   }
 
@@ -168,7 +168,7 @@ extension Exchange {
     for bridge in discount.bridges(from: asset) {
       guard let price = freshPrice(bridge, stamp),
         let worth = Amounts.scaled(
-          amount, times: planted.has(.discountUnbridged) ? symbols.states[bridge].baseUnit : price,
+          amount, times: injector.has(.discountUnbridged) ? symbols.states[bridge].baseUnit : price,
           over: symbols.states[bridge].baseUnit), worth <= Amounts.amountMax
       else { continue }
       let quote = symbols.states[bridge].quote
@@ -182,7 +182,7 @@ extension Exchange {
   /// also returns `nil` if the last trade is known to be more than a day old.
   private func freshPrice(_ market: Int32, _ stamp: Int64) -> Int64? {
     guard let price = symbols.referencePrice(market, at: stamp), price > 0 else { return nil }
-    guard isAt(Behaviour.bridgedDiscount), !planted.has(.discountStale),
+    guard isAt(Behaviour.bridgedDiscount), !injector.has(.discountStale),
       let age = symbols.priceAge(market, at: stamp), age > Self.priceMinutesMax
     else { return price }
     return nil

@@ -215,7 +215,7 @@ extension Exchange {
     guard deposit.state == .credited, let account = accounts.index(of: deposit.account) else {
       return
     }
-    if !planted.has(.creditTwice) { funds.add(.deposit, deposit.id, record) }
+    if !injector.has(.creditTwice) { funds.add(.deposit, deposit.id, record) }
     ledger.transfer(
       deposit.asset, from: AccountTable.custody, to: account, amount: deposit.amount)
     events.append(

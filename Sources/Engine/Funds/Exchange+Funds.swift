@@ -22,7 +22,7 @@ extension Exchange {
     guard money.deposits[deposit.id] == nil else { throw .fundsIDReused }
     try checkFeature(.deposits)
     let issued = -ledger.free(AccountTable.custody, deposit.asset)
-    guard deposit.amount <= Amounts.amountMax - issued || planted.has(.issueUnbounded) else {
+    guard deposit.amount <= Amounts.amountMax - issued || injector.has(.issueUnbounded) else {
       throw .amountInvalid
     }
     try checkMovementRoom()
@@ -44,7 +44,7 @@ extension Exchange {
     if let reply = try repeated(.withdraw, withdrawal.id, record, account) { return reply }
     try checkFeature(.withdrawals)
     guard
-      withdrawal.amount <= ledger.free(account, withdrawal.asset) || planted.has(.overdraft)
+      withdrawal.amount <= ledger.free(account, withdrawal.asset) || injector.has(.overdraft)
     else {
       throw .insufficientBalance
     }
@@ -70,7 +70,7 @@ extension Exchange {
     try checkFeature(.transfers)
     guard transfer.amount <= ledger.free(from, transfer.asset) else { throw .insufficientBalance }
     try checkMovementRoom()
-    let payee = planted.has(.transferAstray) ? AccountTable.fees : to
+    let payee = injector.has(.transferAstray) ? AccountTable.fees : to
     ledger.transfer(transfer.asset, from: from, to: payee, amount: transfer.amount)
     book(.transfer, transfer.id, record)
     note(transfer.from, transfer.asset, -transfer.amount, transfer.id, stamp, &events)
@@ -140,7 +140,7 @@ extension Exchange {
   }
 
   private mutating func book(_ kind: FundsKind, _ id: String, _ record: FundsRecord) {
-    if !planted.has(.depositForgotten) { funds.add(kind, id, record) }
+    if !injector.has(.depositForgotten) { funds.add(kind, id, record) }
     write(RowKeys.funds(kind, id: id), record.row, replacing: 0)
   }
 

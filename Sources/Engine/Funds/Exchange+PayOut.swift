@@ -66,10 +66,10 @@ extension Exchange {
     guard accounts.links[Int(account)].parent < 0 else { throw .notMainAccount }
     guard person.state == .active else { throw .personStateRefused }
     guard person.needsCode(at: stamp) else { throw .factorMissing }
-    guard person.heldUntil <= stamp || planted.has(.holdIgnored) else { throw .withdrawalsHeld }
+    guard person.heldUntil <= stamp || injector.has(.holdIgnored) else { throw .withdrawalsHeld }
     let mark = PayeeEntry.mark(pay.network, pay.address, pay.tag)
     guard let payee = money.payees.find(pay.account, mark) else { throw .payeeUnknown }
-    guard payee.usableFrom <= stamp || planted.has(.payeeAtOnce) else { throw .payeeTooNew }
+    guard payee.usableFrom <= stamp || injector.has(.payeeAtOnce) else { throw .payeeTooNew }
     return network
   }
 
@@ -81,7 +81,7 @@ extension Exchange {
     }
     guard pay.amount % network.step == 0 else { throw .withdrawalStep }
     let allowance = money.networks.allowance(pay.asset, level: level)
-    guard (planted.has(.hoursForgotten) ? pay.amount : sum) <= allowance else {
+    guard (injector.has(.hoursForgotten) ? pay.amount : sum) <= allowance else {
       throw .allowanceExceeded
     }
   }

@@ -86,7 +86,7 @@ extension Exchange {
     try check(move.state, withdrawal, actor)
     if move.state == .approved, actor.person >= 0 {
       let person = people[actor.person].id
-      guard !withdrawal.approvers.contains(person) || planted.has(.approvalTwice) else {
+      guard !withdrawal.approvers.contains(person) || injector.has(.approvalTwice) else {
         return answer(move.id, nil, isRepeated: true)
       }
       withdrawal.approvers = validApprovers(withdrawal.approvers) + [person]
@@ -95,7 +95,7 @@ extension Exchange {
     withdrawal.state =
       move.state == .approved && actor.person >= 0 && !isEnough ? .requested : move.state
     // An empty note must not erase the transaction hash.
-    if !move.note.isEmpty || !isAt(Behaviour.keptNotes) || planted.has(.noteErased) {
+    if !move.note.isEmpty || !isAt(Behaviour.keptNotes) || injector.has(.noteErased) {
       withdrawal.note = move.note
     }
     if move.state == .sent, isAt(Behaviour.people) { withdrawal.transaction = move.note }
@@ -178,7 +178,7 @@ extension Exchange {
     if withdrawal.isCounted { note(ending: withdrawal, stamp, &events) }
     guard
       withdrawal.state == .confirmed
-        || (planted.has(.failedIsPosted) && withdrawal.state == .failed)
+        || (injector.has(.failedIsPosted) && withdrawal.state == .failed)
     else { return }
     ledger.transfer(asset, from: account, to: AccountTable.custody, amount: withdrawal.amount)
     if withdrawal.fee > 0 {

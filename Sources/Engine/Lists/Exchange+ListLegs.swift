@@ -55,7 +55,7 @@ extension Exchange {
   ) {
     lists[list].slots[leg] = -1
     if lists[list].phase == .first, leg == 0 {
-      if status == .filled || planted.has(.pendingAnyway) {
+      if status == .filled || injector.has(.pendingAnyway) {
         let symbol = lists[list].symbol
         let number = nextQueuePriority(symbol)
         lists[list].phase = .placing

@@ -101,7 +101,7 @@ extension Exchange {
     let unit = symbols.states[symbol].baseUnit
     if view.type.working == .market {
       try filters.checkMarketLot(quantity)
-      guard !planted.has(.amendUnchecked),
+      guard !injector.has(.amendUnchecked),
         let reference = symbols.referencePrice(symbol, at: stamp)
       else { return }
       let notional = Amounts.scaled(reference, times: quantity, over: unit)
@@ -130,7 +130,7 @@ extension Exchange {
       clientIDs.close(
         freed, account: book.orders[slot].account, at: stamp, accounts: &accounts.states)
     }
-    if planted.has(.amendLosesPlace), phase(slot) == .working {
+    if injector.has(.amendLosesPlace), phase(slot) == .working {
       book.dequeue(slot, side: old.side, &symbols.states[symbol])
       book.orders[detail: slot].priority = nextQueuePriority(symbol)
       book.enqueue(slot, &symbols.states[symbol])

@@ -58,7 +58,7 @@ extension Exchange {
       cancel.orderID, cancel.originalClientOrderID, cancel.account, cancel.symbol, account)
     switch cancel.restriction {
     case .none:
-      if planted.has(.cancelRefused), book.orders[view: slot].executed > 0 { throw .orderUnknown }
+      if injector.has(.cancelRefused), book.orders[view: slot].executed > 0 { throw .orderUnknown }
     case .onlyNew:
       guard book.orders[view: slot].status == .new else { throw .cancelRestricted }
     case .onlyPartiallyFilled:
@@ -103,13 +103,13 @@ extension Exchange {
     _ events: inout EventBatch
   ) {
     let record = book.orders[slot]
-    if !planted.has(.cancelKeepsHold) {
+    if !injector.has(.cancelKeepsHold) {
       ledger.release(record.account, heldAsset(view.side, record.symbol), amount: held(slot))
     }
     view.status = .canceled
     view.updatedAt = stamp
     close(slot, side: view.side, stamp)
     events.noteClosed(&view, cancelID)
-    if planted.has(.toldTwice) { events.noteClosed(&view, cancelID) }
+    if injector.has(.toldTwice) { events.noteClosed(&view, cancelID) }
   }
 }

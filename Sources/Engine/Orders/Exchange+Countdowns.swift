@@ -40,7 +40,7 @@ struct Countdowns {
 
   var first: Countdown? { sorted.first }
 
-  func hasRoom(for account: Int32) -> Bool {
+  func hasCapacity(for account: Int32) -> Bool {
     sorted.count < Self.countMax && counts[account] ?? 0 < Self.perAccountMax
   }
 
@@ -124,7 +124,7 @@ extension Exchange {
         slot = accounts.sheet(due.account, symbol).head
       }
       runActivations(symbol, stamp, &events)
-      if planted.has(.countdownSpares) { break }
+      if injector.has(.countdownSpares) { break }
     }
     return isDone
   }
@@ -144,7 +144,7 @@ extension Exchange {
       symbol = known
     }
     let old = countdowns.running(account, symbol, at: stamp)
-    guard old != nil || set.duration == 0 || countdowns.hasRoom(for: account) else {
+    guard old != nil || set.duration == 0 || countdowns.hasCapacity(for: account) else {
       throw .limitReached
     }
     if let old { end(old) }

@@ -60,7 +60,7 @@ extension Exchange {
     _ order: PlaceOrder, _ fingerprint: UInt64, _ account: Int32, _ stamp: Int64
   ) throws(Rejection) -> OrderAdmission {
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
-    guard symbols.states[symbol].status == .trading || planted.has(.statusIgnored) else {
+    guard symbols.states[symbol].status == .trading || injector.has(.statusIgnored) else {
       throw .marketClosed
     }
     try checkFeatures(order)
@@ -74,10 +74,10 @@ extension Exchange {
     }
     admission.fingerprint = fingerprint
     try checkID(order, fingerprint, account, symbol, stamp)
-    if planted.has(.strategyMatters), order.strategyID != 0 { admission.rests = false }
+    if injector.has(.strategyMatters), order.strategyID != 0 { admission.rests = false }
     try checkSound(admission, order.side)
     try plan(order, &admission, stamp)
-    if planted.has(.bookCrossed), order.type == .limit, admission.rests { admission.killed = true }
+    if injector.has(.bookCrossed), order.type == .limit, admission.rests { admission.killed = true }
     return admission
   }
 
@@ -86,7 +86,7 @@ extension Exchange {
     _ order: PlaceOrder, _ account: Int32, _ stamp: Int64, slot: Int32 = -1
   ) throws(Rejection) -> OrderAdmission {
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
-    if planted.has(.activationFault), slot >= 0, order.symbol == plantedSymbol {
+    if injector.has(.activationFault), slot >= 0, order.symbol == injectedSymbol {
       throw .engineFault
     }
     var admission = try terms(of: order, account, symbol, stamp)
@@ -145,7 +145,7 @@ extension Exchange {
   ) throws(Rejection) {
     let open = book.orders.find(
       account, symbol, order.clientOrderID, fingerprint: fingerprint)
-    if (open != nil && !planted.has(.openIDTaken))
+    if (open != nil && !injector.has(.openIDTaken))
       || clientIDs.refuses(fingerprint, account: account, at: stamp)
     {
       throw .duplicateClientOrderID
@@ -157,7 +157,7 @@ extension Exchange {
   ) throws(Rejection) -> OrderAdmission {
     guard order.quoteOrderQuantity == 0 else { throw .orderTypeNotSupported }
     try symbols.states[symbol].filters.checkPrice(order.price)
-    if !planted.has(.stepIgnored) || order.quantity <= 0 {
+    if !injector.has(.stepIgnored) || order.quantity <= 0 {
       try symbols.states[symbol].filters.checkLot(order.quantity)
     }
     guard order.quantity <= Amounts.amountMax,
@@ -243,7 +243,7 @@ extension Exchange {
         let slot = add(view, nil, admission.symbol, admission.fingerprint)
         show(slot, admission, left: left)
       }
-      if planted.has(.improvementKept), view.side == .buy, view.executed > 0,
+      if injector.has(.improvementKept), view.side == .buy, view.executed > 0,
         ledger.free(admission.account, heldAsset(.buy, admission.symbol)) > 0
       {
         ledger.hold(admission.account, heldAsset(.buy, admission.symbol), amount: 1)
@@ -437,7 +437,7 @@ extension Exchange {
     removeFromSheet(record)
     deleteRow(ofOrder: slot)
     let fingerprint = book.orders.remove(slot)
-    if planted.has(.slotLeaked) { book.orders.forgetFree() }
+    if injector.has(.slotLeaked) { book.orders.forgetFree() }
     clientIDs.close(fingerprint, account: record.account, at: stamp, accounts: &accounts.states)
   }
 }

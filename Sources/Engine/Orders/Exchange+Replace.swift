@@ -55,7 +55,7 @@ extension Exchange {
     guard replace.overLimit == .doNothing else { throw .combinationNotSupported }
     let slot = try find(replace.cancel, account)
     try checkID(replace.order, replacing: slot, account, symbol, stamp)
-    if planted.has(.replaceUnchecked) { return slot }
+    if injector.has(.replaceUnchecked) { return slot }
     let closing = ordersClosed(byCancelling: slot)
     hide(closing)
     defer { restore(closing) }
@@ -133,7 +133,7 @@ extension Exchange {
     _ replace: CancelReplace, _ reason: Rejection, _ overLimit: Rejection?, _ account: Int32,
     _ stamp: Int64, _ events: inout EventBatch
   ) -> Replaced {
-    guard replace.mode == .allowFailure || planted.has(.replaceGoesOn) else {
+    guard replace.mode == .allowFailure || injector.has(.replaceGoesOn) else {
       // Binance counts the new order even though it was not attempted.
       if overLimit == nil { accounts.countOrder(account, at: stamp) }
       let told = isAt(Behaviour.toldOrderLimits) ? overLimit : nil

@@ -127,7 +127,7 @@ extension Exchange {
     }
     triggers[Int(symbol)].prices.removeAll(keepingCapacity: true)
     met.sort { book.orders[view: $0].id < book.orders[view: $1].id }
-    if planted.has(.activationsReversed) { met.reverse() }
+    if injector.has(.activationsReversed) { met.reverse() }
     for slot in met where book.orders[slot].live {
       touchLeg(slot, stamp, &events)
       let number = nextQueuePriority(symbol)
@@ -146,7 +146,7 @@ extension Exchange {
   }
 
   private func first(_ symbol: Int32, metBy price: Int64) -> Int32? {
-    if planted.has(.stopLate) {
+    if injector.has(.stopLate) {
       return first(symbol, beyond: price)
     }
     let above = triggers[Int(symbol)].above.best
@@ -189,7 +189,7 @@ extension Exchange {
       let isBetter = view.side == .sell ? price > extreme : price < extreme
       let delta = view.extras.terms.trailingDelta
       let isMet = extreme > 0 && !isBetter && Self.hasTurned(view.side, extreme, price, delta)
-      if extreme == 0 || isBetter || (planted.has(.trailingBack) && !isMet) {
+      if extreme == 0 || isBetter || (injector.has(.trailingBack) && !isMet) {
         withConditional(slot) { $0.extreme = price }
       } else if isMet {
         withConditional(slot) { $0.phase = .fired }

@@ -113,7 +113,7 @@ extension Exchange {
 
   private mutating func collectSymbols(_ batch: inout RowBatch) {
     for i in 0..<symbols.dirtyCounters.count {
-      if planted.has(.counterStale) { continue }
+      if injector.has(.counterStale) { continue }
       let index = symbols.dirtyCounters[i]
       let id = symbols.states[index].id.value
       let counters = symbols.states[index].counters

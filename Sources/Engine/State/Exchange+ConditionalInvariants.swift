@@ -112,7 +112,7 @@ extension Exchange {
       let state = lists[list]
       let live = (0..<3).filter { state.slots[$0] >= 0 }
       if state.phase == .placing { watching[Int(state.symbol)] += 1 }
-      let isSound: Bool =
+      let mayServe: Bool =
         switch state.phase {
         case .first: live.count == state.kind.legCount
         case .placing: live.count == state.kind.legCount - 1
@@ -125,7 +125,7 @@ extension Exchange {
           broken.append("list \(state.id.value): its OCO legs differ in quantity")
         }
       }
-      if !isSound { broken.append("list \(state.id.value): \(live.count) legs in \(state.phase)") }
+      if !mayServe { broken.append("list \(state.id.value): \(live.count) legs in \(state.phase)") }
       for leg in live where !book.orders[state.slots[leg]].live {
         broken.append("list \(state.id.value): leg \(leg) is gone")
       }

@@ -84,23 +84,23 @@ extension Exchange {
         price, times: view.quantity, over: symbols.states[symbol].baseUnit),
       value < Amounts.amountMax
     else { throw .invalid("open order row") }
-    let isSound: Bool
+    let mayServe: Bool
     switch conditional.phase {
     case .working:
-      isSound =
+      mayServe =
         price > 0 && price % tick == 0 && conditional.hidden < left
         && (conditional.hidden == 0 || terms.icebergQuantity > 0)
     case .waiting:
-      isSound =
+      mayServe =
         terms.stopPrice > 0 && terms.stopPrice % tick == 0 && view.type.waitsForPrice && left > 0
         && conditional.hidden == 0
     case .following:
-      isSound =
+      mayServe =
         terms.trailingDelta > 0 && view.type.waitsForPrice && left > 0 && conditional.hidden == 0
-    case .fired: isSound = view.type.waitsForPrice && left > 0 && conditional.hidden == 0
-    case .pending: isSound = view.status == .pendingNew && conditional.hidden == 0
+    case .fired: mayServe = view.type.waitsForPrice && left > 0 && conditional.hidden == 0
+    case .pending: mayServe = view.status == .pendingNew && conditional.hidden == 0
     }
-    guard isSound else { throw .invalid("open order row") }
+    guard mayServe else { throw .invalid("open order row") }
   }
 
   mutating func loadLists(_ rows: any RowReader) throws {
@@ -136,14 +136,14 @@ extension Exchange {
       list.slots[i] = slot
       slots.append(slot)
     }
-    let isSound: Bool =
+    let mayServe: Bool =
       switch stored.phase {
       case .first: list.slots[0] >= 0 && slots.count == stored.kind.legCount
       case .placing: list.slots[0] < 0 && slots.count == stored.kind.legCount - 1
       case .pair: slots.count == 2
       case .single: slots.count >= 1
       }
-    guard isSound else { throw .invalid("order list row") }
+    guard mayServe else { throw .invalid("order list row") }
     for slot in slots {
       let partner = list.partner(of: slot)
       guard partner < 0 || book.orders[view: partner].quantity == book.orders[view: slot].quantity

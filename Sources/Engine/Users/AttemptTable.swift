@@ -97,7 +97,7 @@ extension Exchange {
         return .wait(until: .max)
       }
     }
-    guard attempt.until <= stamp || planted.has(.waitIgnored) else {
+    guard attempt.until <= stamp || injector.has(.waitIgnored) else {
       return .wait(until: attempt.until)
     }
     count(&attempt, stamp)

@@ -48,7 +48,7 @@ extension Exchange {
     noteDay(stamp)
     let old = trail.number == 0 ? 0 : RowHash.of(key: EngineRows.trailKey, value: trail.row)
     var record = AuditRecord(
-      number: trail.number + (planted.has(.recordSkips) ? 2 : 1), stamp: stamp, actor: actor.key,
+      number: trail.number + (injector.has(.recordSkips) ? 2 : 1), stamp: stamp, actor: actor.key,
       person: actor.person >= 0 ? people[actor.person].id : .nobody, note: note, hash: [])
     var hash = SHA256()
     hash.update(trail.hash)

@@ -47,7 +47,7 @@ extension Exchange {
     let reply =
       isProposal
       ? try propose(command, actor, stamp) : try carryOut(command, actor, stamp, &events)
-    if let proof, !planted.has(.proofKept) {
+    if let proof, !injector.has(.proofKept) {
       use(proof, of: prover, renewed: command.renewsCodes && !isProposal, stamp, &events)
       forget(BookAttempt.subject(of: key))
     }
@@ -98,7 +98,7 @@ extension Exchange {
       guard isProven || !permit.customersProve else { throw .proofMissing }
     } else {
       let roles = people[actor.person].roles
-      guard !permit.roles.isDisjoint(with: roles) || planted.has(.rolesIgnored) else {
+      guard !permit.roles.isDisjoint(with: roles) || injector.has(.rolesIgnored) else {
         throw .roleMissing
       }
       // Services have no authenticator.
@@ -165,7 +165,7 @@ extension Exchange {
     case .step(let step):
       guard person.hasFactor else { throw .proofOutdated }
       // Allow for clock skew, but reject steps far in the future, which would lock the user out.
-      guard step > person.lastStep || planted.has(.stepReused), step <= stamp / Self.stepLength + 2
+      guard step > person.lastStep || injector.has(.stepReused), step <= stamp / Self.stepLength + 2
       else { throw .proofUsed }
     case .recovery(let number):
       guard number < 8, person.codesLeft >> number & 1 == 1 else { throw .proofUsed }

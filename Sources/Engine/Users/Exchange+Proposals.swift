@@ -28,7 +28,7 @@ extension Exchange {
     else { return false }
     let person = people[actor.person]
     guard person.isOperator, person.roles.isDisjoint(with: .services) else { return false }
-    return !planted.has(.approvalAlone)
+    return !injector.has(.approvalAlone)
   }
 
   mutating func propose(_ command: Command, _ actor: Actor, _ stamp: Int64) throws(Rejection)
@@ -96,7 +96,7 @@ extension Exchange {
       return .done
     }
     guard person != proposal.person,
-      !proposal.agreed.contains(person) || planted.has(.approvalTwice)
+      !proposal.agreed.contains(person) || injector.has(.approvalTwice)
     else { throw .roleMissing }
     proposal.agreed = validApprovers(proposal.agreed) + [person]
     if proposal.agreed.count < Int(policy.others) {

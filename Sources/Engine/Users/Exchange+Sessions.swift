@@ -127,7 +127,7 @@ extension Exchange {
 
   /// Ends all of a user's sessions except `kept`.
   mutating func endSessions(of index: Int32, but kept: KeyID, _ events: inout EventBatch) {
-    if planted.has(.sessionSurvives) { return }
+    if injector.has(.sessionSurvives) { return }
     var slot = people.entries[Int(index)].newestSession
     while slot >= 0 {
       let older = people.sessions[slot].older

@@ -49,7 +49,7 @@ struct NodeSettings {
   /// clients less.
   var snapshotMiBPerSecond: Int
   /// Whether the node may bootstrap a cluster if its data directory is empty.
-  var mayFound: Bool
+  var mayBootstrap: Bool
   /// Event retention in full days; 0 stores no events.
   var eventDays: Int
   var history: HistorySettings
@@ -70,7 +70,7 @@ struct NodeSettings {
     dataDirectory = try Self.required(.dataDirectory, sources, orElse: ".").text
     guard !dataDirectory.isEmpty else { throw SettingError("--data-dir is empty") }
     let state = try ClusterState(sources)
-    mayFound = state == .new
+    mayBootstrap = state == .new
     id = try state == .reader ? Self.readerID(dataDirectory, sources) : Self.nodeID(sources)
     clientListen = try Self.address(.clientListen, "127.0.0.1:8081", sources)
     peerListen = try Self.address(.peerListen, "127.0.0.1:9081", sources)

@@ -33,7 +33,7 @@ enum SmallFile {
     let bytes = try readOwn(path, what: what)
     let words: String
     do throws(PlainText.Failure) {
-      words = try PlainText(bytes).firstWords()
+      words = try PlainText(bytes).firstNonBlankLine()
     } catch {
       throw SettingError("the \(what) \(path), \(error)")
     }
@@ -46,7 +46,7 @@ enum SmallFile {
     let bytes = try readOwn(path, what: what)
     let line = bytes.prefix { $0 != 0x0A && $0 != 0x0D }.drop { $0 == 0x20 || $0 == 0x09 }
     let raw = Array(line.reversed().drop { $0 == 0x20 || $0 == 0x09 }.reversed())
-    guard let text = try? PlainText(bytes).firstWords() else {
+    guard let text = try? PlainText(bytes).firstNonBlankLine() else {
       return try checked([raw], path, what)
     }
     let words = Array(text.utf8)

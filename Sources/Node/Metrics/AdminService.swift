@@ -133,7 +133,7 @@ final class AdminService: HTTPService {
     status.demo = demo
     status.settings = told.withLock { $0 }
     status.lines = { LogLine.recent }
-    (status.news, status.figures) = shared.watch.present
+    (status.statusReport, status.figures) = shared.watch.present
     status.time = SystemClock.wall()
     return status
   }

@@ -19,25 +19,31 @@ final class ClusterStatistics: Sendable {
   private static let silence: Int64 = 5_000_000
 
   private struct Memory {
-    var news: [NodeID: (news: NodeStatusReport, time: Int64)] = [:]
+    var statusReport: [NodeID: (statusReport: NodeStatusReport, time: Int64)] = [:]
     var figures: [MetricsSample] = []
   }
   private let memory = Mutex(Memory())
 
-  var present: (news: [NodeID: (news: NodeStatusReport, time: Int64)], figures: [MetricsSample]) {
-    memory.withLock { ($0.news, $0.figures) }
+  var present:
+    (
+      statusReport: [NodeID: (statusReport: NodeStatusReport, time: Int64)],
+      figures: [MetricsSample]
+    )
+  {
+    memory.withLock { ($0.statusReport, $0.figures) }
   }
 
-  func hear(_ news: NodeStatusReport, from node: NodeID) {
+  func hear(_ statusReport: NodeStatusReport, from node: NodeID) {
     let now = SystemClock.wall()
-    memory.withLock { $0.news[node] = (news, now) }
+    memory.withLock { $0.statusReport[node] = (statusReport, now) }
   }
 
   /// Adds a sample computed from the current reports.
   func note(commands: UInt64) {
     let now = SystemClock.wall()
     memory.withLock { memory in
-      let said = memory.news.values.filter { now - $0.time < Self.silence }.map(\.news)
+      let said = memory.statusReport.values.filter { now - $0.time < Self.silence }.map(
+        \.statusReport)
       var figures = MetricsSample()
       figures.time = now
       figures.commands = commands
@@ -83,8 +89,8 @@ extension AdminService {
       reading.syncs = shared.metrics.syncTimes.counts
       reading.commits = shared.metrics.commitTimes.counts
     }
-    let news = news(status, reading)
-    shared.watch.hear(news, from: status.replica.id)
+    let statusReport = statusReport(status, reading)
+    shared.watch.hear(statusReport, from: status.replica.id)
     if isDue, reading.turns > 0 {
       let step = UInt64(ClusterStatistics.step)
       shared.watch.note(commands: (load - min(load, reading.commands) + step / 2) / step)
@@ -94,34 +100,34 @@ extension AdminService {
       refreshMoneyFigures()
     }
     reading.turns += 1
-    let message = PeerMessage(wall: SystemClock.wall(), .news(news))
+    let message = PeerMessage(wall: SystemClock.wall(), .statusReport(statusReport))
     peers.send(status.connected.map { Outgoing(to: $0, message: message) })
   }
 
-  private func news(_ status: NodeStatus, _ reading: Reading) -> NodeStatusReport {
+  private func statusReport(_ status: NodeStatus, _ reading: Reading) -> NodeStatusReport {
     let replica = status.replica
-    var news = NodeStatusReport()
-    news.isLeader = replica.role == .leader
-    news.isReady = status.ready
-    news.reason = status.reason
-    news.version = status.version
-    news.newestBehaviour = status.newestBehaviour
-    news.clientAddress = status.clientAddress
-    news.zone = status.zone
-    news.commitIndex = replica.commitIndex
-    news.appliedIndex = replica.appliedIndex
-    news.clockOffset = replica.clock.offset ?? 0
-    news.freeBytes = status.freeBytes
-    news.residentBytes = status.residentBytes
-    news.uptimeSeconds = status.uptimeSeconds
-    news.connections = UInt64(loops.reduce(0) { $0 + $1.openConnections })
-    news.syncTime = reading.syncTime
-    news.secrets = secretNames
-    guard news.isLeader else { return news }
-    news.commitTime = reading.commitTime
+    var statusReport = NodeStatusReport()
+    statusReport.isLeader = replica.role == .leader
+    statusReport.isReady = status.ready
+    statusReport.reason = status.reason
+    statusReport.version = status.version
+    statusReport.newestBehaviour = status.newestBehaviour
+    statusReport.clientAddress = status.clientAddress
+    statusReport.zone = status.zone
+    statusReport.commitIndex = replica.commitIndex
+    statusReport.appliedIndex = replica.appliedIndex
+    statusReport.clockOffset = replica.clock.offset ?? 0
+    statusReport.freeBytes = status.freeBytes
+    statusReport.residentBytes = status.residentBytes
+    statusReport.uptimeSeconds = status.uptimeSeconds
+    statusReport.connections = UInt64(loops.reduce(0) { $0 + $1.openConnections })
+    statusReport.syncTime = reading.syncTime
+    statusReport.secrets = secretNames
+    guard statusReport.isLeader else { return statusReport }
+    statusReport.commitTime = reading.commitTime
     // A peer's match index is 0 until it first responds to this leader, whatever its log holds.
     let slowest = replica.peers.compactMap(\.match).filter { $0 > 0 }.min() ?? replica.lastIndex
-    news.slowestLag = replica.lastIndex - min(replica.lastIndex, slowest)
-    return news
+    statusReport.slowestLag = replica.lastIndex - min(replica.lastIndex, slowest)
+    return statusReport
   }
 }

@@ -43,7 +43,7 @@ struct Query: Sendable {
 
 /// A peer's handshake on a new connection.
 struct Arrival: Sendable {
-  var hello: HandshakeMessage
+  var handshake: HandshakeMessage
   var peer: PeerAddress
   /// `nil` on an outbound connection.
   var connection: UInt64?
@@ -79,7 +79,7 @@ enum CoreEvent: Sendable {
   /// Transfers leadership and stops campaigning before shutdown. Writes are still accepted.
   case drain
   /// Rejects new writes. Pending writes still complete.
-  case refuseWrites
+  case rejectWrites
   case stop
 }
 

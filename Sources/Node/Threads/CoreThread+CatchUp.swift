@@ -32,14 +32,14 @@ extension CoreThread {
   /// Called when that read index is applied. If the publisher has fallen behind again, as after a
   /// long replay, the check is repeated.
   func finishCatchUp() {
-    let isDone = isPublished && coordinator.isSound
+    let isDone = isPublished && coordinator.mayServe
     catchUp = isDone ? .isDone : .isBehind
     if isDone { queues.publisher.post(.show(true)) }
   }
 
   /// Stops serving market data if the state is no longer usable.
   func resetCatchUpIfUnsound() {
-    guard catchUp == .isDone, !coordinator.isSound else { return }
+    guard catchUp == .isDone, !coordinator.mayServe else { return }
     catchUp = .isBehind
     queues.publisher.post(.show(false))
   }

@@ -73,11 +73,11 @@ extension CoreThread {
   }
 
   /// Adds new read replicas and removes unreachable ones, once a second.
-  func tendReaders(_ now: Moment) {
+  func updateReadReplicas(_ now: Moment) {
     guard now.monotonic >= readersDue else { return }
     readersDue = now.monotonic + 1_000_000
-    let news = coordinator.tendReaders(now, &effects) { self.address(of: $0) }
-    if let news { shared.log.notice("\(news)") }
+    let statusReport = coordinator.updateReadReplicas(now, &effects) { self.address(of: $0) }
+    if let statusReport { shared.log.notice("\(statusReport)") }
   }
 
   /// Returns the address that a node reported in its last handshake.
@@ -111,12 +111,12 @@ extension CoreThread {
     switch result {
     case .made(let id, let manifest): coordinator.snapshotMade(id, manifest: manifest)
     case .makeFailed: coordinator.snapshotFailed()
-    case .read(let peer, let transfer, let piece, let bytes):
+    case .read(let peer, let transfer, let chunk, let bytes):
       coordinator.snapshotRead(
-        peer: peer, transfer: transfer, piece: piece, bytes: bytes, now, &effects)
+        peer: peer, transfer: transfer, chunk: chunk, bytes: bytes, now, &effects)
     case .began(let missing): coordinator.installBegan(missing: missing, now, &effects)
-    case .wrote(let piece, let again):
-      coordinator.installWrote(piece, again: again, now, &effects)
+    case .wrote(let chunk, let again):
+      coordinator.installWrote(chunk, again: again, now, &effects)
     case .installFailed: coordinator.installFailed(now)
     }
   }

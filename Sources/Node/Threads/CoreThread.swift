@@ -51,7 +51,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
 
   /// A node's most recent handshake.
   struct Guest {
-    var hello: HandshakeMessage
+    var handshake: HandshakeMessage
     var address: NodeAddress
     var at: Int64
   }
@@ -97,7 +97,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
         if wrongState?.take() == true { coordinator.corruptState() }
         coordinator.watchTime(feed.isTimed)
         coordinator.tick(now, &effects)
-        tendReaders(now)
+        updateReadReplicas(now)
         nextTick = max(nextTick + Self.tick, now.monotonic + Self.tick / 2)
       }
       let applied = coordinator.appliedIndex
@@ -151,8 +151,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     case .message(let message, let node, let connection):
       guard inbound[node] == connection else { return }
       switch message.body {
-      case .ask(let errand): take(errand, from: node, now)
-      case .tell(let errand): take(errand)
+      case .ask(let adminMessage): take(adminMessage, from: node, now)
+      case .tell(let adminMessage): take(adminMessage)
       default: coordinator.receive(message, from: node, now, &effects)
       }
     case .greet(let arrival): greet(arrival, now)
@@ -169,12 +169,12 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     case .space(let isLow): note(spaceIsLow: isLow)
     case .older(let age):
       coordinator.grow(to: age, now, &effects)
-      showHello()
+      showHandshake()
     case .control(let request, let ticket): control(request, ticket, now)
     case .snapshot(let result): note(result, now)
     case .compacted(let base): coordinator.logCompacted(to: base)
     case .drain: coordinator.drain()
-    case .refuseWrites: coordinator.refuseWrites()
+    case .rejectWrites: coordinator.rejectWrites()
     case .stop: break
     }
   }
@@ -182,17 +182,17 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   /// Admits a peer once its boot is durable. The handshake is evaluated a second time at that
   /// point, so that messages for the peer find the connection open.
   private func greet(_ arrival: Arrival, _ now: Moment) {
-    let (hello, peer) = (arrival.hello, arrival.peer)
-    guard hello.node == peer.id else {
+    let (handshake, peer) = (arrival.handshake, arrival.peer)
+    guard handshake.node == peer.id else {
       return arrival.verdict(
-        "it connects as node \(peer.id) and says that it is node \(hello.node)")
+        "it connects as node \(peer.id) and says that it is node \(handshake.node)")
     }
-    guests[peer.id] = Guest(hello: hello, address: peer.address, at: now.monotonic)
-    switch coordinator.greet(hello, now, &effects) {
+    guests[peer.id] = Guest(handshake: handshake, address: peer.address, at: now.monotonic)
+    switch coordinator.greet(handshake, now, &effects) {
     case .refuse(let reason): arrival.verdict(reason)
     case .accept where arrival.isRemembered:
       if let connection = arrival.connection { inbound[peer.id] = connection }
-      showHello()
+      showHandshake()
       arrival.verdict(nil)
     case .accept:
       keepBoots()
@@ -230,7 +230,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     for effect in effects.snapshots {
       queues.snapshots.post(.effect(effect, inUse: coordinator.snapshotsInUse))
     }
-    for answer in effects.memberAnswers { conclude(answer.ticket, answer.outcome) }
+    for answer in effects.memberResponses { conclude(answer.ticket, answer.outcome) }
     for answer in effects.answers {
       if let stages = stages?.end(answer) { deliver(.stages(answer.ticket, stages)) }
       if case .overloaded = answer.outcome, coordinator.lacksSpace {
@@ -341,11 +341,11 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       setContacts(contacts)
     }
     shared.status.withLock { $0 = status }
-    showHello()
+    showHandshake()
   }
 
-  private func showHello() {
-    let encoded = coordinator.hello.encoded
-    shared.hello.withLock { $0 = encoded }
+  private func showHandshake() {
+    let encoded = coordinator.handshake.encoded
+    shared.handshake.withLock { $0 = encoded }
   }
 }

@@ -188,7 +188,7 @@ struct HelperThread: Sendable {
         let isReady = prepareSpare(isRetry: retryAt != nil)
         retryAt = isReady ? nil : SystemClock.monotonic() + Self.spareRetry
       }
-      if flush, shared.hasRoom(toFlush: state.memory.memtables), self.flush() { flush = false }
+      if flush, shared.hasCapacity(toFlush: state.memory.memtables), self.flush() { flush = false }
       if stopping { return }
       if SystemClock.monotonic() >= scrubAt {
         scrub.step()
@@ -260,7 +260,7 @@ struct HelperThread: Sendable {
     do throws(StorageError) {
       try state.flush()
     } catch {
-      guard error.passesWithSpace else { Fatal.store(shared.log, error) }
+      guard error.resumesWithFreeSpace else { Fatal.store(shared.log, error) }
       return false
     }
     store.stateIsDurable(upTo: LogIndex(index))

@@ -125,7 +125,7 @@ struct HistoryMover {
       if try !copy.step() { work = .join(nil) }
     case .join(nil):
       shared.historyBytes.store(state.historyBytes, ordering: .relaxed)
-      work = try state.joinHistory { shared.hasRoom(toFlush: $0 + Self.spareBytes) }
+      work = try state.mergeHistory { shared.hasCapacity(toFlush: $0 + Self.spareBytes) }
         .map { .join($0) }
       guard work == nil, let bytesMin = archivedBytesMin else { return }
       work = try state.archiveHistory(bytesMin: bytesMin, series: ArchivableRows.series)
@@ -136,7 +136,7 @@ struct HistoryMover {
 
   private mutating func goOn(_ writer: ArchiveWriter) throws {
     // With many small accounts the index is a good part of the file.
-    guard shared.hasRoom(toFlush: Self.spareBytes) else {
+    guard shared.hasCapacity(toFlush: Self.spareBytes) else {
       work = nil
       return shared.log.warning(
         "not enough disk space to index a history file for archiving")
@@ -162,12 +162,12 @@ struct HistoryMover {
     // Without space to move rows, still try archiving, which needs less space and frees some.
     work = .join(nil)
     let bytes = min(state.fileBytes, StateStoreOptions().historyFileBytes)
-    guard shared.hasRoom(toFlush: bytes + Self.spareBytes) else {
+    guard shared.hasCapacity(toFlush: bytes + Self.spareBytes) else {
       return shared.log.warning("not enough disk space to move old history out of the state store")
     }
     since = SystemClock.monotonic()
     let past = past
-    work = .move(try state.moveOut { try past.next(in: $0) })
+    work = .move(try state.moveToHistory { try past.next(in: $0) })
   }
 
   /// Runs `body`. After a failure the work is retried in the next period.

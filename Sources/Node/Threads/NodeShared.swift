@@ -19,7 +19,7 @@ final class NodeShared: Sendable {
   /// Replaced by the core every tick.
   let status: Mutex<ReplicaStatus>
   /// This node's encoded `HandshakeMessage`, replaced by the core.
-  let hello = Mutex<[UInt8]>([])
+  let handshake = Mutex<[UInt8]>([])
   /// Log bytes that were made durable since start.
   let logBytes = Atomic<Int>(0)
   /// The last index whose rows are in the state store.
@@ -68,7 +68,7 @@ final class NodeShared: Sendable {
 
   /// Returns whether a flush of `bytes` fits on the disk, with a margin. RocksDB rejects all writes
   /// after a flush runs out of space.
-  func hasRoom(toFlush bytes: Int) -> Bool {
+  func hasCapacity(toFlush bytes: Int) -> Bool {
     freeBytes.load(ordering: .relaxed) >= UInt64(bytes + (8 << 20))
   }
 
@@ -95,10 +95,10 @@ enum Fatal {
   static func store(_ log: Logger, _ error: any Error) -> Never {
     let error = error as? StorageError ?? StorageError("the state store", "\(error)")
     let wanted = Shutdown.wanted
-    guard wanted != .stop, error.isDamage || error.isFull && wanted == .restart else {
+    guard wanted != .stop, error.isCorruption || error.isFull && wanted == .restart else {
       disk(log, "\(error)")
     }
-    log.critical("\(error); restarting\(error.isDamage ? " without it" : "")")
+    log.critical("\(error); restarting\(error.isCorruption ? " without it" : "")")
     Restart.now()
   }
 

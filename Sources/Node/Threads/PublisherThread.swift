@@ -207,7 +207,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     let buffer = StateStoreOptions().writeBufferBytes
     let isFull =
       state.isFull
-      || !shared.hasRoom(toFlush: buffer) && state.unflushedBytes > buffer / 2
+      || !shared.hasCapacity(toFlush: buffer) && state.unflushedBytes > buffer / 2
     guard isFull != isPaused else { return }
     isPaused = isFull
     shared.storeWaits.store(isFull, ordering: .relaxed)
@@ -266,7 +266,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     do throws(StorageError) {
       try write()
     } catch {
-      guard error.passesWithSpace else { Fatal.store(shared.log, error) }
+      guard error.resumesWithFreeSpace else { Fatal.store(shared.log, error) }
     }
   }
 

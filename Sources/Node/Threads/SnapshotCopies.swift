@@ -37,14 +37,14 @@ struct SnapshotCopies {
       begun.removeAll { $0.snapshot == snapshot }
       begun.append((snapshot, time))
       return snapshot.manifest.encoded
-    case .piece(let number, let file, let offset):
+    case .chunk(let number, let file, let offset):
       guard let store, let place = begun.firstIndex(where: { $0.snapshot.number == number }) else {
         throw CopyRejection(reason: "request the manifest of snapshot \(number) first")
       }
       begun[place].readAt = time
       do throws(StorageError) {
         return try store.read(
-          begun[place].snapshot, file: file, at: offset, count: SnapshotCopyStep.pieceBytes)
+          begun[place].snapshot, file: file, at: offset, count: SnapshotCopyStep.chunkBytes)
       } catch {
         throw CopyRejection(reason: error.description)
       }

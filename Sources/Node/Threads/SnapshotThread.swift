@@ -35,7 +35,7 @@ enum SnapshotEvent: Sendable {
 enum SnapshotResult: Sendable {
   case made(EntryID, manifest: [UInt8])
   case makeFailed
-  case read(peer: NodeID, transfer: UInt64, piece: SnapshotChunk, bytes: [UInt8]?)
+  case read(peer: NodeID, transfer: UInt64, chunk: SnapshotChunk, bytes: [UInt8]?)
   case began(missing: [SnapshotChunk])
   case wrote(SnapshotChunk, again: [SnapshotChunk])
   case installFailed
@@ -80,7 +80,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     self.queues = queues
     self.shared = shared
     self.loops = loops
-    if files.storeDamage == nil {
+    if files.storeCorruption == nil {
       self.history = HistoryMover(
         history.settings, state: files.state, archive: history.archive, queues: queues,
         shared: shared)
@@ -132,12 +132,12 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private func carryOut(_ effect: SnapshotEffect, _ inUse: [EntryID]) {
     switch effect {
     case .make: ask(Wanted(inUse: inUse))
-    case .read(let peer, let transfer, let snapshot, let piece):
-      let bytes = read(snapshot, piece)
+    case .read(let peer, let transfer, let snapshot, let chunk):
+      let bytes = read(snapshot, chunk)
       shared.metrics.snapshots.bytesSent.add(UInt64(bytes?.count ?? 0))
-      report(.read(peer: peer, transfer: transfer, piece: piece, bytes: bytes))
+      report(.read(peer: peer, transfer: transfer, chunk: chunk, bytes: bytes))
     case .begin(let source, let snapshot, let manifest): begin(source, snapshot, manifest)
-    case .write(let piece, let bytes): write(piece, bytes)
+    case .write(let chunk, let bytes): write(chunk, bytes)
     case .finish: finish()
     case .discard:
       try? incoming?.install.discard()
@@ -201,16 +201,16 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     }
   }
 
-  private func read(_ id: EntryID, _ piece: SnapshotChunk) -> [UInt8]? {
+  private func read(_ id: EntryID, _ chunk: SnapshotChunk) -> [UInt8]? {
     do {
       guard let snapshots = store, let found = offered.last(where: { $0.applied == id })
       else { return nil }
       let bytes = try snapshots.read(
-        found, file: Int(piece.file), at: Int(piece.offset), count: Int(piece.count))
+        found, file: Int(chunk.file), at: Int(chunk.offset), count: Int(chunk.count))
       // Verify the file, because the receiver would refetch a corrupt one forever. Skip large
       // files, for which the receiver would time out.
-      if piece.offset == 0, !snapshots.isLarge(found, file: Int(piece.file)),
-        let damage = snapshots.damage(found, file: Int(piece.file))
+      if chunk.offset == 0, !snapshots.isLarge(found, file: Int(chunk.file)),
+        let damage = snapshots.damage(found, file: Int(chunk.file))
       {
         throw damage
       }
@@ -225,7 +225,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private func make(_ inUse: [EntryID]) throws -> Snapshot {
     if let distrust { throw SettingError("the state of this node must not be used: \(distrust)") }
     // A snapshot starts with a flush.
-    guard shared.hasRoom(toFlush: files.state.memory.memtables) else {
+    guard shared.hasCapacity(toFlush: files.state.memory.memtables) else {
       throw SettingError("the disk is full")
     }
     let start = SystemClock.monotonic()
@@ -272,11 +272,11 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       incoming = nil
       let install = try SnapshotInstall(files.directory, manifest: manifest)
       // Empty files have no chunks to wait for.
-      for piece in try install.wanted(pieces: .max) where piece.count == 0 {
-        _ = try install.receive(file: piece.file, offset: 0, bytes: [])
+      for chunk in try install.wanted(chunks: .max) where chunk.count == 0 {
+        _ = try install.receive(file: chunk.file, offset: 0, bytes: [])
       }
       incoming = IncomingState(install: install)
-      let missing = try install.wanted(pieces: .max).map(Self.piece)
+      let missing = try install.wanted(chunks: .max).map(Self.chunk)
       shared.log.notice(
         "fetching a snapshot of index \(snapshot.index) from node \(source): \(install.bytesMissing) of \(manifest.bytes) bytes are missing"
       )
@@ -286,14 +286,14 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     }
   }
 
-  private static func piece(_ piece: SnapshotInstall.Piece) -> SnapshotChunk {
+  private static func chunk(_ chunk: SnapshotInstall.Chunk) -> SnapshotChunk {
     SnapshotChunk(
-      file: UInt32(piece.file), offset: UInt64(piece.offset), count: UInt32(piece.count))
+      file: UInt32(chunk.file), offset: UInt64(chunk.offset), count: UInt32(chunk.count))
   }
 
-  private func write(_ piece: SnapshotChunk, _ bytes: [UInt8]) {
+  private func write(_ chunk: SnapshotChunk, _ bytes: [UInt8]) {
     guard incoming != nil else { return report(.installFailed) }
-    incoming?.early[piece] = bytes
+    incoming?.early[chunk] = bytes
     do {
       while let next = try writeNext() { report(next) }
     } catch {
@@ -304,20 +304,20 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   /// Writes the next chunk if it has arrived.
   private func writeNext() throws -> SnapshotResult? {
     guard let state = incoming else { return nil }
-    for (piece, bytes) in state.early.sorted(by: { $0.key.offset < $1.key.offset }) {
+    for (chunk, bytes) in state.early.sorted(by: { $0.key.offset < $1.key.offset }) {
       let received = try state.install.receive(
-        file: Int(piece.file), offset: Int(piece.offset), bytes: bytes)
+        file: Int(chunk.file), offset: Int(chunk.offset), bytes: bytes)
       switch received {
       case .ignored: continue
       case .taken, .fileDone:
-        incoming?.early[piece] = nil
+        incoming?.early[chunk] = nil
         shared.metrics.snapshots.bytesReceived.add(UInt64(bytes.count))
-        return .wrote(piece, again: [])
+        return .wrote(chunk, again: [])
       case .fileWrong(let reason):
-        incoming?.early[piece] = nil
+        incoming?.early[chunk] = nil
         shared.log.warning("\(reason)")
-        let again = try state.install.wanted(pieces: .max).filter { $0.file == Int(piece.file) }
-        return .wrote(piece, again: again.map(Self.piece))
+        let again = try state.install.wanted(chunks: .max).filter { $0.file == Int(chunk.file) }
+        return .wrote(chunk, again: again.map(Self.chunk))
       }
     }
     return nil
@@ -344,7 +344,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   /// Removes the snapshots of a diverged state, which have valid checksums but may hold wrong
   /// balances. Snapshots of a corrupt store are detected by their checksums instead.
   private func removeWrong() throws {
-    guard files.storeDamage == nil, let distrust else { return }
+    guard files.storeCorruption == nil, let distrust else { return }
     let snapshots = try opened()
     let count = snapshots.snapshots.count
     guard count > 0 else { return }

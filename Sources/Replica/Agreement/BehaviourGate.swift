@@ -34,7 +34,7 @@ struct BehaviourGate {
   let node: NodeID
   /// The behaviour versions that this binary supports.
   let versions: ClosedRange<UInt16>
-  var planted = BugInjector<ReplicaBug>()
+  var injector = BugInjector<ReplicaBug>()
   /// Upgrade requests from this node's clients. Some may have completed already.
   private var own: [Raise] = []
   /// Forwarded requests that this node rejected during its current term as leader.
@@ -75,7 +75,7 @@ struct BehaviourGate {
     }
     for member in members where member.id != node {
       if let reason = rejectionReason(to: version, of: member, peers) {
-        return planted.has(.raisesUnasked) ? nil : reason
+        return injector.has(.raisesUnasked) ? nil : reason
       }
     }
     return nil
@@ -85,15 +85,15 @@ struct BehaviourGate {
     to version: UInt32, of member: Member, _ peers: Peers
   ) -> String? {
     let name = "behaviour version \(version) is refused: node \(member.id)"
-    guard let hello = peers.hello(of: member) else {
+    guard let handshake = peers.handshake(of: member) else {
       return
         "\(name) has not said which versions it supports; start it so that it connects to"
         + " the leader (node \(node)), or remove it"
     }
-    guard !hello.applies(version) else { return nil }
+    guard !handshake.applies(version) else { return nil }
     return
-      "\(name) supports versions \(hello.versions.lowerBound) to"
-      + " \(hello.versions.upperBound); upgrade or remove it first"
+      "\(name) supports versions \(handshake.versions.lowerBound) to"
+      + " \(handshake.versions.upperBound); upgrade or remove it first"
   }
 
   /// Records an upgrade request from a local client.
@@ -130,8 +130,8 @@ struct BehaviourGate {
   func newestForAll(_ members: [Member], peers: Peers) -> UInt32 {
     var newest = UInt32(versions.upperBound)
     for member in members where member.id != node {
-      let hello = peers.hello(of: member)
-      newest = min(newest, hello.map { UInt32($0.versions.upperBound) } ?? Behaviour.first)
+      let handshake = peers.handshake(of: member)
+      newest = min(newest, handshake.map { UInt32($0.versions.upperBound) } ?? Behaviour.first)
     }
     return newest
   }

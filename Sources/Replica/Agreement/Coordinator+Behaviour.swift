@@ -18,7 +18,7 @@ extension Coordinator {
 
   /// Checks the local upgrade requests that have not been proposed yet, and rejects those that the
   /// gate forbids.
-  mutating func refuseRaises(_ effects: inout Effects) {
+  mutating func rejectRaises(_ effects: inout Effects) {
     for raise in gate.waiting({ pending.contains($0) })
     where !queue.isInFlight(raise.request) && machine.outcome(of: raise.request) == nil {
       if let reason = rejectionReason(toVersion: raise.version) {
@@ -65,15 +65,15 @@ extension Coordinator {
     // Until then, the log may contain an upgrade that this leader has not applied.
     guard mayPropose else { return .refused(MembershipError(.notCommittedYet)) }
     let version = gate.pendingVersion(inForce: machine.behaviourVersion) { queue.isInFlight($0) }
-    guard let hello = peers.unknown.first(where: { $0.node == id }) else {
+    guard let handshake = peers.unknown.first(where: { $0.node == id }) else {
       let isMember = consensus.configuration?.member(id) != nil
       return isMember || version <= Behaviour.first
         ? nil : .refused(MembershipError(.notHeardFrom(id)))
     }
-    guard !hello.applies(version) else { return nil }
+    guard !handshake.applies(version) else { return nil }
     return .refused(
-      "node \(id) supports behaviour versions \(hello.versions.lowerBound) to"
-        + " \(hello.versions.upperBound), but the cluster is at version \(version); upgrade the"
+      "node \(id) supports behaviour versions \(handshake.versions.lowerBound) to"
+        + " \(handshake.versions.upperBound), but the cluster is at version \(version); upgrade the"
         + " node first")
   }
 }

@@ -16,7 +16,7 @@ extension Coordinator {
   /// Runs on every iteration.
   mutating func flushReports(_ now: Moment, _ effects: inout Effects) {
     let votes = machine.marker.configuration?.isVoter(identity.id) ?? false
-    reports.refresh(from: machine, votes: votes || planted.bug == .learnersCountInHash)
+    reports.refresh(from: machine, votes: votes || injector.bug == .learnersCountInHash)
     guard !reports.isEmpty, may(.report) else { return }
     let leader = consensus.leader
     if mayPropose {

@@ -26,7 +26,7 @@ struct Admission {
   let own: Member
   /// The voters that the operator configured, including this node.
   let voters: [NodeID]
-  let mayFound: Bool
+  let mayBootstrap: Bool
   /// The reason why this node is outside the cluster, or `nil` if it is not.
   private(set) var outside: String?
   /// Whether an applied configuration has ever listed this incarnation.
@@ -38,10 +38,10 @@ struct Admission {
   private var announcedAt = Int64.min / 2
   private static let announceInterval: Int64 = 200_000
 
-  init(own: Member, voters: [NodeID], mayFound: Bool) {
+  init(own: Member, voters: [NodeID], mayBootstrap: Bool) {
     self.own = own
     self.voters = voters
-    self.mayFound = mayFound
+    self.mayBootstrap = mayBootstrap
   }
 
   private var name: String {
@@ -51,30 +51,32 @@ struct Admission {
   // MARK: Bootstrapping
 
   /// Whether the settings allow bootstrapping and no existing cluster is known.
-  var isFree: Bool { mayFound && founded == nil }
+  var isFree: Bool { mayBootstrap && founded == nil }
 
   /// Returns this node and the configured peers whose latest handshake says that they are also new.
-  func founders(_ hellos: [HandshakeMessage]) -> [Member] {
+  func initialMembers(_ hellos: [HandshakeMessage]) -> [Member] {
     let others = hellos.filter { $0.isNew && voters.contains($0.node) }.map(\.member)
     return (others + [own]).sorted { $0.id < $1.id }
   }
 
   /// Returns whether to announce the initial members now. They are announced on every change, and
   /// periodically in case a message is lost.
-  mutating func shouldAnnounce(_ founders: [Member], _ now: Int64) -> Bool {
-    guard founders != announced || now - announcedAt >= Self.announceInterval else { return false }
-    (announced, announcedAt) = (founders, now)
+  mutating func shouldAnnounce(_ initialMembers: [Member], _ now: Int64) -> Bool {
+    guard initialMembers != announced || now - announcedAt >= Self.announceInterval else {
+      return false
+    }
+    (announced, announcedAt) = (initialMembers, now)
     return true
   }
 
   /// Records that the cluster already exists, and returns whether that is new information. Rejected
   /// peers count too: a node that lost its disk dials only the initial members, and may have no
   /// other way to find out.
-  mutating func learn(from hello: HandshakeMessage) -> Bool {
-    guard founded == nil, let configuration = hello.configuration, !names(configuration) else {
+  mutating func learn(from handshake: HandshakeMessage) -> Bool {
+    guard founded == nil, let configuration = handshake.configuration, !names(configuration) else {
       return false
     }
-    founded = (hello.node, configuration.highestID)
+    founded = (handshake.node, configuration.highestID)
     return true
   }
 
@@ -86,9 +88,9 @@ struct Admission {
   ///
   /// - Parameter founders: The initial members that this node proposes, or empty if it must not
   ///   bootstrap.
-  mutating func seek(_ hellos: [HandshakeMessage], founders: [Member]) -> Configuration? {
+  mutating func seek(_ hellos: [HandshakeMessage], initialMembers: [Member]) -> Configuration? {
     outside = nil
-    switch evaluate(hellos, founders) {
+    switch evaluate(hellos, initialMembers) {
     case .wait: return nil
     case .stayOutside(let reason):
       outside = reason
@@ -97,7 +99,7 @@ struct Admission {
     }
   }
 
-  private func evaluate(_ hellos: [HandshakeMessage], _ founders: [Member]) -> Verdict {
+  private func evaluate(_ hellos: [HandshakeMessage], _ initialMembers: [Member]) -> Verdict {
     // One peer that lists this node is enough. The others may be lagging, or may have sent their
     // handshake before this node was added.
     let naming = hellos.last { $0.configuration.map(names) ?? false }
@@ -107,24 +109,24 @@ struct Admission {
         "\(name) is not a member according to node \(founded.by):"
           + " \(Advice.howToJoin(for: own.id, above: founded.highestID))")
     }
-    guard mayFound else {
+    guard mayBootstrap else {
       return .stayOutside(
         "node \(own.id) is set to join an existing cluster but has not heard from any"
           + " member: check --peers, and add the node with `exctl member add` or `exctl member"
           + " replace`")
     }
-    return evaluate(peers: hellos, founders)
+    return evaluate(peers: hellos, initialMembers)
   }
 
   /// Checks whether all configured peers propose the same initial members.
-  private func evaluate(peers hellos: [HandshakeMessage], _ founders: [Member]) -> Verdict {
+  private func evaluate(peers hellos: [HandshakeMessage], _ initialMembers: [Member]) -> Verdict {
     let peers = voters.filter { $0 != own.id }
     let heard = peers.compactMap { peer in hellos.first { $0.node == peer } }
-    if let other = heard.first(where: { hello in
-      hello.founders.contains { !voters.contains($0.id) }
+    if let other = heard.first(where: { handshake in
+      handshake.initialMembers.contains { !voters.contains($0.id) }
     }) {
       return .stayOutside(
-        "node \(other.node) expects the initial members \(other.founders.map(\.id)), but"
+        "node \(other.node) expects the initial members \(other.initialMembers.map(\.id)), but"
           + " node \(own.id) expects \(voters): start all nodes with the same --peers")
     }
     guard heard.count == peers.count else { return .wait }
@@ -135,8 +137,8 @@ struct Admission {
           + " directory and a new id, then run `exctl member replace`"
       )
     }
-    guard heard.allSatisfy({ $0.founders == founders }) else { return .wait }
-    guard let configuration = Configuration(voters: founders) else {
+    guard heard.allSatisfy({ $0.initialMembers == initialMembers }) else { return .wait }
+    guard let configuration = Configuration(voters: initialMembers) else {
       preconditionFailure("the initial voters are invalid")
     }
     return .begin(configuration)

@@ -3,7 +3,7 @@
 //
 // Invariant: decoding is bounded and never traps.
 // Not here: executing requests (Node's core thread, Coordinator+Members), and which peers accept
-// them (HandshakeMessage.takesRequests).
+// them (HandshakeMessage.acceptsAdminRequests).
 
 import Raft
 import Wire

@@ -21,21 +21,21 @@ extension Coordinator {
   }
 
   /// The initial members that this node proposes, or empty if it must not bootstrap.
-  var founders: [Member] { isNew ? admission.founders(peers.hellos) : [] }
+  var initialMembers: [Member] { isNew ? admission.initialMembers(peers.hellos) : [] }
 
   /// Announces the proposed initial members to all peers.
-  mutating func announceFounders(_ now: Moment, _ effects: inout Effects) {
-    guard isNew, admission.shouldAnnounce(founders, now.monotonic) else { return }
+  mutating func announceInitialMembers(_ now: Moment, _ effects: inout Effects) {
+    guard isNew, admission.shouldAnnounce(initialMembers, now.monotonic) else { return }
     sendHellos(now, &effects)
   }
 
   /// Records that the cluster already exists, if the peer's handshake shows that.
   mutating func learnOfCluster(
-    from hello: HandshakeMessage, _ now: Moment, _ effects: inout Effects
+    from handshake: HandshakeMessage, _ now: Moment, _ effects: inout Effects
   ) {
-    guard !consensus.isActive, hello.genesisHash == bootstrap.hash else { return }
+    guard !consensus.isActive, handshake.genesisHash == bootstrap.hash else { return }
     let wasNew = isNew
-    guard admission.learn(from: hello) else { return }
+    guard admission.learn(from: handshake) else { return }
     if wasNew { sendHellos(now, &effects) }
     seekConfiguration(now, &effects)
   }
@@ -43,26 +43,28 @@ extension Coordinator {
   /// Activates Raft if the peers' handshakes determine a configuration. Then notifies all peers,
   /// since some of them may not be connected to each other yet.
   mutating func seekConfiguration(_ now: Moment, _ effects: inout Effects) {
-    guard let configuration = admission.seek(peers.hellos, founders: founders) else { return }
+    guard let configuration = admission.seek(peers.hellos, initialMembers: initialMembers) else {
+      return
+    }
     consensus.activate(configuration)
     configurationChanged()
     sendHellos(now, &effects)
   }
 
   private func sendHellos(_ now: Moment, _ effects: inout Effects) {
-    for peer in peers.connected { sendHello(to: peer, now, &effects) }
+    for peer in peers.connected { sendHandshake(to: peer, now, &effects) }
   }
 
-  func sendHello(to peer: NodeID, _ now: Moment, _ effects: inout Effects) {
-    effects.send(.hello(hello), to: peer, now)
+  func sendHandshake(to peer: NodeID, _ now: Moment, _ effects: inout Effects) {
+    effects.send(.handshake(handshake), to: peer, now)
   }
 
   /// Runs the admission steps that need no handshake: a single-node cluster bootstraps at once, and
   /// a join-only node reports that it is waiting.
   mutating func seekAtStart(_ now: Moment, _ effects: inout Effects) {
-    announceFounders(now, &effects)
+    announceInitialMembers(now, &effects)
     guard !consensus.isActive, !has(.outside) else { return }
-    guard admission.voters.count == 1 || !settings.mayFound else { return }
+    guard admission.voters.count == 1 || !settings.mayBootstrap else { return }
     seekConfiguration(now, &effects)
   }
 

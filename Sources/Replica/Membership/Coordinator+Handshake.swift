@@ -14,55 +14,58 @@ import Wire
 
 extension Coordinator {
   /// The handshake that this node sends on every new connection.
-  public var hello: HandshakeMessage {
+  public var handshake: HandshakeMessage {
     HandshakeMessage(
       genesisHash: bootstrap.hash, node: identity.id, incarnation: identity.incarnation,
-      history: rollbacks.history, boots: rollbacks.heard, founders: founders,
+      history: rollbacks.history, boots: rollbacks.heard, initialMembers: initialMembers,
       configuration: consensus.configuration, versions: gate.versions,
       priority: settings.consensus.priority)
   }
 
   /// Handles a peer's handshake. If it is rejected, the caller must close the connection.
   public mutating func greet(
-    _ hello: HandshakeMessage, _ now: Moment, _ effects: inout Effects
+    _ handshake: HandshakeMessage, _ now: Moment, _ effects: inout Effects
   ) -> HandshakeResult {
-    learnOfCluster(from: hello, now, &effects)
+    learnOfCluster(from: handshake, now, &effects)
     // Ignore a rolled-back peer's information, which may have come from other rolled-back nodes.
-    if hello.genesisHash == bootstrap.hash, !isRolledBack(hello) {
-      checkOwnDirectory(by: hello, now, &effects)
-      noteExchange(of: hello, now, &effects)
+    if handshake.genesisHash == bootstrap.hash, !isRolledBack(handshake) {
+      checkOwnDirectory(by: handshake, now, &effects)
+      noteExchange(of: handshake, now, &effects)
     }
-    if let reason = rejectionReason(to: hello) {
-      if consensus.configuration?.member(hello.node) == nil, hello.genesisHash == bootstrap.hash,
-        hello.node != identity.id
+    if let reason = rejectionReason(to: handshake) {
+      if consensus.configuration?.member(handshake.node) == nil,
+        handshake.genesisHash == bootstrap.hash,
+        handshake.node != identity.id
       {
-        peers.remember(unknown: hello)
+        peers.remember(unknown: handshake)
       }
       return .refuse(reason)
     }
-    accept(hello, now, &effects)
+    accept(handshake, now, &effects)
     return .accept
   }
 
-  private mutating func accept(_ hello: HandshakeMessage, _ now: Moment, _ effects: inout Effects) {
-    if rollbacks.take(hello.boot) { effects.boots = rollbacks.heard }
-    consensus.learnPriority(of: hello.node, hello.priority)
-    forwarding.forget(hello.node)
+  private mutating func accept(
+    _ handshake: HandshakeMessage, _ now: Moment, _ effects: inout Effects
+  ) {
+    if rollbacks.take(handshake.boot) { effects.boots = rollbacks.heard }
+    consensus.learnPriority(of: handshake.node, handshake.priority)
+    forwarding.forget(handshake.node)
     health.repeatSoon()
     let members = consensus.configuration?.members ?? []
-    peers.remember(hello) { node in
+    peers.remember(handshake) { node in
       admission.voters.contains(node) || members.contains { $0.id == node }
     }
     if !consensus.isActive {
-      announceFounders(now, &effects)
+      announceInitialMembers(now, &effects)
       seekConfiguration(now, &effects)
-    } else if hello.configuration == nil {
+    } else if handshake.configuration == nil {
       // This node's last handshake may predate its activation, and the peer may have no other
       // source for the configuration.
-      sendHello(to: hello.node, now, &effects)
+      sendHandshake(to: handshake.node, now, &effects)
     }
     // Writes forwarded over the old connection may have been lost.
-    if hello.node == consensus.leader { resendPending() }
+    if handshake.node == consensus.leader { resendPending() }
   }
 
   /// Reports that the peer closed the connection on which it sends to this node.
@@ -74,13 +77,14 @@ extension Coordinator {
   }
 
   /// Returns the reason to reject a peer, or `nil` to accept it.
-  private func rejectionReason(to hello: HandshakeMessage) -> String? {
-    guard hello.genesisHash == bootstrap.hash else {
-      return "node \(hello.node) has genesis \(Hex.encode(hello.genesisHash)), node"
+  private func rejectionReason(to handshake: HandshakeMessage) -> String? {
+    guard handshake.genesisHash == bootstrap.hash else {
+      return "node \(handshake.node) has genesis \(Hex.encode(handshake.genesisHash)), node"
         + " \(identity.id) has genesis \(Hex.encode(bootstrap.hash)): they are different clusters"
     }
-    guard hello.node != identity.id else {
-      return "the peer has the same id as this node (\(hello.node)): either two nodes share an id,"
+    guard handshake.node != identity.id else {
+      return
+        "the peer has the same id as this node (\(handshake.node)): either two nodes share an id,"
         + " or the node is connecting to itself"
     }
     if has(.rolledBackDirectory) {
@@ -88,38 +92,41 @@ extension Coordinator {
         "the data directory of node \(identity.id) was rolled back, so the node cannot"
         + " rejoin"
     }
-    if isRolledBack(hello) {
+    if isRolledBack(handshake) {
       return
-        "the data directory of node \(hello.node) was rolled back and may have lost"
+        "the data directory of node \(handshake.node) was rolled back and may have lost"
         + " acknowledged entries: \(Advice.afterRollback)"
     }
-    guard hello.versions.overlaps(gate.versions) else {
+    guard handshake.versions.overlaps(gate.versions) else {
       return
-        "node \(hello.node) supports behaviour versions \(hello.versions), but node"
+        "node \(handshake.node) supports behaviour versions \(handshake.versions), but node"
         + " \(identity.id) supports \(gate.versions): upgrade the older node"
     }
     guard let configuration = consensus.configuration else {
-      let isListed = hello.configuration?.incarnation(of: identity.id) == identity.incarnation
-      return isListed || admission.voters.contains(hello.node)
+      let isListed = handshake.configuration?.incarnation(of: identity.id) == identity.incarnation
+      return isListed || admission.voters.contains(handshake.node)
         ? nil
-        : "node \(hello.node) is not among the peers \(admission.voters) of node \(identity.id)"
+        : "node \(handshake.node) is not among the peers \(admission.voters) of node \(identity.id)"
     }
-    if let other = hello.configuration, other.lineage != configuration.lineage {
-      return "node \(hello.node) belongs to cluster \(clusterName(other)), node \(identity.id) to"
+    if let other = handshake.configuration, other.lineage != configuration.lineage {
+      return
+        "node \(handshake.node) belongs to cluster \(clusterName(other)), node \(identity.id) to"
         + " cluster \(clusterName(configuration)): one was restored or recovered from the other;"
         + " to move a node, start it with an empty data directory and a new id, then run `exctl"
         + " member replace` or `exctl member add`"
     }
-    guard let known = configuration.incarnation(of: hello.node) else {
-      if isAhead(hello, configuration) { return nil }
-      return "node \(hello.node) with incarnation \(Hex.encode(hello.incarnation)) is not a member"
+    guard let known = configuration.incarnation(of: handshake.node) else {
+      if isAhead(handshake, configuration) { return nil }
+      return
+        "node \(handshake.node) with incarnation \(Hex.encode(handshake.incarnation)) is not a member"
         + " (it was removed or never added):"
-        + " \(Advice.howToJoin(for: hello.node, above: configuration.highestID))"
+        + " \(Advice.howToJoin(for: handshake.node, above: configuration.highestID))"
     }
-    guard known == hello.incarnation else {
-      return "node \(hello.node) has incarnation \(Hex.encode(hello.incarnation)), but the cluster"
+    guard known == handshake.incarnation else {
+      return
+        "node \(handshake.node) has incarnation \(Hex.encode(handshake.incarnation)), but the cluster"
         + " expects \(Hex.encode(known)), so its data directory was replaced:"
-        + " \(Advice.howToJoin(for: hello.node, above: configuration.highestID))"
+        + " \(Advice.howToJoin(for: handshake.node, above: configuration.highestID))"
     }
     return nil
   }
@@ -142,26 +149,26 @@ extension Coordinator {
   /// Returns whether the peer joined after this node's latest configuration: it has a higher id,
   /// and its own configuration lists both nodes. Such a peer must be accepted because it may be the
   /// leader, and no other node may be able to update this one. Read replicas never lead.
-  private func isAhead(_ hello: HandshakeMessage, _ configuration: Configuration) -> Bool {
-    guard hello.node > configuration.highestID, !hello.node.isReader,
-      let newer = hello.configuration
+  private func isAhead(_ handshake: HandshakeMessage, _ configuration: Configuration) -> Bool {
+    guard handshake.node > configuration.highestID, !handshake.node.isReader,
+      let newer = handshake.configuration
     else {
       return false
     }
-    return newer.incarnation(of: hello.node) == hello.incarnation
+    return newer.incarnation(of: handshake.node) == handshake.incarnation
       && newer.incarnation(of: identity.id) == identity.incarnation
   }
 
   // MARK: Rollback detection
 
-  private func isRolledBack(_ hello: HandshakeMessage) -> Bool {
-    rollbacks.isRolledBack(hello) && !planted.has(.takesOldDisks)
+  private func isRolledBack(_ handshake: HandshakeMessage) -> Bool {
+    rollbacks.isRolledBack(handshake) && !injector.has(.takesOldDisks)
   }
 
   private mutating func checkOwnDirectory(
-    by hello: HandshakeMessage, _ now: Moment, _ effects: inout Effects
+    by handshake: HandshakeMessage, _ now: Moment, _ effects: inout Effects
   ) {
-    if rollbacks.detectOwnRollback(by: hello) { effects.boots = rollbacks.heard }
+    if rollbacks.detectOwnRollback(by: handshake) { effects.boots = rollbacks.heard }
     guard has(.rolledBackDirectory) else { return }
     updateCampaignPermission()
     consensus.stepDown(&output)

@@ -38,7 +38,7 @@ extension Coordinator {
   public mutating func watchTime(_ isWatched: Bool) { health.watchesTime = isWatched }
 
   /// Rejects all new writes. Pending writes still complete.
-  public mutating func refuseWrites() { health.refusesWrites = true }
+  public mutating func rejectWrites() { health.rejectsWrites = true }
 
   /// Whether draining is complete: no writes or membership changes are pending, and this node
   /// either is not the leader or has no eligible successor.

@@ -33,15 +33,15 @@ struct MemberChange {
 }
 
 extension Coordinator {
-  /// Requests a membership change. The response appears in `Effects.memberAnswers`.
+  /// Requests a membership change. The response appears in `Effects.memberResponses`.
   public mutating func changeMembers(
     _ request: MemberRequest, _ ticket: UInt64, _ now: Moment, _ effects: inout Effects
   ) {
     func answer(_ outcome: ClusterOutcome) {
-      effects.memberAnswers.append(MemberResponse(ticket: ticket, outcome: outcome))
+      effects.memberResponses.append(MemberResponse(ticket: ticket, outcome: outcome))
     }
     guard consensus.role == .leader else { return answer(.notLeader(consensus.leader)) }
-    guard isSound else {
+    guard mayServe else {
       return answer(
         .refused(
           "this leader is about to hand over: try again", code: MembershipError(.handingOver).code
@@ -78,8 +78,8 @@ extension Coordinator {
   }
 
   /// Returns whether the peer accepts forwarded admin requests, according to its handshake.
-  public func takesRequests(_ peer: NodeID) -> Bool {
-    peers.hello(of: peer)?.takesRequests ?? false
+  public func acceptsAdminRequests(_ peer: NodeID) -> Bool {
+    peers.handshake(of: peer)?.acceptsAdminRequests ?? false
   }
 
   /// Returns the member to add. Its incarnation comes from its handshake unless one is given.
@@ -107,7 +107,7 @@ extension Coordinator {
       } else {
         return false
       }
-      effects.memberAnswers.append(MemberResponse(ticket: change.ticket, outcome: outcome))
+      effects.memberResponses.append(MemberResponse(ticket: change.ticket, outcome: outcome))
       return true
     }
   }

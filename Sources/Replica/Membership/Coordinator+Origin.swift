@@ -66,9 +66,11 @@ extension Coordinator {
   // MARK: Peer responses
 
   /// Records the lineage in the handshake of a peer that connected to this node.
-  mutating func noteExchange(of hello: HandshakeMessage, _ now: Moment, _ effects: inout Effects) {
-    guard let other = hello.configuration else { return }
-    note(other.lineage, of: hello.node, now, &effects)
+  mutating func noteExchange(
+    of handshake: HandshakeMessage, _ now: Moment, _ effects: inout Effects
+  ) {
+    guard let other = handshake.configuration else { return }
+    note(other.lineage, of: handshake.node, now, &effects)
   }
 
   /// Handles a peer's rejection of this node's handshake. Parses the peer's lineage from the

@@ -15,10 +15,10 @@ extension Coordinator {
   ///
   /// - Parameter address: Returns the address that a connecting node advertised.
   /// - Returns: A log message describing the change that was started, if any.
-  public mutating func tendReaders(
+  public mutating func updateReadReplicas(
     _ now: Moment, _ effects: inout Effects, address: (NodeID) -> String
   ) -> String? {
-    guard consensus.role == .leader, isSound, machine.behaviourVersion >= Behaviour.people else {
+    guard consensus.role == .leader, mayServe, machine.behaviourVersion >= Behaviour.people else {
       return nil
     }
     guard let change = nextReaderRemoval() ?? nextReaderAddition(address) else { return nil }
@@ -40,18 +40,18 @@ extension Coordinator {
 
   private func nextReaderRemoval() -> MembershipChange? {
     consensus.members.first {
-      $0.member.id.isReader && ($0.ticksSinceContact ?? 0) > settings.readerSilenceTicks
+      $0.member.id.isReader && ($0.ticksSinceContact ?? 0) > settings.readReplicaTimeoutTicks
     }.map { .remove($0.member.id) }
   }
 
   private mutating func nextReaderAddition(_ address: (NodeID) -> String) -> MembershipChange? {
     let isFull = consensus.members.count { $0.standing == .learner } >= Configuration.learnersMax
-    guard !isFull, let hello = peers.takeReader() else { return nil }
-    guard hello.applies(machine.behaviourVersion),
-      consensus.configuration?.member(hello.node) == nil
+    guard !isFull, let handshake = peers.takeReader() else { return nil }
+    guard handshake.applies(machine.behaviourVersion),
+      consensus.configuration?.member(handshake.node) == nil
     else { return nil }
     let member = Member(
-      id: hello.node, incarnation: hello.incarnation, address: address(hello.node))
+      id: handshake.node, incarnation: handshake.incarnation, address: address(handshake.node))
     // Remove an unresponsive replica at the same address, which would otherwise block the new one
     // until it times out.
     let silenceMax = settings.consensus.stableTicks

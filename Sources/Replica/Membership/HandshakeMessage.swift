@@ -18,7 +18,7 @@ public struct HandshakeMessage: Hashable, Sendable {
   public var boots: [DirectoryBoot]
   /// The initial members that the sender proposes, sorted by id: itself and the peers that are also
   /// new. Empty if it must not bootstrap, because it has a log or knows of a cluster.
-  public var founders: [Member]
+  public var initialMembers: [Member]
   /// The sender's effective configuration, if any.
   public var configuration: Configuration?
   /// The behaviour versions that the sender supports (`Behaviour`).
@@ -29,7 +29,7 @@ public struct HandshakeMessage: Hashable, Sendable {
   public init(
     genesisHash: [UInt8], node: NodeID, incarnation: UInt64,
     history: DirectoryHistory = DirectoryHistory(), boots: [DirectoryBoot] = [],
-    founders: [Member], configuration: Configuration?,
+    initialMembers: [Member], configuration: Configuration?,
     versions: ClosedRange<UInt16> = HandshakeMessage.ownVersions,
     priority: UInt8 = 100
   ) {
@@ -38,7 +38,7 @@ public struct HandshakeMessage: Hashable, Sendable {
     self.incarnation = incarnation
     self.history = history
     self.boots = boots
-    self.founders = founders
+    self.initialMembers = initialMembers
     self.configuration = configuration
     self.versions = versions
     self.priority = priority
@@ -62,10 +62,10 @@ public struct HandshakeMessage: Hashable, Sendable {
 
   /// Whether the sender accepts a forwarded `ClusterRequest`. Release 0.1 does not, and can be
   /// recognised because it supports no behaviour version above 3.
-  var takesRequests: Bool { applies(Behaviour.keptNotes) }
+  var acceptsAdminRequests: Bool { applies(Behaviour.keptNotes) }
 
   /// Whether the sender may take part in bootstrapping a cluster.
-  public var isNew: Bool { !founders.isEmpty }
+  public var isNew: Bool { !initialMembers.isEmpty }
 
   /// The encoded handshake.
   ///
@@ -81,8 +81,8 @@ public struct HandshakeMessage: Hashable, Sendable {
     history.encode(into: &writer)
     writer.u16(UInt16(boots.count))
     for boot in boots { boot.encode(into: &writer) }
-    writer.u8(UInt8(founders.count))
-    for founder in founders {
+    writer.u8(UInt8(initialMembers.count))
+    for founder in initialMembers {
       writer.u64(founder.id.value)
       writer.u64(founder.incarnation)
     }
@@ -108,9 +108,9 @@ public struct HandshakeMessage: Hashable, Sendable {
     for _ in 0..<known { boots.append(try DirectoryBoot(decoding: &reader)) }
     let count = Int(try reader.u8())
     guard count <= Configuration.votersMax else { throw .invalid("hello founders") }
-    founders = []
+    initialMembers = []
     for _ in 0..<count {
-      founders.append(Member(id: NodeID(try reader.u64()), incarnation: try reader.u64()))
+      initialMembers.append(Member(id: NodeID(try reader.u64()), incarnation: try reader.u64()))
     }
     let low = try reader.u16()
     let high = try reader.u16()

@@ -61,7 +61,7 @@ struct Health {
   var isSpaceLow = false
   /// Whether this node is shutting down. It still accepts writes.
   var isDraining = false
-  var refusesWrites = false
+  var rejectsWrites = false
   /// Whether an operator has asked this node to avoid leadership.
   var isResting = false
   /// Whether local clients are waiting for time-driven events.
@@ -147,7 +147,7 @@ struct DiskLatencyMonitor {
   /// Checks whether the store is making progress. Call it on every tick.
   mutating func check(against applied: borrowing AppliedQueue, _ now: Int64) {
     checkedAt = now
-    if applied.hasRoom || applied.stored != stored || applied.outstandingCount == 0 {
+    if applied.hasCapacity || applied.stored != stored || applied.outstandingCount == 0 {
       waitsSince = nil
       stored = applied.stored
     } else if waitsSince == nil {

@@ -16,10 +16,10 @@ struct Peers {
   private(set) var unknown: [HandshakeMessage] = []
   private(set) var connected: [NodeID] = []
 
-  func hello(of node: NodeID) -> HandshakeMessage? { hellos.first { $0.node == node } }
+  func handshake(of node: NodeID) -> HandshakeMessage? { hellos.first { $0.node == node } }
 
   /// Returns the member's latest handshake, provided that the incarnation matches.
-  func hello(of member: Member) -> HandshakeMessage? {
+  func handshake(of member: Member) -> HandshakeMessage? {
     hellos.first { $0.node == member.id && $0.incarnation == member.incarnation }
   }
 
@@ -32,17 +32,19 @@ struct Peers {
   mutating func disconnect(_ node: NodeID) { connected.removeAll { $0 == node } }
 
   /// Records an accepted handshake. Also drops disconnected peers for which `isKept` is false.
-  mutating func remember(_ hello: HandshakeMessage, keeping isKept: (NodeID) -> Bool) {
-    unknown.removeAll { $0.node == hello.node }
-    hellos.removeAll { $0.node == hello.node || !isKept($0.node) && !connected.contains($0.node) }
-    hellos.append(hello)
-    connect(hello.node)
+  mutating func remember(_ handshake: HandshakeMessage, keeping isKept: (NodeID) -> Bool) {
+    unknown.removeAll { $0.node == handshake.node }
+    hellos.removeAll {
+      $0.node == handshake.node || !isKept($0.node) && !connected.contains($0.node)
+    }
+    hellos.append(handshake)
+    connect(handshake.node)
   }
 
   /// Records the handshake of a rejected non-member.
-  mutating func remember(unknown hello: HandshakeMessage) {
-    unknown.removeAll { $0.node == hello.node }
-    unknown.append(hello)
+  mutating func remember(unknown handshake: HandshakeMessage) {
+    unknown.removeAll { $0.node == handshake.node }
+    unknown.append(handshake)
     if unknown.count > Self.unknownMax { unknown.removeFirst() }
   }
 

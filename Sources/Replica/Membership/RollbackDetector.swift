@@ -42,15 +42,15 @@ struct RollbackDetector: Sendable {
   /// Returns whether the peer's directory was rolled back, according to this node's records or the
   /// peer's own. Never record such a peer's boot: it would make the original directory look rolled
   /// back.
-  func isRolledBack(_ hello: HandshakeMessage) -> Bool {
-    Self.contradict(heard, hello.history, of: hello.member)
-      || Self.contradict(hello.boots, hello.history, of: hello.member)
+  func isRolledBack(_ handshake: HandshakeMessage) -> Bool {
+    Self.contradict(heard, handshake.history, of: handshake.member)
+      || Self.contradict(handshake.boots, handshake.history, of: handshake.member)
   }
 
   /// Checks the local directory against the boots that the peer remembers. Returns `true` if this
   /// reveals a rollback for the first time.
-  mutating func detectOwnRollback(by hello: HandshakeMessage) -> Bool {
-    guard !isOwnRolledBack, Self.contradict(hello.boots, history, of: own) else { return false }
+  mutating func detectOwnRollback(by handshake: HandshakeMessage) -> Bool {
+    guard !isOwnRolledBack, Self.contradict(handshake.boots, history, of: own) else { return false }
     isOwnRolledBack = true
     // Persist the finding as a boot that can never match the history.
     _ = take(DirectoryBoot(node: own.id, incarnation: own.incarnation, age: .max, nonce: 0))

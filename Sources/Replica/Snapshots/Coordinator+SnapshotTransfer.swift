@@ -36,7 +36,7 @@ extension Coordinator {
     server.agreed(at: agreedIndex, now.monotonic)
     if !server.isIdle { server.tick(now.monotonic, &effects.snapshots) }
     requestComparison(now, &effects)
-    if isSound { server.makeIfDue(now.monotonic, &effects.snapshots) }
+    if mayServe { server.makeIfDue(now.monotonic, &effects.snapshots) }
   }
 
   private mutating func tickFetch(_ now: Moment, _ effects: inout Effects) {
@@ -68,7 +68,7 @@ extension Coordinator {
   private mutating func endNeedlessFetch(_ now: Moment, _ effects: inout Effects) {
     guard client.isActive, client.installing == nil else { return }
     if !needsState, machine.marker.applied.index.value >= client.atLeast {
-      if client.hasBegun, planted.has(.installsOlder) { return }
+      if client.hasBegun, injector.has(.installsOlder) { return }
       client.cancel(now, &effects)
     } else if let snapshot = client.snapshot,
       snapshot.index < max(retention.base.index, retention.compactionIndex)
@@ -90,8 +90,8 @@ extension Coordinator {
     case .compare(let atLeast):
       guard atLeast <= consensus.lastIndex.value else { return }
       compare(now, &effects)
-    case .manifestRequest, .pieceRequest, .done, .keepalive: serve(message, to: peer, now, &effects)
-    case .manifest, .piece, .refused: client.receive(message, from: peer, now, &effects)
+    case .manifestRequest, .chunkRequest, .done, .keepalive: serve(message, to: peer, now, &effects)
+    case .manifest, .chunk, .refused: client.receive(message, from: peer, now, &effects)
     }
   }
 
@@ -101,9 +101,9 @@ extension Coordinator {
     if case .keepalive = message { consensus.reportSnapshotProgress(to: peer) }
     server.agreed(at: agreedIndex, now.monotonic)
     var subject = server.latest?.id
-    if case .pieceRequest = message { subject = server.sent(to: peer) }
+    if case .chunkRequest = message { subject = server.sent(to: peer) }
     let answer = server.receive(
-      message, from: peer, stored: isSound ? applied.stored : nil, trustToSend(subject),
+      message, from: peer, stored: mayServe ? applied.stored : nil, trustToSend(subject),
       now.monotonic, &effects.snapshots)
     if let answer { effects.send(.snapshot(answer), to: peer, now) }
   }
@@ -144,11 +144,11 @@ extension Coordinator {
   /// Delivers the result of `SnapshotEffect.read`. Pass `nil` if the chunk is unreadable or
   /// corrupt.
   public mutating func snapshotRead(
-    peer: NodeID, transfer: UInt64, piece: SnapshotChunk, bytes: [UInt8]?, _ now: Moment,
+    peer: NodeID, transfer: UInt64, chunk: SnapshotChunk, bytes: [UInt8]?, _ now: Moment,
     _ effects: inout Effects
   ) {
     endContradicted()
-    guard let answer = server.read(peer, transfer, piece, bytes, now.monotonic) else { return }
+    guard let answer = server.read(peer, transfer, chunk, bytes, now.monotonic) else { return }
     effects.send(.snapshot(answer), to: peer, now)
   }
 
@@ -157,10 +157,10 @@ extension Coordinator {
   /// Reports that a chunk is written. `again` lists chunks to refetch because their file failed its
   /// checksum.
   public mutating func installWrote(
-    _ piece: SnapshotChunk, again: [SnapshotChunk] = [], _ now: Moment, _ effects: inout Effects
+    _ chunk: SnapshotChunk, again: [SnapshotChunk] = [], _ now: Moment, _ effects: inout Effects
   ) {
     endNeedlessFetch(now, &effects)
-    client.wrote(piece, again: again, now, &effects)
+    client.wrote(chunk, again: again, now, &effects)
   }
 
   /// Reports a failed install, such as a full disk or a state hash mismatch. The node then tries

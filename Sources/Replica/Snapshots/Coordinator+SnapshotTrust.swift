@@ -11,7 +11,7 @@ extension Coordinator {
   /// Aborts the transfers of unconfirmed snapshots that have since been disputed.
   mutating func endContradicted() {
     for snapshot in server.unconfirmed where trust(since: snapshot.index.value) == .disputed {
-      if planted.has(.sendsContradicted) { continue }
+      if injector.has(.sendsContradicted) { continue }
       server.contradicted(snapshot)
     }
   }
@@ -19,8 +19,8 @@ extension Coordinator {
   /// Returns how far the voters confirm a requested snapshot.
   func trustToSend(_ snapshot: EntryID?) -> StateTrust {
     var trust = snapshot.map { self.trust(since: $0.index.value) } ?? .open
-    if trust != .agreed, planted.has(.servesUncompared) { trust = .agreed }
-    if trust == .disputed, planted.has(.sendsContradicted) { trust = .open }
+    if trust != .agreed, injector.has(.servesUncompared) { trust = .agreed }
+    if trust == .disputed, injector.has(.sendsContradicted) { trust = .open }
     return trust
   }
 
@@ -30,7 +30,7 @@ extension Coordinator {
     guard let isAgreed = server.isAgreed(for: peer), let snapshot = server.sent(to: peer) else {
       return nil
     }
-    if isAgreed || planted.bug == .sendsContradicted { return isAgreed }
+    if isAgreed || injector.bug == .sendsContradicted { return isAgreed }
     return trust(since: snapshot.index.value) == .disputed ? nil : false
   }
 
@@ -63,7 +63,7 @@ extension Coordinator {
 
   /// Starts or requests a state comparison for a snapshot that a peer is waiting for.
   mutating func requestComparison(_ now: Moment, _ effects: inout Effects) {
-    guard let index = server.wantsComparison, isSound else { return }
+    guard let index = server.wantsComparison, mayServe else { return }
     let trust = trust(since: index)
     guard trust != .agreed,
       reports.mayCompare(isDisputed: trust == .disputed, now.monotonic)

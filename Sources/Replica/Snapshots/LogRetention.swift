@@ -15,7 +15,7 @@ import Wire
 /// The start of the log, and its cumulative size by index, sampled at about 1 % of the trailing
 /// window.
 struct LogRetention: Sendable {
-  var planted = BugInjector<ReplicaBug>()
+  var injector = BugInjector<ReplicaBug>()
   private static let samplesMax = 4096
   /// The bytes to retain even if no active member needs them.
   private let trailingBytes: UInt64
@@ -87,7 +87,7 @@ struct LogRetention: Sendable {
     if floor > wanted, floor > compactionIndex.value, enforcesLimit() { wanted = floor }
     wanted = min(wanted, applied.value)
     var limit = min(wanted, flushed)
-    if wanted > limit, planted.has(.compactsBeforeFlush) { limit = wanted }
+    if wanted > limit, injector.has(.compactsBeforeFlush) { limit = wanted }
     if let installing { limit = min(limit, installing.index.value) }
     guard limit > compactionIndex.value else { return nil }
     compactionIndex = LogIndex(limit)

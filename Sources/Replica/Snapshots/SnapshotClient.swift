@@ -47,7 +47,7 @@ struct SnapshotClient: Sendable {
   }
 
   private struct Asked: Sendable {
-    var piece: SnapshotChunk
+    var chunk: SnapshotChunk
     var at: Int64
     var attempts = 1
     var isHere = false
@@ -141,7 +141,7 @@ struct SnapshotClient: Sendable {
     switch message {
     case .manifest(transfer, let id, let total, let offset, let bytes):
       take(id, Int(total), Int(offset), bytes, now, &effects)
-    case .piece(transfer, let piece, let bytes): take(piece, bytes, now, &effects)
+    case .chunk(transfer, let chunk, let bytes): take(chunk, bytes, now, &effects)
     case .refused(transfer, .preparing):
       guard case .asking(_, _) = stage else { return }
       let since = preparesSince ?? now.monotonic
@@ -178,33 +178,33 @@ struct SnapshotClient: Sendable {
   }
 
   private mutating func take(
-    _ piece: SnapshotChunk, _ bytes: [UInt8], _ now: Moment, _ effects: inout Effects
+    _ chunk: SnapshotChunk, _ bytes: [UInt8], _ now: Moment, _ effects: inout Effects
   ) {
-    guard stage == .fetching, let i = asked.firstIndex(where: { $0.piece == piece }),
+    guard stage == .fetching, let i = asked.firstIndex(where: { $0.chunk == chunk }),
       !asked[i].isHere
     else { return }
-    guard bytes.count == Int(piece.count) else { return leave(now.monotonic) }
+    guard bytes.count == Int(chunk.count) else { return leave(now.monotonic) }
     asked[i].isHere = true
     asked[i].at = now.monotonic
-    effects.snapshots.append(.write(piece: piece, bytes: bytes))
+    effects.snapshots.append(.write(chunk: chunk, bytes: bytes))
   }
 
   // MARK: Driver callbacks
 
   /// Starts fetching the chunks that the driver reported missing, if any.
-  mutating func began(_ pieces: [SnapshotChunk], _ now: Moment, _ effects: inout Effects) {
+  mutating func began(_ chunks: [SnapshotChunk], _ now: Moment, _ effects: inout Effects) {
     guard case .beginning = stage else { return }
     stage = .fetching
-    missing = pieces
+    missing = chunks
     next = 0
     ask(now, &effects)
   }
 
   /// Records a written chunk. `again` lists chunks to refetch because their file is corrupt.
   mutating func wrote(
-    _ piece: SnapshotChunk, again: [SnapshotChunk], _ now: Moment, _ effects: inout Effects
+    _ chunk: SnapshotChunk, again: [SnapshotChunk], _ now: Moment, _ effects: inout Effects
   ) {
-    guard stage == .fetching, let i = asked.firstIndex(where: { $0.piece == piece }) else { return }
+    guard stage == .fetching, let i = asked.firstIndex(where: { $0.chunk == chunk }) else { return }
     asked.remove(at: i)
     hasReceivedChunks = true
     missing += again
@@ -220,9 +220,9 @@ struct SnapshotClient: Sendable {
   private mutating func ask(_ now: Moment, _ effects: inout Effects) {
     guard let source else { return }
     while asked.count < Self.windowMax, next < missing.count {
-      asked.append(Asked(piece: missing[next], at: now.monotonic))
+      asked.append(Asked(chunk: missing[next], at: now.monotonic))
       effects.send(
-        .snapshot(.pieceRequest(transfer: transfer, piece: missing[next])), to: source, now)
+        .snapshot(.chunkRequest(transfer: transfer, chunk: missing[next])), to: source, now)
       next += 1
     }
     guard asked.isEmpty else { return }
@@ -264,7 +264,7 @@ struct SnapshotClient: Sendable {
       asked[i].attempts += 1
       asked[i].at = now.monotonic
       effects.send(
-        .snapshot(.pieceRequest(transfer: transfer, piece: asked[i].piece)), to: source, now)
+        .snapshot(.chunkRequest(transfer: transfer, chunk: asked[i].chunk)), to: source, now)
     }
   }
 

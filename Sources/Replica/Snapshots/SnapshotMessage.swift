@@ -3,7 +3,7 @@
 // The client drives a transfer. It requests the manifest, then the missing chunks a few at a time,
 // and finally reports that it is done. Storage defines the manifest, which is opaque here.
 // Invariants: decoding is bounded and never traps. A chunk or manifest part is at most
-// `pieceBytesMax` bytes.
+// `chunkBytesMax` bytes.
 // Not here: handling the messages (SnapshotClient, SnapshotServer).
 
 import Raft
@@ -17,8 +17,8 @@ public enum SnapshotMessage: Hashable, Sendable {
   /// Client to server: starts a transfer, or requests the next part of the manifest.
   case manifestRequest(transfer: UInt64, atLeast: UInt64, offset: UInt32)
   case manifest(transfer: UInt64, id: EntryID, total: UInt32, offset: UInt32, bytes: [UInt8])
-  case pieceRequest(transfer: UInt64, piece: SnapshotChunk)
-  case piece(transfer: UInt64, piece: SnapshotChunk, bytes: [UInt8])
+  case chunkRequest(transfer: UInt64, chunk: SnapshotChunk)
+  case chunk(transfer: UInt64, chunk: SnapshotChunk, bytes: [UInt8])
   case refused(transfer: UInt64, Refusal)
   /// Client to server: ends the transfer.
   case done(transfer: UInt64)
@@ -42,7 +42,7 @@ public enum SnapshotMessage: Hashable, Sendable {
 
   /// The maximum size of a chunk or manifest part. Chunks of a quarter of this size make the
   /// transfer slower without reducing order latency.
-  public static let pieceBytesMax = 1 << 20
+  public static let chunkBytesMax = 1 << 20
   /// The maximum size of a manifest.
   public static let manifestBytesMax = 16 << 20
 
@@ -64,14 +64,14 @@ public enum SnapshotMessage: Hashable, Sendable {
       writer.u32(total)
       writer.u32(offset)
       writer.blob32(bytes)
-    case .pieceRequest(let transfer, let piece):
+    case .chunkRequest(let transfer, let chunk):
       writer.u8(4)
       writer.u64(transfer)
-      piece.encode(into: &writer)
-    case .piece(let transfer, let piece, let bytes):
+      chunk.encode(into: &writer)
+    case .chunk(let transfer, let chunk, let bytes):
       writer.u8(5)
       writer.u64(transfer)
-      piece.encode(into: &writer)
+      chunk.encode(into: &writer)
       writer.blob32(bytes)
     case .refused(let transfer, let refusal):
       writer.u8(6)
@@ -101,14 +101,14 @@ public enum SnapshotMessage: Hashable, Sendable {
       self = .manifest(
         transfer: transfer, id: EntryID(term: term, index: LogIndex(try reader.u64())),
         total: try reader.u32(), offset: try reader.u32(),
-        bytes: try reader.blob32(limit: Self.pieceBytesMax))
+        bytes: try reader.blob32(limit: Self.chunkBytesMax))
     case 4:
-      self = .pieceRequest(
-        transfer: try reader.u64(), piece: try SnapshotChunk(decoding: &reader))
+      self = .chunkRequest(
+        transfer: try reader.u64(), chunk: try SnapshotChunk(decoding: &reader))
     case 5:
-      self = .piece(
-        transfer: try reader.u64(), piece: try SnapshotChunk(decoding: &reader),
-        bytes: try reader.blob32(limit: Self.pieceBytesMax))
+      self = .chunk(
+        transfer: try reader.u64(), chunk: try SnapshotChunk(decoding: &reader),
+        bytes: try reader.blob32(limit: Self.chunkBytesMax))
     case 6:
       let transfer = try reader.u64()
       guard let refusal = Refusal(rawValue: try reader.u8()) else {
@@ -128,7 +128,7 @@ public struct SnapshotChunk: Hashable, Sendable {
   /// The index of the file in the manifest.
   public var file: UInt32
   public var offset: UInt64
-  /// The length in bytes, at most `SnapshotMessage.pieceBytesMax`.
+  /// The length in bytes, at most `SnapshotMessage.chunkBytesMax`.
   public var count: UInt32
 
   public init(file: UInt32, offset: UInt64, count: UInt32) {
@@ -147,7 +147,7 @@ public struct SnapshotChunk: Hashable, Sendable {
     file = try reader.u32()
     offset = try reader.u64()
     count = try reader.u32()
-    guard offset < 1 << 56, count > 0, count <= SnapshotMessage.pieceBytesMax else {
+    guard offset < 1 << 56, count > 0, count <= SnapshotMessage.chunkBytesMax else {
       throw .invalid("snapshot piece")
     }
   }
@@ -159,12 +159,12 @@ public enum SnapshotEffect: Hashable, Sendable {
   /// Create a snapshot without stopping the store. Call `snapshotMade` or `snapshotFailed`.
   case make
   /// Read a chunk of a local snapshot. Call `snapshotRead`.
-  case read(peer: NodeID, transfer: UInt64, snapshot: EntryID, piece: SnapshotChunk)
+  case read(peer: NodeID, transfer: UInt64, snapshot: EntryID, chunk: SnapshotChunk)
   /// Start or resume installing this manifest next to the current store. Call `installBegan` with
   /// the missing chunks, or `installFailed`.
   case begin(source: NodeID, snapshot: EntryID, manifest: [UInt8])
   /// Write a chunk. Call `installWrote` or `installFailed`.
-  case write(piece: SnapshotChunk, bytes: [UInt8])
+  case write(chunk: SnapshotChunk, bytes: [UInt8])
   /// Verify the complete snapshot, swap it in, and restart from it. Call `installFailed` on
   /// failure.
   case finish

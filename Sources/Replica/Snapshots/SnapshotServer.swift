@@ -67,7 +67,7 @@ struct SnapshotServer: Sendable {
     self.transfersMax = transfersMax
     self.bytesPerSecond = bytesPerSecond
     self.makeEvery = makeEvery
-    tokens = Int64(SnapshotMessage.pieceBytesMax)
+    tokens = Int64(SnapshotMessage.chunkBytesMax)
   }
 
   /// The snapshots that are being transferred and must not be deleted.
@@ -147,7 +147,7 @@ struct SnapshotServer: Sendable {
     switch message {
     case .manifestRequest(let number, let atLeast, let offset):
       return begin(number, peer, atLeast, offset, stored, trust, now, &effects)
-    case .pieceRequest(let number, let piece):
+    case .chunkRequest(let number, let chunk):
       // Abort all transfers if the local state has become unusable.
       if stored == nil { transfers.removeAll() }
       guard let i = position(peer, number), transfers[i].waiting.count < Self.waitingMax else {
@@ -159,7 +159,7 @@ struct SnapshotServer: Sendable {
         return .refused(transfer: number, .unable)
       }
       transfers[i].heard = now
-      if !transfers[i].waiting.contains(piece) { transfers[i].waiting.append(piece) }
+      if !transfers[i].waiting.contains(chunk) { transfers[i].waiting.append(chunk) }
       release(now, &effects)
       return nil
     case .done(let number):
@@ -168,7 +168,7 @@ struct SnapshotServer: Sendable {
     case .keepalive(let number):
       if let i = position(peer, number) { transfers[i].heard = now }
       return nil
-    case .needed, .manifest, .piece, .refused, .compare:
+    case .needed, .manifest, .chunk, .refused, .compare:
       return nil
     }
   }
@@ -204,7 +204,7 @@ struct SnapshotServer: Sendable {
       offset < latest.manifest.count
     else { return .refused(transfer: number, .gone) }
     transfers[i].heard = now
-    let end = min(latest.manifest.count, Int(offset) + SnapshotMessage.pieceBytesMax)
+    let end = min(latest.manifest.count, Int(offset) + SnapshotMessage.chunkBytesMax)
     return .manifest(
       transfer: number, id: latest.id, total: UInt32(latest.manifest.count), offset: offset,
       bytes: Array(latest.manifest[Int(offset)..<end]))
@@ -224,17 +224,17 @@ struct SnapshotServer: Sendable {
 
   /// Returns the message to send to the client after reading a chunk.
   mutating func read(
-    _ peer: NodeID, _ number: UInt64, _ piece: SnapshotChunk, _ bytes: [UInt8]?, _ now: Int64
+    _ peer: NodeID, _ number: UInt64, _ chunk: SnapshotChunk, _ bytes: [UInt8]?, _ now: Int64
   ) -> SnapshotMessage? {
     guard let i = position(peer, number) else { return nil }
-    guard let bytes, bytes.count == Int(piece.count) else {
+    guard let bytes, bytes.count == Int(chunk.count) else {
       // The snapshot's files are missing or corrupt, so stop offering it.
       if latest?.id == transfers[i].snapshot { latest = nil }
       transfers.remove(at: i)
       return .refused(transfer: number, .gone)
     }
     transfers[i].heard = now
-    return .piece(transfer: number, piece: piece, bytes: bytes)
+    return .chunk(transfer: number, chunk: chunk, bytes: bytes)
   }
 
   // MARK: Timers
@@ -250,17 +250,17 @@ struct SnapshotServer: Sendable {
 
   private mutating func release(_ now: Int64, _ effects: inout [SnapshotEffect]) {
     let elapsed = min(max(0, now - filledAt), 1_000_000)
-    let burst = max(Int64(SnapshotMessage.pieceBytesMax), bytesPerSecond / 20)
+    let burst = max(Int64(SnapshotMessage.chunkBytesMax), bytesPerSecond / 20)
     tokens = min(burst, tokens + elapsed * bytesPerSecond / 1_000_000)
     filledAt = now
     for i in transfers.indices {
-      while let piece = transfers[i].waiting.first, tokens >= Int64(piece.count) {
-        tokens -= Int64(piece.count)
+      while let chunk = transfers[i].waiting.first, tokens >= Int64(chunk.count) {
+        tokens -= Int64(chunk.count)
         transfers[i].waiting.removeFirst()
         effects.append(
           .read(
             peer: transfers[i].peer, transfer: transfers[i].number,
-            snapshot: transfers[i].snapshot, piece: piece))
+            snapshot: transfers[i].snapshot, chunk: chunk))
       }
     }
   }

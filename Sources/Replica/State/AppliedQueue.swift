@@ -26,7 +26,7 @@ struct AppliedQueue {
     handedOut = stored
   }
 
-  var hasRoom: Bool { held.count + outstanding.count < limit && weight < weightMax }
+  var hasCapacity: Bool { held.count + outstanding.count < limit && weight < weightMax }
   var heldCount: Int { held.count }
   var outstandingCount: Int { outstanding.count }
 

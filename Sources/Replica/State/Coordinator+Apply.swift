@@ -20,7 +20,7 @@ extension Coordinator {
   /// Whether committed entries are ready to apply. If so, call `flush` without waiting for the next
   /// tick.
   public var needsFlush: Bool {
-    applied.hasRoom && machine.marker.applied.index < consensus.commit && may(.apply)
+    applied.hasCapacity && machine.marker.applied.index < consensus.commit && may(.apply)
   }
 
   mutating func applyCommitted(_ effects: inout Effects) {
@@ -29,7 +29,7 @@ extension Coordinator {
       applyBatch(&effects)
     }
     var durable = consensus.durableIndex
-    if planted.bug != nil, durable < consensus.lastIndex, planted.has(.rowsBeforeDurable) {
+    if injector.bug != nil, durable < consensus.lastIndex, injector.has(.rowsBeforeDurable) {
       durable = consensus.lastIndex
     }
     applied.release(durable: durable.value, into: &effects.applied)

@@ -12,7 +12,7 @@ extension Coordinator {
     _ restored: RestoredReplica, _ rows: any RowReader, _ settings: ReplicaSettings,
     _ accounts: AccountRegister
   ) throws -> StateMachine {
-    guard restored.storeDamage == nil else {
+    guard restored.storeCorruption == nil else {
       return StateMachine(
         hashInterval: settings.hashInterval, newestBehaviour: settings.newestBehaviour,
         accounts: accounts)
@@ -24,7 +24,7 @@ extension Coordinator {
     } catch let error as BinaryTooOld {
       throw error
     } catch {
-      throw StateDamage("\(error)")
+      throw StateCorruption("\(error)")
     }
   }
 
@@ -32,7 +32,7 @@ extension Coordinator {
   static func check(
     _ marker: AppliedMarker, _ restored: RestoredReplica, _ genesisHash: [UInt8]
   ) throws(ReplicaError) {
-    let base = restored.storeDamage == nil ? marker.applied : restored.logBase
+    let base = restored.storeCorruption == nil ? marker.applied : restored.logBase
     guard restored.last.index >= base.index else {
       throw ReplicaError(
         "the state store is at index \(base.index), but the log ends at"

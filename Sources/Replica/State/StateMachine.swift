@@ -52,7 +52,7 @@ public struct StateMachine: ~Copyable {
   /// Counters since startup.
   public private(set) var commandsApplied: UInt64 = 0
   public private(set) var duplicatesAnswered: UInt64 = 0
-  var planted = BugInjector<ReplicaBug>()
+  var injector = BugInjector<ReplicaBug>()
   /// The version upgrade delayed by the injected bug `raisesLate`.
   private var lateRaise: Request?
 
@@ -211,12 +211,12 @@ public struct StateMachine: ~Copyable {
       guard report.index <= marker.applied.index.value, let configuration = marker.configuration
       else { return }
       var electorate = configuration
-      if !configuration.isVoter(report.node), planted.has(.learnersCountInHash) {
+      if !configuration.isVoter(report.node), injector.has(.learnersCountInHash) {
         let all = configuration.voters + configuration.learners
         electorate = Configuration(voters: all) ?? configuration
       }
       guard agreement.count(report, electorate) else { return }
-      if agreement.holdsOld, planted.has(.forgetsContradictions) { agreement.forgetOld() }
+      if agreement.holdsOld, injector.has(.forgetsContradictions) { agreement.forgetOld() }
       agreementIsDirty = true
       record.compare(with: agreement)
     }
@@ -231,8 +231,8 @@ public struct StateMachine: ~Copyable {
     let header = requests.header(position)
     let id = header.requestID
     let known = duplicates.find(id)
-    if known >= 0, !planted.has(.ignoreDuplicates),
-      stamp <= header.deadline || !planted.has(.deadlineBeforeDuplicates)
+    if known >= 0, !injector.has(.ignoreDuplicates),
+      stamp <= header.deadline || !injector.has(.deadlineBeforeDuplicates)
     {
       duplicatesAnswered += 1
       let record = duplicates.record(at: known)
@@ -242,7 +242,7 @@ public struct StateMachine: ~Copyable {
     let start = outcomes.bytes.count
     if header.timestamp >= stamp &+ Self.aheadLimit {
       ReplyCodec.pack(.rejected(.timestampAhead), at: stamp, into: &outcomes.bytes)
-    } else if stamp > header.deadline, !planted.has(.ignoreDeadline) {
+    } else if stamp > header.deadline, !injector.has(.ignoreDeadline) {
       ReplyCodec.pack(.rejected(.deadlinePassed), at: stamp, into: &outcomes.bytes)
     } else if !isPlain, isLate(position) {
       ReplyCodec.pack(.done, at: stamp, into: &outcomes.bytes)
@@ -267,9 +267,9 @@ public struct StateMachine: ~Copyable {
   /// Delays a version upgrade until the next entry if the bug `raisesLate` is injected. Returns
   /// whether it did.
   private mutating func isLate(_ position: Int) -> Bool {
-    guard planted.bug == .raisesLate, case .setBehaviour(let set) = requests.command(position),
+    guard injector.bug == .raisesLate, case .setBehaviour(let set) = requests.command(position),
       set.version > behaviourVersion,
-      planted.has(.raisesLate)
+      injector.has(.raisesLate)
     else { return false }
     lateRaise = requests[position]
     return true
@@ -301,7 +301,7 @@ public struct StateMachine: ~Copyable {
 
   /// Returns the recorded outcome of a request, if it is still retained.
   func outcome(of id: RequestID) -> AppliedOutcome? {
-    guard planted.bug != .ignoreDuplicates, let record = duplicates.record(id) else {
+    guard injector.bug != .ignoreDuplicates, let record = duplicates.record(id) else {
       return nil
     }
     return AppliedOutcome(
@@ -316,7 +316,7 @@ public struct StateMachine: ~Copyable {
   /// hash.
   public mutating func collectRows(into batch: inout RowBatch) {
     duplicates.collectRows(into: &batch)
-    if !batch.isEmpty, planted.has(.rowsWithoutDuplicates) { batch.removeAll() }
+    if !batch.isEmpty, injector.has(.rowsWithoutDuplicates) { batch.removeAll() }
     exchange.collectRows(into: &batch)
     if agreementIsDirty {
       agreementIsDirty = false
@@ -333,7 +333,7 @@ public struct StateMachine: ~Copyable {
       record.compare(with: agreement)
     }
     record.collectRows(into: &batch)
-    if planted.has(.rowsWithoutMarker) { return }
+    if injector.has(.rowsWithoutMarker) { return }
     batch.put(ReplicaRows.markerKey, row)
   }
 

@@ -9,7 +9,7 @@ import Raft
 extension Coordinator {
   /// Requests a linearizable read. All reads from one iteration share a confirmation round.
   public mutating func read(_ ticket: UInt64, _ now: Moment, _ effects: inout Effects) {
-    guard isSound, reads.add(ticket, now.monotonic) else {
+    guard mayServe, reads.add(ticket, now.monotonic) else {
       effects.readsFailed.append(ticket)
       return
     }
@@ -18,13 +18,13 @@ extension Coordinator {
   /// Fails the reads that are waiting for a disk write or for a leader. Call it when the local disk
   /// is full.
   public mutating func failHeldReads(_ effects: inout Effects) {
-    let reach = applied.hasRoom ? consensus.durableIndex.value : applied.handedOut
+    let reach = applied.hasCapacity ? consensus.durableIndex.value : applied.handedOut
     effects.readsFailed += reads.takeHeld(above: reach, isLed: consensus.leader != nil)
   }
 
   mutating func flushReads(_ now: Moment, _ effects: inout Effects) {
-    if planted.bug == .readsWithoutQuorum, forwarding.handedTo?.role == .leader,
-      let round = reads.begin(now.monotonic), planted.has(.readsWithoutQuorum)
+    if injector.bug == .readsWithoutQuorum, forwarding.handedTo?.role == .leader,
+      let round = reads.begin(now.monotonic), injector.has(.readsWithoutQuorum)
     {
       reads.confirm(round, index: applied.handedOut, now.monotonic)
     }
@@ -33,9 +33,9 @@ extension Coordinator {
       consensus.requestRead(round, &output)
       collect(now, &effects)
     }
-    let isEarly = planted.bug == .readsBeforeApply
+    let isEarly = injector.bug == .readsBeforeApply
     reads.take(upTo: isEarly ? .max : applied.handedOut) { ticket, index in
-      if index > applied.handedOut { _ = planted.has(.readsBeforeApply) }
+      if index > applied.handedOut { _ = injector.has(.readsBeforeApply) }
       effects.readsReady.append(ReadReady(ticket: ticket, index: LogIndex(index)))
     }
   }

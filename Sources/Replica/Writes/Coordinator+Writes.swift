@@ -45,7 +45,7 @@ extension Coordinator {
     if let known = machine.outcome(of: id) {
       // An unusable state may have recorded the wrong outcome.
       guard !needsState else { return .unknown }
-      if machine.marker.stamp > request.header.deadline, planted.has(.deadlineBeforeDuplicates) {
+      if machine.marker.stamp > request.header.deadline, injector.has(.deadlineBeforeDuplicates) {
         return .expired(index: machine.marker.applied.index.value)
       }
       return .reply(known.reply, index: known.index, stamp: known.stamp)
@@ -88,7 +88,7 @@ extension Coordinator {
   /// the writes pending on other nodes. The leader does not check forwarded writes, because
   /// rejecting one would block all writes queued behind it.
   private func acceptsWrites(from account: AccountID) -> Bool {
-    guard !health.refusesWrites, isSound, !lacksSpace, machine.agreement.divided == nil,
+    guard !health.rejectsWrites, mayServe, !lacksSpace, machine.agreement.divided == nil,
       machine.duplicatesCount + pending.count < settings.duplicatesMax,
       machine.duplicateBytes < settings.duplicateBytesMax
     else { return false }
@@ -141,11 +141,11 @@ extension Coordinator {
   private mutating func enqueuePending(_ now: Moment, _ effects: inout Effects) {
     handOver(to: RoleChange(role: .leader, term: consensus.term, leader: identity.id))
     guard pending.hasUnsent else { return }
-    refuseRaises(&effects)
+    rejectRaises(&effects)
     var early: [RequestID] = []
     pending.handOver(now.monotonic) { item in
-      if planted.has(.answerBeforeCommit) { early.append(item.id) }
-      if item.handedOver != nil, planted.has(.freshRequestIDs) {
+      if injector.has(.answerBeforeCommit) { early.append(item.id) }
+      if item.handedOver != nil, injector.has(.freshRequestIDs) {
         return queue.add(Self.renamed(item.id), Self.renamed(item.bytes))
       }
       return queue.add(item.id, item.bytes)

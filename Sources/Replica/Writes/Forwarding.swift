@@ -14,7 +14,7 @@ import Wire
 
 /// The sequence state for both outgoing and incoming forwarded writes.
 struct Forwarding {
-  var planted = BugInjector<ReplicaBug>()
+  var injector = BugInjector<ReplicaBug>()
   /// The leader and term to which pending writes were last sent.
   private(set) var handedTo: RoleChange?
   /// A random id that distinguishes this process's messages from those of an earlier one.
@@ -64,7 +64,7 @@ struct Forwarding {
       // Drop a message from an old epoch. The newer epoch resends its writes.
       guard forward.epoch >= stream.epoch else { return false }
       if forward.epoch == stream.epoch {
-        guard forward.number == stream.next || planted.has(.forwardsOvertake) else {
+        guard forward.number == stream.next || injector.has(.forwardsOvertake) else {
           streams[slot].keep(forward)
           return false
         }
@@ -72,7 +72,7 @@ struct Forwarding {
         return true
       }
     }
-    guard forward.number == 0 || planted.has(.forwardsOvertake) else { return false }
+    guard forward.number == 0 || injector.has(.forwardsOvertake) else { return false }
     if let slot { streams.remove(at: slot) }
     streams.append(
       ForwardStream(peer: peer, boot: forward.boot, epoch: forward.epoch, next: forward.number + 1))

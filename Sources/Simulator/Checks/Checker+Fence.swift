@@ -76,7 +76,7 @@ extension Checker {
   /// Returns whether a node's reports count: it is a voter, and its state has not been corrupted or
   /// replaced by a snapshot since.
   private func hasValidReports(_ node: SimNode, _ applied: UInt64) -> Bool {
-    guard committedConfiguration?.isVoter(node.id) ?? false, node.storeDamage == nil,
+    guard committedConfiguration?.isVoter(node.id) ?? false, node.storeCorruption == nil,
       !node.harm.isWrong,
       !node.harm.isLost, node.refusal == nil, node.boot?.coordinator.fence == nil
     else { return false }

@@ -64,7 +64,7 @@ extension World {
     // A lagging node may not know yet that a majority has since agreed.
     let agreed = nodes.compactMap { $0.boot?.coordinator.agreedIndex }.max() ?? 0
     let disputes = nodes.compactMap { $0.boot?.coordinator.dispute }.filter { $0.index > agreed }
-    for node in nodes where node.storeDamage == nil {
+    for node in nodes where node.storeCorruption == nil {
       guard let boot = node.boot, boot.coordinator.fence == nil else { continue }
       // A state that is correct now may still have been wrong at the disputed point.
       let isContradicted = disputes.contains { point in
@@ -81,7 +81,7 @@ extension World {
       judgedAt = time
       trace("an operator discards the state of \(node.id)")
       kill(node, .process, why: "an operator stops it")
-      node.storeDamage = "an operator discarded it"
+      node.storeCorruption = "an operator discarded it"
       restart(node, after: 1_000)
     }
   }
@@ -108,8 +108,8 @@ extension World {
 extension Checker {
   func finish() {
     for node in world.nodes { if let boot = node.boot { world.count(boot) } }
-    world.tally.planted =
-      world.planted.raft.runs + world.planted.replica.runs + world.planted.storage.runs
+    world.tally.injector =
+      world.injector.raft.runs + world.injector.replica.runs + world.injector.storage.runs
     guard failure == nil else { return }
     replay()
     guard let leader = world.leader, let boot = leader.boot, !world.mustHalt else { return }

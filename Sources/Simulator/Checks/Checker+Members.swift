@@ -78,8 +78,8 @@ extension Checker {
   private func refused(by a: SimNode, _ b: SimNode, _ greeting: HandshakeResult) {
     guard case .refuse(let reason) = greeting else { return }
     world.mark(.unknownPeerRefused)
-    guard let configuration = a.boot?.coordinator.configuration, !a.harm.isPutBack,
-      !b.harm.isPutBack
+    guard let configuration = a.boot?.coordinator.configuration, !a.harm.isRolledBack,
+      !b.harm.isRolledBack
     else {
       return
     }

@@ -81,7 +81,7 @@ package final class Checker {
     boot.term = boot.coordinator.term
     boot.applied = boot.coordinator.appliedIndex
     boot.behaviour = boot.coordinator.behaviourVersion
-    if node.storeDamage == nil, boot.applied > 0, boot.applied < node.store.flushedIndex {
+    if node.storeCorruption == nil, boot.applied > 0, boot.applied < node.store.flushedIndex {
       fail(
         "order",
         "node \(node.id) came back with \(boot.applied), but its store is durable beyond that")
@@ -311,13 +311,13 @@ package final class Checker {
   func recovered(_ node: SimNode, _ log: RecoveredLog) {
     if !agrees(node.shadow, log) {
       let before = node.shadow
-      for piece in node.inFlight.flatMap(Self.pieces) where !agrees(node.shadow, log) {
+      for chunk in node.inFlight.flatMap(Self.chunks) where !agrees(node.shadow, log) {
         // A torn group or a new segment head can preserve a write's term and vote without its
         // entries. This is safe because neither was acknowledged.
         if node.shadow.last == log.last, Self.holds(node.inFlight, log.hardState) {
           durable(log.hardState, node)
         } else {
-          durable(piece, node)
+          durable(chunk, node)
         }
       }
       world.mark(.writeSurvivedCrash)
@@ -342,7 +342,7 @@ package final class Checker {
   }
 
   /// Splits a write into its smallest steps: the truncation and hard state, then each entry.
-  private static func pieces(_ write: LogWrite) -> [LogWrite] {
+  private static func chunks(_ write: LogWrite) -> [LogWrite] {
     var head = write
     head.entries = []
     return [head]
@@ -408,7 +408,7 @@ package final class Checker {
     }
     node.inFlight = []
     node.lost.append((before, node.incarnation))
-    node.harm.latentDamages = 0
+    node.harm.latentCorruptions = 0
     if log.voteUnreadable {
       node.shadow.hardState = log.hardState
       node.highestTerm = log.hardState.term.value
@@ -422,7 +422,7 @@ package final class Checker {
     }
     compacts(node, upTo: log.base.index)
     recovered(node, log)
-    node.harm.latentDamages = 0
+    node.harm.latentCorruptions = 0
     if node.lost.isEmpty { node.harm.isDamaged = false }
   }
 

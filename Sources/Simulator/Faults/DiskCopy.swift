@@ -43,7 +43,7 @@ struct DiskCopy {
     (node.history, node.peerBoots) = (history, peerBoots)
     (node.shadow, node.votes, node.highestTerm) = (shadow, votes, highestTerm)
     node.inFlight = []
-    (node.install, node.storeDamage) = (nil, nil)
+    (node.install, node.storeCorruption) = (nil, nil)
   }
 }
 
@@ -76,7 +76,7 @@ extension World {
       nodes.allSatisfy({ $0.boot?.coordinator.dispute == nil }), let boot = node.boot
     else { return }
     let others = nodes.filter { $0 !== node && $0.standing == .running }
-    let present = boot.coordinator.hello.boot
+    let present = boot.coordinator.handshake.boot
     guard copy.isOutdated(by: present), others.allSatisfy({ $0.peerBoots.contains(present) })
     else { return }
     kill(node, .power, why: "its disk is rolled back")
@@ -90,7 +90,7 @@ extension World {
     // The node has also forgotten its peers' later boots.
     for other in others { other.harm.outdatedFor.remove(node.position) }
     node.harm.outdatedFor = Set(others.map(\.position))
-    node.harm.isPutBack = true
+    node.harm.isRolledBack = true
     node.harm.isDamaged = true
     node.harm.isLost = true
     mark(.diskPutBack)

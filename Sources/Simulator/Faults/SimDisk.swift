@@ -22,7 +22,7 @@ final class SimDisk: Disk, @unchecked Sendable {  // a simulation is single-thre
     case rename(String, String)
   }
 
-  var planted = BugInjector<StorageBug>()
+  var injector = BugInjector<StorageBug>()
   private(set) var names: [String: SimFileContent] = [:]
   private var durableNames: [String: SimFileContent] = [:]
   private var pending: [NameChange] = []
@@ -235,7 +235,7 @@ final class SimFileContent {
   }
 
   /// Drops the cache, which reveals the writes lost to a failed sync.
-  func forgetCached(_ random: inout SeededRandom) {
+  func evictFromCache(_ random: inout SeededRandom) {
     for change in lost.reversed() { take(back: change, &random) }
     lost.removeAll()
   }
@@ -243,7 +243,7 @@ final class SimFileContent {
   func revert(_ random: inout SeededRandom) {
     for change in undo.reversed() { take(back: change, &random) }
     undo.removeAll()
-    forgetCached(&random)
+    evictFromCache(&random)
   }
 
   func durableCopy() -> SimFileContent {
@@ -340,8 +340,8 @@ final class SimFile: DiskFile, @unchecked Sendable {  // a simulation is single-
     content.sync()
   }
 
-  func forgetCached() throws(StorageError) {
+  func evictFromCache() throws(StorageError) {
     var random = SeededRandom(world: UInt64(content.bytes.count))
-    content.forgetCached(&random)
+    content.evictFromCache(&random)
   }
 }

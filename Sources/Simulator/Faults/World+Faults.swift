@@ -340,7 +340,7 @@ extension World {
       }
       node.harm.isDamaged = true
       node.harm.wasDamaged = true
-      node.harm.latentDamages += 1
+      node.harm.latentCorruptions += 1
       if chance.chance(60) { return crash(node, .process) }
     case .lostDisk:
       // Never lose a disk during a state dispute that no third voter can settle. The cluster would
@@ -353,7 +353,7 @@ extension World {
     case .lostStore:
       guard mayDamage(node), node.refusal == nil, checker.canonical.count > 10 else { return false }
       kill(node, chance.chance(50) ? .power : .process, why: "its store is damaged")
-      node.storeDamage = "a block of the store cannot be read"
+      node.storeCorruption = "a block of the store cannot be read"
       restart(node, after: chance.among(1_000..<2_000_000))
     default: return false
     }
@@ -365,10 +365,10 @@ extension World {
     kill(node, .power, why: "its disk is lost")
     node.disk = SimDisk()
     node.store = SimStore()
-    (node.snapshot, node.install, node.storeDamage) = (nil, nil, nil)
+    (node.snapshot, node.install, node.storeCorruption) = (nil, nil, nil)
     node.installed = .zero
     (node.history, node.peerBoots, node.backup) = (DirectoryHistory(), [], nil)
-    (node.harm.isPutBack, node.harm.outdatedFor) = (false, [])
+    (node.harm.isRolledBack, node.harm.outdatedFor) = (false, [])
     for other in nodes { other.harm.outdatedFor.remove(node.position) }
     (node.harm.isWrong, node.harm.wrongUntil) = (false, 0)
     node.configuration = nil
@@ -384,7 +384,7 @@ extension World {
     // An operator who wipes the last initial member must disable bootstrapping. Otherwise the wiped
     // nodes, which may reach only each other, would form a new cluster.
     if chance.chance(30) || nodes[..<swarm.nodes].allSatisfy(\.harm.isLost) {
-      node.mayFound = false
+      node.mayBootstrap = false
     }
     restart(node, after: chance.among(1_000..<2_000_000))
   }

@@ -15,7 +15,7 @@ import Wire
 /// The file and chunk sizes into which a blob is split.
 package struct SnapshotChunking: Sendable {
   package var fileBytes = 64 << 10
-  package var pieceBytes = 16 << 10
+  package var chunkBytes = 16 << 10
 
   package init() {}
 }
@@ -56,10 +56,10 @@ package struct BlobSnapshot {
     return writer.bytes
   }
 
-  package func read(_ piece: SnapshotChunk) -> [UInt8]? {
-    let start = Int(piece.file) * cuts.fileBytes + Int(piece.offset)
-    guard start + Int(piece.count) <= blob.count else { return nil }
-    return Array(blob[start..<start + Int(piece.count)])
+  package func read(_ chunk: SnapshotChunk) -> [UInt8]? {
+    let start = Int(chunk.file) * cuts.fileBytes + Int(chunk.offset)
+    guard start + Int(chunk.count) <= blob.count else { return nil }
+    return Array(blob[start..<start + Int(chunk.count)])
   }
 }
 
@@ -72,7 +72,7 @@ package struct BlobInstall {
   private let cuts: SnapshotChunking
   private let checksum: UInt32
   private var blob: [UInt8]
-  private var missingPieces: Set<SnapshotChunk> = []
+  private var missingChunks: Set<SnapshotChunk> = []
 
   package init(
     _ id: EntryID, _ manifest: [UInt8], cuts: SnapshotChunking = SnapshotChunking()
@@ -88,8 +88,8 @@ package struct BlobInstall {
     var at = 0
     while at < count {
       let file = at / cuts.fileBytes
-      let end = min(count, (file + 1) * cuts.fileBytes, at + cuts.pieceBytes)
-      missingPieces.insert(
+      let end = min(count, (file + 1) * cuts.fileBytes, at + cuts.chunkBytes)
+      missingChunks.insert(
         SnapshotChunk(
           file: UInt32(file), offset: UInt64(at - file * cuts.fileBytes),
           count: UInt32(end - at)))
@@ -98,18 +98,18 @@ package struct BlobInstall {
   }
 
   package var missing: [SnapshotChunk] {
-    missingPieces.sorted { ($0.file, $0.offset) < ($1.file, $1.offset) }
+    missingChunks.sorted { ($0.file, $0.offset) < ($1.file, $1.offset) }
   }
 
-  package mutating func write(_ piece: SnapshotChunk, _ bytes: [UInt8]) {
-    let start = Int(piece.file) * cuts.fileBytes + Int(piece.offset)
-    guard missingPieces.remove(piece) != nil else { return }
+  package mutating func write(_ chunk: SnapshotChunk, _ bytes: [UInt8]) {
+    let start = Int(chunk.file) * cuts.fileBytes + Int(chunk.offset)
+    guard missingChunks.remove(chunk) != nil else { return }
     blob.replaceSubrange(start..<start + bytes.count, with: bytes)
   }
 
   /// Returns the installed store, or `nil` if the snapshot is incomplete or fails verification.
   package func finish() throws -> MemoryStore? {
-    guard missingPieces.isEmpty, CRC32C.of(blob) == checksum else { return nil }
+    guard missingChunks.isEmpty, CRC32C.of(blob) == checksum else { return nil }
     var batch = RowBatch()
     var reader = ByteReader(blob)
     while reader.left > 0 {

@@ -95,7 +95,7 @@ final class SimNode {
     /// Whether the storage has injected corruption, which entitles the node to report lost data.
     var isDamaged = false
     /// The number of corruptions that no startup has detected yet.
-    var latentDamages = 0
+    var latentCorruptions = 0
     /// Whether the storage was ever corrupted, so that the log may be suspect.
     var wasDamaged = false
     /// Whether the state has injected corruption that has not yet been repaired.
@@ -114,7 +114,7 @@ final class SimNode {
     /// Whether the disk was lost. The node must then stay out of the cluster until it is replaced.
     var isLost = false
     /// Whether the disk was rolled back to `backup`.
-    var isPutBack = false
+    var isRolledBack = false
     /// The peers that have seen a later state of this node's disk than it now has.
     var outdatedFor: Set<Int> = []
   }
@@ -148,7 +148,7 @@ final class SimNode {
   var install: BlobInstall?
   var installed = EntryID.zero
   /// The reason the state store is unreadable, if it is.
-  var storeDamage: String?
+  var storeCorruption: String?
   /// The disk's boot history, and the latest boots reported by peers.
   var history = DirectoryHistory()
   var peerBoots: [DirectoryBoot] = []
@@ -172,7 +172,7 @@ final class SimNode {
   /// The reason the node failed to start. Such a node stays down.
   var refusal: String?
   /// Whether the operator allows this node to bootstrap the cluster.
-  var mayFound = true
+  var mayBootstrap = true
   /// The node's log before each unrepaired loss. Acknowledgements of those entries may still count.
   var lost: [(shadow: ShadowLog, incarnation: UInt64)] = []
   // The checker's records.
@@ -194,7 +194,7 @@ final class SimNode {
 
   /// Whether the node counts against the fault budget (World+Faults).
   var isUnsound: Bool {
-    harm.isDamaged || harm.isLost || harm.isWrong || storeDamage != nil || refusal != nil
+    harm.isDamaged || harm.isLost || harm.isWrong || storeCorruption != nil || refusal != nil
   }
 
   /// Returns whether an entry is on the node's disk, or was there before the data was lost.

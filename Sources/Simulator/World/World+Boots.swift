@@ -40,7 +40,7 @@ extension World {
       return
     }
     guard let boot = node.boot else { return }
-    boot.coordinator.plant(planted.replica)
+    boot.coordinator.plant(injector.replica)
     checker.started(node, boot)
     queue.add(time + chance.among(0..<swarm.tick), .tick, node.position, node.boots)
     reconnect(node)
@@ -48,7 +48,7 @@ extension World {
   }
 
   private func launch(_ node: SimNode) throws {
-    node.disk.planted = planted.storage
+    node.disk.injector = injector.storage
     let identity = LogIdentity(
       genesisHash: Venue.genesisHash, node: node.id, incarnation: node.incarnation)
     let (log, found) = try LogStore.open(
@@ -57,8 +57,8 @@ extension World {
     var recovered = found
     let applied = try AppliedMarker.load(node.store.flushed)?.applied ?? .zero
     if recovered.tail == .torn { mark(.tornTail) }
-    if case .suspect(let reason) = recovered.tail, node.storeDamage == nil,
-      let rest = try log.forgive(below: applied)
+    if case .suspect(let reason) = recovered.tail, node.storeCorruption == nil,
+      let rest = try log.discardCorruptPrefix(below: applied)
     {
       mark(.damageForgiven)
       trace("\(node.id) begins its log after \(rest.base), past its damage: \(reason)")
@@ -77,7 +77,7 @@ extension World {
       recovered = try log.reset(to: node.installed)
       checker.rebased(node, to: node.installed)
     }
-    var damage = node.storeDamage
+    var damage = node.storeCorruption
     if damage == nil, applied.index < recovered.base.index {
       damage = "the state store ends at \(applied), and the log begins after it"
     }
@@ -107,7 +107,7 @@ extension World {
       restored: RestoredReplica(
         hardState: recovered.hardState, last: recovered.last, entries: entries,
         logBase: recovered.base, suspect: recovered.suspect,
-        voteUnreadable: recovered.voteUnreadable, storeDamage: damage,
+        voteUnreadable: recovered.voteUnreadable, storeCorruption: damage,
         history: node.history, boots: node.peerBoots),
       rows: rows, seed: chance.next())
     if let snapshot = node.snapshot {
@@ -134,9 +134,9 @@ extension World {
 
   private func settings(of node: SimNode) -> ReplicaSettings {
     var settings = swarm.replica(node.position)
-    settings.mayFound = node.mayFound
+    settings.mayBootstrap = node.mayBootstrap
     settings.newestBehaviour = node.newestBehaviour
-    settings.consensus.planted = planted.raft
+    settings.consensus.injector = injector.raft
     return settings
   }
 
@@ -295,7 +295,7 @@ extension World {
     guard !node.harm.isLost else { return }
     // All lost entries are back. Any later corruption is measured against the current log.
     node.lost.removeAll()
-    if node.harm.latentDamages == 0 { node.harm.isDamaged = false }
+    if node.harm.latentCorruptions == 0 { node.harm.isDamaged = false }
   }
 
   // MARK: The store

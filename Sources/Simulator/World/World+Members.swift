@@ -206,7 +206,7 @@ extension World {
   }
 
   func take(_ answer: MemberResponse, _ node: SimNode) {
-    memberAnswers.append(answer)
+    memberResponses.append(answer)
     switch answer.outcome {
     case .done(let index):
       if index > checker.canonical.count {

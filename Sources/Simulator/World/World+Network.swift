@@ -102,7 +102,7 @@ extension World {
     guard let one = a.boot, let two = b.boot, !isBlocked(a, b), a.position != b.position,
       one.book.isDialled(b.id) || two.book.isDialled(a.id)
     else { return }
-    let (mine, theirs) = (one.coordinator.hello, two.coordinator.hello)
+    let (mine, theirs) = (one.coordinator.handshake, two.coordinator.handshake)
     let first = one.coordinator.greet(theirs, a.now(time), &one.effects)
     let second = two.coordinator.greet(mine, b.now(time), &two.effects)
     // Peer boots must be durable before any further message is sent.
@@ -213,7 +213,7 @@ extension World {
         }
       return "t\(raft.term) \(text)"
     case .forward(let forward): return "forward \(forward.requests.count)"
-    case .hello: return "hello"
+    case .handshake: return "hello"
     case .report(let report): return "hash of \(report.index)"
     case .health(let health): return "health \(health.rawValue)"
     case .snapshot: return "snapshot"
@@ -221,7 +221,7 @@ extension World {
     case .age(let age): return "age \(age)"
     case .ask: return "ask"
     case .tell: return "tell"
-    case .news: return "news"
+    case .statusReport: return "news"
     }
   }
 }

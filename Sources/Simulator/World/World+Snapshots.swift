@@ -25,8 +25,8 @@ extension World {
     switch effect {
     case .make:
       queue.add(time + diskChance.among(1_000..<300_000), .made, node.position, node.boots)
-    case .read(let peer, let transfer, let id, let piece):
-      var bytes = node.snapshot.flatMap { $0.id == id ? $0.read(piece) : nil }
+    case .read(let peer, let transfer, let id, let chunk):
+      var bytes = node.snapshot.flatMap { $0.id == id ? $0.read(chunk) : nil }
       if bytes != nil, node.snapshot?.isWrong == true, !maySendCorruptState(node, boot, peer) {
         bytes = nil
       }
@@ -35,7 +35,7 @@ extension World {
         mark(.snapshotRotten)
       }
       boot.coordinator.snapshotRead(
-        peer: peer, transfer: transfer, piece: piece, bytes: bytes, node.now(time), &boot.effects)
+        peer: peer, transfer: transfer, chunk: chunk, bytes: bytes, node.now(time), &boot.effects)
     case .begin where !swarm.snapshots.installs: boot.coordinator.installFailed(node.now(time))
     case .begin(let source, let id, let manifest):
       trace("\(node.id) fetches the snapshot \(id) of \(source)")
@@ -52,9 +52,9 @@ extension World {
       }
       boot.coordinator.installBegan(
         missing: node.install?.missing ?? [], node.now(time), &boot.effects)
-    case .write(let piece, let bytes):
-      node.install?.write(piece, bytes)
-      boot.coordinator.installWrote(piece, node.now(time), &boot.effects)
+    case .write(let chunk, let bytes):
+      node.install?.write(chunk, bytes)
+      boot.coordinator.installWrote(chunk, node.now(time), &boot.effects)
     case .finish:
       guard let store = try node.install?.finish(), let id = node.install?.id else {
         node.install = nil
@@ -97,7 +97,7 @@ extension World {
 
   /// Completes a requested snapshot by flushing the store and capturing its durable rows.
   func finishSnapshot(_ node: SimNode, _ boot: Boot) {
-    guard node.storeDamage == nil else { return boot.coordinator.snapshotFailed() }
+    guard node.storeCorruption == nil else { return boot.coordinator.snapshotFailed() }
     do {
       let index = node.store.flush()
       boot.log.stateIsDurable(upTo: LogIndex(index))
@@ -121,14 +121,16 @@ extension World {
   /// Durably switches to the fetched store and restarts the process.
   func renew(_ node: SimNode) {
     guard let (store, id) = node.fetched else { return }
-    if let start = node.boot?.coordinator.logStart, node.storeDamage == nil, start.index > id.index
+    if let start = node.boot?.coordinator.logStart, node.storeCorruption == nil,
+      start.index > id.index
     {
       checker.fail(
         "snapshot",
         "node \(node.id) installs snapshot \(id), but its log starts after \(start)")
     }
     mark(
-      node.storeDamage != nil ? .storeReplaced : node.harm.isWrong ? .wrongReplaced : .lagReplaced)
+      node.storeCorruption != nil
+        ? .storeReplaced : node.harm.isWrong ? .wrongReplaced : .lagReplaced)
     installs.append(node.id)
     kill(node, .process, why: "the snapshot \(id) is installed")
     node.store = SimStore(store, upTo: id.index.value)
@@ -136,7 +138,7 @@ extension World {
     // Drop the old store's snapshots, which may be newer than the new store.
     node.snapshot = nil
     node.install = nil
-    node.storeDamage = nil
+    node.storeCorruption = nil
     (node.harm.isWrong, node.harm.wrongUntil) = (false, 0)
     restart(node, after: chance.among(1_000..<100_000))
   }

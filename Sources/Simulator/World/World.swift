@@ -25,14 +25,14 @@ package final class World {
   var nodes: [SimNode] = []
   let checker = Checker()
   /// The bugs injected into this world. They do not affect other worlds.
-  let planted:
+  let injector:
     (raft: BugInjector<RaftBug>, replica: BugInjector<ReplicaBug>, storage: BugInjector<StorageBug>)
   var clients: [SimClient] = []
   var tickets: [UInt64: Ticket] = [:]
   var nextTicket: UInt64 = 0
   var operations: [SimOperation] = []
   var ask: PendingMemberRequest?
-  var memberAnswers: [MemberResponse] = []
+  var memberResponses: [MemberResponse] = []
   /// The nodes that have installed a peer's snapshot, in order.
   var installs: [NodeID] = []
   var tally = Tally()
@@ -76,7 +76,7 @@ package final class World {
     self.seed = seed
     self.swarm = swarm
     self.options = options
-    planted = (
+    injector = (
       BugInjector(options.raftBug), BugInjector(options.replicaBug), BugInjector(options.storageBug)
     )
     chance = random.fork()
@@ -84,14 +84,14 @@ package final class World {
     network = SimNetwork(machines: machines, chance: random.fork())
     diskChance = random.fork()
     clientChance = random.fork()
-    let founders = (1...UInt64(swarm.nodes)).map { NodeID($0) }
+    let initialMembers = (1...UInt64(swarm.nodes)).map { NodeID($0) }
     for position in 0..<machines {
       let node = SimNode(position: position)
       node.incarnation += seed % 1000
       node.machine.wallOffset = position < swarm.nodes ? swarm.wallOffsets[position] : 0
       node.standing = position < swarm.nodes ? .running : .spare
-      node.peers = founders
-      if let old = swarm.oldPrograms[position] {
+      node.peers = initialMembers
+      if let old = swarm.oldBinaries[position] {
         (node.newestBehaviour, node.firstNewestBehaviour) = (old, old)
       }
       nodes.append(node)
@@ -235,7 +235,7 @@ package final class World {
     for answer in effects.answers { take(answer, node) }
     for read in effects.readsReady { take(read: read.ticket, read.index.value, node, boot) }
     for ticket in effects.readsFailed { take(failedRead: ticket) }
-    for answer in effects.memberAnswers { take(answer, node) }
+    for answer in effects.memberResponses { take(answer, node) }
     if let reason = effects.rebuild { fenced(node, reason) }
     if let boots = effects.boots { node.peerBoots = boots }
     for fetch in effects.fetches { serve(fetch, node, boot) }

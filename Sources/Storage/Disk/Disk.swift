@@ -12,7 +12,7 @@ import Wire
 /// The file system operations that Castle needs. All calls block and are thread-safe.
 public protocol Disk: AnyObject, Sendable {
   /// The bug that a test has injected into the code that uses this disk.
-  var planted: BugInjector<StorageBug> { get }
+  var injector: BugInjector<StorageBug> { get }
 
   /// Creates a directory (mode 0700) and any missing parents. Succeeds if it already exists.
   func makeDirectory(_ path: String) throws(StorageError)
@@ -39,7 +39,7 @@ public protocol Disk: AnyObject, Sendable {
   /// Unlinks a file and, if that was its last link, frees its space gradually (seconds per GiB). A
   /// file system mounted with `discard` trims freed blocks at its next journal commit, so freeing a
   /// large file at once would stall syncs of all files.
-  func removeGently(_ path: String) throws(StorageError)
+  func removeGradually(_ path: String) throws(StorageError)
 
   /// Renames a file within its directory, replacing the target.
   func rename(_ path: String, to target: String) throws(StorageError)
@@ -68,7 +68,7 @@ extension Disk {
   public func freeBytes(_ directory: String) throws(StorageError) -> Int { .max }
 
   /// By default the file is removed at once.
-  public func removeGently(_ path: String) throws(StorageError) { try remove(path) }
+  public func removeGradually(_ path: String) throws(StorageError) { try remove(path) }
 
   /// By default the file is allocated and then synced once.
   public func createZeroed(
@@ -86,10 +86,10 @@ extension Disk {
     let copy = try create(target)
     var offset = 0
     while true {
-      let piece = try source.read(at: offset, count: 1 << 20)
-      if piece.isEmpty { return }
-      try copy.write(piece, at: offset)
-      offset += piece.count
+      let chunk = try source.read(at: offset, count: 1 << 20)
+      if chunk.isEmpty { return }
+      try copy.write(chunk, at: offset)
+      offset += chunk.count
     }
   }
 
@@ -101,12 +101,12 @@ extension Disk {
   /// Removes a directory and its files, if it exists. The removal is not durable until the parent
   /// is synced.
   ///
-  /// - Parameter gently: use `removeGently`, as a node must while it is serving requests.
+  /// - Parameter gently: use `removeGradually`, as a node must while it is serving requests.
   public func removeTree(_ directory: String, gently: Bool = false) throws(StorageError) {
     guard try exists(directory) else { return }
     for name in try list(directory) {
       let path = DiskPath.join(directory, name)
-      if gently { try removeGently(path) } else { try remove(path) }
+      if gently { try removeGradually(path) } else { try remove(path) }
     }
     try removeDirectory(directory)
   }
@@ -151,7 +151,7 @@ public protocol DiskFile: AnyObject, Sendable {
 
   /// Evicts synced bytes from the page cache, so that the next read comes from the device. After a
   /// failed sync, the cache can hold bytes that never reached the device.
-  func forgetCached() throws(StorageError)
+  func evictFromCache() throws(StorageError)
 
   /// Returns a handle that reads directly from the device, for verifying a large file without
   /// polluting the page cache. Offsets must be multiples of 4096. Unsynced writes may not be
@@ -164,7 +164,7 @@ extension DiskFile {
 
   /// By default this evicts the cached bytes and returns the same handle.
   public func onDevice() throws(StorageError) -> any DiskFile {
-    try forgetCached()
+    try evictFromCache()
     return self
   }
 
@@ -172,9 +172,9 @@ extension DiskFile {
   public func allocate(_ count: Int) throws(StorageError) {
     var offset = try size()
     while offset < count {
-      let piece = min(1 << 20, count - offset)
-      try write([UInt8](repeating: 0, count: piece), at: offset)
-      offset += piece
+      let chunk = min(1 << 20, count - offset)
+      try write([UInt8](repeating: 0, count: chunk), at: offset)
+      offset += chunk
     }
   }
 }

@@ -73,5 +73,5 @@ final class LinuxDirectFile: DiskFile, @unchecked Sendable {  // see above
 
   func sync() throws(StorageError) {}
 
-  func forgetCached() throws(StorageError) {}
+  func evictFromCache() throws(StorageError) {}
 }

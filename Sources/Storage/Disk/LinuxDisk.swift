@@ -40,10 +40,10 @@ public final class LinuxDisk: Disk {
     let file = try create(path)
     try file.allocate(count)
     if !zeroedDirectly(path, count) {
-      let piece = [UInt8](repeating: 0, count: min(1 << 20, count))
-      for offset in stride(from: 0, to: count, by: piece.count) {
+      let chunk = [UInt8](repeating: 0, count: min(1 << 20, count))
+      for offset in stride(from: 0, to: count, by: chunk.count) {
         let rest = count - offset
-        try file.write(rest < piece.count ? Array(piece[..<rest]) : piece, at: offset)
+        try file.write(rest < chunk.count ? Array(chunk[..<rest]) : chunk, at: offset)
       }
     }
     try file.sync()
@@ -55,13 +55,13 @@ public final class LinuxDisk: Disk {
     let descriptor = cl_open_direct(path)
     guard descriptor >= 0 else { return false }
     defer { close(descriptor) }
-    let piece = min(256 << 10, count)
-    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: piece, alignment: 4096)
+    let chunk = min(256 << 10, count)
+    let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: chunk, alignment: 4096)
     defer { buffer.deallocate() }
     buffer.initializeMemory(as: UInt8.self, repeating: 0)
     var offset = 0
     while offset < count {
-      let n = pwrite(descriptor, buffer.baseAddress, min(piece, count - offset), off_t(offset))
+      let n = pwrite(descriptor, buffer.baseAddress, min(chunk, count - offset), off_t(offset))
       if n < 0, errno == EINTR { continue }
       guard n > 0, n % 4096 == 0 else { return false }
       offset += n
@@ -111,7 +111,7 @@ public final class LinuxDisk: Disk {
   private static let bytesFreedPerStep = 16 << 20
   private static let freePause = 62_500
 
-  public func removeGently(_ path: String) throws(StorageError) {
+  public func removeGradually(_ path: String) throws(StorageError) {
     let descriptor = Glibc.open(path, O_WRONLY | O_CLOEXEC)
     guard descriptor >= 0 else { return try remove(path) }
     defer { close(descriptor) }
@@ -277,14 +277,14 @@ private final class LinuxFile: DiskFile {
     guard fdatasync(descriptor) == 0 else { throw StorageError(path, "cannot sync", code: errno) }
   }
 
-  func forgetCached() throws(StorageError) {
+  func evictFromCache() throws(StorageError) {
     let code = posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED)
     guard code == 0 else { throw StorageError(path, "cannot drop the cache", code: code) }
   }
 
   func onDevice() throws(StorageError) -> any DiskFile {
     if let direct = LinuxDirectFile(path, reopening: descriptor) { return direct }
-    try forgetCached()
+    try evictFromCache()
     return self
   }
 }

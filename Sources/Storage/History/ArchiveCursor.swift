@@ -9,7 +9,7 @@ import Wire
 
 /// A cursor over one archived file.
 final class ArchiveCursor: HistoryRowCursor {
-  private enum Piece {
+  private enum Chunk {
     case rows(ArraySlice<HistoryRow>)
     /// An archived block whose keys are all below `end`.
     case gap(IndexEntry.Gap, end: [UInt8])
@@ -24,7 +24,7 @@ final class ArchiveCursor: HistoryRowCursor {
   private var from: [UInt8]
   private var upTo: [UInt8]
   /// The unread parts of the current index entry, as a stack with the next part on top.
-  private var pieces: [Piece] = []
+  private var chunks: [Chunk] = []
   private var failure: StorageError?
   private(set) var key: [UInt8] = []
 
@@ -35,14 +35,14 @@ final class ArchiveCursor: HistoryRowCursor {
     // An entry past the end of the range may refer to a block that starts inside it.
     entries.seek(from: reverse ? upTo : from, upTo: [0xFF], reverse: false)
     if reverse {
-      if let entry = entry(), let gap = entry.gap { pieces = [.gap(gap, end: entry.row.key)] }
+      if let entry = entry(), let gap = entry.gap { chunks = [.gap(gap, end: entry.row.key)] }
       entries.seek(from: from, upTo: upTo, reverse: true)
     }
     settle()
   }
 
   func row() throws(StorageError) -> HistoryRow? {
-    switch pieces.last {
+    switch chunks.last {
     case .rows(let rows): return isReverse ? rows.last : rows.first
     case .gap(let gap, _):
       guard let rows = cache?.rows(of: gap.block) else {
@@ -50,7 +50,7 @@ final class ArchiveCursor: HistoryRowCursor {
       }
       let start = rows.partitionPoint { $0.key.lexicographicallyPrecedes(from) }
       let end = rows.partitionPoint { $0.key.lexicographicallyPrecedes(upTo) }
-      pieces[pieces.count - 1] = .rows(rows[start..<max(start, end)])
+      chunks[chunks.count - 1] = .rows(rows[start..<max(start, end)])
       settle()
       return nil
     case nil: return nil
@@ -70,19 +70,19 @@ final class ArchiveCursor: HistoryRowCursor {
   /// Advances to the next part that overlaps the range, and sets `key` to its start.
   private func settle() {
     key = []
-    while !pieces.isEmpty || readEntry() {
-      switch pieces.removeLast() {
+    while !chunks.isEmpty || readEntry() {
+      switch chunks.removeLast() {
       case .rows(let rows):
         guard let next = isReverse ? rows.last : rows.first else { continue }
         let isWithin = !next.key.lexicographicallyPrecedes(from) && isBelowEnd(next.key)
-        pieces.append(.rows(isWithin ? rows : isReverse ? rows.dropLast() : rows.dropFirst()))
+        chunks.append(.rows(isWithin ? rows : isReverse ? rows.dropLast() : rows.dropFirst()))
         if isWithin {
           key = next.key
           return
         }
       case .gap(let gap, let end):
         guard mayHaveRows(gap, end) else { continue }
-        pieces.append(.gap(gap, end: end))
+        chunks.append(.gap(gap, end: end))
         let start = gap.first.lexicographicallyPrecedes(from) ? from : gap.first
         key = isReverse ? (isBelowEnd(end) ? end : upTo) : start
         return
@@ -99,14 +99,14 @@ final class ArchiveCursor: HistoryRowCursor {
     return gap.names.isEmpty || upTo != from + [0] || gap.names.contains(CRC32C.of(from))
   }
 
-  /// Loads the next index entry into `pieces`. Returns `false` at the end of the range.
+  /// Loads the next index entry into `chunks`. Returns `false` at the end of the range.
   private func readEntry() -> Bool {
     guard let entry = entry(), isReverse || isBelowEnd(entry.gap?.first ?? entry.row.key) else {
       return false
     }
     entries.next()
-    pieces = [.rows([entry.row])]
-    if let gap = entry.gap { pieces.insert(.gap(gap, end: entry.row.key), at: isReverse ? 0 : 1) }
+    chunks = [.rows([entry.row])]
+    if let gap = entry.gap { chunks.insert(.gap(gap, end: entry.row.key), at: isReverse ? 0 : 1) }
     return true
   }
 

@@ -171,7 +171,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
       }
       return paths
     }
-    for path in unread { try disk.removeGently(path) }
+    for path in unread { try disk.removeGradually(path) }
   }
 
   func temporary(_ moves: ClosedRange<UInt32>) -> String {

@@ -44,7 +44,7 @@ struct ScannedLog {
   /// The first unwritten block of the last segment.
   var nextBlock = 0
   var tail = Tail.empty
-  var damage: LogDamage?
+  var damage: LogCorruption?
   /// The data lost to corruption, whether found by this scan or recorded by an earlier repair.
   var claim = LogClaim.none
   /// The highest sequence number of any readable group.
@@ -59,7 +59,7 @@ struct LogScanner {
   var log = ScannedLog()
   private var skipsCorruption = false
   /// Files with a corrupt head. The scan stops at the first of them.
-  private var damagedHeads: [(number: UInt64, damage: LogDamage)] = []
+  private var damagedHeads: [(number: UInt64, damage: LogCorruption)] = []
   /// The number of segments before the first corrupt head.
   private var usable = 0
 
@@ -154,7 +154,7 @@ struct LogScanner {
   private mutating func damagedHead(_ image: SegmentImage, _ block: Int, _ reason: String) {
     let offset = block * LogFormat.blockBytes
     damagedHeads.append(
-      (image.number, LogDamage(file: image.path, offset: offset, reason: reason)))
+      (image.number, LogCorruption(file: image.path, offset: offset, reason: reason)))
   }
 
   private static func claim(in records: [LogRecord]) -> LogClaim {
@@ -251,7 +251,7 @@ struct LogScanner {
           damaged(image, block, "a group is incomplete here")
         }
         break scan
-      case .damage where isLast && disk.planted.has(.damageTakenForTorn):
+      case .damage where isLast && disk.injector.has(.damageTakenForTorn):
         log.tail = .torn
         break scan
       case .damage(let bad, _)
@@ -379,7 +379,7 @@ struct LogScanner {
     guard log.damage == nil, let last = log.segments.last else { return }
     let named = Set(log.segments.map(\.head.previousSegment))
     for number in log.blank + log.torn where named.contains(number) {
-      log.damage = LogDamage(
+      log.damage = LogCorruption(
         file: DiskPath.join(directory, LogFormat.segmentName(number)), offset: 0,
         reason: "the segment's head is missing, but later segments refer to it")
     }
@@ -394,7 +394,7 @@ struct LogScanner {
   /// Records a corruption, unless an earlier one is already recorded.
   private mutating func damaged(_ image: SegmentImage, _ block: Int, _ reason: String) {
     guard log.damage == nil else { return }
-    log.damage = LogDamage(
+    log.damage = LogCorruption(
       file: image.path, offset: block * LogFormat.blockBytes, reason: reason)
   }
 }

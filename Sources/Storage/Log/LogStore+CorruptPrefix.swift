@@ -29,7 +29,7 @@ extension LogStore {
   /// - Returns: the remaining log, with no claim for this corruption. Returns `nil` and changes
   ///   nothing if the log is intact or the corruption extends beyond the state.
   /// - Complexity: O(bytes of the log after the corruption).
-  public func forgive(below applied: EntryID) throws(StorageError) -> RecoveredLog? {
+  public func discardCorruptPrefix(below applied: EntryID) throws(StorageError) -> RecoveredLog? {
     guard let plan = writer.withLock({ $0.repair }), plan.rest == nil,
       let rest = try rest(after: plan.damaged, applied), rest.found.ends(with: plan.sequence)
     else { return nil }
@@ -106,7 +106,7 @@ extension LogStore {
       writer.hardState = found.hardState
     }
     // Keep any earlier claim: the entries that it covers are still missing.
-    if found.claim != .none, !disk.planted.has(.claimForgotten) {
+    if found.claim != .none, !disk.injector.has(.claimForgotten) {
       copy.writer.withLock { $0.claim = found.claim }
     }
     try copy.requireSpare()

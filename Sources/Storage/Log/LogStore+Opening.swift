@@ -42,20 +42,20 @@ extension LogStore {
     disk: any Disk, directory: String
   ) throws(StorageError) -> LogReport {
     let found = try LogScanner.scan(disk: disk, directory: directory)
-    var damages: [LogDamage] = []
+    var corruptions: [LogCorruption] = []
     if let damage = found.damage {
-      damages = [damage]
+      corruptions = [damage]
       for damage in try sweep(disk, directory, found)
-      where !damages.contains(where: {
+      where !corruptions.contains(where: {
         $0.file == damage.file && $0.offset == damage.offset
       }) {
-        damages.append(damage)
+        corruptions.append(damage)
       }
     }
     return LogReport(
       identity: found.segments.first?.head.identity, segments: found.segments.map(\.report),
       first: found.map.base.index.next, last: found.map.last, hardState: found.hardState,
-      tail: found.tail, damages: damages)
+      tail: found.tail, corruptions: corruptions)
   }
 
   /// Returns whether the directory is missing or has only blank segments.
@@ -73,8 +73,8 @@ extension LogStore {
   /// Returns every corrupt block in every file, ignoring blocks past a segment's recorded end.
   private static func sweep(
     _ disk: any Disk, _ directory: String, _ found: ScannedLog
-  ) throws(StorageError) -> [LogDamage] {
-    var damages: [LogDamage] = []
+  ) throws(StorageError) -> [LogCorruption] {
+    var corruptions: [LogCorruption] = []
     for name in try disk.list(directory) {
       guard let number = LogFormat.segmentNumber(name) else { continue }
       let image = try SegmentImage.load(disk, directory: directory, number: number)
@@ -82,11 +82,11 @@ extension LogStore {
       let limit = next.map { Int($0.head.previousBlocks) } ?? image.blocks
       for block in 0..<min(limit, image.blocks) {
         guard case .damaged(let reason) = image.state(block) else { continue }
-        damages.append(
-          LogDamage(file: image.path, offset: block * LogFormat.blockBytes, reason: reason))
+        corruptions.append(
+          LogCorruption(file: image.path, offset: block * LogFormat.blockBytes, reason: reason))
       }
     }
-    return damages
+    return corruptions
   }
 
   /// Removes temporary files, syncs every segment and evicts it from the page cache.
@@ -98,7 +98,7 @@ extension LogStore {
       guard LogFormat.segmentNumber(name) != nil else { continue }
       let file = try disk.open(path, writable: true)
       try file.sync()
-      try file.forgetCached()
+      try file.evictFromCache()
     }
     try disk.syncDirectory(directory)
   }
@@ -155,13 +155,13 @@ extension LogStore {
   }
 
   /// Returns the number of the segment that contains `damage`.
-  func number(of damage: LogDamage, _ found: ScannedLog) -> UInt64? {
+  func number(of damage: LogCorruption, _ found: ScannedLog) -> UInt64? {
     found.numbers.first { path($0) == damage.file }
   }
 
   /// Returns the segments that a repair drops from the log: those after the corruption, and any
   /// file that is entirely unusable.
-  private func aside(_ found: ScannedLog, _ damage: LogDamage) -> [UInt64] {
+  private func aside(_ found: ScannedLog, _ damage: LogCorruption) -> [UInt64] {
     let kept = found.segments.prefix(found.intact).map(\.number)
     return found.numbers.filter { number in
       guard !kept.contains(number) else { return false }

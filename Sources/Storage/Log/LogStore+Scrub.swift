@@ -22,7 +22,7 @@ extension LogStore {
   ///
   /// - Returns: the corrupt blocks. A segment is never repaired in place: compact the log past it,
   ///   or restart the node so that it repairs the log from its peers.
-  public func scrub(_ cursor: inout LogScrubCursor, bytes: Int) -> [LogDamage] {
+  public func scrub(_ cursor: inout LogScrubCursor, bytes: Int) -> [LogCorruption] {
     precondition(bytes > 0, "a scrub step must read at least one byte")
     let wanted = max(1, bytes / LogFormat.blockBytes)
     let next = index.withLock { index in
@@ -47,14 +47,14 @@ extension LogStore {
 
   private func check(
     _ file: any DiskFile, _ number: UInt64, _ blocks: Range<Int>
-  ) -> [LogDamage] {
-    var damages: [LogDamage] = []
+  ) -> [LogCorruption] {
+    var corruptions: [LogCorruption] = []
     func damaged(_ block: Int, _ reason: String) {
-      damages.append(
-        LogDamage(file: file.path, offset: block * LogFormat.blockBytes, reason: reason))
+      corruptions.append(
+        LogCorruption(file: file.path, offset: block * LogFormat.blockBytes, reason: reason))
     }
     // If eviction fails, this pass reads cached data and the next pass tries again.
-    try? file.forgetCached()
+    try? file.evictFromCache()
     var before: BlockHeader?
     for block in blocks {
       guard
@@ -74,7 +74,7 @@ extension LogStore {
         before = header
       }
     }
-    return damages
+    return corruptions
   }
 
   /// Returns the reason an intact block does not belong at this position, or `nil` if it does.

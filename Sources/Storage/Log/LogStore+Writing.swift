@@ -62,7 +62,7 @@ extension LogStore {
   ///   The exception is a full disk (`isFull`) with `hasFailed` false: nothing was written, and the
   ///   same writes can be retried.
   public func write(_ writes: [LogWrite]) throws(StorageError) {
-    try requireRoom(for: writes)
+    try requireSpace(for: writes)
     try guarded { (writer) throws(StorageError) in
       var group = PendingGroup(after: writer.last)
       for write in writes {
@@ -71,7 +71,7 @@ extension LogStore {
           writer.hardState = state
         }
         if let position = write.truncateAfter, position < group.last.index {
-          try makeRoom(for: LogFormat.entryRecordBytes, &group, &writer)
+          try makeSpace(for: LogFormat.entryRecordBytes, &group, &writer)
           group.truncate(after: id(at: position, group))
         }
         for entry in write.entries {
@@ -80,7 +80,7 @@ extension LogStore {
             "entries must continue the log")
           precondition(
             entry.payload.count <= Entry.payloadBytesMax, "the payload exceeds the limit")
-          try makeRoom(for: entry.payload.count + LogFormat.entryRecordBytes, &group, &writer)
+          try makeSpace(for: entry.payload.count + LogFormat.entryRecordBytes, &group, &writer)
           group.append(entry)
         }
       }
@@ -107,7 +107,7 @@ extension LogStore {
         "the state store ends at \(base), and this log begins after \(first): the "
           + "entries between are missing, so a snapshot must be fetched")
     }
-    try requireRoom(for: [])
+    try requireSpace(for: [])
     try guarded { (writer) throws(StorageError) in
       if base.term > writer.hardState.term {
         writer.hardState.term = base.term
@@ -144,12 +144,12 @@ extension LogStore {
   /// part. Does nothing if the log is not suspect.
   ///
   /// Nothing is overwritten. The corrupt data stays after its segment's used blocks, and later
-  /// segments are kept as `.damaged` files until `clearSuspect`. After `forgive`, this instead
+  /// segments are kept as `.damaged` files until `clearSuspect`. After `discardCorruptPrefix`, this instead
   /// removes the corrupt prefix and records no claim.
   ///
   /// - Returns: the resulting log. Its `claim` stays active until `clearSuspect`.
   /// - Throws: `StorageError`, after which the log must be reopened. On a full disk, a repair
-  ///   without `forgive` may need less space.
+  ///   without `discardCorruptPrefix` may need less space.
   @discardableResult
   public func repair() throws(StorageError) -> RecoveredLog {
     if writer.withLock({ $0.repair != nil && $0.repair?.rest == nil }) { try requireSpare() }
@@ -181,7 +181,7 @@ extension LogStore {
   /// Durably clears the claim and deletes the `.damaged` files. Call this once the lost entries are
   /// restored or the claim is void (`Output.suspectCleared`).
   public func clearSuspect() throws(StorageError) {
-    if writer.withLock({ $0.claim != .none }) { try requireRoom(for: []) }
+    if writer.withLock({ $0.claim != .none }) { try requireSpace(for: []) }
     try guarded { (writer) throws(StorageError) in
       guard writer.claim != .none else { return }
       writer.claim = .none
@@ -202,7 +202,7 @@ extension LogStore {
 
   /// Creates the next segment in advance if the writes may need it, so that a full disk never
   /// leaves a partial group. Releases the space reserve if necessary.
-  private func requireRoom(for writes: [LogWrite]) throws(StorageError) {
+  private func requireSpace(for writes: [LogWrite]) throws(StorageError) {
     var bytes = LogFormat.bodyBytes
     for write in writes {
       bytes += LogFormat.entryRecordBytes
@@ -238,7 +238,7 @@ extension LogStore {
   }
 
   /// Flushes the group if adding `bytes` would exceed its size limit.
-  private func makeRoom(
+  private func makeSpace(
     for bytes: Int, _ group: inout PendingGroup, _ writer: inout Writer
   ) throws(StorageError) {
     let segmentBlocks = options.segmentBytes / LogFormat.blockBytes - LogFormat.headBlocks
@@ -284,7 +284,7 @@ extension LogStore {
     LogRecord.head(head).encode(into: &payload)
     if isRepair { LogRecord.repair.encode(into: &payload) }
     if writer.claim != .none {
-      if isRepair, disk.planted.has(.claimForgotten) { writer.claim = .none }
+      if isRepair, disk.injector.has(.claimForgotten) { writer.claim = .none }
       LogRecord.claim(writer.claim).encode(into: &payload)
     }
     let header = header(.head, writer, flags: 0)
@@ -312,7 +312,7 @@ extension LogStore {
     // The stored commit index must never exceed the last durable entry.
     var state = writer.hardState
     if state.commit > writer.last.index { state.commit = writer.last.index }
-    if kind == .group, disk.planted.has(.hardStateNotInGroup) { state = writer.storedState }
+    if kind == .group, disk.injector.has(.hardStateNotInGroup) { state = writer.storedState }
     let claims = writer.claim == .none ? 0 : BlockHeader.holdsClaim
     return BlockHeader(
       kind: kind, flags: flags | claims, sequence: writer.sequence + 1, number: 0, count: 0,

@@ -116,7 +116,7 @@ public final class LogStore: Sendable {
 
   /// The preallocated bytes that can be written even if the disk fills up: the rest of the active
   /// segment, plus the spare if it is ready.
-  public var roomBytes: Int {
+  public var preallocatedBytes: Int {
     let rest = writer.withLock { $0.mustRoll ? 0 : max(0, $0.segmentBlocks - $0.nextBlock) }
     let ready = spares.withLock { $0.ready.map { $0.blocks - LogFormat.headBlocks } ?? 0 }
     return (rest + ready) * LogFormat.blockBytes
@@ -292,7 +292,7 @@ public final class LogStore: Sendable {
   /// Writes and syncs. All log data reaches the disk through this function.
   func persist(_ bytes: [UInt8], _ file: any DiskFile, at block: Int) throws(StorageError) {
     try file.write(bytes, at: block * LogFormat.blockBytes)
-    if !disk.planted.has(.ackBeforeSync) { try file.sync() }
+    if !disk.injector.has(.ackBeforeSync) { try file.sync() }
     if options.addedSyncMicroseconds > 0 { usleep(UInt32(options.addedSyncMicroseconds)) }
     syncs.add(1, ordering: .relaxed)
     written.add(bytes.count, ordering: .relaxed)
@@ -314,7 +314,7 @@ public final class LogStore: Sendable {
     }
     do throws(StorageError) {
       let file = try disk.createZeroed(temporary, count: options.segmentBytes)
-      if number > 1, disk.planted.has(.spareNotZeroed) {
+      if number > 1, disk.injector.has(.spareNotZeroed) {
         let old = try disk.open(path(number - 1), writable: false)
         try file.write(try old.read(at: 0, count: options.segmentBytes), at: 0)
       }

@@ -55,7 +55,7 @@ public enum Tail: Equatable, Sendable {
 }
 
 /// The location and description of a corruption in the log.
-public struct LogDamage: Equatable, Sendable, CustomStringConvertible {
+public struct LogCorruption: Equatable, Sendable, CustomStringConvertible {
   public var file: String
   /// The byte offset of the corrupt 4 KiB block within the file.
   public var offset: Int
@@ -86,5 +86,5 @@ public struct LogReport: Sendable {
   public var hardState: HardState
   public var tail: Tail
   /// Every corrupt block, in log order. Empty unless the tail is suspect.
-  public var damages: [LogDamage]
+  public var corruptions: [LogCorruption]
 }

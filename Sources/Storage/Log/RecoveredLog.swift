@@ -33,9 +33,9 @@ public struct RecoveredLog: Sendable {
     var entries: [Entry] = []
     var position = index
     while position < last.index {
-      let piece = try store.read(after: position, bytesMax: 1 << 20).entries
-      guard let end = piece.last else { break }
-      entries.append(contentsOf: piece)
+      let chunk = try store.read(after: position, bytesMax: 1 << 20).entries
+      guard let end = chunk.last else { break }
+      entries.append(contentsOf: chunk)
       position = end.index
     }
     return entries

@@ -54,8 +54,8 @@ struct SegmentImage {
       bytes.reserveCapacity(wanted * LogFormat.blockBytes)
       for block in 0..<wanted {
         let offset = block * LogFormat.blockBytes
-        if let piece = try? file.read(at: offset, count: LogFormat.blockBytes) {
-          bytes.append(contentsOf: piece)
+        if let chunk = try? file.read(at: offset, count: LogFormat.blockBytes) {
+          bytes.append(contentsOf: chunk)
         } else {
           unreadable.insert(block)
         }

@@ -20,7 +20,7 @@ import Wire
 /// A snapshot install in progress. Not thread-safe.
 public final class SnapshotInstall {
   /// A chunk of a snapshot file to request.
-  public struct Piece: Hashable, Sendable {
+  public struct Chunk: Hashable, Sendable {
     /// The file's index in the manifest.
     public var file: Int
     public var offset: Int
@@ -39,10 +39,10 @@ public final class SnapshotInstall {
   }
 
   /// The maximum size of a chunk.
-  public static let pieceBytesMax = 1 << 20
+  public static let chunkBytesMax = 1 << 20
 
   /// The space that must remain free after the install, because a full disk stops the node.
-  static let roomBytes = 64 << 20
+  static let preallocatedBytes = 64 << 20
 
   public let manifest: SnapshotManifest
   /// The destination directory, which becomes the state store's directory after the swap.
@@ -96,12 +96,12 @@ public final class SnapshotInstall {
       if let old, old != present { try disk.removeTree(old, gently: true) }
     }
     let free = try disk.freeBytes(directory)
-    guard isComplete || free >= bytesMissing + Self.roomBytes else {
+    guard isComplete || free >= bytesMissing + Self.preallocatedBytes else {
       try? discard()
       throw StorageError(
         path,
         "not enough disk space for the snapshot: \(bytesMissing) bytes are missing, \(free) are free, and "
-          + "\(Self.roomBytes) must stay free", code: ENOSPC)
+          + "\(Self.preallocatedBytes) must stay free", code: ENOSPC)
     }
   }
 
@@ -116,16 +116,16 @@ public final class SnapshotInstall {
 
   /// Returns the next chunks to request, or none if the snapshot is complete. Requesting several at
   /// once hides the round-trip latency, but they must be received in this order.
-  public func wanted(pieces: Int = 1, bytes: Int = pieceBytesMax) throws(StorageError) -> [Piece] {
-    precondition(bytes > 0 && bytes <= Self.pieceBytesMax, "invalid chunk size")
-    var result: [Piece] = []
+  public func wanted(chunks: Int = 1, bytes: Int = chunkBytesMax) throws(StorageError) -> [Chunk] {
+    precondition(bytes > 0 && bytes <= Self.chunkBytesMax, "invalid chunk size")
+    var result: [Chunk] = []
     for file in manifest.files.indices where !isDone[file] {
       let size = manifest.files[file].bytes
       var offset = try begun?.file == file ? begun?.bytes ?? 0 : begunBytes(file)
       repeat {
-        guard result.count < pieces else { return result }
+        guard result.count < chunks else { return result }
         let count = min(bytes, size - offset)
-        result.append(Piece(file: file, offset: offset, count: count))
+        result.append(Chunk(file: file, offset: offset, count: count))
         offset += count
       } while offset < size
     }
@@ -175,7 +175,7 @@ public final class SnapshotInstall {
     guard isComplete else {
       throw StorageError(path, "the snapshot is not complete: \(bytesMissing) bytes are missing")
     }
-    if disk.planted.has(.pointerBeforeFiles) { try swap() }
+    if disk.injector.has(.pointerBeforeFiles) { try swap() }
     let contents: SnapshotContents
     do {
       contents = try read(path)
@@ -191,7 +191,7 @@ public final class SnapshotInstall {
     }
     try disk.syncDirectory(path)
     try disk.syncDirectory(directory)
-    if disk.planted.bug != .pointerBeforeFiles { try swap() }
+    if disk.injector.bug != .pointerBeforeFiles { try swap() }
     try disk.remove(DiskPath.join(directory, IncomingSnapshot.fileName))
     try disk.syncDirectory(directory)
   }
@@ -258,7 +258,7 @@ public final class SnapshotInstall {
     let found = try FileChecksum.of(try handle.onDevice())
     let expected = manifest.files[file]
     let isSame = found == (expected.bytes, expected.checksum)
-    guard isSame || disk.planted.has(.checksumNotChecked) else {
+    guard isSame || disk.injector.has(.checksumNotChecked) else {
       try disk.remove(part(file))
       return .fileWrong(
         StorageError(finalPath(file), "arrived damaged (checksum) and will be fetched again"))

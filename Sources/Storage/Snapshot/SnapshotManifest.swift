@@ -162,13 +162,13 @@ public struct SnapshotManifest: Hashable, Sendable {
 /// A 128-bit file checksum, computed over 1 MiB chunks. It detects corruption and identifies files,
 /// but is not cryptographically secure.
 public struct FileChecksum {
-  public static let pieceBytes = 1 << 20
+  public static let chunkBytes = 1 << 20
   private var state = RowHash.State()
 
   public init() {}
 
-  /// Adds the next chunk. Every chunk except the last must be `pieceBytes` long.
-  public mutating func mix(_ piece: [UInt8]) { state.mix(piece) }
+  /// Adds the next chunk. Every chunk except the last must be `chunkBytes` long.
+  public mutating func mix(_ chunk: [UInt8]) { state.mix(chunk) }
 
   public var value: UInt128 { state.finish() }
 
@@ -177,7 +177,7 @@ public struct FileChecksum {
     var checksum = FileChecksum()
     var offset = 0
     while offset < bytes.count {
-      let end = min(offset + pieceBytes, bytes.count)
+      let end = min(offset + chunkBytes, bytes.count)
       checksum.mix(Array(bytes[offset..<end]))
       offset = end
     }
@@ -193,11 +193,11 @@ public struct FileChecksum {
     var checksum = FileChecksum()
     var offset = 0
     while true {
-      let piece = try file.read(at: offset, count: pieceBytes)
-      if piece.isEmpty { break }
-      checksum.mix(piece)
-      offset += piece.count
-      if piece.count < pieceBytes { break }
+      let chunk = try file.read(at: offset, count: chunkBytes)
+      if chunk.isEmpty { break }
+      checksum.mix(chunk)
+      offset += chunk.count
+      if chunk.count < chunkBytes { break }
     }
     return (offset, checksum.value)
   }

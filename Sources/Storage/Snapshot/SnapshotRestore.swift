@@ -65,12 +65,12 @@ public enum SnapshotRestore {
     // An earlier attempt may have left a corrupt partial file, so retry each file once from the
     // start.
     var wrong: Set<Int> = []
-    while let piece = try install.wanted().first {
-      let file = manifest.files[piece.file].name
-      let bytes = try read(file, piece.offset, piece.count)
-      switch try install.receive(file: piece.file, offset: piece.offset, bytes: bytes) {
+    while let chunk = try install.wanted().first {
+      let file = manifest.files[chunk.file].name
+      let bytes = try read(file, chunk.offset, chunk.count)
+      switch try install.receive(file: chunk.file, offset: chunk.offset, bytes: bytes) {
       case .taken, .fileDone: continue
-      case .fileWrong where wrong.insert(piece.file).inserted: continue
+      case .fileWrong where wrong.insert(chunk.file).inserted: continue
       case .ignored, .fileWrong:
         throw StorageError(
           file, "is damaged (checksum): restore another snapshot into a new directory")

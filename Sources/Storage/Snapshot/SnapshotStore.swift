@@ -295,7 +295,7 @@ public final class SnapshotStore: Sendable {
         continue
       }
       let file = try disk.open(target, writable: true)
-      if !disk.planted.has(.snapshotNotSynced) { try file.sync() }
+      if !disk.injector.has(.snapshotNotSynced) { try file.sync() }
       let found = try FileChecksum.of(file)
       files.append(
         SnapshotManifest.File(name: name, bytes: found.bytes, checksum: found.checksum))

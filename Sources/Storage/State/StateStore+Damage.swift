@@ -50,7 +50,7 @@ extension StateStore {
 
   /// Records a corruption error on disk, so that it survives a restart. Ignores other errors.
   func note(_ error: StorageError) {
-    guard !isReadOnly, error.isDamage else { return }
+    guard !isReadOnly, error.isCorruption else { return }
     found.withLock { found in
       guard found == nil else { return }
       found = error
@@ -69,8 +69,8 @@ extension StateStore {
     let note = DiskPath.join(path, damageName)
     guard try disk.exists(note) else { return }
     let misread = DiskPath.join(path, misreadName)
-    let isSound = try !disk.exists(misread) && (try? withReadOnly(path: path) { _ in }) != nil
-    guard isSound else {
+    let mayServe = try !disk.exists(misread) && (try? withReadOnly(path: path) { _ in }) != nil
+    guard mayServe else {
       let text = try disk.open(note, writable: false).read(at: 0, count: 4096)
       throw StorageError(path, "was found damaged (\(String(decoding: text, as: UTF8.self)))")
     }
@@ -80,7 +80,7 @@ extension StateStore {
 
   /// Removes the corruption markers from a store that has since been fully verified
   /// (`withReadOnly`).
-  static func forgetDamage(_ path: String, _ disk: any Disk) throws(StorageError) {
+  static func forgetCorruption(_ path: String, _ disk: any Disk) throws(StorageError) {
     for name in [damageName, misreadName] {
       let note = DiskPath.join(path, name)
       guard try disk.exists(note) else { continue }
@@ -93,7 +93,7 @@ extension StateStore {
   /// in `damage`. Thread-safe.
   public func scrub(_ cursor: inout StateScrubCursor, bytes: Int) throws(StorageError) {
     precondition(bytes > 0, "a scrub step must read at least one byte")
-    if cursor.isAtStart { Self.forgetCached(path) }
+    if cursor.isAtStart { Self.evictFromCache(path) }
     let next = cursor.next
     cursor.move(
       to: cursor.isInHistory
@@ -104,7 +104,7 @@ extension StateStore {
     // Failing to remove the marker only makes the next transient error count as corruption.
     guard cursor.isAtStart else { return }
     found.withLock { found in
-      if found == nil { try? Self.forgetDamage(path, LinuxDisk()) }
+      if found == nil { try? Self.forgetCorruption(path, LinuxDisk()) }
     }
   }
 
@@ -144,11 +144,11 @@ extension StateStore {
 
   /// Evicts the table files from the page cache, so that the next reads come from the device. If
   /// eviction fails, a later pass tries again.
-  static func forgetCached(_ path: String) {
+  static func evictFromCache(_ path: String) {
     let disk = LinuxDisk()
     for name in (try? disk.list(path)) ?? [] where isTable(name) {
       // The store can delete files at any time.
-      try? disk.open(DiskPath.join(path, name), writable: false).forgetCached()
+      try? disk.open(DiskPath.join(path, name), writable: false).evictFromCache()
     }
   }
 }

@@ -63,7 +63,7 @@ extension StateStore {
   ///
   /// - Parameter next: returns the next rows to move, in key order, or `nil` when there are no
   ///   more. They must be rows that the exchange never deletes.
-  public func moveOut(
+  public func moveToHistory(
     _ next: @escaping (_ rows: any RowReader) throws -> [RowChange]?
   ) throws(StorageError) -> HistoryFileWriter {
     let own = OwnRows(self)
@@ -76,15 +76,15 @@ extension StateStore {
   }
 
   /// Starts merging the two newest history files. Returns `nil` if no merge is due or there is no
-  /// space. Call this from the same thread as `moveOut`.
+  /// space. Call this from the same thread as `moveToHistory`.
   ///
-  /// - Parameter hasRoom: returns whether the disk has space for the given number of bytes.
-  public func joinHistory(
-    _ hasRoom: (_ bytes: Int) -> Bool = { _ in true }
+  /// - Parameter hasCapacity: returns whether the disk has space for the given number of bytes.
+  public func mergeHistory(
+    _ hasCapacity: (_ bytes: Int) -> Bool = { _ in true }
   ) throws(StorageError) -> HistoryFileWriter? {
     try history.removeReplaced()
     let files = history.mergeCandidates
-    guard let new = files.first, let old = files.last, hasRoom(new.bytes + old.bytes) else {
+    guard let new = files.first, let old = files.last, hasCapacity(new.bytes + old.bytes) else {
       return nil
     }
     let rows = HistoryIterator(files)
@@ -97,7 +97,7 @@ extension StateStore {
   }
 
   /// Starts archiving the oldest unarchived history file. Returns `nil` until some file reaches
-  /// `bytesMin`. Call this from the same thread as `moveOut`.
+  /// `bytesMin`. Call this from the same thread as `moveToHistory`.
   ///
   /// - Parameter series: returns the series of a key, or `nil` if the row must stay on local disk.
   public func archiveHistory(

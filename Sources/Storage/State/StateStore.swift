@@ -88,7 +88,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
   public static func open(
     path: String, options: StateStoreOptions = StateStoreOptions()
   ) throws(StorageError) -> StateStore {
-    try requireRoom(path)
+    try requireSpace(path)
     try requireIntact(path)
     let history = try HistoryFiles(path, options: options, isReadOnly: false)
     let cache = RocksSettings.makeCache(bytes: options.cacheBytes)
@@ -132,7 +132,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     var options = StateStoreOptions()
     options.cacheBytes = 8 << 20
     // The page cache may still hold the bad data.
-    if try LinuxDisk().exists(DiskPath.join(path, damageName)) { forgetCached(path) }
+    if try LinuxDisk().exists(DiskPath.join(path, damageName)) { evictFromCache(path) }
     if !isCompared { try checkBlocks(path) }
     let history = try HistoryFiles(path, isReadOnly: true)
     let cache = RocksSettings.makeCache(bytes: options.cacheBytes)
@@ -151,7 +151,7 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
 
   /// Checks for free space first. Opening writes a few small files, and RocksDB 7.8.3 aborts the
   /// process if the disk is full.
-  private static func requireRoom(_ path: String) throws(StorageError) {
+  private static func requireSpace(_ path: String) throws(StorageError) {
     let disk = LinuxDisk()
     let isThere = try disk.exists(path)
     // If this lookup fails, opening will fail too, and RocksDB will report the cause.

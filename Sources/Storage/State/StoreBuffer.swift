@@ -67,7 +67,7 @@ public final class StoreBuffer: RowReader {
       do throws(StorageError) {
         try store.write(Self.last(of: waiting))
       } catch {
-        isFull = error.passesWithSpace
+        isFull = error.resumesWithFreeSpace
         if !isFull { failure = error }
         throw error
       }

@@ -49,7 +49,7 @@ public struct PlainText: Sendable {
   /// Returns the first non-blank line, trimmed, or an empty string if there is none.
   ///
   /// - Throws: `Failure` if that line was not valid UTF-8.
-  public func firstWords() throws(Failure) -> String {
+  public func firstNonBlankLine() throws(Failure) -> String {
     for (index, line) in lines.enumerated() {
       let words = Self.trimmed(line)
       if words.isEmpty { continue }

@@ -47,7 +47,7 @@ struct BackupVerification {
     for item in catalog.items {
       let checked = (item: item, finding: try item.check(scratch: scratch))
       snapshots.append(checked)
-      problems += checked.finding.damages
+      problems += checked.finding.corruptions
       var series = Series(
         exchange: BackupSnapshot(of: item.manifest.contents, node: 0, time: "").exchange)
       // The caller asked for one snapshot only if the address names it.
@@ -87,7 +87,9 @@ struct BackupVerification {
       ends = try checkLog(log, after: members.map(\.item.applied))
       archive = log
     }
-    guard let (base, finding) = members.last(where: { $0.finding.damages.isEmpty }) else { return }
+    guard let (base, finding) = members.last(where: { $0.finding.corruptions.isEmpty }) else {
+      return
+    }
     var point = RestorePoint(
       exchange: series.exchange, snapshot: base.name, index: base.applied.index.value,
       time: finding.time)

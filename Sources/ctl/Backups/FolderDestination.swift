@@ -85,13 +85,13 @@ struct FolderDestination: BackupDestination {
     defer { unlink(part) }
     var offset = 0
     while true {
-      let piece = try next()
-      if piece.isEmpty { break }
+      let chunk = try next()
+      if chunk.isEmpty { break }
       try storage { () throws(StorageError) in
-        try file.write(piece, at: offset)
-        file.beginWriteOut(at: offset, count: piece.count)
+        try file.write(chunk, at: offset)
+        file.beginWriteOut(at: offset, count: chunk.count)
       }
-      offset += piece.count
+      offset += chunk.count
     }
     return try storage { () throws(StorageError) in
       try file.sync()

@@ -160,7 +160,7 @@ struct LogArchive {
     let name = "\(prefix)\(Self.digits(first))-\(Self.digits(pending.last.index.value))"
     cleanUp("merge log files into \(name)") { [place, pendingFiles] in
       _ = try place.write(name, Gzip.compress(pending.encoded, effort: 6))
-      for piece in pendingFiles { try place.remove(piece) }
+      for chunk in pendingFiles { try place.remove(chunk) }
     }
   }
 

@@ -109,7 +109,7 @@ struct SnapshotCatalog {
 extension SnapshotCatalog.Item {
   /// The result of checking a snapshot.
   struct Finding {
-    var damages: [String]
+    var corruptions: [String]
     /// The sum of all balances per asset. Empty if the snapshot is corrupt.
     var totals: [AssetTotal]
     /// The time of the state, in microseconds since 1970.
@@ -131,9 +131,9 @@ extension SnapshotCatalog.Item {
         let name = BackupSnapshot.manifestName
         try disk.create(DiskPath.join(copy, name)).write(manifest.encoded, at: 0)
         let store = try SnapshotStore.inspect(directory: copy)
-        var finding = Finding(damages: [], totals: [])
+        var finding = Finding(corruptions: [], totals: [])
         for snapshot in store.snapshots { finding = Self.check(store, snapshot) }
-        finding.damages = finding.damages.map { $0.replacing(copy, with: self.name) }
+        finding.corruptions = finding.corruptions.map { $0.replacing(copy, with: self.name) }
         return finding
       } catch {
         throw CtlFailure(error.description.replacing(copy, with: name))
@@ -143,7 +143,7 @@ extension SnapshotCatalog.Item {
 
   /// Recomputes the state hash and checks the files in parallel.
   private static func check(_ store: SnapshotStore, _ snapshot: Snapshot) -> Finding {
-    let damages = Mutex<[Int: StorageError]>([:])
+    let corruptions = Mutex<[Int: StorageError]>([:])
     let state = Mutex<(objection: StorageError?, totals: [AssetTotal], time: Int64)>((nil, [], 0))
     let files = snapshot.manifest.files.count
     DispatchQueue.concurrentPerform(iterations: 1 + files) { turn in
@@ -156,15 +156,15 @@ extension SnapshotCatalog.Item {
         }
         state.withLock { [totals, time] in $0 = (objection, totals, time) }
       } else if let damage = store.damage(snapshot, file: turn - 1) {
-        damages.withLock { $0[turn - 1] = damage }
+        corruptions.withLock { $0[turn - 1] = damage }
       }
     }
     // A corrupt file also breaks the state, so report the state only if all files are intact.
-    var found = damages.withLock { found in (0..<files).compactMap { found[$0] } }
+    var found = corruptions.withLock { found in (0..<files).compactMap { found[$0] } }
     let (objection, totals, time) = state.withLock { $0 }
     if found.isEmpty, let objection { found = [objection] }
     return Finding(
-      damages: found.map(\.description), totals: found.isEmpty ? totals : [], time: time)
+      corruptions: found.map(\.description), totals: found.isEmpty ? totals : [], time: time)
   }
 
   /// Copies a file. A short copy is not an error here, because the later check detects it.
@@ -174,16 +174,16 @@ extension SnapshotCatalog.Item {
     let target = try LinuxDisk().create(DiskPath.join(copy, file.name))
     var offset = 0
     while offset < file.bytes {
-      let piece: [UInt8]?
+      let chunk: [UInt8]?
       do throws(CtlFailure) {
         let count = min(BucketDestination.partBytes, file.bytes - offset)
-        piece = try place.read(folder + file.name, at: offset, count: count)
+        chunk = try place.read(folder + file.name, at: offset, count: count)
       } catch {
         throw StorageError(DiskPath.join(name, file.name), error.description)
       }
-      guard let piece, !piece.isEmpty else { return }
-      try target.write(piece, at: offset)
-      offset += piece.count
+      guard let chunk, !chunk.isEmpty else { return }
+      try target.write(chunk, at: offset)
+      offset += chunk.count
     }
   }
 }

@@ -16,7 +16,7 @@ struct SnapshotDownload {
   /// The number of attempts per chunk, and the pause between them in microseconds.
   private static let tries = 5
   private static let pause: useconds_t = 2_000_000
-  private static let pieceSeconds = 60.0
+  private static let chunkSeconds = 60.0
   /// Seconds between two calls of `meanwhile`.
   private static let meanwhilePause = 2.0
 
@@ -53,7 +53,7 @@ struct SnapshotDownload {
         "\(url): this node's version does not support snapshot downloads; upgrade it")
     }
     var one = AdminClient(
-      urls: [url], token: client.token, seconds: min(client.seconds, Self.pieceSeconds),
+      urls: [url], token: client.token, seconds: min(client.seconds, Self.chunkSeconds),
       caFile: client.caFile)
     one.code = client.code
     var saving = SnapshotDownload(
@@ -120,20 +120,20 @@ struct SnapshotDownload {
         }
         return []
       }
-      let piece = try ask("files/\(index)?from=\(offset)")
-      guard !piece.isEmpty, piece.count <= file.bytes - offset else {
+      let chunk = try ask("files/\(index)?from=\(offset)")
+      guard !chunk.isEmpty, chunk.count <= file.bytes - offset else {
         throw CtlFailure("\(client.urls[0]): the size of \(file.name) does not match the manifest")
       }
-      checksum.mix(piece)
-      offset += piece.count
-      pace(piece.count)
+      checksum.mix(chunk)
+      offset += chunk.count
+      pace(chunk.count)
       let (copied, total) = (bytes, totalBytes)
       progress.update("copied \(copied) of \(total) bytes of the snapshot")
       if HTTPClientRequest.now() - pausedAt > Self.meanwhilePause {
         meanwhile()
         pausedAt = HTTPClientRequest.now()
       }
-      return piece
+      return chunk
     }
     guard isNew else { throw taken(name) }
   }

@@ -46,13 +46,13 @@ extension SnapshotCatalog.Item {
     }
     return .object(
       fields + [
-        .init("whole", .bool(finding.damages.isEmpty)),
+        .init("whole", .bool(finding.corruptions.isEmpty)),
         .init("totals", .array(totals)),
       ])
   }
 
   func text(_ finding: Finding) -> String {
-    let head = "\(name)  \(finding.damages.isEmpty ? "intact" : "damaged")"
+    let head = "\(name)  \(finding.corruptions.isEmpty ? "intact" : "damaged")"
     guard !finding.totals.isEmpty else { return head }
     var table = Table("ASSET", "AVAILABLE", "HELD", "OWED")
     for total in finding.totals {

@@ -114,10 +114,10 @@ final class TarDestination: BackupDestination {
     let start = (begun?.bytes ?? 0) + Self.block
     var end = start
     while true {
-      let piece = try next()
-      if piece.isEmpty { break }
-      try storage { () throws(StorageError) in try file.write(piece, at: end) }
-      end += piece.count
+      let chunk = try next()
+      if chunk.isEmpty { break }
+      try storage { () throws(StorageError) in try file.write(chunk, at: end) }
+      end += chunk.count
     }
     guard let header = Self.header(name, bytes: end - start) else {
       throw CtlFailure(

@@ -37,9 +37,9 @@ struct LogCommand: ParsableCommand {
         var entries: [Entry] = []
         var after = max(log.base.index, LogIndex(from == 0 ? 0 : from - 1))
         while entries.count < count, after < log.last.index {
-          let piece = try store.read(after: after, bytesMax: 1 << 20).entries
-          guard let end = piece.last else { break }
-          entries += piece.prefix(count - entries.count)
+          let chunk = try store.read(after: after, bytesMax: 1 << 20).entries
+          guard let end = chunk.last else { break }
+          entries += chunk.prefix(count - entries.count)
           after = end.index
         }
         printing.show(Self.json(log, entries)) { Self.table(log, entries) }
@@ -110,8 +110,8 @@ struct LogCommand: ParsableCommand {
         let data = try DataDirectory.openExisting(path: directory)
         let report = try LogStore.verify(disk: LinuxDisk(), directory: data.logPath)
         printing.show(Self.json(report, data)) { Self.table(report) }
-        guard report.damages.isEmpty else {
-          let count = report.damages.count
+        guard report.corruptions.isEmpty else {
+          let count = report.corruptions.count
           throw StorageError(data.logPath, "\(count) damaged \(count == 1 ? "place" : "places")")
         }
       } catch {
@@ -139,7 +139,7 @@ struct LogCommand: ParsableCommand {
       let range = report.first.value > last ? "none" : "\(report.first.value) to \(last)"
       lines.append("entries  \(range)")
       lines.append("tail     \(tail(report))")
-      lines += report.damages.map { "damage   \($0)" }
+      lines += report.corruptions.map { "damage   \($0)" }
       return lines.joined(separator: "\n")
     }
 
@@ -151,7 +151,7 @@ struct LogCommand: ParsableCommand {
           .init("entries", number(segment.entries)), .init("bytes", number(segment.bytesUsed)),
         ])
       }
-      let damages = report.damages.map { damage in
+      let corruptions = report.corruptions.map { damage in
         JSONValue.object([
           .init("file", .string(damage.file)), .init("offset", number(damage.offset)),
           .init("reason", .string(damage.reason)),
@@ -161,7 +161,7 @@ struct LogCommand: ParsableCommand {
         .init("node", number(data.node.value)), .init("first", number(report.first.value)),
         .init("last", number(report.last.index.value)),
         .init("lastTerm", number(report.last.term.value)), .init("tail", .string(tail(report))),
-        .init("segments", .array(segments)), .init("damages", .array(damages)),
+        .init("segments", .array(segments)), .init("damages", .array(corruptions)),
       ])
     }
   }

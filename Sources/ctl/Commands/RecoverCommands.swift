@@ -81,7 +81,7 @@ struct RecoverCommand: ParsableCommand {
         table.add(
           "\(candidate.directory.node)", candidate.directory.path, "\(candidate.last.term)",
           "\(candidate.last.index)", log.suspect == nil ? "intact" : "damaged",
-          "\(candidate.applied.index)", candidate.stateDamage == nil ? "intact" : "damaged")
+          "\(candidate.applied.index)", candidate.stateCorruption == nil ? "intact" : "damaged")
       }
       var lines = [table.text, ""]
       let outdated = recovery.outdated.map { "\($0)" }

@@ -86,22 +86,22 @@ struct SnapshotCommand: ParsableCommand {
     func run() throws {
       let folder = scratch ?? getenv("TMPDIR").map { String(cString: $0) } ?? "/var/tmp"
       let result = try BackupVerification(place, scratch: folder)
-      let damages = result.problems
+      let corruptions = result.problems
       let answer = JSONValue.object([
         .init("snapshots", .array(result.snapshots.map { $0.item.json($0.finding) })),
         .init("restorable", .array(result.restorePoints.map(\.json))),
-        .init("damages", .array(damages.map { .string($0) })),
+        .init("damages", .array(corruptions.map { .string($0) })),
       ])
       printing.show(answer) {
         var lines = result.snapshots.map { $0.item.text($0.finding) }
-        lines += damages.map { "damage   \($0)" }
+        lines += corruptions.map { "damage   \($0)" }
         return (lines + result.restorePoints.map(\.text)).joined(separator: "\n")
       }
-      guard damages.isEmpty else {
+      guard corruptions.isEmpty else {
         throw CtlFailure(
           """
           \(place): \
-          \(damages.count == 1 ? "1 problem was" : "\(damages.count) problems were") found
+          \(corruptions.count == 1 ? "1 problem was" : "\(corruptions.count) problems were") found
           """
         )
       }

@@ -43,7 +43,7 @@ final class Lab {
     else { preconditionFailure("the lab's own configuration") }
     self.configuration = configuration
     var settings = settings
-    settings.planted = BugInjector(bug)
+    settings.injector = BugInjector(bug)
     self.settings = settings
     checker = LabChecker(configuration)
     nodes = (voters + learners + spares).sorted().map { LabNode(NodeID($0)) }

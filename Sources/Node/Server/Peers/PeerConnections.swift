@@ -19,17 +19,17 @@ import Wire
 /// Callbacks from the transport to the rest of the node, called on the peer event loop.
 struct PeerHooks: Sendable {
   /// Returns this node's current encoded `HandshakeMessage`.
-  var hello: @Sendable () -> [UInt8]
+  var handshake: @Sendable () -> [UInt8]
   /// Reports an authenticated handshake. `connection` is `nil` on the dialling end. Call `verdict`
   /// from any thread, with `nil` to accept the peer or a reason to reject it.
   var greet:
     @Sendable (
-      _ from: PeerAddress, _ hello: [UInt8], _ connection: UInt64?,
+      _ from: PeerAddress, _ handshake: [UInt8], _ connection: UInt64?,
       _ verdict: @escaping @Sendable (String?) -> Void
     ) -> Void
-  /// Reports a failed outbound handshake. If the peer rejected this node, `hello` may hold its
+  /// Reports a failed outbound handshake. If the peer rejected this node, `handshake` may hold its
   /// authenticated handshake.
-  var refused: @Sendable (_ by: NodeID, _ reason: String, _ hello: [UInt8]?) -> Void
+  var refused: @Sendable (_ by: NodeID, _ reason: String, _ handshake: [UInt8]?) -> Void
   var receive: @Sendable (_ from: NodeID, _ connection: UInt64, _ payload: [UInt8]) -> Void
   /// The other side closed an accepted connection.
   var lost: @Sendable (_ from: NodeID, _ connection: UInt64) -> Void
@@ -112,7 +112,7 @@ final class AcceptedPeer: ChannelInboundHandler {
       guard call.to == peers.id else {
         return refuse("this is node \(peers.id), you called node \(call.to)", call, context)
       }
-      said = try PeerIntroduction(decoding: call.hello)
+      said = try PeerIntroduction(decoding: call.handshake)
     } catch {
       return fail(error, context)
     }
@@ -126,7 +126,7 @@ final class AcceptedPeer: ChannelInboundHandler {
     let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
     let loop = context.eventLoop
     let from = PeerAddress(id: call.from, address: said.address)
-    peers.hooks.greet(from, said.hello, connection) { reason in
+    peers.hooks.greet(from, said.handshake, connection) { reason in
       loop.execute {
         let (handler, context) = bound.value
         handler.finish(call, said, reason, context)
@@ -161,16 +161,16 @@ final class AcceptedPeer: ChannelInboundHandler {
       network.learn(PeerAddress(id: call.from, address: said.address), book: said.book)
     case .bulk: network.acceptedBulk(call.from, context.channel)
     }
-    let hello = network.introduction(said.lane).encoded
-    send(PeerHandshake.welcome(call, hello: hello), context)
+    let handshake = network.introduction(said.lane).encoded
+    send(PeerHandshake.welcome(call, handshake: handshake), context)
   }
 
   private func refuse(
     _ reason: String, _ call: PeerHandshake.Call, _ context: ChannelHandlerContext
   ) {
     network?.logRefusal(of: call.from, reason)
-    if let hello = network?.introduction(.consensus).encoded {
-      send(PeerHandshake.refusal(reason, call, hello: hello), context)
+    if let handshake = network?.introduction(.consensus).encoded {
+      send(PeerHandshake.refusal(reason, call, handshake: handshake), context)
     }
     state = .closed
     context.close(promise: nil)
@@ -260,14 +260,15 @@ final class DialledPeer: ChannelInboundHandler {
       try call(payload, [], context)
     case .securing: throw PeerError("it sent unencrypted data during the TLS handshake")
     case .called(let nonces):
-      let hello = try PeerHandshake.read(
+      let handshake = try PeerHandshake.read(
         welcome: payload, nonces: nonces, from: peers.id, to: to.id, secret: secret)
-      let said = try PeerIntroduction(decoding: hello)
+      let said = try PeerIntroduction(decoding: handshake)
       state = .judged
       if lane == .bulk { return finish(said, nil, context) }
       let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
       let loop = context.eventLoop
-      peers.hooks.greet(PeerAddress(id: to.id, address: said.address), said.hello, nil) { reason in
+      peers.hooks.greet(PeerAddress(id: to.id, address: said.address), said.handshake, nil) {
+        reason in
         loop.execute {
           let (handler, context) = bound.value
           handler.finish(said, reason, context)
@@ -308,7 +309,7 @@ final class DialledPeer: ChannelInboundHandler {
     guard let link else { throw PeerError("this node is shutting down") }
     let call = try PeerHandshake.call(
       answering: challenge, nonce: Random.bytes(PeerHandshake.nonceBytes),
-      fingerprint: fingerprint, from: peers.id, to: to.id, hello: link.introduction.encoded,
+      fingerprint: fingerprint, from: peers.id, to: to.id, handshake: link.introduction.encoded,
       secret: secret)
     state = .called(nonces: call.nonces)
     var buffer = context.channel.allocator.buffer(capacity: call.bytes.count + 8)
@@ -340,7 +341,7 @@ final class DialledPeer: ChannelInboundHandler {
       link?.logFailure("\(error)")
       let said = (error as? PeerRejection)?.said
       if let said { link?.learn(of: said.book) }
-      peers.hooks.refused(to.id, "\(error)", said?.hello)
+      peers.hooks.refused(to.id, "\(error)", said?.handshake)
     } else if error is NIOSSLError {
       link?.logFailure("TLS failed: \(error)")
     }

@@ -59,14 +59,14 @@ enum PeerHandshake {
   /// probability 2^-64.
   private static let offer = Array("TLS 1.3?".utf8)
   private static let codeBytes = 32
-  private static let helloBytesMax = 64 << 10
+  private static let handshakeBytesMax = 64 << 10
 
   /// The dialler's verified handshake message.
   struct Call {
     var from: NodeID
     var to: NodeID
     var nonces: [UInt8]
-    var hello: [UInt8]
+    var handshake: [UInt8]
     /// The secret that the dialler proved it knows.
     var secret: PeerSecret
   }
@@ -93,14 +93,14 @@ enum PeerHandshake {
   /// `fingerprint` is that of the certificate the dialler received; empty without TLS.
   static func call(
     answering challenge: [UInt8], nonce: [UInt8], fingerprint: [UInt8], from: NodeID, to: NodeID,
-    hello: [UInt8], secret: PeerSecret
+    handshake: [UInt8], secret: PeerSecret
   ) throws -> (bytes: [UInt8], nonces: [UInt8]) {
     var reader = ByteReader(challenge)
     try checkStart(&reader)
     let nonces = try reader.raw(nonceBytes) + nonce + fingerprint
     try reader.finish()
-    let fields = fields(from: from, to: to, hello: hello)
-    var writer = ByteWriter(capacity: 256 + hello.count)
+    let fields = fields(from: from, to: to, handshake: handshake)
+    var writer = ByteWriter(capacity: 256 + handshake.count)
     writer.u32(magic)
     writer.u16(version)
     writer.raw(nonce)
@@ -119,33 +119,33 @@ enum PeerHandshake {
     let nonces = nonce + (try reader.raw(nonceBytes)) + fingerprint
     let from = NodeID(try reader.u64())
     let to = NodeID(try reader.u64())
-    let hello = try reader.blob32(limit: helloBytesMax)
+    let handshake = try reader.blob32(limit: handshakeBytesMax)
     let code = try reader.raw(codeBytes)
     try reader.finish()
-    let fields = fields(from: from, to: to, hello: hello)
+    let fields = fields(from: from, to: to, handshake: handshake)
     let known = secrets.first { ConstantTime.equal(code, $0.code("dial", nonces, fields)) }
     guard let known else { throw PeerError("it does not know the cluster secret") }
-    return Call(from: from, to: to, nonces: nonces, hello: hello, secret: known)
+    return Call(from: from, to: to, nonces: nonces, handshake: handshake, secret: known)
   }
 
   /// Encodes an acceptance with the acceptor's hello.
-  static func welcome(_ call: Call, hello: [UInt8]) -> [UInt8] {
-    let fields = fields(from: call.from, to: call.to, hello: hello)
-    var writer = ByteWriter(capacity: 64 + hello.count)
+  static func welcome(_ call: Call, handshake: [UInt8]) -> [UInt8] {
+    let fields = fields(from: call.from, to: call.to, handshake: handshake)
+    var writer = ByteWriter(capacity: 64 + handshake.count)
     writer.u8(1)
-    writer.blob32(hello)
+    writer.blob32(handshake)
     writer.raw(call.secret.code("accept", call.nonces, fields))
     return writer.bytes
   }
 
   /// Encodes a rejection, sent only to authenticated callers. The hello lists the acceptor's peers
   /// so that the caller can reach the leader, which must see it before an operator can add it.
-  static func refusal(_ reason: String, _ call: Call, hello: [UInt8]) -> [UInt8] {
-    let fields = fields(from: call.from, to: call.to, hello: hello)
-    var writer = ByteWriter(capacity: 600 + hello.count)
+  static func refusal(_ reason: String, _ call: Call, handshake: [UInt8]) -> [UInt8] {
+    let fields = fields(from: call.from, to: call.to, handshake: handshake)
+    var writer = ByteWriter(capacity: 600 + handshake.count)
     writer.u8(0)
     writer.text(String(decoding: reason.utf8.prefix(500), as: UTF8.self))
-    writer.blob32(hello)
+    writer.blob32(handshake)
     writer.raw(call.secret.code("refuse", call.nonces, fields))
     return writer.bytes
   }
@@ -158,23 +158,23 @@ enum PeerHandshake {
     let isWelcome = try reader.bool()
     let reason = isWelcome ? "" : try reader.text()
     if !isWelcome, reader.left == 0 { throw PeerRejection(reason: reason) }
-    let hello = try reader.blob32(limit: helloBytesMax)
+    let handshake = try reader.blob32(limit: handshakeBytesMax)
     let code = try reader.raw(codeBytes)
     try reader.finish()
-    let fields = fields(from: from, to: to, hello: hello)
+    let fields = fields(from: from, to: to, handshake: handshake)
     guard ConstantTime.equal(code, secret.code(isWelcome ? "accept" : "refuse", nonces, fields))
     else { throw PeerError("it does not know the cluster secret") }
     guard isWelcome else {
-      throw PeerRejection(reason: reason, said: try PeerIntroduction(decoding: hello))
+      throw PeerRejection(reason: reason, said: try PeerIntroduction(decoding: handshake))
     }
-    return hello
+    return handshake
   }
 
-  private static func fields(from: NodeID, to: NodeID, hello: [UInt8]) -> [UInt8] {
-    var writer = ByteWriter(capacity: 32 + hello.count)
+  private static func fields(from: NodeID, to: NodeID, handshake: [UInt8]) -> [UInt8] {
+    var writer = ByteWriter(capacity: 32 + handshake.count)
     writer.u64(from.value)
     writer.u64(to.value)
-    writer.blob32(hello)
+    writer.blob32(handshake)
     return writer.bytes
   }
 

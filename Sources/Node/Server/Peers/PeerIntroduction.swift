@@ -27,13 +27,13 @@ struct PeerIntroduction {
   var address: NodeAddress
   /// The peers that the sender dials. Nodes added later discover each other through this list.
   var book: [PeerAddress]
-  var hello: [UInt8]
+  var handshake: [UInt8]
 
   private static let bookMax = 64
-  private static let helloBytesMax = 48 << 10
+  private static let handshakeBytesMax = 48 << 10
 
   var encoded: [UInt8] {
-    var writer = ByteWriter(capacity: 256 + hello.count)
+    var writer = ByteWriter(capacity: 256 + handshake.count)
     writer.u8(lane.rawValue)
     writer.text(address.description)
     let known = book.prefix(Self.bookMax)
@@ -42,15 +42,15 @@ struct PeerIntroduction {
       writer.u64(peer.id.value)
       writer.text(peer.address.description)
     }
-    writer.blob32(hello)
+    writer.blob32(handshake)
     return writer.bytes
   }
 
-  init(lane: PeerLane, address: NodeAddress, book: [PeerAddress], hello: [UInt8]) {
+  init(lane: PeerLane, address: NodeAddress, book: [PeerAddress], handshake: [UInt8]) {
     self.lane = lane
     self.address = address
     self.book = book
-    self.hello = hello
+    self.handshake = handshake
   }
 
   init(decoding bytes: [UInt8]) throws {
@@ -67,7 +67,7 @@ struct PeerIntroduction {
       let id = NodeID(try reader.u64())
       book.append(PeerAddress(id: id, address: try Self.address(&reader)))
     }
-    hello = try reader.blob32(limit: Self.helloBytesMax)
+    handshake = try reader.blob32(limit: Self.handshakeBytesMax)
     try reader.finish()
   }
 

@@ -90,7 +90,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   /// Returns this node's handshake payload.
   func introduction(_ lane: PeerLane) -> PeerIntroduction {
     PeerIntroduction(
-      lane: lane, address: own.address, book: book.dialled, hello: context.hooks.hello())
+      lane: lane, address: own.address, book: book.dialled, handshake: context.hooks.handshake())
   }
 
   /// Records an authenticated peer's address and the peers that it dials.

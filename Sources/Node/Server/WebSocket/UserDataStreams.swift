@@ -119,7 +119,7 @@ final class UserDataStreams {
   func text(of message: StreamMessage, on connection: WebSocketConnection) -> [UInt8]? {
     guard let event = message.number,
       let number = listeners.first(where: { $0.value.subscription.streamKey == message.key })?.key,
-      listeners[number]?.subscription.takes(event, hasRoom: connection.hasRoom) == true
+      listeners[number]?.subscription.takes(event, hasCapacity: connection.hasCapacity) == true
     else { return nil }
     return listeners[number]?.text(message.payload)
   }

@@ -228,8 +228,8 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   func deliver(_ frame: ByteBuffer) {
     guard !isClosing, let context else { return }
     // Flush first: unflushed data does not show that the client is slow.
-    if !hasRoom { flushIfNeeded() }
-    guard hasRoom else { return cutSlow() }
+    if !hasCapacity { flushIfNeeded() }
+    guard hasCapacity else { return cutSlow() }
     passOn(context)
     context.write(Self.wrapOutboundOut(frame), promise: nil)
     flushLater()
@@ -239,7 +239,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   var isWritable: Bool { context?.channel.isWritable ?? false }
 
   /// Whether more stream data may be buffered for the client.
-  var hasRoom: Bool { isWritable || waitingBytes <= WebSocketLimits.bufferedBytes }
+  var hasCapacity: Bool { isWritable || waitingBytes <= WebSocketLimits.bufferedBytes }
 
   private var waitingBytes: Int {
     (try? context?.channel.syncOptions?.getOption(.bufferedWritableBytes)) ?? 0

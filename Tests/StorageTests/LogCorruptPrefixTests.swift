@@ -1,4 +1,4 @@
-// LogForgivingTests: corruption in entries that the durable state covers neither shortens the log
+// LogCorruptPrefixTests: corruption in entries that the durable state covers neither shortens the log
 // nor marks it suspect.
 //
 // Not here: corruption in later entries (LogRepairTests, LogEarlierTests).
@@ -9,7 +9,7 @@ import TestSupport
 import Testing
 import Wire
 
-@Suite struct LogForgivingTests {
+@Suite struct LogCorruptPrefixTests {
   /// Returns the first segment that remains after compacting up to `applied`.
   private func firstKept(_ disk: FaultDisk, _ applied: EntryID) throws -> UInt64 {
     let copy = disk.after(.process)
@@ -49,7 +49,7 @@ import Wire
           damaged.flip(segment.file, byte: block * 4096 + 300, bit: 3)
           let (store, found) = try LogRepairTests.open(damaged)
           let calls = damaged.calls
-          let rest = try store.forgive(below: applied)
+          let rest = try store.discardCorruptPrefix(below: applied)
           #expect(rest != nil || segment.number >= kept, "\(place)")
           #expect(damaged.calls == calls, "looking changes nothing")
           guard let rest else {
@@ -85,7 +85,7 @@ import Wire
     log.hardState = HardState(term: Term(3))
     var blocks: [Int] = []
     for index in UInt64(1)...40 {
-      blocks.append((1 << 20) / 4096 - store.roomBytes / 4096)
+      blocks.append((1 << 20) / 4096 - store.preallocatedBytes / 4096)
       let entry = Entry(
         id: EntryID(term: Term(3), index: LogIndex(index)), kind: .command,
         payload: [UInt8](repeating: UInt8(index), count: Int(index * 300)))
@@ -108,7 +108,7 @@ import Wire
       let disk = whole.after(.power)
       disk.setFaults(FaultDisk.Faults(stopAfter: stopAfter))
       if let (store, _) = try? LogRepairTests.open(disk),
-        (try? store.forgive(below: applied)) != nil
+        (try? store.discardCorruptPrefix(below: applied)) != nil
       {
         isDone = (try? store.repair()) != nil
       }
@@ -118,7 +118,8 @@ import Wire
         let (store, found) = try LogRepairTests.open(restarted)
         if case .suspect = found.tail {
           #expect(!isDone, "\(place)")
-          try check(try #require(try store.forgive(below: applied)), log, applied, place)
+          try check(
+            try #require(try store.discardCorruptPrefix(below: applied)), log, applied, place)
         }
         try check(try store.repair(), log, applied, place)
         try LogRepairTests.write(store)
@@ -141,7 +142,8 @@ import Wire
       damaged.flip(Self.file, byte: blocks[2] * 4096 + 300, bit: 3)
       damaged.flip(Self.file, byte: blocks[39] * 4096 + 300, bit: 3)
       let (first, found) = try LogRepairTests.open(damaged)
-      #expect(try first.forgive(below: applied) == nil && found.suspect == .upTo(log.last))
+      #expect(
+        try first.discardCorruptPrefix(below: applied) == nil && found.suspect == .upTo(log.last))
       // The last group was written over an older one.
       let misdirected = whole.after(.process)
       misdirected.damage(Self.file) { bytes in
@@ -152,7 +154,7 @@ import Wire
       }
       let (second, lost) = try LogRepairTests.open(misdirected)
       #expect(lost.suspect != nil)
-      #expect(try second.forgive(below: applied) == nil)
+      #expect(try second.discardCorruptPrefix(below: applied) == nil)
     }
   }
 
@@ -172,7 +174,7 @@ import Wire
         try damaged.remove(segment.file)
       }
       let (store, _) = try LogRepairTests.open(damaged)
-      let rest = try #require(try store.forgive(below: log.last))
+      let rest = try #require(try store.discardCorruptPrefix(below: log.last))
       try check(rest, log, log.last, segment.file)
       try store.repair()
       #expect(try LogRepairTests.open(damaged.after(.power)).1.tail == .clean)
@@ -189,7 +191,7 @@ import Wire
     let last = store.bounds.last
     disk.flip(report.segments[0].file, byte: 2 * 4096 + 300, bit: 3)
     let (again, _) = try LogRepairTests.open(disk)
-    let rest = try #require(try again.forgive(below: last))
+    let rest = try #require(try again.discardCorruptPrefix(below: last))
     #expect(rest.claim == found.claim && rest.last == last)
     try again.repair()
     #expect(try LogRepairTests.open(disk.after(.power)).1.claim == found.claim)
@@ -198,7 +200,7 @@ import Wire
   /// Loses the end of a log, which records a claim, then corrupts an older group in the same
   /// segment that the state covers. Repair rewrites the entries after the state. The check stops
   /// the machine after each operation of that repair in turn.
-  static func firstForgottenClaim(_ planted: BugInjector<StorageBug> = BugInjector()) throws
+  static func firstForgottenClaim(_ injector: BugInjector<StorageBug> = BugInjector()) throws
     -> String?
   {
     let (whole, log, blocks) = try single()
@@ -211,17 +213,19 @@ import Wire
     var stopAfter = 0
     while true {
       let disk = whole.after(.power)
-      disk.planted = planted
+      disk.injector = injector
       disk.setFaults(FaultDisk.Faults(stopAfter: stopAfter))
       if let (store, _) = try? LogRepairTests.open(disk) {
-        let rest = try store.forgive(below: applied)
+        let rest = try store.discardCorruptPrefix(below: applied)
         guard rest?.last == log.entries[38].id else { return "it is missed" }
         _ = try? store.repair()
       }
       for crash in LogRepairTests.crashes {
         let (store, found) = try LogRepairTests.open(disk.after(crash))
         var claim = found.claim
-        if case .suspect = found.tail { claim = try store.forgive(below: applied)?.claim ?? .none }
+        if case .suspect = found.tail {
+          claim = try store.discardCorruptPrefix(below: applied)?.claim ?? .none
+        }
         let kept = try store.repair()
         guard claim == first.1.claim, kept.claim == claim, kept.last == log.entries[38].id else {
           return "stop \(stopAfter), \(crash): \(claim), then \(kept.claim) after \(kept.last)"
@@ -234,8 +238,8 @@ import Wire
 
   @Test func `a claim that stood before the damage stands in a log that is written anew`() throws {
     #expect(try Self.firstForgottenClaim() == nil)
-    let planted = BugInjector(StorageBug.claimForgotten)
-    #expect(try Self.firstForgottenClaim(planted) != nil && planted.runs > 0)
+    let injector = BugInjector(StorageBug.claimForgotten)
+    #expect(try Self.firstForgottenClaim(injector) != nil && injector.runs > 0)
   }
 
   @Test func `a stop after any disk operation leaves everything behind the state`() throws {
@@ -251,7 +255,7 @@ import Wire
         let disk = damaged.after(.power)
         disk.setFaults(FaultDisk.Faults(stopAfter: stopAfter))
         if let (store, _) = try? LogRepairTests.open(disk),
-          (try? store.forgive(below: applied)) != nil
+          (try? store.discardCorruptPrefix(below: applied)) != nil
         {
           isDone = (try? store.repair()) != nil
         }
@@ -260,7 +264,8 @@ import Wire
           let (store, found) = try LogRepairTests.open(disk.after(crash))
           if case .suspect = found.tail {
             #expect(!isDone, "\(place)")
-            try check(try #require(try store.forgive(below: applied)), log, applied, place)
+            try check(
+              try #require(try store.discardCorruptPrefix(below: applied)), log, applied, place)
           }
           try check(try store.repair(), log, applied, place)
         }

@@ -25,21 +25,23 @@ struct ForwardedRequests {
   private var askers: [UInt64: Asker] = [:]
 
   /// Registers a forwarded request and returns its local ticket.
-  mutating func begin(_ errand: PeerMessage.ForwardedAdminMessage<ClusterRequest>, for node: NodeID)
+  mutating func begin(
+    _ adminMessage: PeerMessage.ForwardedAdminMessage<ClusterRequest>, for node: NodeID
+  )
     -> UInt64
   {
     nextTicket += 1
-    askers[nextTicket] = Asker(node: node, boot: errand.boot, ticket: errand.ticket)
+    askers[nextTicket] = Asker(node: node, boot: adminMessage.boot, ticket: adminMessage.ticket)
     return nextTicket
   }
 
   /// Returns the reply to the forwarding node, or `nil` if the request was local.
   mutating func end(_ ticket: UInt64, _ outcome: ClusterOutcome) -> Outgoing? {
     guard let asker = askers.removeValue(forKey: ticket) else { return nil }
-    let errand = PeerMessage.ForwardedAdminMessage(
+    let adminMessage = PeerMessage.ForwardedAdminMessage(
       boot: asker.boot, ticket: asker.ticket, content: outcome)
     return Outgoing(
-      to: asker.node, message: PeerMessage(wall: SystemClock.wall(), .tell(errand)))
+      to: asker.node, message: PeerMessage(wall: SystemClock.wall(), .tell(adminMessage)))
   }
 }
 
@@ -51,26 +53,27 @@ extension CoreThread {
       if case .drain(let node, _) = request { node == own ? nil : node } else {
         coordinator.role == .leader ? nil : coordinator.leader
       }
-    guard let doer, coordinator.takesRequests(doer) else { return false }
-    let errand = PeerMessage.ForwardedAdminMessage(
+    guard let doer, coordinator.acceptsAdminRequests(doer) else { return false }
+    let adminMessage = PeerMessage.ForwardedAdminMessage(
       boot: errands.boot, ticket: ticket, content: request)
-    send([Outgoing(to: doer, message: PeerMessage(wall: now.wall, .ask(errand)))])
+    send([Outgoing(to: doer, message: PeerMessage(wall: now.wall, .ask(adminMessage)))])
     return true
   }
 
   /// Executes a request forwarded by another node.
   func take(
-    _ errand: PeerMessage.ForwardedAdminMessage<ClusterRequest>, from node: NodeID, _ now: Moment
+    _ adminMessage: PeerMessage.ForwardedAdminMessage<ClusterRequest>, from node: NodeID,
+    _ now: Moment
   ) {
-    perform(errand.content, errands.begin(errand, for: node), now)
+    perform(adminMessage.content, errands.begin(adminMessage, for: node), now)
   }
 
   /// Delivers the outcome of a request that this node forwarded.
-  func take(_ errand: PeerMessage.ForwardedAdminMessage<ClusterOutcome>) {
-    guard errand.boot == errands.boot,
-      loops.indices.contains(LoopState.index(of: errand.ticket))
+  func take(_ adminMessage: PeerMessage.ForwardedAdminMessage<ClusterOutcome>) {
+    guard adminMessage.boot == errands.boot,
+      loops.indices.contains(LoopState.index(of: adminMessage.ticket))
     else { return }
-    deliver(.control(errand.ticket, .ended(errand.content)))
+    deliver(.control(adminMessage.ticket, .ended(adminMessage.content)))
   }
 
   /// Sends an outcome to the local client or the forwarding node.
