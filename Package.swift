@@ -144,6 +144,19 @@ let package = Package(
     tests(
       "Simulator",
       ["Simulator", "Replica", "Storage", "Raft", "Engine", "Schema", "Wire", "TestSupport"]),
+    tests("Schema", ["Schema", "Wire", "TestSupport"]),
+    tests(
+      "Node",
+      [
+        "exnode", "Gateway", "BinanceAPI", "CustomerAPI", "Admin", "Replica", "Raft", "Market",
+        "Engine", "Schema", "Storage", "Remote", "Support", "Wire", "TestSupport",
+      ]),
+    tests(
+      "Ctl",
+      [
+        "exctl", "Gateway", "Admin", "Replica", "Raft", "Market", "Schema", "Storage", "Remote",
+        "Support", "Wire", "TestSupport",
+      ]),
     tests("Tidy", []),
   ],
   swiftLanguageModes: [.v6],

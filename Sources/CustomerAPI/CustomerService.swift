@@ -12,13 +12,6 @@ import Wire
 
 /// The API for logged-in users. Safe to share; its only state is the login concurrency limit.
 public struct CustomerService: Sendable {
-  public static let prefix = "/castle/v1/"
-
-  /// Returns whether this API handles the path. Some REST routes share its prefix.
-  public static func serves(_ path: String) -> Bool {
-    path.hasPrefix(prefix) && RouteTable.standard.place(path) == nil
-  }
-
   /// The response when logins are disabled.
   public static let refusal = UserError.unavailable(
     "Logins require a cluster secret, and TLS unless the port is on loopback."
@@ -59,7 +52,8 @@ public struct CustomerService: Sendable {
     limiter: inout RateLimiter, tries: inout RateLimiter, isRetry: Bool
   ) -> Action {
     let address = request.address.group
-    let route = CustomerRoute(request.method, request.path.dropFirst(Self.prefix.count))
+    let route = CustomerRoute(
+      request.method, request.path.dropFirst(HTTPRequest.castlePrefix.count))
     do throws(APIError) {
       if !isRetry {
         try limiter.admit(address, at: time)
@@ -251,23 +245,6 @@ struct CustomerCall: Sendable {
   static let done = Response(body: Array("{}".utf8))
 }
 
-extension Session {
-  /// Returns whether the session's last-used time is due for an update.
-  public func isStale(at time: Int64) -> Bool {
-    scope.life.map { time - usedAt >= $0.idle / 10 } ?? false
-  }
-}
-
 extension AuthenticatedUser {
   func use(at time: Int64) -> Request { session.id.use(at: time) }
-}
-
-extension KeyID {
-  /// Returns a request that marks the session as used. Callers ignore its outcome.
-  public func use(at time: Int64) -> Request {
-    Request(
-      header: CommandHeader(
-        requestID: RequestID(bytes: Random.bytes(32)), key: self, timestamp: 0,
-        deadline: time + 2_000_000), command: .people(.useSession))
-  }
 }

@@ -3,6 +3,8 @@
 //
 // Not here: paths (REST/RouteTable), responses (the handlers).
 
+import Gateway
+
 /// Identifies the handler of an operation.
 public enum Endpoint: Sendable, Hashable, CaseIterable {
   // General
@@ -107,5 +109,13 @@ extension Endpoint {
       true
     default: false
     }
+  }
+}
+
+extension Parameters {
+  /// Rejects missing mandatory parameters (-1102), then unknown ones.
+  func checkNames(_ operation: Operation) throws(APIError) {
+    for name in operation.endpoint.mandatory where !has(name) { throw .missing(name) }
+    try checkNames(known: operation.parameters, signed: operation.security != .none)
   }
 }

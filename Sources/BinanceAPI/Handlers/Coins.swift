@@ -3,6 +3,7 @@
 // Only accounts owned by a user see networks; operators move funds for other accounts.
 // Not here: withdrawals (Capital), order filters (General).
 
+import Gateway
 import Market
 import Schema
 import Support
@@ -75,38 +76,4 @@ enum Coins {
       $0.field("busy", false)
     }
   }
-}
-
-/// An account's balances, split into free, locked and withdrawing amounts.
-struct Holdings {
-  struct Amounts {
-    var free: Int64 = 0
-    /// Locked in open orders.
-    var locked: Int64 = 0
-    /// Locked in open withdrawals, including fees. Part of `locked` if no user owns the account.
-    var withdrawing: Int64 = 0
-
-    var total: Int64 { free + locked + withdrawing }
-  }
-
-  /// Whether a user owns the account.
-  let isCustomer: Bool
-  /// The non-zero balances, in asset order.
-  private(set) var all: [(asset: AssetID, amounts: Amounts)] = []
-
-  init(of account: AccountID, _ model: ReadModel) throws {
-    isCustomer = model.catalog.directory.owner(of: account) != nil
-    let leaving = isCustomer ? try model.withdrawing(account) : [:]
-    for balance in try model.balances(account) where balance.free != 0 || balance.locked != 0 {
-      let withdrawing = leaving[balance.asset] ?? 0
-      all.append(
-        (
-          balance.asset,
-          Amounts(
-            free: balance.free, locked: balance.locked - withdrawing, withdrawing: withdrawing)
-        ))
-    }
-  }
-
-  subscript(asset: AssetID) -> Amounts { all.first { $0.asset == asset }?.amounts ?? Amounts() }
 }

@@ -9,11 +9,6 @@ import Market
 import Schema
 import Support
 
-/// The level of detail in the response to a new order.
-enum ResponseType: Sendable {
-  case ack, result, full
-}
-
 /// A parsed new order.
 struct NewOrder: Sendable {
   var command: PlaceOrder

@@ -3,6 +3,8 @@
 // The schemas are used to generate clients, and tests validate real responses against them.
 // Not here: writing responses (Handlers), shared schemas (SharedSchemas).
 
+import Gateway
+
 extension Endpoint {
   /// The response schema; `nil` if the endpoint is not served over REST.
   var answer: JSONSchema? {

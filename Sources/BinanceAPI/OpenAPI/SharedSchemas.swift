@@ -2,6 +2,7 @@
 //
 // Not here: each endpoint's response (ResponseSchemas).
 
+import Gateway
 import Schema
 
 enum SharedSchemas {

@@ -17,6 +17,9 @@ public struct RESTAPI: Sendable {
     door = CookieAuthenticator(settings)
   }
 
+  /// Returns whether the path has a route, for any method.
+  public func hasRoute(_ path: String) -> Bool { routes.place(path) != nil }
+
   /// Returns the action for a request. Every resulting response must pass through `finish`.
   ///
   /// - Parameters:
@@ -56,7 +59,7 @@ public struct RESTAPI: Sendable {
     var parameters = try Parameters(
       query: request.query, body: request.method == "GET" ? [] : request.body,
       timeUnit: try TimeUnit(named: request.timeUnit), now: time)
-    parameters.takesAnyCase = request.path.hasPrefix(CustomerService.prefix)
+    parameters.takesAnyCase = request.path.hasPrefix(HTTPRequest.castlePrefix)
     return Call(
       operation: route.operation, method: route.method, name: route.path, parameters: parameters,
       apiKey: request.apiKey,

@@ -3,6 +3,7 @@
 // Not here: authentication (Frame/CallFrame), the streams (Node).
 
 import Gateway
+import Market
 import Schema
 
 /// The identity of a subscriber.
@@ -52,4 +53,15 @@ extension APIError {
     400, -2042, "Maximum subscription ID reached for this connection.")
   public static let eventNumber = APIError(
     400, -1130, "Data sent for parameter 'after' is not valid.")
+}
+
+extension Directory {
+  /// Returns a listener's credential. For a session, the token's secret must match too.
+  public func credential(of listener: UserDataListener) -> KeyInfo? {
+    switch listener {
+    case .key(let name): key(named: name)
+    case .person(let token):
+      session(token.session).flatMap { token.opens($0) ? credential($0.id) : nil }
+    }
+  }
 }

@@ -24,45 +24,45 @@ public struct APIError: Error, Equatable, Sendable {
 // MARK: Parameters
 
 extension APIError {
-  static let duplicateParameter = APIError(
+  package static let duplicateParameter = APIError(
     400, -1101, "Duplicate values for a parameter detected.")
 
-  static let tooLarge = APIError(400, -1101, "Too many parameters sent for this endpoint.")
+  package static let tooLarge = APIError(400, -1101, "Too many parameters sent for this endpoint.")
 
-  static func tooMany(expected: Int, received: Int) -> APIError {
+  package static func tooMany(expected: Int, received: Int) -> APIError {
     APIError(
       400, -1101, "Too many parameters; expected '\(expected)' and received '\(received)'.")
   }
 
-  static func notRead(read: Int, sent: Int) -> APIError {
+  package static func notRead(read: Int, sent: Int) -> APIError {
     APIError(
       400, -1104,
       "Not all sent parameters were read; read '\(read)' parameter(s) but was sent '\(sent)'.")
   }
 
-  static let illegalCharacters = APIError(
+  package static let illegalCharacters = APIError(
     400, -1100, "Illegal characters found in a parameter.")
 
-  static func illegal(_ name: StaticString, range: String) -> APIError {
+  package static func illegal(_ name: StaticString, range: String) -> APIError {
     APIError(
       400, -1100, "Illegal characters found in parameter '\(name)'; legal range is '\(range)'.")
   }
 
-  static func missing(_ name: StaticString) -> APIError {
+  package static func missing(_ name: StaticString) -> APIError {
     APIError(
       400, -1102, "Mandatory parameter '\(name)' was not sent, was empty/null, or malformed.")
   }
 
-  static func missing(_ one: StaticString, or other: StaticString) -> APIError {
+  package static func missing(_ one: StaticString, or other: StaticString) -> APIError {
     APIError(
       400, -1102, "Param '\(one)' or '\(other)' must be sent, but both were empty/null!")
   }
 
-  static func empty(_ name: StaticString) -> APIError {
+  package static func empty(_ name: StaticString) -> APIError {
     APIError(400, -1105, "Parameter '\(name)' was empty.")
   }
 
-  static func notRequired(_ name: StaticString) -> APIError {
+  package static func notRequired(_ name: StaticString) -> APIError {
     APIError(400, -1106, "Parameter '\(name)' sent when not required.")
   }
 
@@ -74,35 +74,36 @@ extension APIError {
     APIError(400, -1111, "Parameter '\(name)' has too much precision.")
   }
 
-  static func invalid(_ name: StaticString) -> APIError {
+  package static func invalid(_ name: StaticString) -> APIError {
     APIError(400, -1130, "Data sent for parameter '\(name)' is not valid.")
   }
 
-  static func tooGreat(_ name: StaticString, most: Int64) -> APIError {
+  package static func tooGreat(_ name: StaticString, most: Int64) -> APIError {
     APIError(400, -1102, "'\(name)' contains unexpected value. Cannot be greater than \(most).")
   }
 
-  static func together(_ one: StaticString, _ other: StaticString) -> APIError {
+  package static func together(_ one: StaticString, _ other: StaticString) -> APIError {
     APIError(400, -1128, "Fields [\(one), \(other)] must be sent together or omitted entirely.")
   }
 
-  static let combination = APIError(400, -1128, "Combination of optional parameters invalid.")
-  static let invalidInterval = APIError(400, -1120, "Invalid interval.")
-  static let invalidSymbol = APIError(400, -1121, "Invalid symbol.")
+  package static let combination = APIError(
+    400, -1128, "Combination of optional parameters invalid.")
+  package static let invalidInterval = APIError(400, -1120, "Invalid interval.")
+  package static let invalidSymbol = APIError(400, -1121, "Invalid symbol.")
   static let invalidSymbolStatus = APIError(400, -1122, "Invalid symbolStatus.")
-  static let invalidTickerType = APIError(400, -1139, "Invalid ticker type.")
+  package static let invalidTickerType = APIError(400, -1139, "Invalid ticker type.")
   static let repeatedSymbol = APIError(
     400, -1151, "Symbol is present multiple times in the list.")
-  static let symbolStatusMismatch = APIError(
+  package static let symbolStatusMismatch = APIError(
     400, -1220, "The symbol's status does not match the requested symbolStatus.")
-  static let timeUnit = APIError(
+  package static let timeUnit = APIError(
     400, -1194, "Invalid value for time unit; expected either MICROSECOND or MILLISECOND.")
 
-  static let tooManyOpenOrders = APIError(
+  package static let tooManyOpenOrders = APIError(
     400, -1101, "Too many open orders for one response; send 'symbol' to list one symbol at a time."
   )
 
-  static func lookupTooWide(hours: Int) -> APIError {
+  package static func lookupTooWide(hours: Int) -> APIError {
     APIError(400, -1127, "More than \(hours) hours between startTime and endTime.")
   }
 }
@@ -110,11 +111,12 @@ extension APIError {
 // MARK: Service
 
 extension APIError {
-  static let unexpected = APIError(
+  package static let unexpected = APIError(
     500, -1000, "An unknown error occurred while processing the request.")
   // Avoids -1000, which ccxt treats as transient and retries.
-  static let notFound = APIError(404, -1020, "Path not found.")
-  static let wrongMethod = APIError(405, -1020, "Request method is not supported for this path.")
-  static let notSupported = APIError(400, -1020, "This operation is not supported.")
-  static let retired = APIError(410, -1016, "This service is no longer available.")
+  package static let notFound = APIError(404, -1020, "Path not found.")
+  package static let wrongMethod = APIError(
+    405, -1020, "Request method is not supported for this path.")
+  package static let notSupported = APIError(400, -1020, "This operation is not supported.")
+  package static let retired = APIError(410, -1016, "This service is no longer available.")
 }

@@ -37,7 +37,7 @@ public enum Action: Sendable {
 
 extension Action {
   /// Returns this action with `change` applied to its final response, including errors.
-  func answering(_ change: @escaping @Sendable (Response) -> Response) -> Action {
+  package func answering(_ change: @escaping @Sendable (Response) -> Response) -> Action {
     switch self {
     case .respond(let response): .respond(change(response))
     case .write(let request, let render): .write(request) { change(render($0)) }

@@ -22,7 +22,7 @@ public enum ErrorCode {
   }
 
   /// Returns the error for a rejected command, worded for the kind of request.
-  static func error(
+  package static func error(
     _ rejection: Rejection, asked: Asked, limits: OrderLimits = .standard, stamp: Int64 = 0
   ) -> APIError {
     switch rejection {
@@ -182,7 +182,7 @@ public enum ErrorCode {
 }
 
 /// The kind of request behind a command, used to word its errors.
-enum Asked: Sendable {
+package enum Asked: Sendable {
   case order(OrderType, ConditionalTerms)
   case cancel
   case cancelReplace
@@ -197,37 +197,37 @@ enum Asked: Sendable {
 }
 
 extension APIError {
-  static let unsupportedCombination = APIError(400, -1014, "Unsupported order combination.")
-  static let noSuchList = APIError(400, -2013, "Order list does not exist.")
-  static let invalidPegPrice = APIError(400, -1210, "Invalid pegPriceType.")
-  static let invalidPegOffset = APIError(400, -1211, "Invalid pegOffsetType.")
-  static let listTypeNotSupported = APIError(400, -1158, "Order type not supported in OCO.")
-  static let workingMustBeBuy = APIError(
+  package static let unsupportedCombination = APIError(400, -1014, "Unsupported order combination.")
+  package static let noSuchList = APIError(400, -2013, "Order list does not exist.")
+  package static let invalidPegPrice = APIError(400, -1210, "Invalid pegPriceType.")
+  package static let invalidPegOffset = APIError(400, -1211, "Invalid pegOffsetType.")
+  package static let listTypeNotSupported = APIError(400, -1158, "Order type not supported in OCO.")
+  package static let workingMustBeBuy = APIError(
     400, -1222, "Working order in an OPO list must be a bid.")
-  static let pendingMustBeSell = APIError(
+  package static let pendingMustBeSell = APIError(
     400, -1223, "Pending orders in an OPO list must be asks.")
 
-  static func icebergNeedsGTC(_ name: StaticString) -> APIError {
+  package static func icebergNeedsGTC(_ name: StaticString) -> APIError {
     APIError(
       400, -1160,
       "Parameter '\(name)' is not supported if aboveTimeInForce/belowTimeInForce is not GTC.")
   }
 
-  static func pendingNotRequired(_ name: StaticString) -> APIError {
+  package static func pendingNotRequired(_ name: StaticString) -> APIError {
     APIError(400, -1225, "Pending orders should not include the '\(name)' tag.")
   }
 
-  static let keyFormat = APIError(401, -2014, "API-key format invalid.")
-  static let keyRefused = APIError(
+  package static let keyFormat = APIError(401, -2014, "API-key format invalid.")
+  package static let keyRefused = APIError(
     401, -2015, "Invalid API-key, IP, or permissions for action.")
-  static let signature = APIError(400, -1022, "Signature for this request is not valid.")
+  package static let signature = APIError(400, -1022, "Signature for this request is not valid.")
   static let unknownOrder = APIError(400, -2011, "Unknown order sent.")
-  static let noSuchOrder = APIError(400, -2013, "Order does not exist.")
-  static let orderIDsDisagree = APIError(
+  package static let noSuchOrder = APIError(400, -2013, "Order does not exist.")
+  package static let orderIDsDisagree = APIError(
     400, -2039, "Client order ID is not correct for this order ID.")
-  static let invalidSide = APIError(400, -1117, "Invalid side.")
-  static let invalidOrderType = APIError(400, -1116, "Invalid orderType.")
-  static let invalidTimeInForce = APIError(400, -1115, "Invalid timeInForce.")
-  static let strategyType = APIError(400, -1134, "strategyType was less than 1000000.")
-  static let cancelRestrictions = APIError(400, -1145, "Invalid cancelRestrictions")
+  package static let invalidSide = APIError(400, -1117, "Invalid side.")
+  package static let invalidOrderType = APIError(400, -1116, "Invalid orderType.")
+  package static let invalidTimeInForce = APIError(400, -1115, "Invalid timeInForce.")
+  package static let strategyType = APIError(400, -1134, "strategyType was less than 1000000.")
+  package static let cancelRestrictions = APIError(400, -1145, "Invalid cancelRestrictions")
 }

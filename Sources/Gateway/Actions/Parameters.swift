@@ -15,20 +15,34 @@ public struct Parameters: Sendable {
   /// The maximum number of parameters.
   public static let pairsMax = 64
 
-  struct Pair {
-    var name: Range<Int>
-    var value: Range<Int>
+  /// The positions of one name and its value in the decoded text.
+  package struct Pair {
+    package var name: Range<Int>
+    package var value: Range<Int>
+
+    package init(name: Range<Int>, value: Range<Int>) {
+      self.name = name
+      self.value = value
+    }
   }
 
   /// Decoded names and values, one after another.
   var text: [UInt8] = []
   var pairs: [Pair] = []
   /// Whether symbol names are case-insensitive, as they are outside the Binance API.
-  var takesAnyCase = false
+  package var takesAnyCase = false
   /// The unit of times in the response.
   public let timeUnit: TimeUnit
   /// Cluster time at which the request was read, microseconds.
   public let now: Int64
+
+  /// Creates parameters that a transport has already decoded. Names must be unique.
+  package init(text: [UInt8], pairs: [Pair], timeUnit: TimeUnit, now: Int64) {
+    self.text = text
+    self.pairs = pairs
+    self.timeUnit = timeUnit
+    self.now = now
+  }
 
   /// How many parameters were sent.
   public var count: Int { pairs.count }
@@ -53,7 +67,7 @@ public struct Parameters: Sendable {
   }
 
   /// Returns an optional filter without surrounding white space, or `nil` if it is absent or blank. Accepts any value.
-  func filter(_ name: StaticString) -> String? {
+  package func filter(_ name: StaticString) -> String? {
     guard let pair = find(name) else { return nil }
     let value = PlainText.trimmed(String(decoding: text[pair.value], as: UTF8.self))
     return value.isEmpty ? nil : value
@@ -193,12 +207,9 @@ public struct Parameters: Sendable {
 
   // MARK: Names
 
-  /// Rejects missing mandatory parameters (-1102), then unknown ones: with -1101 if there are more
-  /// parameters than the operation has, and otherwise with -1104.
-  func checkNames(_ operation: Operation) throws(APIError) {
-    for name in operation.endpoint.mandatory where !has(name) { throw .missing(name) }
-    let known = operation.parameters
-    let signed = operation.security != .none
+  /// Rejects unknown parameters: with -1101 if there are more parameters than the operation has,
+  /// and otherwise with -1104. If `signed`, the three signing parameters are also known.
+  package func checkNames(known: [StaticString], signed: Bool) throws(APIError) {
     var read = 0
     for pair in pairs {
       let name = text[pair.name]
@@ -216,7 +227,7 @@ public struct Parameters: Sendable {
     pairs.first { Self.equal(name, text[$0.name]) }
   }
 
-  static func equal(_ name: StaticString, _ bytes: ArraySlice<UInt8>) -> Bool {
+  package static func equal(_ name: StaticString, _ bytes: ArraySlice<UInt8>) -> Bool {
     guard name.utf8CodeUnitCount == bytes.count else { return false }
     return name.withUTF8Buffer { $0.elementsEqual(bytes) }
   }

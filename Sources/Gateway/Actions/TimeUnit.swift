@@ -10,7 +10,7 @@ public enum TimeUnit: Sendable {
   case microsecond
 
   /// Parses the requested unit, defaulting to milliseconds.
-  init(named name: String?) throws(APIError) {
+  package init(named name: String?) throws(APIError) {
     switch name?.uppercased() {
     case nil, "MILLISECOND": self = .millisecond
     case "MICROSECOND": self = .microsecond

@@ -52,13 +52,13 @@ public struct BrowserHeaders: Sendable {
 }
 
 /// Reads and writes the cookies of one port.
-struct Cookies: Sendable {
+package struct Cookies: Sendable {
   private static let deviceSeconds = 400 * 86_400
 
   private let isSecure: Bool
 
   /// Fails if logins are disabled.
-  init?(_ access: LoginAccess) {
+  package init?(_ access: LoginAccess) {
     guard access.isAllowed else { return nil }
     isSecure = access == .secure
   }
@@ -69,14 +69,16 @@ struct Cookies: Sendable {
     "; Path=/; HttpOnly; SameSite=Strict" + (isSecure ? "; Secure" : "")
   }
 
-  func token(_ headers: BrowserHeaders) -> SessionToken? {
+  package func token(_ headers: BrowserHeaders) -> SessionToken? {
     headers.cookie(prefix + "castle").flatMap { SessionToken($0) }
   }
 
-  func device(_ headers: BrowserHeaders) -> String? { headers.cookie(prefix + "castle-device") }
+  package func device(_ headers: BrowserHeaders) -> String? {
+    headers.cookie(prefix + "castle-device")
+  }
 
   /// Returns the headers that set the session and device cookies.
-  func given(_ token: SessionToken, _ device: DeviceCookie) -> [(String, String)] {
+  package func given(_ token: SessionToken, _ device: DeviceCookie) -> [(String, String)] {
     [
       ("Set-Cookie", "\(prefix)castle=\(token.text)\(terms)"),
       (
@@ -87,7 +89,7 @@ struct Cookies: Sendable {
   }
 
   /// The headers that delete the session cookie and the page's cached data.
-  var taken: [(String, String)] {
+  package var taken: [(String, String)] {
     [
       ("Set-Cookie", "\(prefix)castle=\(terms); Max-Age=0"),
       ("Clear-Site-Data", "\"cache\", \"storage\""),
@@ -96,12 +98,14 @@ struct Cookies: Sendable {
 }
 
 /// Checks that a request came from the exchange's own page.
-struct SiteCheck: Sendable {
+package struct SiteCheck: Sendable {
   let publicURL: PublicURL?
+
+  package init(publicURL: PublicURL?) { self.publicURL = publicURL }
 
   /// Rejects possible cross-site requests. Methods other than GET need the CSRF header, and any
   /// `Origin` must match. If `token` is `nil`, the CSRF header may have any value.
-  func check(
+  package func check(
     _ method: String, _ headers: BrowserHeaders, _ token: SessionToken?
   ) throws(UserError) {
     if method != "GET" {
@@ -122,12 +126,12 @@ struct SiteCheck: Sendable {
 }
 
 /// Authenticates trading requests by session cookie.
-struct CookieAuthenticator: Sendable {
+package struct CookieAuthenticator: Sendable {
   private let cookies: Cookies
   private let site: SiteCheck
 
   /// Fails if logins are disabled.
-  init?(_ settings: GatewaySettings) {
+  package init?(_ settings: GatewaySettings) {
     guard let cookies = Cookies(settings.login) else { return nil }
     self.cookies = cookies
     site = SiteCheck(publicURL: settings.publicURL)
@@ -136,7 +140,8 @@ struct CookieAuthenticator: Sendable {
   /// Returns the request's session token, if any.
   ///
   /// - Throws: 403 if the request may be cross-site.
-  func token(_ method: String, _ headers: BrowserHeaders) throws(APIError) -> SessionToken? {
+  package func token(_ method: String, _ headers: BrowserHeaders) throws(APIError) -> SessionToken?
+  {
     guard let token = cookies.token(headers) else { return nil }
     do throws(UserError) { try site.check(method, headers, token) } catch { throw .foreignPage }
     return token
@@ -144,7 +149,7 @@ struct CookieAuthenticator: Sendable {
 
   /// Returns the session token of a WebSocket upgrade. Any page can send one, so `Origin` is
   /// required and must match.
-  func webSocketToken(_ headers: BrowserHeaders) throws(APIError) -> SessionToken? {
+  package func webSocketToken(_ headers: BrowserHeaders) throws(APIError) -> SessionToken? {
     guard let token = cookies.token(headers) else { return nil }
     guard let origin = headers.origin, site.isOwn(origin, headers.host) else { throw .foreignPage }
     return token

@@ -40,16 +40,16 @@ public struct ClusterSecrets: Sendable {
   }
 
   /// Derives a key for `purpose` from each secret.
-  func keys(for purpose: String) -> [[UInt8]] {
+  package func keys(for purpose: String) -> [[UInt8]] {
     secrets.map { HMACKey(secret: $0).sign(Array(purpose.utf8)[...], genesisHash[...]) }
   }
 
   /// The current secret according to the replicated state. Read it before encrypting or hashing for
   /// a command, so that the command is rejected if the secret changes in between.
-  var named: SecretName { inForce() ?? .first }
+  package var named: SecretName { inForce() ?? .first }
 
   /// The index of the current secret, and whether encrypted values include its fingerprint.
-  var present: (index: Int, isNamed: Bool) {
+  package var present: (index: Int, isNamed: Bool) {
     let name = inForce()
     return (names.firstIndex { $0 == name } ?? 0, name != nil)
   }

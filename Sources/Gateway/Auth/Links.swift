@@ -119,7 +119,7 @@ public struct Link: Hashable, Sendable {
   }
 
   /// The key under which attempts with this user's links are counted.
-  var subject: ShortHash { ShortHash(SHA256.of("castle link \(person.value)".utf8)) }
+  package var subject: ShortHash { ShortHash(SHA256.of("castle link \(person.value)".utf8)) }
 
   /// Returns whether the link is still valid for the user.
   public func holds(for person: Person) -> Bool {

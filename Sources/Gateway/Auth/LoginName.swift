@@ -52,7 +52,7 @@ extension Vault {
 
   /// Returns the key under which emails to this name are counted (`PeopleCommand.bookMail`). Names
   /// contain no spaces, so it cannot collide with a name's hash.
-  func mailSubject(of name: LoginName) -> ShortHash {
+  package func mailSubject(of name: LoginName) -> ShortHash {
     ShortHash(names.make(Array("mail \(name.text)".utf8)))
   }
 
@@ -65,7 +65,7 @@ extension Vault {
   }
 
   /// Returns the name's hash under each cluster secret that this node has.
-  func hashes(of name: LoginName) -> [ShortHash] {
+  package func hashes(of name: LoginName) -> [ShortHash] {
     names.all(Array(name.text.utf8)).map { ShortHash($0) }
   }
 }

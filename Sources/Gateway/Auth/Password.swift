@@ -24,7 +24,7 @@ public struct PasswordVerifier: Hashable, Sendable {
   fileprivate var passes = Self.passes
   fileprivate var kibibytes = Self.kibibytes
   fileprivate var salt: [UInt8]
-  private(set) var sealed: [UInt8]
+  package private(set) var sealed: [UInt8]
 
   /// A placeholder for a missing verifier. No password matches it.
   public static let nobody = PasswordVerifier(
@@ -127,7 +127,7 @@ public final class LoginConcurrencyLimit: Sendable {
 
   /// Returns whether an anonymous client may request an email now. No password hash slows these
   /// requests, and too many would evict recorded login attempts.
-  func takeMail(at time: Int64) -> Bool {
+  package func takeMail(at time: Int64) -> Bool {
     mails.max(time / 1_000_000 * 1_000_000, ordering: .relaxed)
     return mails.add(1, ordering: .relaxed).newValue % 1_000_000 <= Self.mailsPerSecond
   }
@@ -147,7 +147,7 @@ public final class LoginConcurrencyLimit: Sendable {
 public final class LoginSlot: Sendable {
   private let free: @Sendable () -> Void
 
-  init(free: @escaping @Sendable () -> Void) { self.free = free }
+  package init(free: @escaping @Sendable () -> Void) { self.free = free }
 
   deinit { free() }
 }

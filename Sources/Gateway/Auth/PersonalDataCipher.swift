@@ -43,7 +43,7 @@ public struct PersonalDataCipher: Sendable {
 /// A user's personal details and preferences.
 public struct Profile: Hashable, Sendable {
   /// The maximum size of `bytes`: `PersonSecrets.profileMax` less the encryption overhead.
-  static let bytesMax = PersonSecrets.profileMax - 29
+  package static let bytesMax = PersonSecrets.profileMax - 29
   /// The login name. For customers this is an email address.
   public var login: String
   /// The display name.
@@ -58,7 +58,7 @@ public struct Profile: Hashable, Sendable {
 
   public init(login: String) { self.login = login }
 
-  init(_ bytes: [UInt8]) {
+  package init(_ bytes: [UInt8]) {
     let fields = SealedFields(bytes)
     login = fields["login"]
     name = fields["name"]
@@ -66,7 +66,7 @@ public struct Profile: Hashable, Sendable {
     quote = fields["quote"]
   }
 
-  var bytes: [UInt8] {
+  package var bytes: [UInt8] {
     SealedFields.write([("login", login), ("name", name), ("word", phishingWord), ("quote", quote)])
   }
 }
@@ -90,7 +90,7 @@ public struct Device: Hashable, Sendable {
       as: UTF8.self)
   }
 
-  init(_ bytes: [UInt8]) {
+  package init(_ bytes: [UInt8]) {
     let fields = SealedFields(bytes)
     address = fields["address"]
     program = fields["program"]
@@ -98,7 +98,7 @@ public struct Device: Hashable, Sendable {
     isNew = fields["new"] == "yes"
   }
 
-  var bytes: [UInt8] {
+  package var bytes: [UInt8] {
     SealedFields.write([
       ("address", address), ("program", program), ("login", formerLogin),
       ("new", isNew ? "yes" : ""),

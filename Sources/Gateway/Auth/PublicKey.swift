@@ -84,13 +84,13 @@ public struct PublicKey: Hashable, Sendable {
 /// A signature with the key and message needed to verify it.
 public struct PublicSignature: Sendable {
   let keys: PublicKeys
-  let kind: KeyKind
-  let publicKey: [UInt8]
-  let message: [UInt8]
-  let signature: [UInt8]
+  package let kind: KeyKind
+  package let publicKey: [UInt8]
+  package let message: [UInt8]
+  package let signature: [UInt8]
 
   /// Decodes `sent`, which is Base64 and may be percent-encoded. Fails if it is malformed.
-  init?(
+  package init?(
     _ sent: ArraySlice<UInt8>, over bytes: SignedBytes, by terms: KeyTerms, _ keys: PublicKeys
   ) {
     guard let signature = Self.unescaped(sent).flatMap(Base64.decode) else { return nil }
@@ -138,7 +138,7 @@ public struct PublicSignature: Sendable {
 }
 
 /// A cache of parsed keys. Parsing a key costs more than verifying a signature.
-final class PublicKeys: Sendable {
+package final class PublicKeys: Sendable {
   private static let keysMax = 4096
   private let opened = Mutex<[[UInt8]: OpenedKey]>([:])
 

@@ -19,7 +19,7 @@ public struct RequestWindow: Equatable, Sendable {
   /// Reads `timestamp` and `recvWindow` (milliseconds, up to three decimals).
   ///
   /// - Throws: -1102 without a timestamp, -1100, -1105, -1111, -1131 for malformed ones.
-  init(_ parameters: Parameters) throws(APIError) {
+  package init(_ parameters: Parameters) throws(APIError) {
     guard let sent = try parameters.integer("timestamp") else { throw .missing("timestamp") }
     timestamp = Self.microseconds(sent)
     let window = try parameters.decimal("recvWindow", scale: 3) ?? Self.standardWindow
@@ -30,7 +30,7 @@ public struct RequestWindow: Equatable, Sendable {
   }
 
   /// Creates a window starting now, for browser requests, which have no timestamp.
-  init(from now: Int64) {
+  package init(from now: Int64) {
     timestamp = now
     deadline = now + Self.standardWindow
   }
@@ -38,7 +38,7 @@ public struct RequestWindow: Equatable, Sendable {
   /// Rejects a request that is dated in the future or has expired.
   ///
   /// - Throws: -1021.
-  func check(at now: Int64) throws(APIError) {
+  package func check(at now: Int64) throws(APIError) {
     guard timestamp < now + 1_000_000 else { throw .timestampAhead }
     guard now <= deadline else { throw .outsideWindow }
   }
@@ -50,14 +50,14 @@ public struct RequestWindow: Equatable, Sendable {
   /// executed request as failed.
   ///
   /// - Throws: -1021.
-  func checkWrite(at now: Int64) throws(APIError) {
+  package func checkWrite(at now: Int64) throws(APIError) {
     guard timestamp < now + 1_000_000 else { throw .timestampAhead }
     guard now <= deadline + Self.outcomesKept else { throw .outsideWindow }
   }
 
   /// Converts a client's timestamp to microseconds. It is read as milliseconds unless that would
   /// put it after the year 5138.
-  static func microseconds(_ sent: Int64) -> Int64 {
+  package static func microseconds(_ sent: Int64) -> Int64 {
     sent >= 100_000_000_000_000 ? sent : sent * 1000
   }
 }

@@ -86,7 +86,7 @@ extension PersonSecrets {
 // During rotation, a new command either uses the current secret or is rejected.
 extension SetCredentials {
   /// Re-encrypts all of the user's secrets, since rotation may have begun after they were read.
-  init(person: PersonID, version: UInt32, change: Change, _ vault: Vault) {
+  package init(person: PersonID, version: UInt32, change: Change, _ vault: Vault) {
     let secret = vault.secrets.named
     func renewed(_ secrets: PersonSecrets) -> PersonSecrets { secrets.renewed(vault) ?? secrets }
     let change: Change =

@@ -23,7 +23,7 @@ public final class SecretBox: Sendable {
   /// The source of `keys`; `nil` for a single fixed key.
   private let secrets: ClusterSecrets?
   /// Public keys are not secret, but are cached in the same way.
-  let publicKeys = PublicKeys()
+  package let publicKeys = PublicKeys()
   private let opened = Mutex<[[UInt8]: HMACKey]>([:])
 
   /// Derives a fixed encryption key from `clusterKey`, which must have at least 16 bytes.

@@ -5,6 +5,7 @@
 
 import Market
 import Schema
+import Support
 
 extension Directory {
   /// Returns the API key or customer session with this id. A session has its account's permissions,
@@ -20,13 +21,21 @@ extension Directory {
       permissions: mayAct ? account.permissions : [], revoked: false, createdAt: session.openedAt,
       terms: KeyTerms(end: session.end))
   }
+}
 
-  /// Returns a listener's credential. For a session, the token's secret must match too.
-  public func credential(of listener: UserDataListener) -> KeyInfo? {
-    switch listener {
-    case .key(let name): key(named: name)
-    case .person(let token):
-      session(token.session).flatMap { token.opens($0) ? credential($0.id) : nil }
-    }
+extension Session {
+  /// Returns whether the session's last-used time is due for an update.
+  public func isStale(at time: Int64) -> Bool {
+    scope.life.map { time - usedAt >= $0.idle / 10 } ?? false
+  }
+}
+
+extension KeyID {
+  /// Returns a request that marks the session as used. Callers ignore its outcome.
+  public func use(at time: Int64) -> Request {
+    Request(
+      header: CommandHeader(
+        requestID: RequestID(bytes: Random.bytes(32)), key: self, timestamp: 0,
+        deadline: time + 2_000_000), command: .people(.useSession))
   }
 }

@@ -15,7 +15,7 @@ public struct SessionToken: Hashable, Sendable {
   private static let rangeBytes = 17
 
   public let session: KeyID
-  let secret: [UInt8]
+  package let secret: [UInt8]
 
   /// Creates the token for a session that was opened with `hash(of: secret)`.
   public init(session: KeyID, secret: [UInt8]) {
@@ -36,7 +36,7 @@ public struct SessionToken: Hashable, Sendable {
   }
 
   /// Generates a secret restricted to `addresses`, or unrestricted if there are none.
-  static func drawSecret(for addresses: [AddressRange] = []) -> [UInt8] {
+  package static func drawSecret(for addresses: [AddressRange] = []) -> [UInt8] {
     addresses.reduce(into: Random.bytes(secretBytes)) { bytes, range in
       bytes += withUnsafeBytes(of: range.first.bits.bigEndian) { Array($0) } + [range.length]
     }
@@ -75,22 +75,22 @@ public struct SessionToken: Hashable, Sendable {
 
 /// Identifies a browser that has completed a login (OWASP "device cookies"). Its attempts are
 /// counted separately, so an attacker cannot lock the customer out with wrong passwords.
-struct DeviceCookie {
+package struct DeviceCookie {
   private static let numberBytes = 16
   private static let codeBytes = 16
 
-  let text: String
+  package let text: String
   private let number: [UInt8]
 
   /// Generates a cookie for this name.
-  init(for name: LoginName, _ vault: Vault) {
+  package init(for name: LoginName, _ vault: Vault) {
     number = Random.bytes(Self.numberBytes)
     let code = vault.devices.make(number, Array(name.text.utf8)).prefix(Self.codeBytes)
     text = Base64URL.encode(number + code)
   }
 
   /// Fails unless this cluster issued the cookie for this name.
-  init?(_ text: String, for name: LoginName, _ vault: Vault) {
+  package init?(_ text: String, for name: LoginName, _ vault: Vault) {
     guard let bytes = Base64URL.decode(text), bytes.count == Self.numberBytes + Self.codeBytes
     else { return nil }
     number = Array(bytes.prefix(Self.numberBytes))
@@ -101,5 +101,5 @@ struct DeviceCookie {
   }
 
   /// The key under which this device's attempts are counted.
-  var subject: ShortHash { ShortHash(SHA256.of(Array("castle device".utf8) + number)) }
+  package var subject: ShortHash { ShortHash(SHA256.of(Array("castle device".utf8) + number)) }
 }

@@ -8,7 +8,7 @@ import Schema
 import Wire
 
 /// The credential that authenticates a request.
-enum RequestCredential {
+package enum RequestCredential {
   /// None: the endpoint is public.
   case nobody
   /// A signature over these bytes, made with the request's API key.
@@ -20,19 +20,19 @@ enum RequestCredential {
 }
 
 /// A request's signature and the bytes it covers.
-struct SignedBytes {
+package struct SignedBytes {
   /// The parts to hash, in order.
-  let parts: [ArraySlice<UInt8>]
+  package let parts: [ArraySlice<UInt8>]
   /// The value of `signature` as sent (the query's, if both have one), or `nil`.
-  let signature: ArraySlice<UInt8>?
+  package let signature: ArraySlice<UInt8>?
 
   /// Wraps bytes that a transport has assembled.
-  init(parts: [ArraySlice<UInt8>], signature: ArraySlice<UInt8>?) {
+  package init(parts: [ArraySlice<UInt8>], signature: ArraySlice<UInt8>?) {
     self.parts = parts
     self.signature = signature
   }
 
-  init(query: [UInt8], body: [UInt8]) {
+  package init(query: [UInt8], body: [UInt8]) {
     let first = Self.cut(query)
     let second = Self.cut(body)
     parts = [first.before, first.after, second.before, second.after]
@@ -40,7 +40,7 @@ struct SignedBytes {
   }
 
   /// Identifies a browser request by its contents and idempotency key.
-  init(_ request: HTTPRequest, under name: String) {
+  package init(_ request: HTTPRequest, under name: String) {
     parts = [request.query[...], request.body[...], Array(name.utf8)[...]]
     signature = nil
   }
@@ -66,7 +66,7 @@ struct SignedBytes {
 
   /// Returns the id used to detect retries (`Deduplication`): the SHA-256 of the key, method, path and
   /// signed bytes. Length prefixes keep the fields distinct.
-  func requestID(key: UInt64, method: String, path: String) -> [UInt8] {
+  package func requestID(key: UInt64, method: String, path: String) -> [UInt8] {
     var hash = SHA256()
     hash.update(key)
     hash.update(UInt64(method.utf8.count) << 32 | UInt64(path.utf8.count))

@@ -20,7 +20,7 @@ public struct TOTP: Hashable, Sendable {
   public static func draw() -> TOTP { TOTP(secret: Random.bytes(20)) }
 
   /// Returns the code for a time step.
-  func code(of step: Int64) -> UInt32 {
+  package func code(of step: Int64) -> UInt32 {
     let message = withUnsafeBytes(of: step.bigEndian) { Array($0) }
     var digest = [UInt8](repeating: 0, count: 20)
     var count: UInt32 = 0

@@ -38,7 +38,7 @@ public struct Vault: Sendable {
 
   /// Encrypts per-user keys, TOTP secrets and password hashes, so that a stolen backup does not
   /// allow offline guessing.
-  let people: SecretBox
+  package let people: SecretBox
   public let secrets: ClusterSecrets
   let names: Codes
   let links: Codes
@@ -54,8 +54,8 @@ public struct Vault: Sendable {
 }
 
 /// URL-safe Base64 without padding (RFC 4648, section 5).
-enum Base64URL {
-  static func encode(_ bytes: [UInt8]) -> String {
+package enum Base64URL {
+  package static func encode(_ bytes: [UInt8]) -> String {
     String(
       decoding: Base64.encode(bytes).utf8.compactMap { byte -> UInt8? in
         switch byte {
@@ -67,7 +67,7 @@ enum Base64URL {
       }, as: UTF8.self)
   }
 
-  static func decode(_ text: some StringProtocol) -> [UInt8]? {
+  package static func decode(_ text: some StringProtocol) -> [UInt8]? {
     var bytes: [UInt8] = []
     for byte in text.utf8 {
       switch byte {

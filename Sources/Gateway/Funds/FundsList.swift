@@ -8,35 +8,35 @@ import Market
 import Schema
 
 /// One deposit or withdrawal.
-struct FundsEntry {
-  var id: String
-  var asset: AssetInfo
+package struct FundsEntry {
+  package var id: String
+  package var asset: AssetInfo
   /// The amount received, excluding fees.
-  var amount: Int64
+  package var amount: Int64
   /// The time at which it was detected or requested.
-  var time: Int64
+  package var time: Int64
   /// When it was booked.
-  var doneAt: Int64?
+  package var doneAt: Int64?
   /// `nil` if an operator booked it manually.
-  var deposit: Deposit?
-  var withdrawal: Withdrawal?
+  package var deposit: Deposit?
+  package var withdrawal: Withdrawal?
 
-  var network: String { deposit?.network ?? withdrawal?.network ?? "" }
-  var address: String { deposit?.address ?? withdrawal?.address ?? "" }
-  var tag: String { deposit?.tag ?? withdrawal?.tag ?? "" }
+  package var network: String { deposit?.network ?? withdrawal?.network ?? "" }
+  package var address: String { deposit?.address ?? withdrawal?.address ?? "" }
+  package var tag: String { deposit?.tag ?? withdrawal?.tag ?? "" }
   /// The transaction id, or the evidence reference for a manual booking.
-  var transaction: String { deposit?.transaction ?? withdrawal?.hashOnChain ?? id }
+  package var transaction: String { deposit?.transaction ?? withdrawal?.hashOnChain ?? id }
 }
 
 extension FundsEntry {
-  init?(_ deposit: Deposit, _ catalog: Catalog) {
+  package init?(_ deposit: Deposit, _ catalog: Catalog) {
     guard let asset = catalog.asset(deposit.asset) else { return nil }
     self.init(
       id: deposit.id, asset: asset, amount: deposit.amount, time: deposit.seenAt,
       doneAt: deposit.state == .credited ? deposit.updatedAt : nil, deposit: deposit)
   }
 
-  init?(_ withdrawal: Withdrawal, _ catalog: Catalog) {
+  package init?(_ withdrawal: Withdrawal, _ catalog: Catalog) {
     guard let asset = catalog.asset(withdrawal.asset) else { return nil }
     self.init(
       id: withdrawal.id, asset: asset, amount: withdrawal.amount, time: withdrawal.requestedAt,
@@ -44,24 +44,30 @@ extension FundsEntry {
   }
 }
 
-struct FundsList {
+package struct FundsList {
   /// The maximum number of rows scanned per query.
   private static let looksMax = 10_000
   private static let page = 500
 
-  let model: ReadModel
-  let account: AccountID
+  package let model: ReadModel
+  package let account: AccountID
   let areDeposits: Bool
   /// An optional asset filter.
-  var asset: AssetID?
+  package var asset: AssetID?
   /// The inclusive time range.
-  var start = Int64.min
-  var end = Int64.max
+  package var start = Int64.min
+  package var end = Int64.max
+
+  package init(model: ReadModel, account: AccountID, areDeposits: Bool) {
+    self.model = model
+    self.account = account
+    self.areDeposits = areDeposits
+  }
   /// A further condition that entries must meet.
-  var filter: (FundsEntry) -> Bool = { _ in true }
+  package var filter: (FundsEntry) -> Bool = { _ in true }
 
   /// Returns up to `limit` entries, plus any with the same timestamp as the last.
-  func entries(limit: Int) throws -> [FundsEntry] {
+  package func entries(limit: Int) throws -> [FundsEntry] {
     let isCustomer = model.catalog.directory.owner(of: account) != nil
     let entries = try booked(limit: limit, byHand: isCustomer)
     guard isCustomer else { return entries }
@@ -71,7 +77,7 @@ struct FundsList {
   }
 
   /// Returns whether the entry meets all conditions.
-  func isWanted(_ entry: FundsEntry) -> Bool {
+  package func isWanted(_ entry: FundsEntry) -> Bool {
     entry.time >= start && entry.time <= end && (asset == nil || entry.asset.id == asset)
       && filter(entry)
   }
@@ -131,7 +137,7 @@ struct FundsList {
 
 extension Directory {
   /// Returns the user who owns the account or its parent; `nil` until the invitation is accepted.
-  func owner(of id: AccountID) -> Person? {
+  package func owner(of id: AccountID) -> Person? {
     if let person = person(owning: id) { return person.state == .invited ? nil : person }
     guard let parent = account(id)?.parent, parent != .operator else { return nil }
     return owner(of: parent)

@@ -10,9 +10,9 @@ import Support
 /// An error with its Binance code, page code and message.
 public struct FundsRejection: Error, Hashable, Sendable {
   /// Binance's error code.
-  var code: Int
+  package var code: Int
   /// The error code used by the web page.
-  var name: String
+  package var name: String
   var sentence: String
 
   private init(_ code: Int, _ name: String, _ sentence: String) {
@@ -22,15 +22,15 @@ public struct FundsRejection: Error, Hashable, Sendable {
   }
 
   /// 400 if a different amount or address might succeed, otherwise 409.
-  var status: Int { name == "amount" || name == "input" ? 400 : 409 }
+  package var status: Int { name == "amount" || name == "input" ? 400 : 409 }
 
-  var error: APIError { APIError(400, code, sentence) }
+  package var error: APIError { APIError(400, code, sentence) }
 }
 
 // Withdrawals.
 extension FundsRejection {
   /// Explains a rejected withdrawal. Fails if the rejection is unrelated to funds.
-  init?(_ rejection: Rejection, of pay: PayOut, _ model: ReadModel, at time: Int64) throws {
+  package init?(_ rejection: Rejection, of pay: PayOut, _ model: ReadModel, at time: Int64) throws {
     guard let asset = model.catalog.asset(pay.asset) else { return nil }
     switch rejection {
     case .networkClosed, .featureRefused:
@@ -89,7 +89,7 @@ extension FundsRejection {
   }
 
   /// Formats an amount without trailing zeros.
-  static func amount(_ units: Int64, _ asset: AssetInfo) -> String {
+  package static func amount(_ units: Int64, _ asset: AssetInfo) -> String {
     var text = Decimal.text(units, scale: Int(asset.scale), decimals: Int(asset.scale))
     while text.contains("."), text.last == "0" || text.last == "." {
       let isPoint = text.removeLast() == "."
@@ -103,10 +103,10 @@ extension FundsRejection {
 extension FundsRejection {
   static let noStock = FundsRejection(
     -4042, "closed", "No deposit address is available. Try again later.")
-  static let known = FundsRejection(
+  package static let known = FundsRejection(
     -4007, "taken", "This address is already in your address book.")
 
-  static func depositsClosed(_ asset: AssetInfo, _ network: String) -> FundsRejection {
+  package static func depositsClosed(_ asset: AssetInfo, _ network: String) -> FundsRejection {
     FundsRejection(-4042, "closed", "Deposits of \(asset.name) on \(network) are closed.")
   }
 

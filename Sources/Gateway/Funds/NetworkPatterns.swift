@@ -10,7 +10,7 @@ extension Network {
   public static func isPattern(_ text: String) -> Bool { (try? Regex(text)) != nil }
 
   /// Rejects a malformed address, and a tag that is missing, malformed or unsupported.
-  func check(address: String, tag: String) throws(FundsRejection) {
+  package func check(address: String, tag: String) throws(FundsRejection) {
     let isPlain = address.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
     guard isPlain, (1...CommandCodec.Limit.address).contains(address.utf8.count),
       addressPattern.isEmpty || Self.fits(address, addressPattern)

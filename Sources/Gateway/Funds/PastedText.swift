@@ -23,7 +23,7 @@ public enum PastedText {
   }
 
   /// Removes white space from an address or tag, and converts full-width characters to ASCII.
-  static func word(_ typed: String) -> String {
+  package static func word(_ typed: String) -> String {
     var word = String.UnicodeScalarView()
     for scalar in typed.unicodeScalars where !PlainText.isBlank(scalar) {
       word.append(scalar.plain)
@@ -47,7 +47,7 @@ public enum PastedText {
   }
 
   /// Parses an amount like `units`, but throws errors worded for customers.
-  static func amount(_ typed: String, scale: UInt8) throws(UserError) -> Int64 {
+  package static func amount(_ typed: String, scale: UInt8) throws(UserError) -> Int64 {
     do throws(Failure) {
       return try units(typed, scale: Int(scale))
     } catch {
@@ -117,7 +117,7 @@ public enum PastedText {
 
 extension Unicode.Scalar {
   /// The ASCII equivalent of a full-width character or a digit in another script.
-  var plain: Unicode.Scalar {
+  package var plain: Unicode.Scalar {
     guard (0xFF01...0xFF5E).contains(value) else {
       guard !isASCII, properties.numericType == .decimal, let digit = properties.numericValue else {
         return self

@@ -9,19 +9,19 @@ import Support
 import Wire
 
 /// 32 hexadecimal digits.
-enum WithdrawalID {
+package enum WithdrawalID {
   /// Derives the id from an API client's `withdrawOrderId`.
-  static func of(_ account: AccountID, program name: String) -> String {
+  package static func of(_ account: AccountID, program name: String) -> String {
     of(account, "withdrawOrderId", name)
   }
 
   /// Derives the id from the web page's `Idempotency-Key`.
-  static func of(_ account: AccountID, page name: String) -> String {
+  package static func of(_ account: AccountID, page name: String) -> String {
     of(account, "Idempotency-Key", name)
   }
 
   /// Generates a random id.
-  static func draw() -> String { Hex.encode(Random.bytes(16)) }
+  package static func draw() -> String { Hex.encode(Random.bytes(16)) }
 
   private static func of(_ account: AccountID, _ kind: StaticString, _ name: String) -> String {
     var hash = SHA256()

@@ -6,13 +6,13 @@ import Market
 import Schema
 
 /// An account's daily withdrawal limits at a given time.
-struct WithdrawalLimits {
+package struct WithdrawalLimits {
   private let model: ReadModel
   private let account: AccountID
   private let level: UInt8
   private let time: Int64
 
-  init(of account: AccountID, _ model: ReadModel, at time: Int64) {
+  package init(of account: AccountID, _ model: ReadModel, at time: Int64) {
     self.model = model
     self.account = account
     self.time = time
@@ -20,9 +20,11 @@ struct WithdrawalLimits {
   }
 
   /// Returns the limit per 24 hours, or 0 if none is configured.
-  func whole(_ asset: AssetID) throws -> Int64 { try model.allowance(asset, level: level) }
+  package func whole(_ asset: AssetID) throws -> Int64 { try model.allowance(asset, level: level) }
 
-  func used(_ asset: AssetID) throws -> Int64 { try model.withdrawn(account, asset, at: time) }
+  package func used(_ asset: AssetID) throws -> Int64 {
+    try model.withdrawn(account, asset, at: time)
+  }
 
-  func left(_ asset: AssetID) throws -> Int64 { max(0, try whole(asset) - used(asset)) }
+  package func left(_ asset: AssetID) throws -> Int64 { max(0, try whole(asset) - used(asset)) }
 }

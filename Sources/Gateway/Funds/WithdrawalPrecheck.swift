@@ -6,13 +6,13 @@
 import Market
 import Schema
 
-struct WithdrawalPrecheck {
+package struct WithdrawalPrecheck {
   private let pay: PayOut
   private let payee: Payee
   private let model: ReadModel
   private let time: Int64
 
-  init(_ pay: PayOut, to payee: Payee, _ model: ReadModel, at time: Int64) {
+  package init(_ pay: PayOut, to payee: Payee, _ model: ReadModel, at time: Int64) {
     self.pay = pay
     self.payee = payee
     self.model = model
@@ -20,7 +20,7 @@ struct WithdrawalPrecheck {
   }
 
   /// Returns the expected error, or `nil` if all checks pass.
-  func refusal() throws -> FundsRejection? {
+  package func refusal() throws -> FundsRejection? {
     try rejection().flatMap { try FundsRejection($0, of: pay, model, at: time) }
   }
 

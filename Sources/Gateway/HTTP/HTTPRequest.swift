@@ -5,6 +5,9 @@
 
 /// An HTTP request received from the network layer.
 public struct HTTPRequest: Sendable {
+  /// The prefix of Castle's own routes. The customer API has most of them, the REST API a few.
+  public static let castlePrefix = "/castle/v1/"
+
   /// Upper case, for example "POST".
   public var method: String
   /// The path as sent, without the query, not percent-decoded.

@@ -74,23 +74,25 @@ public indirect enum JSONValue: Hashable, Sendable {
 }
 
 /// A cursor over JSON text, for callers that parse a message into their own representation.
-struct JSONParser {
-  let bytes: [UInt8]
-  var offset = 0
+package struct JSONParser {
+  package let bytes: [UInt8]
+  package private(set) var offset = 0
 
-  init(bytes: [UInt8]) { self.bytes = bytes }
+  package init(bytes: [UInt8]) { self.bytes = bytes }
 
-  var next: UInt8? { offset < bytes.count ? bytes[offset] : nil }
+  package var next: UInt8? { offset < bytes.count ? bytes[offset] : nil }
 
-  func failure(_ reason: String) -> JSONValue.Failure { .init(offset: offset, reason: reason) }
+  package func failure(_ reason: String) -> JSONValue.Failure {
+    .init(offset: offset, reason: reason)
+  }
 
-  mutating func skipSpace() {
+  package mutating func skipSpace() {
     while let byte = next, byte == 0x20 || byte == 0x09 || byte == 0x0A || byte == 0x0D {
       offset += 1
     }
   }
 
-  mutating func value(depth: Int) throws(JSONValue.Failure) -> JSONValue {
+  package mutating func value(depth: Int) throws(JSONValue.Failure) -> JSONValue {
     guard depth > 0 else { throw failure("nested too deeply") }
     guard let byte = next else { throw failure("expected value") }
     switch byte {
@@ -130,7 +132,7 @@ struct JSONParser {
 
   /// Moves from an object's brace, or from after a member's value, to the next member's name; `false` after the end
   /// of the object.
-  mutating func member(first: Bool) throws(JSONValue.Failure) -> Bool {
+  package mutating func member(first: Bool) throws(JSONValue.Failure) -> Bool {
     if first { offset += 1 }
     skipSpace()
     if next == UInt8(ascii: "}") {
@@ -147,7 +149,7 @@ struct JSONParser {
   }
 
   /// Moves from after a member's name to its value.
-  mutating func colon() throws(JSONValue.Failure) {
+  package mutating func colon() throws(JSONValue.Failure) {
     skipSpace()
     guard next == UInt8(ascii: ":") else { throw failure("expected `:`") }
     offset += 1
@@ -201,7 +203,7 @@ struct JSONParser {
     return String(decoding: bytes[start..<offset], as: UTF8.self)
   }
 
-  mutating func string() throws(JSONValue.Failure) -> String {
+  package mutating func string() throws(JSONValue.Failure) -> String {
     var text: [UInt8] = []
     try string(into: &text)
     guard let valid = String(validating: text, as: UTF8.self) else {
@@ -211,7 +213,7 @@ struct JSONParser {
   }
 
   /// Appends a string's decoded bytes. The caller must validate them as UTF-8.
-  mutating func string(into text: inout [UInt8]) throws(JSONValue.Failure) {
+  package mutating func string(into text: inout [UInt8]) throws(JSONValue.Failure) {
     offset += 1
     while true {
       let end =

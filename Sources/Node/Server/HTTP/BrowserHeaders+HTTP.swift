@@ -11,7 +11,7 @@ extension BrowserHeaders {
   /// requests cheap.
   init?(_ headers: HTTPHeaders, path: String) {
     guard
-      headers.contains(name: "cookie") || path.hasPrefix(CustomerService.prefix)
+      headers.contains(name: "cookie") || path.hasPrefix(HTTPRequest.castlePrefix)
         || path.hasPrefix(AdminAPI.prefix)
     else { return nil }
     self.init(

@@ -66,7 +66,7 @@ final class ClientService: HTTPService {
   }
 
   func handle(_ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool) {
-    if CustomerService.serves(request.path) {
+    if request.path.hasPrefix(HTTPRequest.castlePrefix), !rules.api.hasRoute(request.path) {
       return handlePerson(request, reply, on: loop, isRetry: isRetry)
     }
     // Read before the catalog, so that the catalog is at least as recent.

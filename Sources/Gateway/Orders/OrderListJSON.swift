@@ -3,23 +3,22 @@
 // As at Binance, OTOCO, OPO and OPOCO are reported as "OTO", and a pair's stop order comes first.
 // Not here: individual orders (OrderJSON).
 
-import Gateway
 import Market
 import Schema
 import Support
 
 /// Writes the lists of one symbol.
-struct OrderListJSON: Sendable {
-  let orders: OrderJSON
+package struct OrderListJSON: Sendable {
+  package let orders: OrderJSON
 
-  init(_ orders: OrderJSON) { self.orders = orders }
+  package init(_ orders: OrderJSON) { self.orders = orders }
 
-  init(_ symbol: SymbolInfo, _ catalog: Catalog, _ unit: TimeUnit) {
+  package init(_ symbol: SymbolInfo, _ catalog: Catalog, _ unit: TimeUnit) {
     orders = OrderJSON(symbol, catalog, unit)
   }
 
   /// A placed list with its orders.
-  func placed(
+  package func placed(
     _ placed: ListPlaced, _ response: ResponseType, commissionAsset: (AssetID) -> AssetInfo?,
     into json: inout JSONWriter
   ) {
@@ -42,7 +41,7 @@ struct OrderListJSON: Sendable {
   }
 
   /// Writes a cancelled list and the orders that were closed.
-  func cancelled(
+  package func cancelled(
     _ list: OrderListView, _ reports: [Cancelled], into json: inout JSONWriter
   ) {
     let list = list.stopFirst { id in reports.first { $0.order.id == id }?.order.side }
@@ -59,12 +58,12 @@ struct OrderListJSON: Sendable {
   }
 
   /// Writes a list for a query, keeping the order of its legs.
-  func queried(_ list: OrderListView, into json: inout JSONWriter) {
+  package func queried(_ list: OrderListView, into json: inout JSONWriter) {
     json.object { fields(list, into: &$0) }
   }
 
   /// Writes a list for the response to an amendment of `order`.
-  func status(_ list: OrderListView, _ order: OrderView, into json: inout JSONWriter) {
+  package func status(_ list: OrderListView, _ order: OrderView, into json: inout JSONWriter) {
     // Pending orders close the working order's position, so they are on the opposite side.
     let isWorking = list.kind.hasPendingLegs && order.id == list.legs.first?.order
     let list = list.stopFirst { _ in isWorking ? order.side.opposite : order.side }
@@ -107,7 +106,7 @@ extension OrderListView {
   /// a sell pair's stop is the lower leg.
   ///
   /// - Parameter side: returns the side of a leg.
-  func stopFirst(_ side: (OrderID) throws -> Side?) rethrows -> OrderListView {
+  package func stopFirst(_ side: (OrderID) throws -> Side?) rethrows -> OrderListView {
     guard kind.hasPair, let last = legs.last, try side(last.order) == .sell else { return self }
     var list = self
     list.legs.swapAt(legs.count - 2, legs.count - 1)

@@ -2,19 +2,18 @@
 //
 // Not here: choosing the format (Orders, OrderQueries).
 
-import Gateway
 import Market
 import Schema
 import Support
 
 /// Writes the orders of one symbol.
-struct OrderJSON: Sendable {
-  let name: String
-  let baseScale: Int
-  let quoteScale: Int
-  let unit: TimeUnit
+package struct OrderJSON: Sendable {
+  package let name: String
+  package let baseScale: Int
+  package let quoteScale: Int
+  package let unit: TimeUnit
 
-  init(_ symbol: SymbolInfo, _ catalog: Catalog, _ unit: TimeUnit) {
+  package init(_ symbol: SymbolInfo, _ catalog: Catalog, _ unit: TimeUnit) {
     name = symbol.name
     baseScale = catalog.baseScale(symbol)
     quoteScale = catalog.quoteScale(symbol)
@@ -24,7 +23,7 @@ struct OrderJSON: Sendable {
   // MARK: Answers to writes
 
   /// A placed order: ACK, RESULT or FULL.
-  func placed(
+  package func placed(
     _ placed: Placed, _ response: ResponseType, group: TradeGroupID = .none,
     commissionAsset: (AssetID) -> AssetInfo?, into json: inout JSONWriter
   ) {
@@ -55,7 +54,7 @@ struct OrderJSON: Sendable {
   }
 
   /// A cancelled order.
-  func cancelled(_ cancelled: Cancelled, into json: inout JSONWriter) {
+  package func cancelled(_ cancelled: Cancelled, into json: inout JSONWriter) {
     let order = cancelled.order
     json.object {
       $0.field("symbol", name)
@@ -71,7 +70,7 @@ struct OrderJSON: Sendable {
   }
 
   /// An order whose quantity was lowered.
-  func amended(_ amendment: Amendment, into json: inout JSONWriter) {
+  package func amended(_ amendment: Amendment, into json: inout JSONWriter) {
     let order = amendment.order
     json.object {
       head(order, into: &$0)
@@ -94,7 +93,7 @@ struct OrderJSON: Sendable {
   // MARK: Answers to queries
 
   /// An order as queries show it.
-  func queried(_ order: OrderView, into json: inout JSONWriter) {
+  package func queried(_ order: OrderView, into json: inout JSONWriter) {
     json.object {
       head(order, into: &$0)
       $0.field("clientOrderId", order.clientOrderID)
@@ -118,7 +117,9 @@ struct OrderJSON: Sendable {
   }
 
   /// One of the account's trades.
-  func trade(_ trade: AccountTrade, commissionAsset: AssetInfo?, into json: inout JSONWriter) {
+  package func trade(
+    _ trade: AccountTrade, commissionAsset: AssetInfo?, into json: inout JSONWriter
+  ) {
     json.object {
       $0.field("symbol", name)
       $0.field("id", trade.id.value)
@@ -240,7 +241,7 @@ struct OrderJSON: Sendable {
   }
 
   /// Writes each side's prevented quantity, unless it is zero.
-  func preventedQuantities(taker: Int64, maker: Int64, into json: inout JSONWriter) {
+  package func preventedQuantities(taker: Int64, maker: Int64, into json: inout JSONWriter) {
     if taker != 0 { json.field("takerPreventedQuantity", decimal: taker, scale: baseScale) }
     if maker != 0 { json.field("makerPreventedQuantity", decimal: maker, scale: baseScale) }
   }

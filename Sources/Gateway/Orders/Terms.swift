@@ -6,9 +6,9 @@ import Schema
 
 extension Side {
   /// Binance's spelling.
-  var text: String { self == .buy ? "BUY" : "SELL" }
+  package var text: String { self == .buy ? "BUY" : "SELL" }
 
-  init?(text: String) {
+  package init?(text: String) {
     switch text {
     case "BUY": self = .buy
     case "SELL": self = .sell
@@ -19,7 +19,7 @@ extension Side {
 
 extension OrderType {
   /// Binance's spelling.
-  var text: String {
+  package var text: String {
     switch self {
     case .limit: "LIMIT"
     case .market: "MARKET"
@@ -31,13 +31,13 @@ extension OrderType {
     }
   }
 
-  init?(text: String) {
+  package init?(text: String) {
     guard let type = Self.allCases.first(where: { $0.text == text }) else { return nil }
     self = type
   }
 
   /// True if it enters the book with a limit.
-  var hasLimitPrice: Bool {
+  package var hasLimitPrice: Bool {
     switch self {
     case .limit, .limitMaker, .stopLossLimit, .takeProfitLimit: true
     case .market, .stopLoss, .takeProfit: false
@@ -45,10 +45,10 @@ extension OrderType {
   }
 
   /// True for STOP_LOSS forms.
-  var isStopLoss: Bool { self == .stopLoss || self == .stopLossLimit }
+  package var isStopLoss: Bool { self == .stopLoss || self == .stopLossLimit }
 
   /// True for TAKE_PROFIT forms.
-  var isTakeProfit: Bool { self == .takeProfit || self == .takeProfitLimit }
+  package var isTakeProfit: Bool { self == .takeProfit || self == .takeProfitLimit }
 
   /// The name of this order type in Binance's error messages.
   var plural: String {
@@ -65,7 +65,7 @@ extension OrderType {
 
 extension TimeInForce {
   /// Binance's spelling.
-  var text: String {
+  package var text: String {
     switch self {
     case .gtc: "GTC"
     case .ioc: "IOC"
@@ -73,7 +73,7 @@ extension TimeInForce {
     }
   }
 
-  init?(text: String) {
+  package init?(text: String) {
     switch text {
     case "GTC": self = .gtc
     case "IOC": self = .ioc
@@ -85,7 +85,7 @@ extension TimeInForce {
 
 extension OrderStatus {
   /// Binance's spelling.
-  var text: String {
+  package var text: String {
     switch self {
     case .new: "NEW"
     case .partiallyFilled: "PARTIALLY_FILLED"
@@ -98,7 +98,7 @@ extension OrderStatus {
     }
   }
 
-  init?(text: String) {
+  package init?(text: String) {
     guard let status = Self.allCases.first(where: { $0.text == text }) else { return nil }
     self = status
   }
@@ -106,7 +106,7 @@ extension OrderStatus {
 
 extension ExpiryReason {
   /// Binance's spelling.
-  var text: String {
+  package var text: String {
     switch self {
     case .none: "NONE"
     case .rejected: "REJECTED"
@@ -160,10 +160,10 @@ extension SymbolStatus {
 
 extension OrderListKind {
   /// Binance's `contingencyType`, which has only two values.
-  var contingency: String { self == .oco ? "OCO" : "OTO" }
+  package var contingency: String { self == .oco ? "OCO" : "OTO" }
 
   /// The name of this kind of list in error messages.
-  var text: String {
+  package var text: String {
     switch self {
     case .oco: "OCO"
     case .oto: "OTO"
@@ -176,7 +176,7 @@ extension OrderListKind {
 
 extension ListStatusType {
   /// Binance's spelling.
-  var text: String {
+  package var text: String {
     switch self {
     case .response: "RESPONSE"
     case .execStarted: "EXEC_STARTED"
@@ -188,7 +188,7 @@ extension ListStatusType {
 
 extension ListOrderStatus {
   /// Binance's spelling.
-  var text: String {
+  package var text: String {
     switch self {
     case .executing: "EXECUTING"
     case .allDone: "ALL_DONE"
@@ -199,7 +199,7 @@ extension ListOrderStatus {
 
 extension PegPrice {
   /// Binance's spelling; `nil` for an order that is not pegged.
-  var text: String? {
+  package var text: String? {
     switch self {
     case .none: nil
     case .primary: "PRIMARY_PEG"

@@ -3,7 +3,6 @@
 // Invariant: the query takes precedence over the body.
 // Not here: parsing values (Parameters), signatures over the raw bytes (Auth/SignedBytes).
 
-import Gateway
 import Wire
 
 extension Parameters {

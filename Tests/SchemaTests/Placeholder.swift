@@ -1,0 +1,1 @@
+// Placeholder: a test target needs at least one source file.
