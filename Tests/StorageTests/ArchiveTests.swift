@@ -56,7 +56,7 @@ import Wire
     try LinuxDisk().list(path).filter { $0.hasPrefix("history") }.map { String($0.suffix(14)) }
   }
 
-  private func missing(_ key: [UInt8], _ store: StateStore) -> ArchiveBlock? {
+  private func missingBlock(_ key: [UInt8], _ store: StateStore) -> ArchiveBlock? {
     do throws(StorageError) {
       _ = try store.row(key)
       return nil
@@ -69,7 +69,7 @@ import Wire
     Array((objects[block.object] ?? []).dropFirst(block.offset).prefix(block.length))
   }
 
-  @Test func `an index takes the place of a file that is large enough, and of older ones`() throws {
+  @Test func `archiving replaces a large enough file and all older ones with indexes`() throws {
     let store = try open()
     try move(1, store, count: 50)
     #expect(try archive(store, bytesMin: 100_000).isEmpty)
@@ -89,9 +89,7 @@ import Wire
     while cursor.rounds == 0 { try store.scrub(&cursor, bytes: 1000) }
   }
 
-  @Test func `a crash leaves the file or its index, and no objects but those of the next try`()
-    throws
-  {
+  @Test func `a crash leaves the file or its index, and a retry uploads the same objects`() throws {
     var store = try open()
     try move(1, store)
     let begun = try archive(store, limit: 2)
@@ -103,38 +101,40 @@ import Wire
     #expect(try names(path).count == 2)
     store.close()
     store = try open()
-    #expect(try names(path) == ["1-00000001.idx"] && missing(key(1, 7), store) != nil)
+    #expect(try names(path) == ["1-00000001.idx"] && missingBlock(key(1, 7), store) != nil)
   }
 
-  @Test func `bytes that are not the block's are refused, and are no damage of the store`() throws {
+  @Test func `a fetched block with wrong bytes is rejected without marking the store corrupt`()
+    throws
+  {
     let store = try open()
     try move(1, store)
     let value = try store.row(key(1, 7))
     let objects = try archive(store)
-    let block = try #require(missing(key(1, 7), store))
-    let other = try #require(missing(key(1, 700), store))
+    let block = try #require(missingBlock(key(1, 7), store))
+    let other = try #require(missingBlock(key(1, 700), store))
     let right = bytes(of: block, objects)
     var flipped = right
     flipped[right.count / 2] ^= 1
     for wrong in [flipped, Array(right.dropLast()), [], bytes(of: other, objects)] {
       let error = #expect(throws: StorageError.self) { try store.archiveCache.keep(block, wrong) }
-      #expect(error?.path == block.object && missing(key(1, 7), store) == block)
+      #expect(error?.path == block.object && missingBlock(key(1, 7), store) == block)
     }
     try store.archiveCache.keep(block, right)
     #expect(try store.row(key(1, 7)) == value && store.damage == nil)
   }
 
-  @Test func `of the blocks that were fetched those stay that were read last`() throws {
+  @Test func `the archive cache evicts the least recently read blocks`() throws {
     let store = try open()
     try move(1, store)
     let objects = try archive(store)
     var fetched: [ArchiveBlock] = []
     for number in 0..<Self.rowCount {
-      if let block = missing(key(1, number), store) {
+      if let block = missingBlock(key(1, number), store) {
         try store.archiveCache.keep(block, bytes(of: block, objects))
         fetched.append(block)
       }
-      #expect(missing(key(1, number), store) == nil && missing(key(1, 0), store) == nil)
+      #expect(missingBlock(key(1, number), store) == nil && missingBlock(key(1, 0), store) == nil)
     }
     #expect(fetched.count > 50 && Set(fetched).count == fetched.count)
     #expect((2...5).contains(fetched.count(where: store.archiveCache.has)))

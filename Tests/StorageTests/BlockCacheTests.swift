@@ -32,7 +32,7 @@ import Wire
     return try bytesRead() - before
   }
 
-  @Test func `the filter of a file with many small rows is read once`() throws {
+  @Test func `the filter of a file with many small rows is read only once`() throws {
     let store = try StateStore.open(path: folder.file("state"))
     for first in stride(from: UInt32(0), to: 600_000, by: 10_000) {
       var batch = RowBatch()

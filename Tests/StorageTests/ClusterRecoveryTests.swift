@@ -13,7 +13,7 @@ import Testing
   private static let members = (UInt64(1)...3).map { Member(id: NodeID($0), incarnation: 100 + $0) }
 
   /// Creates stopped node `id`, with a configuration entry and `entries` more entries in `term`.
-  private func stopped(
+  private func makeStoppedNode(
     _ disk: any Disk, _ id: UInt64, entries: Int, term: UInt64 = 1, commit: UInt64 = 0
   ) throws {
     let data = try DataDirectory.open(
@@ -34,7 +34,7 @@ import Testing
     try store.write([LogWrite(sequence: 1, entries: made, hardState: state)])
   }
 
-  private func line(_ body: () throws -> Void) throws -> String {
+  private func errorMessage(_ body: () throws -> Void) throws -> String {
     let error = #expect(throws: StorageError.self) { try body() }
     let text = try #require(error).description
     #expect(!text.contains("\n"))
@@ -49,12 +49,13 @@ import Testing
     return (data, log, try log.entries(after: log.base.index))
   }
 
-  @Test func `the longest log is kept, and its node is the only voter, under a new incarnation`()
+  @Test
+  func `recovery keeps the longest log and makes its node the only voter with a new incarnation`()
     throws
   {
     let disk = FaultDisk()
-    try stopped(disk, 1, entries: 9, term: 1, commit: 10)
-    try stopped(disk, 2, entries: 5, term: 2)
+    try makeStoppedNode(disk, 1, entries: 9, term: 1, commit: 10)
+    try makeStoppedNode(disk, 2, entries: 5, term: 2)
     let before = try reopen(disk).2
     do {
       let recovery = try ClusterRecovery.survey(["/n1", "/n2"], disk: disk)
@@ -81,10 +82,10 @@ import Testing
     #expect(try reopen(disk.after(.power)).0.epoch == 2)
   }
 
-  @Test func `one node of three is no quorum, and a damaged log counts for none`() throws {
+  @Test func `one node of three is not a quorum, and a corrupt log does not count`() throws {
     let disk = FaultDisk()
-    try stopped(disk, 1, entries: 2)
-    try stopped(disk, 3, entries: 4)
+    try makeStoppedNode(disk, 1, entries: 2)
+    try makeStoppedNode(disk, 3, entries: 4)
     #expect(try !ClusterRecovery.survey(["/n3"], disk: disk).isQuorum)
     #expect(try ClusterRecovery.survey(["/n1", "/n3"], disk: disk).isQuorum)
     disk.flip("/n3/log/0000000000000001.segment", byte: 3 * 4096 + 300, bit: 1)
@@ -94,7 +95,9 @@ import Testing
   }
 
   /// Records the age of node `id`'s directory and the ages that it last saw for its peers.
-  private func remember(_ disk: FaultDisk, _ id: UInt64, age: UInt64, _ peers: [(UInt64, UInt64)])
+  private func recordBoots(
+    _ disk: FaultDisk, _ id: UInt64, age: UInt64, _ peers: [(UInt64, UInt64)]
+  )
     throws
   {
     let file = try BootFile.open(disk: disk, directory: "/n\(id)", nonce: 7)
@@ -103,31 +106,31 @@ import Testing
       peers.map { DirectoryBoot(node: NodeID($0.0), incarnation: 100 + $0.0, age: $0.1, nonce: 7) })
   }
 
-  @Test func `disks that were put back to older copies are no quorum`() throws {
+  @Test func `rolled-back disks do not form a quorum`() throws {
     let disk = FaultDisk()
-    for id in 1...3 as ClosedRange<UInt64> { try stopped(disk, id, entries: Int(id)) }
+    for id in 1...3 as ClosedRange<UInt64> { try makeStoppedNode(disk, id, entries: Int(id)) }
     #expect(try ClusterRecovery.survey(["/n1", "/n2", "/n3"], disk: disk).isQuorum)
     // The third copy is the most recent.
-    try remember(disk, 1, age: 5, [(2, 5), (3, 5)])
-    try remember(disk, 2, age: 10, [(1, 10), (3, 10)])
-    try remember(disk, 3, age: 15, [(1, 15), (2, 15)])
+    try recordBoots(disk, 1, age: 5, [(2, 5), (3, 5)])
+    try recordBoots(disk, 2, age: 10, [(1, 10), (3, 10)])
+    try recordBoots(disk, 3, age: 15, [(1, 15), (2, 15)])
     let all = try ClusterRecovery.survey(["/n1", "/n2", "/n3"], disk: disk)
     #expect(all.outdated == [NodeID(1), NodeID(2)] && !all.isQuorum)
   }
 
-  @Test func `one disk that was put back leaves a quorum of the others`() throws {
+  @Test func `the other disks form a quorum if one was rolled back`() throws {
     let disk = FaultDisk()
-    for id in 1...3 as ClosedRange<UInt64> { try stopped(disk, id, entries: 3) }
-    try remember(disk, 1, age: 5, [(2, 5), (3, 5)])
-    try remember(disk, 2, age: 15, [(1, 15), (3, 15)])
-    try remember(disk, 3, age: 15, [(1, 15), (2, 15)])
+    for id in 1...3 as ClosedRange<UInt64> { try makeStoppedNode(disk, id, entries: 3) }
+    try recordBoots(disk, 1, age: 5, [(2, 5), (3, 5)])
+    try recordBoots(disk, 2, age: 15, [(1, 15), (3, 15)])
+    try recordBoots(disk, 3, age: 15, [(1, 15), (2, 15)])
     let all = try ClusterRecovery.survey(["/n1", "/n2", "/n3"], disk: disk)
     #expect(all.outdated == [NodeID(1)] && all.isQuorum)
   }
 
-  @Test func `an exchange that is begun from another has a greater number`() throws {
+  @Test func `a recovered exchange gets a higher number than its predecessor`() throws {
     let disk = FaultDisk()
-    try stopped(disk, 2, entries: 2)
+    try makeStoppedNode(disk, 2, entries: 2)
     for drawn in [UInt64.max - 9, 5, 5] {
       try ClusterRecovery.survey(["/n2"], disk: disk)
         .begin(incarnation: drawn, options: LogScenario.options)
@@ -136,9 +139,9 @@ import Testing
     #expect(try Configuration(decoding: last.payload).lineage > .max - 8)
   }
 
-  @Test func `a log that was compacted keeps its base`() throws {
+  @Test func `a compacted log keeps its base`() throws {
     let disk = FaultDisk()
-    try stopped(disk, 2, entries: 20)
+    try makeStoppedNode(disk, 2, entries: 20)
     do {
       let data = try DataDirectory.openExisting(path: "/n2", disk: disk)
       let (store, _) = try data.openLog(options: LogScenario.options)
@@ -159,12 +162,10 @@ import Testing
       behaviour: 1)
   }
 
-  @Test func `a state that its log does not reach is kept, and the new log begins after it`()
-    throws
-  {
+  @Test func `a state that is ahead of its log is kept, and the new log starts after it`() throws {
     let disk = FaultDisk()
-    try stopped(disk, 1, entries: 9)
-    try stopped(disk, 2, entries: 5)
+    try makeStoppedNode(disk, 1, entries: 9)
+    try makeStoppedNode(disk, 2, entries: 5)
     do {
       let recovery = try ClusterRecovery.survey(["/n1", "/n2"], disk: disk) { path in
         path.hasPrefix("/n2/") ? state(50) : state(4)
@@ -181,11 +182,9 @@ import Testing
   }
 
   @Test
-  func `the new log begins after the state, and goes on with what the old one held after it`()
-    throws
-  {
+  func `the new log starts after the state and keeps the later entries of the old log`() throws {
     let disk = FaultDisk()
-    try stopped(disk, 2, entries: 9)
+    try makeStoppedNode(disk, 2, entries: 9)
     let before = try reopen(disk).2
     do {
       let recovery = try ClusterRecovery.survey(["/n2"], disk: disk) { _ in state(4) }
@@ -199,11 +198,9 @@ import Testing
   }
 
   @Test
-  func `a damaged log that is as long as its state, and holds other entries, is not gone on with`()
-    throws
-  {
+  func `a corrupt log that conflicts with its state is not continued`() throws {
     let disk = FaultDisk()
-    try stopped(disk, 2, entries: 4)
+    try makeStoppedNode(disk, 2, entries: 4)
     let used = try LogStore.verify(disk: disk, directory: "/n2/log").segments[0].bytesUsed
     do {
       let data = try DataDirectory.openExisting(path: "/n2", disk: disk)
@@ -224,55 +221,57 @@ import Testing
     #expect(log.base == state(4, term: 2).applied && entries.count == 1)
   }
 
-  @Test func `a directory whose state cannot be used is passed over, and alone it is refused`()
+  @Test func `a directory with an unusable state is skipped, or rejected if it is the only one`()
     throws
   {
     let disk = FaultDisk()
-    try stopped(disk, 1, entries: 9)
-    try stopped(disk, 2, entries: 5)
-    func look(_ path: String) throws -> SnapshotContents {
+    try makeStoppedNode(disk, 1, entries: 9)
+    try makeStoppedNode(disk, 2, entries: 5)
+    func describe(_ path: String) throws -> SnapshotContents {
       guard path.hasPrefix("/n2/") else { throw StorageError(path, "the rows do not add up") }
       return state(3)
     }
     do {
-      let recovery = try ClusterRecovery.survey(["/n1", "/n2"], disk: disk, describe: look)
+      let recovery = try ClusterRecovery.survey(["/n1", "/n2"], disk: disk, describe: describe)
       #expect(recovery.source.directory.node == NodeID(2))
       #expect(recovery.candidates[0].stateCorruption != nil)
     }
-    let alone = try line { _ = try ClusterRecovery.survey(["/n1"], disk: disk, describe: look) }
+    let alone = try errorMessage {
+      _ = try ClusterRecovery.survey(["/n1"], disk: disk, describe: describe)
+    }
     #expect(alone.contains("do not add up") && alone.contains("restore a snapshot"))
     do {
       let data = try DataDirectory.openExisting(path: "/n2", disk: disk)
       try data.openLog(options: LogScenario.options).0.reset(
         to: EntryID(term: Term(1), index: LogIndex(60)))
     }
-    let behind = try line {
+    let behind = try errorMessage {
       _ = try ClusterRecovery.survey(["/n2"], disk: disk) { _ in state(3) }
     }
     #expect(behind.contains("before the start of the log"))
   }
 
-  @Test func `mixed-up, missing, running and repeated directories are named`() throws {
+  @Test func `errors name mismatched, missing, locked and repeated directories`() throws {
     let disk = FaultDisk()
-    try stopped(disk, 1, entries: 2)
+    try makeStoppedNode(disk, 1, entries: 2)
     _ = try DataDirectory.open(
       path: "/other", node: NodeID(4), genesisHash: [UInt8](repeating: 0xB2, count: 32),
       randomIncarnation: 1, disk: disk
     ).openLog(options: LogScenario.options)
-    let mixed = try line { _ = try ClusterRecovery.survey(["/n1", "/other"], disk: disk) }
+    let mixed = try errorMessage { _ = try ClusterRecovery.survey(["/n1", "/other"], disk: disk) }
     #expect(mixed.contains("a1a1") && mixed.contains("b2b2") && mixed.hasPrefix("/other"))
-    let gone = try line { _ = try ClusterRecovery.survey(["/none"], disk: disk) }
+    let gone = try errorMessage { _ = try ClusterRecovery.survey(["/none"], disk: disk) }
     #expect(gone.contains("identity"))
-    let twice = try line { _ = try ClusterRecovery.survey(["/n1", "/n1"], disk: disk) }
+    let twice = try errorMessage { _ = try ClusterRecovery.survey(["/n1", "/n1"], disk: disk) }
     #expect(twice.contains("in use"))
     let running = try DataDirectory.openExisting(path: "/n1", disk: disk)
-    let busy = try line { _ = try ClusterRecovery.survey([running.path], disk: disk) }
+    let busy = try errorMessage { _ = try ClusterRecovery.survey([running.path], disk: disk) }
     #expect(busy.contains("in use"))
   }
 
-  @Test func `a stop after any disk operation leaves the old node or the new one`() throws {
+  @Test func `a crash after any disk operation leaves the old node or the new one`() throws {
     let whole = FaultDisk()
-    try stopped(whole, 2, entries: 5)
+    try makeStoppedNode(whole, 2, entries: 5)
     let before = try reopen(whole).2
     var stopAfter = 0
     var isDone = false
@@ -315,7 +314,7 @@ import Testing
     ) { try ModelSnapshot.read(disk, $0) }
   }
 
-  @Test func `a snapshot becomes a cluster of one node`() throws {
+  @Test func `a snapshot is restored as a single-node cluster`() throws {
     let disk = FaultDisk()
     let made = try snapshot(disk)
     try restore(disk, from: made.directory)
@@ -334,50 +333,49 @@ import Testing
     #expect(log.hardState.term == entry.term && entry.term > made.applied.term)
   }
 
-  @Test func `a damaged or missing snapshot and a used directory are refused with one line`() throws
-  {
+  @Test func `restore rejects a corrupt or missing snapshot and a used directory`() throws {
     let disk = FaultDisk()
     let made = try snapshot(disk)
-    func line(_ path: String, to: String = "/new", on disk: FaultDisk) throws -> String {
+    func errorMessage(_ path: String, to: String = "/new", on disk: FaultDisk) throws -> String {
       let error = #expect(throws: StorageError.self) { try restore(disk, from: path, to: to) }
       let text = try #require(error).description
       #expect(!text.contains("\n"))
       return text
     }
-    #expect(try line("/nowhere", on: disk).contains("is not a snapshot"))
+    #expect(try errorMessage("/nowhere", on: disk).contains("is not a snapshot"))
     let damaged = disk.after(.process)
     damaged.flip(made.directory + "/000001.sst", byte: 5, bit: 5)
-    #expect(try line(made.directory, on: damaged).contains("000001.sst: is damaged"))
+    #expect(try errorMessage(made.directory, on: damaged).contains("000001.sst: is damaged"))
     damaged.flip(made.directory + "/manifest", byte: 5, bit: 5)
-    #expect(try line(made.directory, to: "/other", on: damaged).contains("manifest"))
+    #expect(try errorMessage(made.directory, to: "/other", on: damaged).contains("manifest"))
     try restore(disk, from: made.directory)
-    #expect(try line(made.directory, on: disk).contains("already in use by a node"))
+    #expect(try errorMessage(made.directory, on: disk).contains("already in use by a node"))
   }
 
-  @Test func `a snapshot whose rows are not what its manifest says is neither whole nor restored`()
-    throws
+  @Test func `a snapshot whose rows contradict its manifest fails verification and restore`() throws
   {
     let disk = FaultDisk()
     let made = try snapshot(disk)
     let store = try SnapshotStore.inspect(disk: disk, directory: "/backup")
     #expect(store.objection(made) { try ModelSnapshot.read(disk, $0) } == nil)
-    func wrong(_ path: String) throws -> SnapshotContents {
+    func wrongContents(_ path: String) throws -> SnapshotContents {
       var found = try ModelSnapshot.read(disk, path)
       found.stateHash ^= 1
       return found
     }
-    #expect(store.objection(made, describe: wrong)?.message.contains("its manifest says") == true)
+    #expect(
+      store.objection(made, describe: wrongContents)?.message.contains("its manifest says") == true)
     let error = #expect(throws: StorageError.self) {
       try SnapshotRestore.restore(
         from: made.directory, to: "/new", node: NodeID(9), incarnation: 777, disk: disk,
-        options: LogScenario.options, describe: wrong)
+        options: LogScenario.options, describe: wrongContents)
     }
     #expect(try #require(error).message.contains("its manifest says"))
     #expect(try !disk.exists("/new/log-created"))
     try restore(disk, from: made.directory)
   }
 
-  @Test func `a stop after any disk operation is answered by doing it again`() throws {
+  @Test func `a restore can be repeated after a crash at any disk operation`() throws {
     let whole = FaultDisk()
     let made = try snapshot(whole)
     var stopAfter = 0

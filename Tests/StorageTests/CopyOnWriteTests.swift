@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct CopyOnWriteTests {
   /// The magic numbers come from linux/magic.h and ZFS on Linux.
-  @Test func `file systems are told by their number`() {
+  @Test func `copy-on-write file systems are identified by their magic number`() {
     #expect(CopyOnWrite.name(magic: 2_435_016_766) == "btrfs")
     #expect(CopyOnWrite.name(magic: 3_393_526_350) == "bcachefs")
     #expect(CopyOnWrite.name(magic: 801_189_825) == "ZFS")

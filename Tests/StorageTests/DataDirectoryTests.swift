@@ -18,7 +18,7 @@ import Testing
       path: path, node: NodeID(node), genesisHash: genesis, randomIncarnation: random, disk: disk)
   }
 
-  private func line(_ body: () throws -> Void) throws -> String {
+  private func errorMessage(_ body: () throws -> Void) throws -> String {
     let error = #expect(throws: StorageError.self) { try body() }
     let text = try #require(error).description
     #expect(!text.contains("\n"))
@@ -40,48 +40,51 @@ import Testing
     #expect(stat(path + "/identity", &status) == 0 && status.st_mode & 0o777 == 0o600)
   }
 
-  @Test func `a second owner is refused, and let in when the first is gone`() throws {
+  @Test func `a directory is locked until its owner closes it`() throws {
     let directory = TemporaryDirectory()
     do {
       let first = try open(directory.file("data"))
-      let text = try line { _ = try open(directory.file("data")) }
+      let text = try errorMessage { _ = try open(directory.file("data")) }
       #expect(text.contains("in use by another process") && text.contains(directory.path))
-      #expect(try line { _ = try DataDirectory.openExisting(path: first.path) }.contains("in use"))
+      #expect(
+        try errorMessage { _ = try DataDirectory.openExisting(path: first.path) }.contains("in use")
+      )
     }
     #expect(try !open(directory.file("data")).isNew)
   }
 
-  @Test func `a directory of another node or cluster is refused with both names`() throws {
+  @Test func `a directory of another node or cluster is rejected with both identities`() throws {
     let directory = TemporaryDirectory()
     _ = try open(directory.file("data"))
-    let node = try line { _ = try open(directory.file("data"), node: 2) }
+    let node = try errorMessage { _ = try open(directory.file("data"), node: 2) }
     #expect(node.contains("belongs to node 1") && node.contains("not to node 2"))
     let other = [UInt8](repeating: 0xB2, count: 32)
-    let cluster = try line { _ = try open(directory.file("data"), genesis: other) }
+    let cluster = try errorMessage { _ = try open(directory.file("data"), genesis: other) }
     #expect(cluster.contains("a1a1a1") && cluster.contains("b2b2b2"))
   }
 
-  @Test func `a foreign, damaged or unreadable directory is refused and left alone`() throws {
+  @Test func `a foreign, corrupt or unreadable directory is rejected and left unchanged`() throws {
     let disk = FaultDisk()
     try disk.makeDirectory("/home")
     _ = try disk.create("/home/letters")
-    #expect(try line { _ = try open("/home", disk: disk) }.contains("letters"))
+    #expect(try errorMessage { _ = try open("/home", disk: disk) }.contains("letters"))
     #expect(try disk.list("/home").contains("letters"))
     _ = try open("/data", disk: disk)
     for byte in 0..<66 {
       let damaged = disk.after(.process)
       damaged.flip("/data/identity", byte: byte, bit: byte % 8)
-      let text = try line { _ = try open("/data", disk: damaged) }
+      let text = try errorMessage { _ = try open("/data", disk: damaged) }
       #expect(text.hasPrefix("/data/identity: ") && text.contains("damaged"))
     }
     let file = TemporaryDirectory()
-    #expect(try line { _ = try open("/dev/null") }.contains("not a directory"))
-    #expect(try line { _ = try open("/proc/none/data") }.contains("/proc/none"))
-    #expect(try line { _ = try DataDirectory.openExisting(path: file.path) }.contains("identity"))
+    #expect(try errorMessage { _ = try open("/dev/null") }.contains("not a directory"))
+    #expect(try errorMessage { _ = try open("/proc/none/data") }.contains("/proc/none"))
+    #expect(
+      try errorMessage { _ = try DataDirectory.openExisting(path: file.path) }.contains("identity"))
     #expect(try LinuxDisk().list(file.path).isEmpty, "looking at a directory makes nothing in it")
   }
 
-  @Test func `making a directory survives a stop after any disk operation`() throws {
+  @Test func `creating a directory survives a crash after any disk operation`() throws {
     var stopAfter = 0
     while true {
       let disk = FaultDisk(FaultDisk.Faults(stopAfter: stopAfter))
@@ -104,13 +107,13 @@ import Testing
     #expect(stopAfter > 12)
   }
 
-  @Test func `a log that is gone is not taken for an empty one`() throws {
+  @Test func `a missing log is not mistaken for an empty one`() throws {
     let disk = FaultDisk()
     _ = try open("/data", disk: disk).openLog(options: LogScenario.options)
     let again = try open("/data", disk: disk)
     #expect(try again.openLog(options: LogScenario.options).1.tail == .empty)
     for name in try disk.list("/data/log") { try disk.remove("/data/log/" + name) }
-    let text = try line { _ = try again.openLog(options: LogScenario.options) }
+    let text = try errorMessage { _ = try again.openLog(options: LogScenario.options) }
     #expect(text.contains("/data/log") && text.contains("missing"))
   }
 }

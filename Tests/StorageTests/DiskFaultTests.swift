@@ -1,6 +1,6 @@
 // DiskFaultTests: misdirected writes, and disks that fill up, hang or roll back.
 //
-// Not here: crashes (LogCrashTests) and bit rot (LogDamageTests).
+// Not here: crashes (LogCrashTests) and bit rot (LogCorruptionTests).
 
 import Raft
 import Storage
@@ -9,9 +9,7 @@ import TestSupport
 import Testing
 
 @Suite struct DiskFaultTests {
-  @Test func `a write that lands beside its place is found, and the log repaired from before it`()
-    throws
-  {
+  @Test func `a misdirected write is detected and the log is repaired`() throws {
     for by in [-4096, 4096, 8192] {
       let disk = FaultDisk()
       let (store, _) = try LogRepairTests.open(disk)
@@ -36,7 +34,7 @@ import Testing
   }
 
   /// Regression found by the simulator: the read searched the wrong group for the entry forever.
-  @Test func `a read that meets a whole group of other entries says so`() throws {
+  @Test func `a read reports a misdirected group of other entries`() throws {
     let disk = FaultDisk()
     let (store, _) = try LogRepairTests.open(disk)
     try LogRepairTests.write(store, 2)
@@ -57,7 +55,7 @@ import Testing
       "\(String(describing: thrown))")
   }
 
-  @Test func `a disk that fills up is an error before the write, until space is back`() throws {
+  @Test func `a full disk fails a write before it starts, until space is freed`() throws {
     let disk = FaultDisk()
     let (store, _) = try LogRepairTests.open(disk)
     var faults = FaultDisk.Faults()
@@ -76,7 +74,7 @@ import Testing
     #expect(try LogRun.reopen(disk.after(.power)).last.index == last.index.next)
   }
 
-  @Test func `nothing shows an entry whose sync still hangs`() throws {
+  @Test func `an entry is invisible until its sync completes`() throws {
     let disk = FaultDisk()
     let (store, _) = try LogRepairTests.open(disk)
     try LogRepairTests.write(store)
@@ -90,7 +88,7 @@ import Testing
     #expect(store.bounds.last.index == LogIndex(2))
   }
 
-  @Test func `an old copy of a disk opens as it was: only the peers can tell`() throws {
+  @Test func `a rolled-back disk opens normally, because only peers can detect it`() throws {
     let disk = FaultDisk()
     let (store, _) = try LogRepairTests.open(disk)
     try LogRepairTests.write(store, 2)

@@ -27,7 +27,7 @@ import Wire
     (0..<100).map { RowChange(key: [0x45, move, $0], value: [$0]) }
   }
 
-  private func join(_ store: StateStore) throws {
+  private func mergeFiles(_ store: StateStore) throws {
     while let copy = try store.mergeHistory() { while try copy.step() {} }
   }
 
@@ -44,11 +44,11 @@ import Wire
     return count
   }
 
-  @Test func `files with as many moves become one`() throws {
+  @Test func `history files with the same number of moves are merged`() throws {
     let store = try StateStore.open(path: path)
     for number in 1...UInt8(11) {
       try move(rows(number), store)
-      try join(store)
+      try mergeFiles(store)
       #expect(try names(path).count == Int(number).nonzeroBitCount)
       #expect(try count(store) == 100 * Int(number))
     }
@@ -57,7 +57,7 @@ import Wire
     #expect(try names(path).count == 3, "nothing to move leaves no file")
   }
 
-  @Test func `a file that would be too large is cut, and not joined`() throws {
+  @Test func `a history file ends at the size limit and is not merged`() throws {
     var options = StateStoreOptions()
     options.historyFileBytes = 1000
     let store = try StateStore.open(path: path, options: options)
@@ -72,14 +72,14 @@ import Wire
     #expect(try count(store) == 600)
   }
 
-  @Test func `what a crash left of writing and joining is removed`() throws {
+  @Test func `files left by a crash during a write or merge are removed`() throws {
     let store = try StateStore.open(path: path)
     try move(rows(1), store)
     let disk = LinuxDisk()
     let first = path + "/history-00000001-00000001.sst"
     try disk.link(first, to: folder.file("kept"))
     try move(rows(2), store)
-    try join(store)
+    try mergeFiles(store)
     store.close()
     try disk.link(folder.file("kept"), to: first)
     _ = try disk.create(path + "/history-00000003-00000003.sst.tmp")
@@ -93,7 +93,7 @@ import Wire
     #expect(error?.message == "the history file that starts at move 1 is missing")
   }
 
-  @Test func `damage is an error that names the file, and the store is not opened again`() throws {
+  @Test func `a corrupt history file is named in the error and prevents reopening`() throws {
     let store = try StateStore.open(path: path)
     var random = SeededRandom(1)
     let noise = (0..<200).map { number in

@@ -13,7 +13,7 @@ import Testing
   private let disk = LinuxDisk()
 
   @Test(arguments: [4096, 16 << 10, 256 << 10, (1 << 20) + 4096])
-  func `a zeroed file has its size, holds zeros, and can be written`(_ count: Int) throws {
+  func `a zeroed file has the requested size, contains zeros and is writable`(_ count: Int) throws {
     let path = place.file("zeroed")
     let file = try disk.createZeroed(path, count: count)
     #expect(try file.size() == count)
@@ -28,7 +28,7 @@ import Testing
     #expect(error?.description.contains(path) == true)
   }
 
-  @Test func `a zeroed file is made where nothing can be written past the cache, too`() throws {
+  @Test func `a zeroed file can be created without direct IO`() throws {
     // The result is the same whether or not tmpfs supports direct writes.
     let path = "/dev/shm/castle-zeroed-test"
     if try disk.exists(path) { try disk.remove(path) }
@@ -38,7 +38,7 @@ import Testing
   }
 
   @Test(arguments: [0, 5, 4096, (1 << 20) - 1, (2 << 20) + 4099])
-  func `a file read from the device has the bytes that were synced`(_ count: Int) throws {
+  func `a direct read returns the synced bytes`(_ count: Int) throws {
     let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 &* 31) }
     // An in-memory file system may have no device.
     for path in [place.file("plain"), "/dev/shm/castle-direct-test"] {
@@ -56,9 +56,7 @@ import Testing
   }
 
   @Test
-  func `reading past the cache goes on after fewer blocks than wanted, or is not done at all`()
-    throws
-  {
+  func `a direct read continues after a short read, or is not used at all`() throws {
     let bytes = (0..<(3 << 20) + 5).map { UInt8(truncatingIfNeeded: $0 &* 31) }
     let path = place.file("short")
     let file = try disk.create(path)
@@ -78,7 +76,7 @@ import Testing
     #expect(refused == nil)
   }
 
-  @Test func `a link is the same file under a second name`() throws {
+  @Test func `a hard link is the same file under a second name`() throws {
     let file = try disk.create(place.file("one"))
     try file.write([1], at: 0)
     try disk.makeDirectory(place.file("deep"))
@@ -94,7 +92,7 @@ import Testing
     #expect(try !disk.exists(place.file("deep")))
   }
 
-  @Test func `what is removed gently is gone, and a second name of it keeps every byte`() throws {
+  @Test func `gradual removal deletes a file and leaves its hard links intact`() throws {
     let bytes = [UInt8](repeating: 7, count: (16 << 20) + 5)
     try disk.create(place.file("alone")).write(bytes, at: 0)
     try disk.removeGradually(place.file("alone"))
@@ -117,7 +115,7 @@ import Testing
     #expect(throws: StorageError.self) { try disk.removeGradually(place.file("missing")) }
   }
 
-  @Test func `allocated space is there and reads as zeros`() throws {
+  @Test func `allocated space exists and reads as zeros`() throws {
     let file = try disk.create(place.file("reserve"))
     try file.allocate(1 << 20)
     #expect(try file.size() == 1 << 20)

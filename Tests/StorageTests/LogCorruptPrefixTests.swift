@@ -1,7 +1,7 @@
 // LogCorruptPrefixTests: corruption in entries that the durable state covers neither shortens the log
 // nor marks it suspect.
 //
-// Not here: corruption in later entries (LogRepairTests, LogEarlierTests).
+// Not here: corruption in later entries (LogRepairTests, LogOverwriteTests).
 
 import Raft
 import Storage
@@ -38,7 +38,7 @@ import Wire
     `damage is forgiven wherever a cut after the state would remove it, and more within a segment`()
     throws
   {
-    let (disk, log, report) = try LogRepairTests.finished()
+    let (disk, log, report) = try LogRepairTests.makeLog()
     var (forgiven, within, missed) = (0, 0, 0)
     for applied in [.zero] + log.entries.map(\.id) {
       let kept = try firstKept(disk, applied)
@@ -74,7 +74,7 @@ import Wire
   }
 
   /// Creates one segment of 40 single-entry groups and returns the position of each group.
-  static func single() throws -> (disk: FaultDisk, log: ModelLog, blocks: [Int]) {
+  static func makeSingleSegmentLog() throws -> (disk: FaultDisk, log: ModelLog, blocks: [Int]) {
     let disk = FaultDisk()
     var options = LogScenario.options
     options.segmentBytes = 1 << 20
@@ -97,8 +97,8 @@ import Wire
 
   static let file = LogScenario.directory + "/0000000000000001.segment"
 
-  @Test func `in one segment everything after the state stays, after any stop`() throws {
-    let (whole, log, blocks) = try Self.single()
+  @Test func `entries after the state in a single segment survive any crash`() throws {
+    let (whole, log, blocks) = try Self.makeSingleSegmentLog()
     let applied = log.entries[25].id
     whole.flip(Self.file, byte: blocks[2] * 4096 + 300, bit: 3)
     whole.flip(Self.file, byte: blocks[9] * 4096 + 300, bit: 3)
@@ -134,8 +134,8 @@ import Wire
     #expect(stopAfter > 10)
   }
 
-  @Test func `an end that is damaged, or stands in a wrong place, is missed`() throws {
-    let (whole, log, blocks) = try Self.single()
+  @Test func `a corrupt or misdirected last group is reported as lost`() throws {
+    let (whole, log, blocks) = try Self.makeSingleSegmentLog()
     for applied in [log.entries[25].id, log.entries[38].id] {
       // The last group is also corrupt.
       let damaged = whole.after(.process)
@@ -158,10 +158,10 @@ import Wire
     }
   }
 
-  @Test func `several damages, a damaged head and a missing segment are left behind together`()
+  @Test func `corrupt blocks, a corrupt header and a missing segment are discarded together`()
     throws
   {
-    let (disk, log, report) = try LogRepairTests.finished()
+    let (disk, log, report) = try LogRepairTests.makeLog()
     let kept = try firstKept(disk, log.last)
     let old = report.segments.filter { $0.number < kept }
     #expect(old.count > 3)
@@ -181,8 +181,8 @@ import Wire
     }
   }
 
-  @Test func `a claim that stood before the damage stands after it`() throws {
-    let (disk, log, report) = try LogRepairTests.finished()
+  @Test func `a suspect claim survives discarding the corrupt prefix`() throws {
+    let (disk, log, report) = try LogRepairTests.makeLog()
     disk.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
     let (store, found) = try LogRepairTests.open(disk)
     #expect(found.suspect == .upTo(log.last))
@@ -203,7 +203,7 @@ import Wire
   static func firstForgottenClaim(_ injector: BugInjector<StorageBug> = BugInjector()) throws
     -> String?
   {
-    let (whole, log, blocks) = try single()
+    let (whole, log, blocks) = try makeSingleSegmentLog()
     let applied = log.entries[25].id
     whole.flip(file, byte: blocks[39] * 4096 + 300, bit: 3)
     let first = try LogRepairTests.open(whole)
@@ -236,14 +236,14 @@ import Wire
     }
   }
 
-  @Test func `a claim that stood before the damage stands in a log that is written anew`() throws {
+  @Test func `a suspect claim survives rewriting the log`() throws {
     #expect(try Self.firstForgottenClaim() == nil)
     let injector = BugInjector(StorageBug.claimForgotten)
     #expect(try Self.firstForgottenClaim(injector) != nil && injector.runs > 0)
   }
 
-  @Test func `a stop after any disk operation leaves everything behind the state`() throws {
-    let (whole, log, report) = try LogRepairTests.finished()
+  @Test func `a crash after any disk operation keeps all entries after the state`() throws {
+    let (whole, log, report) = try LogRepairTests.makeLog()
     let applied = log.entries[log.entries.count - 3].id
     let kept = try firstKept(whole, applied)
     for segment in report.segments where segment.number < kept {

@@ -2,7 +2,7 @@
 // durability guarantees.
 //
 // To show that the check can fail, it must catch injected bugs (syncs that do nothing).
-// Not here: corruption of durable bytes (LogDamageTests).
+// Not here: corruption of durable bytes (LogCorruptionTests).
 
 import Glibc
 import Raft
@@ -38,34 +38,34 @@ import Wire
     }
   }
 
-  @Test func `everything acknowledged survives a stop after any disk operation`() {
+  @Test func `acknowledged writes survive a crash after any disk operation`() {
     let violation = Self.firstViolation()
     #expect(violation == nil, "\(violation ?? "")")
   }
 
-  @Test func `the proof catches a log that does not sync`() {
+  @Test func `the crash check detects a log that does not sync`() {
     let violation = Self.firstViolation([.power]) { $0.ignoresSync = true }
     #expect(violation?.contains("instead of") == true, "\(violation ?? "not caught")")
   }
 
-  @Test func `the proof catches a log that does not sync its directory`() {
+  @Test func `the crash check detects a log that does not sync its directory`() {
     let violation = Self.firstViolation([.power]) { $0.ignoresDirectorySync = true }
     #expect(violation?.contains("instead of") == true, "\(violation ?? "not caught")")
   }
 
-  @Test func `the proof catches a restart that believes the cache`() {
+  @Test func `the crash check detects a restart that trusts the page cache`() {
     let disk = FaultDisk(FaultDisk.Faults(stopAfter: 22))
     let run = LogRun(LogScenario.standard(), on: disk)
-    #expect(!run.underWay.isEmpty, "a write must be under way at this stop point")
+    #expect(!run.inFlight.isEmpty, "a write must be under way at this stop point")
     let restarted = disk.after(.process)
     var injector = FaultDisk.Faults()
     injector.ignoresSync = true
     restarted.setFaults(injector)
-    #expect(run.violation(on: restarted) == "what was found after the crash was not durable")
+    #expect(run.violation(on: restarted) == "the recovered log was not durable")
     #expect(run.violation(on: disk.after(.process)) == nil)
   }
 
-  @Test func `random scenarios survive a stop at a random operation`() {
+  @Test func `random scenarios survive a crash at a random operation`() {
     for seed in UInt64(0)..<40 {
       let scenario = Self.random(seed)
       let whole = FaultDisk()
@@ -82,7 +82,7 @@ import Wire
     }
   }
 
-  @Test func `the first failed write or sync ends all writing`() throws {
+  @Test func `the first failed write or sync stops all writing`() throws {
     let scenario = LogScenario.standard()
     let whole = FaultDisk()
     #expect(LogRun(scenario, on: whole).finished)
@@ -92,7 +92,7 @@ import Wire
         let run = LogRun(scenario, on: disk)
         // Only a failure to preallocate a spare segment is not fatal, and the run stops on that
         // too.
-        #expect(!run.finished, "call \(failAt) failed and nobody noticed")
+        #expect(!run.finished, "call \(failAt) failed without an error")
         // The process restarts on the same machine, whose cache may hold data that a failed sync
         // lost.
         let restarted = run.violation(on: disk.after(.process))
@@ -101,7 +101,7 @@ import Wire
     }
   }
 
-  @Test func `after a failed sync every later write fails, though the disk works again`() throws {
+  @Test func `after a failed sync all writes fail, even if the disk recovers`() throws {
     let disk = FaultDisk()
     let (store, _) = try LogStore.open(
       disk: disk, directory: LogScenario.directory, identity: LogScenario.identity,
@@ -115,12 +115,12 @@ import Wire
     #expect(throws: StorageError.self) { try store.write([entry(2)]) }
     disk.setFaults(FaultDisk.Faults())
     #expect(throws: StorageError.self) { try store.write([entry(2)]) }
-    #expect(disk.calls == 0, "nothing may be tried again")
+    #expect(disk.calls == 0, "nothing may be retried")
     #expect(store.bounds.last.index == LogIndex(1))
     #expect(try LogRun.reopen(disk.after(.process)).last.index == LogIndex(1))
   }
 
-  @Test func `a full disk leaves the log working until its segment is full`() throws {
+  @Test func `the log keeps working on a full disk until its segment is full`() throws {
     let disk = FaultDisk()
     let (store, _) = try LogStore.open(
       disk: disk, directory: LogScenario.directory, identity: LogScenario.identity,
@@ -136,11 +136,9 @@ import Wire
     #expect(!store.needsSpare)
   }
 
-  @Test func `what is left of a full disk is not taken by a segment that cannot be finished`()
-    throws
-  {
+  @Test func `a spare segment is not started if it cannot fit on the disk`() throws {
     let inner = FaultDisk()
-    let disk = TightDisk(inner)
+    let disk = LimitedSpaceDisk(inner)
     let (store, _) = try LogStore.open(
       disk: disk, directory: LogScenario.directory, identity: LogScenario.identity,
       options: LogScenario.options)

@@ -2,7 +2,7 @@
 //
 // To change the format, raise its version, make the reader accept both versions, then update the
 // expected bytes.
-// Not here: the log's behaviour (LogCrashTests, LogDamageTests).
+// Not here: the log's behaviour (LogCrashTests, LogCorruptionTests).
 
 import Raft
 import TestSupport
@@ -77,7 +77,7 @@ import Wire
     .repair,
   ]
 
-  @Test func `every field of the format is where the stored text says`() {
+  @Test func `the log format matches the recorded layout`() {
     var lines = [
       "log format version \(LogFormat.version)",
       "block \(LogFormat.blockBytes) bytes, sector \(LogFormat.sectorBytes) bytes, "
@@ -92,14 +92,14 @@ import Wire
     }
     lines.append("header \(offset) bytes, repeated at \(LogFormat.blockBytes - offset)")
     lines += LogFormat.bodyRanges.map { "body piece \($0)" }
-    lines.append("truncate record " + spaced(Self.records[0], [1, 8, 8]))
-    lines.append("entry record " + spaced(Self.records[1], [1, 1, 8, 8, 4, 3]))
-    lines.append("head record " + spaced(Self.records[2], [1, 8, 4, 8, 4, 32, 8, 8]))
-    lines.append("reset record " + spaced(Self.records[3], [1, 8, 8]))
-    lines.append("claim record " + spaced(Self.records[4], [1, 1, 8, 8]))
-    lines.append("repair record " + spaced(Self.records[5], [1]))
+    lines.append("truncate record " + hexFields(Self.records[0], [1, 8, 8]))
+    lines.append("entry record " + hexFields(Self.records[1], [1, 1, 8, 8, 4, 3]))
+    lines.append("head record " + hexFields(Self.records[2], [1, 8, 4, 8, 4, 32, 8, 8]))
+    lines.append("reset record " + hexFields(Self.records[3], [1, 8, 8]))
+    lines.append("claim record " + hexFields(Self.records[4], [1, 1, 8, 8]))
+    lines.append("repair record " + hexFields(Self.records[5], [1]))
     let identity = DataDirectory.encode(LogScenario.identity, epoch: 3)
-    lines.append("identity file " + spaced(identity, [8, 2, 8, 8, 32, 4, 4]))
+    lines.append("identity file " + hexFields(identity, [8, 2, 8, 8, 32, 4, 4]))
     let group = LogGroup.encode(Self.payload, header: Self.header, blocksMin: 2)
     lines.append("group checksum " + String(CRC32C.of(group.bytes), radix: 16))
     lines.append("group chain " + String(group.chain, radix: 16))
@@ -107,7 +107,7 @@ import Wire
     #expect(text == Self.stored, "the format changed without a new version:\n\(text)")
   }
 
-  @Test func `each header field changes exactly the bytes that the table gives it`() throws {
+  @Test func `each header field changes exactly its documented bytes`() throws {
     var header = Self.header
     header.count = 1
     let before = header.encoded()
@@ -153,7 +153,7 @@ import Wire
     #expect(LogFormat.headerFields.count == fields.count + 3)
   }
 
-  @Test func `an identity of version 1 is read`() throws {
+  @Test func `a version 1 identity is decoded`() throws {
     var writer = ByteWriter()
     writer.u64(DataDirectory.magic)
     writer.u16(1)
@@ -165,7 +165,7 @@ import Wire
     #expect(identity == LogScenario.identity && epoch == 0)
   }
 
-  @Test func `a block of version 1 is read, and keeps its version`() throws {
+  @Test func `a version 1 block is decoded and keeps its version`() throws {
     var header = Self.header
     header.version = 1
     header.count = 1
@@ -176,7 +176,7 @@ import Wire
     #expect(throws: WireError.self) { _ = try BlockHeader.decode(header.encoded(), at: 0) }
   }
 
-  @Test func `records and blocks are read back as they were written`() throws {
+  @Test func `records and blocks round-trip`() throws {
     #expect(try LogRecord.decodeAll(Self.payload) == Self.records)
     for size in [0, 1, 427, 428, 429, 3921, 3922, 3923, 20_000] {
       var random = SeededRandom(UInt64(size))
@@ -206,7 +206,7 @@ import Wire
     }
   }
 
-  @Test func `only a segment's own name gives its number`() {
+  @Test func `only a valid segment name yields a segment number`() {
     #expect(LogFormat.segmentNumber("00000000000000ff.segment") == 255)
     for name in ["ff.segment", "00000000000000FF.segment", "00000000000000ff.segment.tmp", "lock"] {
       #expect(LogFormat.segmentNumber(name) == nil, "\(name)")
@@ -219,14 +219,14 @@ import Wire
     return writer.bytes
   }
 
-  private func spaced(_ record: LogRecord, _ sizes: [Int]) -> String {
+  private func hexFields(_ record: LogRecord, _ sizes: [Int]) -> String {
     var writer = ByteWriter()
     record.encode(into: &writer)
-    return spaced(writer.bytes, sizes)
+    return hexFields(writer.bytes, sizes)
   }
 
   /// Formats fields as hexadecimal, with a name in place of the 32-byte genesis hash.
-  private func spaced(_ bytes: [UInt8], _ sizes: [Int]) -> String {
+  private func hexFields(_ bytes: [UInt8], _ sizes: [Int]) -> String {
     var rest = bytes[...]
     var fields: [String] = []
     for size in sizes {

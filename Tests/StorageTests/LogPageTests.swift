@@ -21,7 +21,7 @@ import Wire
     return LogPage(genesisHash: genesis, exchange: 0xabcd, after: after, entries: entries)
   }
 
-  @Test(arguments: [0, 1, 40]) func `the same entries come back`(_ count: Int) throws {
+  @Test(arguments: [0, 1, 40]) func `a page of entries round-trips`(_ count: Int) throws {
     var random = SeededRandom(UInt64(count))
     let page = Self.page(count, &random)
     #expect(try LogPage(decoding: page.encoded) == page)
@@ -29,7 +29,7 @@ import Wire
     #expect(Gzip.expand(packed, bytesMax: LogPage.bytesMax) == page.encoded)
   }
 
-  @Test func `no damaged byte and no missing end goes unnoticed`() throws {
+  @Test func `every corrupt byte and truncation is detected`() throws {
     var random = SeededRandom(5)
     let bytes = Self.page(8, &random).encoded
     for position in bytes.indices {

@@ -1,7 +1,7 @@
 // LogRepairTests: a corrupt log reports which entries it may have lost, persists that claim and
 // continues after its intact part.
 //
-// Not here: detecting corruption (LogDamageTests) and resets to a snapshot (LogResetTests).
+// Not here: detecting corruption (LogCorruptionTests) and resets to a snapshot (LogResetTests).
 
 import Raft
 import Storage
@@ -20,7 +20,7 @@ import Wire
   }
 
   /// Creates a log with many groups and segments and returns its report.
-  static func finished() throws -> (disk: FaultDisk, log: ModelLog, report: LogReport) {
+  static func makeLog() throws -> (disk: FaultDisk, log: ModelLog, report: LogReport) {
     let disk = FaultDisk()
     let run = LogRun(LogScenario.standard(cuts: false), on: disk)
     #expect(run.finished)
@@ -38,9 +38,8 @@ import Wire
     }
   }
 
-  @Test func `one damaged block anywhere is repaired, and the log knows how far it reached`() throws
-  {
-    let (disk, log, report) = try Self.finished()
+  @Test func `any single corrupt block is repaired, and the log remembers its former end`() throws {
+    let (disk, log, report) = try Self.makeLog()
     var kept = 0
     for segment in report.segments {
       for block in 0..<segment.bytesUsed / 4096 {
@@ -86,40 +85,42 @@ import Wire
     #expect(kept > 0)
   }
 
-  @Test func `what a repair keeps aside goes when the log is whole again, also after a crash`()
+  @Test
+  func `files set aside by a repair are removed once the log is complete, even after a crash`()
     throws
   {
-    let (whole, log, report) = try Self.finished()
+    let (whole, log, report) = try Self.makeLog()
     whole.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
-    func aside(_ disk: FaultDisk) throws -> Int {
+    func setAsideCount(_ disk: FaultDisk) throws -> Int {
       try disk.list(LogScenario.directory).count { $0.hasSuffix(".damaged") }
     }
     let (first, _) = try Self.open(whole)
     try first.repair()
     try Self.write(first, log.entries.count)
-    #expect(try aside(whole) == report.segments.count - 2)
+    #expect(try setAsideCount(whole) == report.segments.count - 2)
     var stopAfter = 0
     var isDone = false
     while !isDone {
       let disk = whole.after(.power)
       let (store, found) = try Self.open(disk)
       #expect(found.suspect != nil)
-      #expect(try aside(disk) > 0, "kept as long as it may be missed")
+      #expect(try setAsideCount(disk) > 0, "kept as long as it may be missed")
       disk.setFaults(FaultDisk.Faults(stopAfter: stopAfter))
       isDone = (try? store.clearSuspect()) != nil
       for crash in Self.crashes {
         let restarted = disk.after(crash)
         let (_, found) = try Self.open(restarted)
         #expect(
-          try (found.suspect == nil) == (aside(restarted) == 0), "stop \(stopAfter), \(crash)")
+          try (found.suspect == nil) == (setAsideCount(restarted) == 0),
+          "stop \(stopAfter), \(crash)")
       }
       stopAfter += 1
     }
     #expect(stopAfter > 4)
   }
 
-  @Test func `a log whose last block says nothing does not know where it ended`() throws {
-    let (disk, _, report) = try Self.finished()
+  @Test func `a log with an undecodable last block has an unknown end`() throws {
+    let (disk, _, report) = try Self.makeLog()
     let last = try #require(report.segments.last)
     let block = last.bytesUsed / 4096 - 1
     // Corrupt both headers of the otherwise intact last block. A torn write cannot do that.
@@ -134,16 +135,16 @@ import Wire
     #expect(try Self.open(disk.after(.power)).1.claim == .none)
   }
 
-  @Test func `an unreadable block after the end may have been its end`() throws {
-    let (disk, _, report) = try Self.finished()
+  @Test func `an unreadable block after the end is treated as a possible end`() throws {
+    let (disk, _, report) = try Self.makeLog()
     let last = try #require(report.segments.last)
     disk.makeUnreadable(last.file, byte: last.bytesUsed + 700)
     let (_, found) = try Self.open(disk)
     #expect(found.suspect == .unknown && found.voteUnreadable)
   }
 
-  @Test func `damage to the repaired log does not make it forget what it held before`() throws {
-    let (disk, log, report) = try Self.finished()
+  @Test func `corruption of a repaired log does not erase its claim`() throws {
+    let (disk, log, report) = try Self.makeLog()
     disk.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
     let (store, first) = try Self.open(disk)
     #expect(first.suspect == .upTo(log.last))
@@ -173,8 +174,8 @@ import Wire
 
   /// Regression found by the simulator: an earlier repair's expired claim was used as the current
   /// one.
-  @Test func `damage before the end of an earlier claim does not hide a later one`() throws {
-    let (disk, log, report) = try Self.finished()
+  @Test func `corruption before the end of an earlier claim does not hide a later claim`() throws {
+    let (disk, log, report) = try Self.makeLog()
     disk.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
     let (first, found) = try Self.open(disk)
     #expect(found.suspect == .upTo(log.last))
@@ -203,7 +204,7 @@ import Wire
   static func firstViolation(
     _ injector: BugInjector<StorageBug> = BugInjector()
   ) throws -> String? {
-    let (whole, log, report) = try finished()
+    let (whole, log, report) = try makeLog()
     let last = report.segments.count - 1
     for (segment, block) in [(0, 0), (last / 2, 0), (last / 2, 2), (last, 2)] {
       let segment = report.segments[segment]
@@ -254,11 +255,12 @@ import Wire
     try store.repair()
     try write(store)
     let again = try open(disk.after(.power)).1
-    guard again.tail == .clean else { return "the tail is \(again.tail) after writing on" }
-    return again.last.index == store.bounds.last.index ? nil : "what was written on is gone"
+    guard again.tail == .clean else { return "the tail is \(again.tail) after a further append" }
+    return again.last.index == store.bounds.last.index
+      ? nil : "entries appended after recovery were lost"
   }
 
-  @Test func `a repair survives a stop after any disk operation`() throws {
+  @Test func `a repair survives a crash after any disk operation`() throws {
     let violation = try Self.firstViolation()
     #expect(violation == nil, "\(violation ?? "")")
   }

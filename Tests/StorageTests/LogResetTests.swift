@@ -12,17 +12,17 @@ import Testing
     EntryID(term: Term(term), index: LogIndex(index))
   }
 
-  @Test func `entries after the snapshot stay if the log holds its entry`() throws {
-    let (disk, log, _) = try LogRepairTests.finished()
+  @Test func `entries after a snapshot are kept if the log contains its last entry`() throws {
+    let (disk, log, _) = try LogRepairTests.makeLog()
     let (store, _) = try LogRepairTests.open(disk)
     let calls = disk.calls
     let kept = try store.reset(to: log.entries[3].id)
     #expect(kept.base == .zero && kept.last == log.last && disk.calls == calls)
   }
 
-  @Test func `a log that ends before the snapshot, or differs from it, begins after it`() throws {
+  @Test func `a log that ends before the snapshot or conflicts with it is reset`() throws {
     for base in [id(5, 100), id(7, 100), id(4, 16)] {
-      let (disk, log, report) = try LogRepairTests.finished()
+      let (disk, log, report) = try LogRepairTests.makeLog()
       #expect(log.entries.first { $0.id == base } == nil)
       let (store, _) = try LogRepairTests.open(disk)
       let reset = try store.reset(to: base)
@@ -42,8 +42,8 @@ import Testing
     }
   }
 
-  @Test func `a log that begins after the state store is refused: entries are missing`() throws {
-    let (disk, log, _) = try LogRepairTests.finished()
+  @Test func `a log that starts after the state store is rejected`() throws {
+    let (disk, log, _) = try LogRepairTests.makeLog()
     let (store, _) = try LogRepairTests.open(disk)
     try store.reset(to: id(7, 100))
     let error = #expect(throws: StorageError.self) { try store.reset(to: log.entries[3].id) }
@@ -52,7 +52,7 @@ import Testing
   }
 
   @Test func `a reset keeps the claim of a repaired log`() throws {
-    let (disk, log, report) = try LogRepairTests.finished()
+    let (disk, log, report) = try LogRepairTests.makeLog()
     disk.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
     let (store, _) = try LogRepairTests.open(disk)
     try store.repair()
@@ -60,8 +60,8 @@ import Testing
     #expect(try LogRepairTests.open(disk.after(.power)).1.suspect == .upTo(log.last))
   }
 
-  @Test func `a reset survives a stop after any disk operation`() throws {
-    let (whole, log, _) = try LogRepairTests.finished()
+  @Test func `a reset survives a crash after any disk operation`() throws {
+    let (whole, log, _) = try LogRepairTests.makeLog()
     let base = id(7, 100)
     var stopAfter = 0
     var finished = false

@@ -51,7 +51,7 @@ struct LogScenario {
     script.truncate(after: 8, term: 4, sizes: [])
     script.append(term: 4, sizes: [8000, 8000, 8000, 8000, 8000], commit: 9)
     script.steps.append(.compact(LogIndex(5)))
-    script.several()
+    script.appendMixedGroup()
     script.append(term: 5, sizes: [12_000], commit: 14)
     script.steps.append(.compact(LogIndex(14)))
     script.append(term: 5, sizes: [1])
@@ -87,7 +87,7 @@ struct LogScenario {
   }
 
   /// Adds a group of three writes, one of which partly undoes the previous one.
-  mutating func several() {
+  mutating func appendMixedGroup() {
     let first = write(entries: entries(4, [5, 6, 7]))
     let index = model.last.index.value - 2
     model.truncate(after: LogIndex(index))
@@ -149,7 +149,7 @@ struct LogScenario {
 struct LogRun {
   /// The acknowledged state, and the writes in flight when the machine stopped.
   var acknowledged = ModelLog()
-  var underWay: [LogWrite] = []
+  var inFlight: [LogWrite] = []
   var compactedUpTo = LogIndex.zero
   var finished = false
   private let options = LogScenario.options
@@ -162,10 +162,10 @@ struct LogRun {
       for step in scenario.steps {
         switch step {
         case .write(let writes):
-          underWay = writes
+          inFlight = writes
           try store.write(writes)
           acknowledged = LogScenario.states(acknowledged, writes).last ?? acknowledged
-          underWay = []
+          inFlight = []
         case .compact(let index):
           compactedUpTo = index
           store.stateIsDurable(upTo: index)
@@ -188,16 +188,16 @@ struct LogRun {
       if case .suspect(let reason) = found.tail { return "suspect: \(reason)" }
       let entries = try found.entries(after: found.base.index)
       if let wrong = compare(found, entries) { return wrong }
-      return try goOn(store, found, entries, disk)
+      return try checkWritable(store, found, entries, disk)
     } catch {
       return "\(error)"
     }
   }
 
   private func compare(_ found: RecoveredLog, _ entries: [Entry]) -> String? {
-    let allowed = LogScenario.states(acknowledged, underWay)
+    let allowed = LogScenario.states(acknowledged, inFlight)
     guard found.base.index <= compactedUpTo else {
-      return "cut to \(found.base), above \(compactedUpTo)"
+      return "compacted to \(found.base), above \(compactedUpTo)"
     }
     let sameLog = allowed.contains { log in
       log.entries.filter { $0.index > found.base.index } == entries
@@ -222,21 +222,21 @@ struct LogRun {
   }
 
   /// Appends, simulates a power loss and reopens, to check that the recovered log is fully usable.
-  private func goOn(
+  private func checkWritable(
     _ store: LogStore, _ found: RecoveredLog, _ entries: [Entry], _ disk: FaultDisk
   ) throws -> String? {
     let reopened = try Self.reopen(disk.after(.power))
     guard try reopened.entries(after: found.base.index) == entries,
       reopened.hardState.term == found.hardState.term, reopened.base == found.base
-    else { return "what was found after the crash was not durable" }
+    else { return "the recovered log was not durable" }
     let id = EntryID(
       term: max(found.hardState.term, Term(1)), index: found.last.index.next)
     let entry = Entry(id: id, kind: .noop, payload: [])
     try store.write([LogWrite(sequence: 1, entries: [entry], hardState: found.hardState)])
     let again = try Self.reopen(disk.after(.power))
-    guard again.tail == .clean else { return "the tail is \(again.tail) after writing on" }
+    guard again.tail == .clean else { return "the tail is \(again.tail) after a further append" }
     guard try again.entries(after: found.base.index) == entries + [entry] else {
-      return "entries were lost after writing on"
+      return "entries were lost after a further append"
     }
     let report = try LogStore.verify(disk: disk, directory: LogScenario.directory)
     return report.corruptions.first.map { "verify: \($0)" }

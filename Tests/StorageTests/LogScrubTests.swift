@@ -1,6 +1,6 @@
 // LogScrubTests: scrubbing cold segments and snapshots finds all corruption, with no false alarms.
 //
-// Not here: corruption found at startup (LogDamageTests).
+// Not here: corruption found at startup (LogCorruptionTests).
 
 import Raft
 import Storage
@@ -10,7 +10,9 @@ import Wire
 
 @Suite struct LogScrubTests {
   /// Runs one full scrub and returns the corruption found.
-  private func round(_ store: LogStore, bytes: Int) -> (corruptions: [LogCorruption], steps: Int) {
+  private func fullScrub(_ store: LogStore, bytes: Int) -> (
+    corruptions: [LogCorruption], steps: Int
+  ) {
     var cursor = LogScrubCursor()
     var corruptions: [LogCorruption] = []
     var steps = 0
@@ -21,20 +23,20 @@ import Wire
     return (corruptions, steps)
   }
 
-  @Test func `a scrub reads every cold block once, in steps`() throws {
-    let (disk, _, report) = try LogRepairTests.finished()
+  @Test func `scrubbing reads every cold block once, in steps`() throws {
+    let (disk, _, report) = try LogRepairTests.makeLog()
     let (store, _) = try LogRepairTests.open(disk)
     let blocks = report.segments.dropLast().reduce(0) { $0 + $1.bytesUsed / 4096 }
-    let single = round(store, bytes: 1)
+    let single = fullScrub(store, bytes: 1)
     #expect(single.corruptions.isEmpty && single.steps == blocks + 1)
-    #expect(round(store, bytes: 1 << 20).steps == report.segments.count)
+    #expect(fullScrub(store, bytes: 1 << 20).steps == report.segments.count)
     try LogRepairTests.write(store, 10)
     try store.reset(to: EntryID(term: Term(9), index: LogIndex(1000)))
-    #expect(round(store, bytes: 8192).corruptions.isEmpty)
+    #expect(fullScrub(store, bytes: 8192).corruptions.isEmpty)
   }
 
-  @Test func `a scrub names every damaged block`() throws {
-    let (disk, _, report) = try LogRepairTests.finished()
+  @Test func `scrubbing reports every corrupt block`() throws {
+    let (disk, _, report) = try LogRepairTests.makeLog()
     let (store, _) = try LogRepairTests.open(disk)
     var random = SeededRandom(5)
     for segment in report.segments.dropLast() {
@@ -56,29 +58,28 @@ import Wire
             $0.replaceSubrange(start..<start + 4096, with: other[..<4096])
           }
         }
-        let found = round(store, bytes: 1 << 20).corruptions
+        let found = fullScrub(store, bytes: 1 << 20).corruptions
         #expect(
           found.contains { $0.file == segment.file && $0.offset == start },
           "\(segment.file) block \(block): \(found)")
         disk.damage(segment.file) { $0 = before }
       }
     }
-    #expect(round(store, bytes: 1 << 20).corruptions.isEmpty)
+    #expect(fullScrub(store, bytes: 1 << 20).corruptions.isEmpty)
   }
 
-  @Test func `what a repair left behind is no damage`() throws {
-    let (disk, _, report) = try LogRepairTests.finished()
+  @Test func `scrubbing ignores corruption that was already repaired`() throws {
+    let (disk, _, report) = try LogRepairTests.makeLog()
     disk.flip(report.segments[1].file, byte: 3 * 4096 + 300, bit: 3)
     let (store, _) = try LogRepairTests.open(disk)
     try store.repair()
     try LogRepairTests.write(store, 5)
-    #expect(round(store, bytes: 4096).corruptions.isEmpty)
-    #expect(round(try LogRepairTests.open(disk.after(.power)).0, bytes: 4096).corruptions.isEmpty)
+    #expect(fullScrub(store, bytes: 4096).corruptions.isEmpty)
+    #expect(
+      fullScrub(try LogRepairTests.open(disk.after(.power)).0, bytes: 4096).corruptions.isEmpty)
   }
 
-  @Test func `a scrub of snapshots goes through all files, and takes a damaged one off the list`()
-    throws
-  {
+  @Test func `snapshot scrubbing checks all files and drops a corrupt snapshot`() throws {
     let disk = FaultDisk()
     let store = try SnapshotStore.open(disk: disk, directory: "/s")
     #expect(try store.scrub() == nil)
@@ -93,7 +94,7 @@ import Wire
     #expect(store.latest == first && store.ignored.map(\.path) == [path])
   }
 
-  @Test func `a snapshot of which a file cannot be read stays, and is read again`() throws {
+  @Test func `a snapshot with an unreadable file is kept and checked again`() throws {
     let disk = FaultDisk()
     let made = try SnapshotStore.open(disk: disk, directory: "/s")
     let snapshot = try ModelSnapshot(index: 10, tables: [1, 2]).make(made, disk)

@@ -22,7 +22,7 @@ import Testing
   }
 
   /// Opens the log with its space reserve allocated.
-  private func openWithReserve(_ disk: TightDisk) throws -> LogStore {
+  private func openWithReserve(_ disk: LimitedSpaceDisk) throws -> LogStore {
     let reserve = SpaceReserve(
       disk: disk, path: "/reserve", bytes: 2 * Self.segment, lowBytes: 1000)
     #expect(try reserve.check().isHeld)
@@ -31,9 +31,9 @@ import Testing
     return try open(disk, options)
   }
 
-  @Test func `a write that finds the disk full begins nothing, and can be tried again`() throws {
+  @Test func `a write to a full disk changes nothing and can be retried`() throws {
     let inner = FaultDisk()
-    let disk = TightDisk(inner)
+    let disk = LimitedSpaceDisk(inner)
     let store = try open(disk)
     disk.free.store(0, ordering: .relaxed)
     var refused = false
@@ -59,9 +59,9 @@ import Testing
     #expect(found.tail == .clean && found.last.index.value == UInt64(written + 1))
   }
 
-  @Test func `room is what can be written without asking the disk for space`() throws {
+  @Test func `writes within the reported capacity need no new disk space`() throws {
     let inner = FaultDisk()
-    let disk = TightDisk(inner)
+    let disk = LimitedSpaceDisk(inner)
     let store = try open(disk)
     #expect(store.preallocatedBytes == Self.segment - 2 * 4096)
     try store.prepareSpare()
@@ -73,11 +73,11 @@ import Testing
   }
 
   @Test
-  func `the reserve is given back when the log needs it, and taken again with plenty of space`()
+  func `the reserve is released when the log needs it and recreated when space is plentiful`()
     throws
   {
     let inner = FaultDisk()
-    let disk = TightDisk(inner)
+    let disk = LimitedSpaceDisk(inner)
     try inner.makeDirectory("/data")
     let reserve = SpaceReserve(
       disk: disk, path: "/data/reserve", bytes: 2 * Self.segment, lowBytes: 1000)
@@ -111,11 +111,11 @@ import Testing
     #expect(again.isHeld && !again.isLow)
   }
 
-  @Test func `a damaged log is given the reserve where its repair finds the disk full`() throws {
-    let (inner, _, report) = try LogRepairTests.finished()
+  @Test func `a repair on a full disk releases the reserve`() throws {
+    let (inner, _, report) = try LogRepairTests.makeLog()
     let last = try #require(report.segments.last)
     inner.flip(last.file, byte: 300, bit: 3)
-    let disk = TightDisk(inner)
+    let disk = LimitedSpaceDisk(inner)
     let store = try openWithReserve(disk)
     disk.free.store(Self.segment - 1, ordering: .relaxed)
     // This disk does not track usage, so the test adds the space that releasing the reserve frees.
@@ -128,11 +128,11 @@ import Testing
     #expect(try LogRun.reopen(inner.after(.power)).last == store.bounds.last)
   }
 
-  @Test func `a log that has no room to be written anew is repaired in less`() throws {
-    let (inner, log, _) = try LogCorruptPrefixTests.single()
+  @Test func `a log is repaired by truncation if there is no space to rewrite it`() throws {
+    let (inner, log, _) = try LogCorruptPrefixTests.makeSingleSegmentLog()
     let file = LogCorruptPrefixTests.file
     inner.flip(file, byte: 9 * 4096 + 300, bit: 3)
-    let disk = TightDisk(inner)
+    let disk = LimitedSpaceDisk(inner)
     let store = try open(disk)
     let rest = try store.discardCorruptPrefix(below: log.entries[25].id)
     #expect(rest?.last == log.last)
@@ -149,8 +149,8 @@ import Testing
   }
 
   /// Creates a repaired log with a torn last group, so that the next write needs a new segment.
-  private func torn() throws -> (disk: FaultDisk, last: EntryID) {
-    let (whole, log, report) = try LogRepairTests.finished()
+  private func makeTornLog() throws -> (disk: FaultDisk, last: EntryID) {
+    let (whole, log, report) = try LogRepairTests.makeLog()
     whole.flip(report.segments[1].file, byte: 2 * 4096 + 300, bit: 3)
     try LogRepairTests.open(whole).0.repair()
     for seed in UInt64(0)..<100 {
@@ -167,11 +167,11 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `a reset and the end of a claim are given the reserve where they need a segment`(
+  func `a reset and clearing a claim release the reserve if they need a segment`(
     isReset: Bool
   ) throws {
-    let (inner, last) = try torn()
-    let disk = TightDisk(inner)
+    let (inner, last) = try makeTornLog()
+    let disk = LimitedSpaceDisk(inner)
     let store = try openWithReserve(disk)
     #expect(store.needsSpare)
     disk.free.store(Self.segment - 1, ordering: .relaxed)
@@ -191,8 +191,8 @@ import Testing
     #expect(try (LogRun.reopen(inner.after(.power)).suspect == nil) == !isReset)
   }
 
-  @Test func `low and not low lie apart`() throws {
-    let disk = TightDisk(FaultDisk())
+  @Test func `the low space threshold has hysteresis`() throws {
+    let disk = LimitedSpaceDisk(FaultDisk())
     let reserve = SpaceReserve(disk: disk, path: "/data/reserve", bytes: 1 << 40, lowBytes: 1000)
     for (free, isLow) in [(1000, false), (999, true), (1249, true), (1250, false), (1000, false)] {
       disk.free.store(free, ordering: .relaxed)
@@ -200,7 +200,7 @@ import Testing
     }
   }
 
-  @Test func `a reserve that cannot be finished leaves nothing behind`() throws {
+  @Test func `a reserve that cannot be fully allocated leaves no file`() throws {
     let disk = FaultDisk()
     try disk.makeDirectory("/data")
     let reserve = SpaceReserve(disk: disk, path: "/data/reserve", bytes: 100_000)
@@ -213,7 +213,7 @@ import Testing
     #expect(try reserve.check().isHeld)
   }
 
-  @Test func `nothing is cut that the state store does not durably hold`() throws {
+  @Test func `compaction keeps entries that are not durable in the state store`() throws {
     let store = try open(FaultDisk())
     try LogRepairTests.write(store, 20)
     try store.compact(upTo: LogIndex(20))
@@ -224,7 +224,7 @@ import Testing
     #expect(store.bounds.base.index > .zero && store.bounds.base.index <= LogIndex(7))
   }
 
-  @Test func `a cut leaves the trailing entries and bytes`() throws {
+  @Test func `compaction keeps the trailing entries and bytes`() throws {
     func base(_ change: (inout LogOptions) -> Void) throws -> UInt64 {
       var options = LogScenario.options
       change(&options)

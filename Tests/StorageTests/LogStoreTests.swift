@@ -1,6 +1,6 @@
 // LogStoreTests: reads, compaction, spare segments and the real disk.
 //
-// Not here: crashes (LogCrashTests) and corruption (LogDamageTests).
+// Not here: crashes (LogCrashTests) and corruption (LogCorruptionTests).
 
 import Raft
 import Storage
@@ -26,7 +26,7 @@ import Testing
       disk: disk, directory: path, identity: LogScenario.identity, options: LogScenario.options)
   }
 
-  @Test func `a new log is empty, and what was written is there after reopening`() throws {
+  @Test func `a new log is empty, and writes survive reopening`() throws {
     let directory = TemporaryDirectory()
     let disk = LinuxDisk()
     do {
@@ -50,7 +50,7 @@ import Testing
     #expect(report.segments.reduce(0) { $0 + $1.entries } == 20)
   }
 
-  @Test func `reading gives at least one entry and stops at the limit`() throws {
+  @Test func `a read returns at least one entry and stops at the byte limit`() throws {
     let (store, _) = try open(FaultDisk())
     try store.write(write((1...3).map { entry($0, bytes: 50) }))
     try store.write(write((4...9).map { entry($0, term: 2, bytes: 50) }))
@@ -66,7 +66,7 @@ import Testing
     #expect(throws: StorageError.self) { try store.read(after: LogIndex(10), bytesMax: 1) }
   }
 
-  @Test func `reading shows the newest of entries that were replaced`() throws {
+  @Test func `a read returns the latest version of overwritten entries`() throws {
     let (store, _) = try open(FaultDisk())
     try store.write(write([entry(1), entry(2), entry(3)]))
     try store.write(write([entry(2, term: 2)], truncateAfter: 1))
@@ -79,7 +79,7 @@ import Testing
     #expect(store.term(at: LogIndex(5)) == nil)
   }
 
-  @Test func `cutting removes whole segments after the index and nothing else`() throws {
+  @Test func `compaction removes only whole segments up to the index`() throws {
     let disk = FaultDisk()
     let (store, _) = try open(disk)
     for index in UInt64(1)...30 { try store.write(write([entry(index, bytes: 5000)])) }
@@ -101,7 +101,7 @@ import Testing
     #expect(found.base == store.bounds.base)
   }
 
-  @Test func `a cut of many segments can be done in small steps, each of them whole`() throws {
+  @Test func `compaction can remove one segment at a time`() throws {
     let disk = FaultDisk()
     let (store, _) = try open(disk)
     for index in UInt64(1)...30 { try store.write(write([entry(index, bytes: 5000)])) }
@@ -127,8 +127,7 @@ import Testing
     #expect(try store.compact(upTo: LogIndex(20), segmentsMax: 1) == false)
   }
 
-  @Test func `a truncation below the first kept segment keeps the term of the entry it leaves`()
-    throws
+  @Test func `truncating below the first retained segment keeps the term of the base entry`() throws
   {
     let disk = FaultDisk()
     let (store, _) = try open(disk)
@@ -144,7 +143,7 @@ import Testing
     #expect(try found.entries(after: LogIndex(6)).count == 14)
   }
 
-  @Test func `a ready segment saves the switch from making one`() throws {
+  @Test func `a spare segment avoids creating one during a write`() throws {
     let disk = FaultDisk()
     let (store, _) = try open(disk)
     try store.prepareSpare()
@@ -162,7 +161,7 @@ import Testing
     #expect(try disk.list("/log") == names)
   }
 
-  @Test func `many writes are one group with one sync`() throws {
+  @Test func `group commit syncs many writes once`() throws {
     let disk = FaultDisk()
     let (store, _) = try open(disk)
     let syncs = store.syncCount
@@ -174,7 +173,7 @@ import Testing
     #expect(store.syncCount == syncs + 1, "a commit index alone waits for the next group")
   }
 
-  @Test func `readers work beside the writer`() async throws {
+  @Test func `readers run concurrently with the writer`() async throws {
     let directory = TemporaryDirectory()
     let (store, _) = try open(LinuxDisk(), directory.file("log"))
     let reader = Task.detached { () throws -> Int in

@@ -5,7 +5,7 @@ import Testing
 import Wire
 
 @Suite struct MemoryStoreTests {
-  @Test func `a scan has a lower bound that counts and an upper bound that does not`() {
+  @Test func `a scan includes its lower bound and excludes its upper bound`() {
     let store = MemoryStore()
     var batch = RowBatch()
     for key in 1...5 { batch.put([UInt8(key)], [UInt8(key * 10)]) }

@@ -1,6 +1,6 @@
 // MutantTests: each bug injected into Storage fails a check that the correct code passes.
 //
-// Not here: the checks (LogCrashTests, LogRepairTests, SnapshotCrashTests, SnapshotDamageTests).
+// Not here: the checks (LogCrashTests, LogRepairTests, SnapshotCrashTests, SnapshotCorruptionTests).
 
 import TestSupport
 import Testing
@@ -10,29 +10,30 @@ import Wire
 
 @Suite struct MutantTests {
   /// Runs the check that must catch the injected bug. Returns the violation, or `nil` if none.
-  static func proof(_ injector: BugInjector<StorageBug>) throws -> String? {
+  static func runCheck(_ injector: BugInjector<StorageBug>) throws -> String? {
     switch injector.bug {
     case .ackBeforeSync, .hardStateNotInGroup, .spareNotZeroed:
       LogCrashTests.firstViolation(LogCrashTests.crashes, injector)
     case .damageTakenForTorn, .claimForgotten: try LogRepairTests.firstViolation(injector)
-    case .pointerBeforeFiles: try SnapshotCrashTests.firstInstalling(injector)
-    case .snapshotNotSynced: SnapshotCrashTests.firstMaking(injector)
-    case .checksumNotChecked, nil: try spoiledTransfer(injector)
+    case .pointerBeforeFiles: try SnapshotCrashTests.firstInstallViolation(injector)
+    case .snapshotNotSynced: SnapshotCrashTests.firstCreationViolation(injector)
+    case .checksumNotChecked, nil: try corruptTransferViolation(injector)
     }
   }
 
   /// Transfers a snapshot with a flipped bit that the row check cannot detect.
-  static func spoiledTransfer(_ injector: BugInjector<StorageBug> = BugInjector()) throws -> String?
+  static func corruptTransferViolation(_ injector: BugInjector<StorageBug> = BugInjector()) throws
+    -> String?
   {
-    let disk = try SnapshotInstalling.node()
+    let disk = try SnapshotInstallRun.makeDisk()
     disk.injector = injector
-    let manifest = try SnapshotInstalling.manifest()
-    let install = try SnapshotInstall(try SnapshotInstalling.open(disk), manifest: manifest)
-    _ = try SnapshotInstalling.send(install) { bytes, number in
+    let manifest = try SnapshotInstallRun.manifest()
+    let install = try SnapshotInstall(try SnapshotInstallRun.open(disk), manifest: manifest)
+    _ = try SnapshotInstallRun.send(install) { bytes, number in
       if number == 0 { bytes[0] ^= 1 }
     }
     try install.finishFiles { _ in manifest.contents }
-    let data = try SnapshotInstalling.open(disk.after(.power))
+    let data = try SnapshotInstallRun.open(disk.after(.power))
     for file in manifest.files {
       let path = data.statePath + "/" + file.name
       guard FileChecksum.of(disk.bytes(path)) == file.checksum else { return "\(path) is damaged" }
@@ -41,11 +42,11 @@ import Wire
   }
 
   @Test(arguments: StorageBug.allCases)
-  func `a planted bug is caught, and runs`(_ bug: StorageBug) throws {
+  func `each injected bug runs and is caught`(_ bug: StorageBug) throws {
     let injector = BugInjector(bug)
     let caught: String?
     do {
-      caught = try Self.proof(injector)
+      caught = try Self.runCheck(injector)
     } catch {
       caught = "\(error)"
     }
@@ -57,7 +58,7 @@ import Wire
   }
 
   // The other checks have their own tests.
-  @Test func `the right code passes the proof of a spoiled transfer`() throws {
-    #expect(try Self.spoiledTransfer() == nil)
+  @Test func `the correct code passes the corrupt transfer check`() throws {
+    #expect(try Self.corruptTransferViolation() == nil)
   }
 }

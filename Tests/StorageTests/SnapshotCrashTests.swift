@@ -2,7 +2,7 @@
 // snapshot.
 //
 // To show that the checks can fail, MutantTests injects bugs that they must catch.
-// Not here: RocksDB (SnapshotStoreTests) and corruption of durable bytes (SnapshotDamageTests).
+// Not here: RocksDB (SnapshotStoreTests) and corruption of durable bytes (SnapshotCorruptionTests).
 
 import Raft
 import TestSupport
@@ -12,7 +12,7 @@ import Wire
 @testable import Storage
 
 /// Creates three snapshots and removes old ones, until the machine stops.
-struct SnapshotMaking {
+struct SnapshotCreationRun {
   static let path = "/data/snapshots"
 
   /// The snapshots that must survive any crash.
@@ -47,7 +47,7 @@ struct SnapshotMaking {
       for snapshot in found {
         if let damage = store.verify(snapshot).first { return "listed, but: \(damage)" }
         guard try ModelSnapshot.read(disk, snapshot.directory) == snapshot.manifest.contents else {
-          return "the manifest does not say what is in the files"
+          return "the manifest does not match the files"
         }
       }
       guard try disk.list(Self.path).count == found.count else { return "something is left over" }
@@ -61,14 +61,14 @@ struct SnapshotMaking {
 }
 
 /// Installs a snapshot beside a running store, until the machine stops.
-struct SnapshotInstalling {
+struct SnapshotInstallRun {
   static let old = ModelSnapshot(index: 5, tables: [1, 2, 3])
   static let new = ModelSnapshot(index: 50, tables: [8, 2, 3, 9])
 
   var finished = false
 
   /// Returns a disk on which the old store is fully durable.
-  static func node() throws -> FaultDisk {
+  static func makeDisk() throws -> FaultDisk {
     let disk = FaultDisk()
     let data = try open(disk)
     try old.checkpoint(disk, data.statePath)
@@ -150,12 +150,13 @@ struct SnapshotInstalling {
   static let crashes: [FaultDisk.Crash] =
     [.process, .power] + (0..<6).map { FaultDisk.Crash.tornPower(seed: $0) }
 
-  static func firstMaking(_ injector: BugInjector<StorageBug> = BugInjector()) -> String? {
+  static func firstCreationViolation(_ injector: BugInjector<StorageBug> = BugInjector()) -> String?
+  {
     var stopAfter = 0
     while true {
       let disk = FaultDisk(FaultDisk.Faults(stopAfter: stopAfter))
       disk.injector = injector
-      let run = SnapshotMaking(disk)
+      let run = SnapshotCreationRun(disk)
       for crash in crashes {
         if let violation = run.violation(on: disk.after(crash)) {
           return "stopped after \(stopAfter) operations, \(crash): \(violation)"
@@ -166,15 +167,16 @@ struct SnapshotInstalling {
     }
   }
 
-  static func firstInstalling(_ injector: BugInjector<StorageBug> = BugInjector()) throws -> String?
+  static func firstInstallViolation(_ injector: BugInjector<StorageBug> = BugInjector()) throws
+    -> String?
   {
-    let whole = try SnapshotInstalling.node()
+    let whole = try SnapshotInstallRun.makeDisk()
     var stopAfter = 0
     while true {
       let disk = whole.after(.power)
       disk.setFaults(FaultDisk.Faults(stopAfter: stopAfter))
       disk.injector = injector
-      let run = SnapshotInstalling(disk)
+      let run = SnapshotInstallRun(disk)
       for crash in crashes {
         if let violation = run.violation(on: disk.after(crash)) {
           return "stopped after \(stopAfter) operations, \(crash): \(violation)"
@@ -185,15 +187,13 @@ struct SnapshotInstalling {
     }
   }
 
-  @Test func `snapshots survive a stop after any disk operation of making or removing them`() {
-    let violation = Self.firstMaking()
+  @Test func `snapshots survive a crash at any point of creation or removal`() {
+    let violation = Self.firstCreationViolation()
     #expect(violation == nil, "\(violation ?? "")")
   }
 
-  @Test func `a stop after any disk operation of an install leaves the old store or the new`()
-    throws
-  {
-    let violation = try Self.firstInstalling()
+  @Test func `a crash at any point of an install leaves the old store or the new one`() throws {
+    let violation = try Self.firstInstallViolation()
     #expect(violation == nil, "\(violation ?? "")")
   }
 
@@ -202,18 +202,18 @@ struct SnapshotInstalling {
     `a failed operation of an install leaves the old store or the new, also if stopped later`()
     throws
   {
-    let whole = try SnapshotInstalling.node()
+    let whole = try SnapshotInstallRun.makeDisk()
     var failAt = 1
     var swapped = 0
     while true {
       let disk = whole.after(.power)
-      let data = try SnapshotInstalling.open(disk)
-      let install = try SnapshotInstall(data, manifest: try SnapshotInstalling.manifest())
-      _ = try SnapshotInstalling.send(install)
+      let data = try SnapshotInstallRun.open(disk)
+      let install = try SnapshotInstall(data, manifest: try SnapshotInstallRun.manifest())
+      _ = try SnapshotInstallRun.send(install)
       disk.setFaults(FaultDisk.Faults(failAt: failAt))
       let isDone =
         (try? install.finishFiles { try ModelSnapshot.read(disk, $0) }) != nil
-      #expect(isDone == (disk.calls < failAt), "call \(failAt) failed and nobody noticed")
+      #expect(isDone == (disk.calls < failAt), "call \(failAt) failed without an error")
       #expect(!isDone || install.isSwapped)
       disk.setFaults(FaultDisk.Faults())
       // Handle the failure as Node does.
@@ -227,14 +227,14 @@ struct SnapshotInstalling {
         for stopAfter in 0..<12 {
           let restarted = disk.after(crash)
           restarted.setFaults(FaultDisk.Faults(stopAfter: stopAfter))
-          _ = try? SnapshotInstalling.open(restarted)
+          _ = try? SnapshotInstallRun.open(restarted)
           for again in Self.crashes {
             let place = "call \(failAt) failed, \(crash), stop \(stopAfter), \(again)"
             let last = restarted.after(again)
-            let data = try SnapshotInstalling.open(last)
+            let data = try SnapshotInstallRun.open(last)
             let found = try ModelSnapshot.read(last, data.statePath).applied
-            let isNew = found == SnapshotInstalling.new.applied
-            #expect(isNew || found == SnapshotInstalling.old.applied && !isDone, "\(place)")
+            let isNew = found == SnapshotInstallRun.new.applied
+            #expect(isNew || found == SnapshotInstallRun.old.applied && !isDone, "\(place)")
             #expect(data.installed == (isNew ? found : .zero), "\(place)")
           }
         }
@@ -245,20 +245,20 @@ struct SnapshotInstalling {
     #expect(swapped > 1 && failAt > 5)
   }
 
-  @Test func `a failed operation while making leaves the finished snapshots as they were`() throws {
+  @Test func `a failure while creating a snapshot leaves existing snapshots unchanged`() throws {
     let whole = FaultDisk()
-    #expect(SnapshotMaking(whole).finished)
+    #expect(SnapshotCreationRun(whole).finished)
     for failAt in 1...whole.calls {
       let disk = FaultDisk(FaultDisk.Faults(failAt: failAt))
-      let run = SnapshotMaking(disk)
-      #expect(!run.finished, "call \(failAt) failed and nobody noticed")
+      let run = SnapshotCreationRun(disk)
+      #expect(!run.finished, "call \(failAt) failed without an error")
       disk.setFaults(FaultDisk.Faults())
       let violation = run.violation(on: disk.after(.process))
       #expect(violation == nil, "call \(failAt): \(violation ?? "")")
     }
   }
 
-  @Test func `what RocksDB had begun is removed at the next start`() throws {
+  @Test func `an unfinished RocksDB checkpoint is removed at the next start`() throws {
     let disk = FaultDisk()
     for name in ["0000000000000007.tmp", "notes.tmp"] {
       try disk.makeDirectory("/s/" + name)
@@ -270,7 +270,7 @@ struct SnapshotInstalling {
     #expect(made.directory == "/s/0000000000000008")
   }
 
-  @Test func `one snapshot is made at a time`() throws {
+  @Test func `only one snapshot is created at a time`() throws {
     let disk = FaultDisk()
     let store = try SnapshotStore.open(disk: disk, directory: "/s")
     let model = ModelSnapshot(index: 1, tables: [1])

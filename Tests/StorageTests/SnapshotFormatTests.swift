@@ -28,7 +28,7 @@ import Wire
         behaviour: 3), files: [SnapshotManifest.File(name: "a", bytes: 4, checksum: 0xFF)])
   }
 
-  @Test func `every field is where the stored text says`() throws {
+  @Test func `the snapshot format matches the recorded layout`() throws {
     let manifest = try Self.manifest()
     // Raft owns the encoding of a configuration.
     var plain = manifest.contents
@@ -39,10 +39,10 @@ import Wire
     let incoming = IncomingSnapshot(name: "state", manifest: short)
     let lines = [
       "manifest "
-        + spaced(
+        + hexFields(
           short.encoded, [8, 2, 8, 8, 16, 2, 2, 4, 2, 0, 4, 2, 1, 8, 16, 4]),
-      "pointer " + spaced(pointer.encoded, [8, 2, 2, 22, 8, 8, 4]),
-      "incoming " + spaced(Array(incoming.encoded.prefix(21)), [8, 2, 2, 5, 4]),
+      "pointer " + hexFields(pointer.encoded, [8, 2, 2, 22, 8, 8, 4]),
+      "incoming " + hexFields(Array(incoming.encoded.prefix(21)), [8, 2, 2, 5, 4]),
     ]
     let text = lines.joined(separator: "\n")
     #expect(text == Self.stored, "a format changed without a new version:\n\(text)")
@@ -51,7 +51,7 @@ import Wire
     #expect(try IncomingSnapshot(decoding: incoming.encoded).manifest == short)
   }
 
-  @Test func `no flipped bit and no missing byte goes unnoticed`() throws {
+  @Test func `every bit flip and truncation is detected`() throws {
     let manifest = try Self.manifest()
     let pointer = StatePointer(name: "state", installed: .zero)
     let incoming = IncomingSnapshot(name: "state", manifest: manifest)
@@ -74,7 +74,7 @@ import Wire
     }
   }
 
-  @Test func `a manifest names plain files, each once`() throws {
+  @Test func `a manifest accepts only plain, unique file names`() throws {
     let contents = try Self.manifest().contents
     for names in [["../x"], ["a/b"], [""], ["."], [".."], ["a", "a"], ["a\n"], ["é"]] {
       let files = names.map { SnapshotManifest.File(name: $0, bytes: 1, checksum: 1) }
@@ -84,7 +84,7 @@ import Wire
     }
   }
 
-  @Test func `sizes that no disk holds are refused, one by one or together`() throws {
+  @Test func `impossible file sizes are rejected, individually and in total`() throws {
     let contents = try Self.manifest().contents
     func manifest(_ sizes: [Int]) throws(WireError) -> SnapshotManifest {
       try SnapshotManifest(
@@ -98,7 +98,7 @@ import Wire
     #expect(throws: WireError.self) { try manifest([-1]) }
   }
 
-  @Test func `the checksum of a file differs with each bit, its length and its order`() {
+  @Test func `a file checksum depends on every bit, the length and the byte order`() {
     var random = SeededRandom(8)
     let bytes = random.bytes(5000)
     var seen: Set<UInt128> = [FileChecksum.of(bytes), FileChecksum.of([])]
@@ -114,7 +114,7 @@ import Wire
   }
 
   /// Formats fields as hexadecimal.
-  private func spaced(_ bytes: [UInt8], _ sizes: [Int]) -> String {
+  private func hexFields(_ bytes: [UInt8], _ sizes: [Int]) -> String {
     var rest = bytes[...]
     var fields: [String] = []
     for size in sizes {

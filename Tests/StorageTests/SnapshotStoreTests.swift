@@ -58,7 +58,7 @@ import Wire
     #expect(install.bytesMissing == 0)
   }
 
-  @Test func `a snapshot taken under writes installs on another node, to the last row`() throws {
+  @Test func `a snapshot taken during writes installs completely on another node`() throws {
     let place = TemporaryDirectory()
     let sender = try directory(place.file("sender"))
     let state = try StateStore.open(path: sender.statePath)
@@ -108,7 +108,7 @@ import Wire
     state.close()
   }
 
-  @Test func `a state store with other rows than the manifest says is not swapped in`() throws {
+  @Test func `a state store that contradicts its manifest is not installed`() throws {
     let place = TemporaryDirectory()
     let sender = try directory(place.file("sender"))
     let state = try StateStore.open(path: sender.statePath)
@@ -130,7 +130,7 @@ import Wire
     state.close()
   }
 
-  @Test func `a snapshot of another cluster is refused with both names`() throws {
+  @Test func `a snapshot of another cluster is rejected with both identities`() throws {
     let place = TemporaryDirectory()
     let receiver = try directory(place.file("receiver"))
     var contents = try SnapshotFormatTests.manifest().contents
@@ -143,7 +143,7 @@ import Wire
     #expect(text.contains("0909") && text.contains("0707"), "\(text)")
   }
 
-  @Test func `a fresh state store takes the place of a damaged one at the next start`() throws {
+  @Test func `a fresh state store replaces a corrupt one at the next start`() throws {
     let place = TemporaryDirectory()
     do {
       let data = try directory(place.file("data"))

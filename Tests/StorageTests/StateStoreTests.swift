@@ -26,7 +26,9 @@ import Wire
     return found
   }
 
-  @Test func `files are merged where there is room for it, and no notes lie beside them`() throws {
+  @Test func `table files are compacted only if there is space, and RocksDB writes no info log`()
+    throws
+  {
     let directory = TemporaryDirectory()
     let path = directory.file("state")
     func files(_ ending: String) throws -> [String] {
@@ -58,7 +60,7 @@ import Wire
   }
 
   @Test(arguments: [UInt64(1), 2, 3])
-  func `the store and the memory model answer alike`(seed: UInt64) throws {
+  func `the store and the in-memory model return the same results`(seed: UInt64) throws {
     let directory = TemporaryDirectory()
     var options = StateStoreOptions()
     options.writeBufferBytes = 64 << 10
@@ -99,7 +101,7 @@ import Wire
     #expect(model.count == (try rows(model).count) / 2)
   }
 
-  @Test func `a scan by prefix stops at the prefix, also after the last byte value`() throws {
+  @Test func `a prefix scan stops at the end of the prefix, even after byte 255`() throws {
     let directory = TemporaryDirectory()
     let store = try StateStore.open(path: directory.file("state"))
     var batch = RowBatch()
@@ -122,7 +124,7 @@ import Wire
     #expect(try keys([3]) == [])
   }
 
-  @Test func `a checkpoint holds the state of its moment and opens by itself`() throws {
+  @Test func `a checkpoint is a point-in-time copy that opens on its own`() throws {
     let directory = TemporaryDirectory()
     let store = try StateStore.open(path: directory.file("state"))
     for value in UInt8(1)...3 {
@@ -141,7 +143,7 @@ import Wire
     #expect(try #require(taken).description.contains("checkpoint1"))
   }
 
-  @Test func `memory stays within its bounds while much is written and read`() throws {
+  @Test func `memory use stays bounded under heavy reads and writes`() throws {
     let directory = TemporaryDirectory()
     var options = StateStoreOptions()
     options.cacheBytes = 1 << 20
@@ -161,7 +163,7 @@ import Wire
     #expect(store.memoryBytes < 8 << 20)
   }
 
-  @Test func `a path that cannot be opened is one clear line`() throws {
+  @Test func `an unusable path gives a one-line error`() throws {
     let error = #expect(throws: StorageError.self) {
       _ = try StateStore.open(path: "/proc/castle/state")
     }
@@ -184,7 +186,7 @@ import Wire
 
   /// Runs only in the child process of the next test, until it is killed. Each batch writes one
   /// counter to all rows, and each flush is recorded in a file.
-  @Test(.enabled(if: childDirectory != nil)) func `the child that is killed`() throws {
+  @Test(.enabled(if: childDirectory != nil)) func `child process of the kill test`() throws {
     let directory = try #require(Self.childDirectory)
     let store = try StateStore.open(path: directory + "/state", options: Self.childOptions())
     let progress = open(directory + "/flushed", O_WRONLY | O_CREAT, 0o600)
@@ -202,7 +204,7 @@ import Wire
     }
   }
 
-  @Test func `a batch survives a kill -9 whole or not at all, and a flush survives it`() throws {
+  @Test func `batches are atomic and flushes are durable across kill -9`() throws {
     let directory = TemporaryDirectory()
     for round in 1...4 {
       let before = Self.flushed(directory.path)
@@ -254,7 +256,7 @@ import Wire
   private static func startChild(_ directory: String) throws -> pid_t {
     let arguments = [
       "/proc/self/exe", "--testing-library", "swift-testing", "--filter",
-      "the child that is killed",
+      "child process of the kill test",
     ]
     let environment = ["\(childVariable)=\(directory)"]
     var child: pid_t = 0

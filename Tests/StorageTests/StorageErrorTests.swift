@@ -1,6 +1,6 @@
 // StorageErrorTests: classifying RocksDB error messages as corruption, a full disk or neither.
 //
-// Not here: handling those errors (StoreDamageTests).
+// Not here: handling those errors (StoreCorruptionTests).
 
 import Testing
 
@@ -11,7 +11,7 @@ import Testing
     StorageError("/state", "cannot write", rocksDB: text)
   }
 
-  @Test func `what cannot be read is damage, and what cannot be written is none`() {
+  @Test func `read errors count as corruption and write errors do not`() {
     #expect(error("Corruption: block checksum mismatch").isCorruption)
     #expect(
       error("IO error: While pread offset 0 len 4077: /state/000008.sst: Input/output error")
@@ -21,7 +21,7 @@ import Testing
   }
 
   @Test(arguments: ["No space left on device", "Disk quota exceeded"])
-  func `a disk without space or quota is full`(_ reason: String) {
+  func `exhausted space or quota counts as a full disk`(_ reason: String) {
     let full = error("IO error: While appending to file: /state/000009.sst: \(reason)")
     #expect(full.isFull && !full.isCorruption)
     #expect(full.resumesWithFreeSpace == (reason == "No space left on device"))

@@ -9,7 +9,7 @@ import Wire
 
 @Suite struct StoreBufferTests {
   @Test(arguments: [1, 2, 3] as [UInt64])
-  func `reads see every change, whatever was written out before`(seed: UInt64) throws {
+  func `reads see every change, whether buffered or written out`(seed: UInt64) throws {
     let folder = TemporaryDirectory()
     let store = try StateStore.open(path: folder.path + "/rows", options: StateStoreOptions())
     defer { store.close() }
@@ -37,7 +37,7 @@ import Wire
     #expect(try rows(store) == rows(model))
   }
 
-  @Test func `changes beyond the bound are written out by themselves`() throws {
+  @Test func `the buffer is written out automatically at its limit`() throws {
     let folder = TemporaryDirectory()
     let store = try StateStore.open(path: folder.path + "/rows", options: StateStoreOptions())
     defer { store.close() }
@@ -52,7 +52,9 @@ import Wire
     #expect(try store.row([0]) == [1])
   }
 
-  @Test func `a range is removed with what waits in it, and may be filled again`() throws {
+  @Test func `removing a range also removes its buffered rows, and the range can be refilled`()
+    throws
+  {
     let folder = TemporaryDirectory()
     let path = folder.path + "/rows"
     let store = try StateStore.open(path: path, options: StateStoreOptions())
@@ -73,9 +75,7 @@ import Wire
     #expect(kept.map { $0[0][1] } == [0, 1, 2, 5, 8, 9])
   }
 
-  @Test func `the next flush gives back the space of a removed range, and nothing beside it`()
-    throws
-  {
+  @Test func `the next flush frees the space of a removed range and keeps other rows`() throws {
     let folder = TemporaryDirectory()
     let store = try StateStore.open(path: folder.path + "/rows", options: StateStoreOptions())
     defer { store.close() }
@@ -106,9 +106,7 @@ import Wire
     #expect(try rows(store).count == 64)
   }
 
-  @Test func `a write that fails inside a read is remembered, and nothing is written after it`()
-    throws
-  {
+  @Test func `a write that fails during a read is recorded and stops all later writes`() throws {
     let folder = TemporaryDirectory()
     let path = folder.path + "/rows"
     try StateStore.open(path: path, options: StateStoreOptions()).close()

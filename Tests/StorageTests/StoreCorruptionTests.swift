@@ -1,9 +1,9 @@
-// StoreDamageTests: a flipped bit in rows that are never queried is detected before a copy is
+// StoreCorruptionTests: a flipped bit in rows that are never queried is detected before a copy is
 // trusted, and the corruption is remembered.
 //
 // A transient read error is tolerated once.
 //
-// Not here: the files of finished snapshots (SnapshotDamageTests).
+// Not here: the files of finished snapshots (SnapshotCorruptionTests).
 
 import Glibc
 import Raft
@@ -12,7 +12,7 @@ import TestSupport
 import Testing
 import Wire
 
-@Suite struct StoreDamageTests {
+@Suite struct StoreCorruptionTests {
   private static let genesis = [UInt8](repeating: 7, count: 32)
 
   /// Describes the store from the marker row alone, ignoring history rows.
@@ -30,7 +30,7 @@ import Wire
   }
 
   /// Creates and closes a store with 2000 history rows in one table file.
-  private static func history(_ path: String) throws {
+  private static func makeStoreWithHistory(_ path: String) throws {
     let store = try StateStore.open(path: path)
     var random = SeededRandom(4)
     var batch = RowBatch()
@@ -53,12 +53,12 @@ import Wire
   }
 
   @Test(arguments: [100, 333, 500, 900])
-  func `no snapshot is made of a store with damaged history, and the store is not opened again`(
+  func `corrupt history prevents both a snapshot and reopening the store`(
     part: Int
   ) throws {
     let place = TemporaryDirectory()
     let data = try Self.directory(place.file("data"))
-    try Self.history(data.statePath)
+    try Self.makeStoreWithHistory(data.statePath)
     try Self.flip(data.statePath, at: part)
     let snapshots = try SnapshotStore.open(directory: data.snapshotsPath)
     let store = try StateStore.open(path: data.statePath)
@@ -82,10 +82,10 @@ import Wire
     }
   }
 
-  @Test func `a snapshot whose damage its manifest sums up is not swapped in`() throws {
+  @Test func `a snapshot with valid checksums over corrupt rows is not installed`() throws {
     let place = TemporaryDirectory()
     let sender = try Self.directory(place.file("sender"))
-    try Self.history(sender.statePath)
+    try Self.makeStoreWithHistory(sender.statePath)
     try Self.flip(sender.statePath, at: 400)
     let snapshots = try SnapshotStore.open(directory: sender.snapshotsPath)
     let store = try StateStore.open(path: sender.statePath)
@@ -130,7 +130,7 @@ import Wire
   }
 
   /// Opens a store and makes it hit a read error.
-  private static func misread(_ path: String) throws {
+  private static func injectReadError(_ path: String) throws {
     let store = try StateStore.open(path: path)
     try failReads(path)
     var cursor = StateScrubCursor()
@@ -142,13 +142,13 @@ import Wire
     store.close()
   }
 
-  @Test func `what the device does not read is damage, until all of it is read after all`() throws {
+  @Test func `a second read error without a full verification marks the store corrupt`() throws {
     let place = TemporaryDirectory()
     let path = place.file("state")
-    try Self.history(path)
-    try Self.misread(path)
+    try Self.makeStoreWithHistory(path)
+    try Self.injectReadError(path)
     // After a second read error with no full verification in between, the store does not open.
-    try Self.misread(path)
+    try Self.injectReadError(path)
     let refused = #expect(throws: StorageError.self) { try StateStore.open(path: path) }
     #expect(refused?.description.contains("was found damaged") == true)
     // Read-only access is still allowed, because a tool reads every row anyway.
@@ -156,12 +156,12 @@ import Wire
     #expect(index == LogIndex(10))
   }
 
-  @Test func `a running store that has read everything may be misread again`() throws {
+  @Test func `a full scrub clears an earlier read error`() throws {
     let place = TemporaryDirectory()
     let path = place.file("state")
-    try Self.history(path)
+    try Self.makeStoreWithHistory(path)
     for _ in 1...2 {
-      try Self.misread(path)
+      try Self.injectReadError(path)
       let store = try StateStore.open(path: path)
       var cursor = StateScrubCursor()
       while cursor.rounds == 0 { try store.scrub(&cursor, bytes: 10_000) }
@@ -170,10 +170,10 @@ import Wire
     #expect(try StateStore.open(path: path).damage == nil)
   }
 
-  @Test func `reading on, a little at a time, comes past every row and finds the damage`() throws {
+  @Test func `incremental scrubbing visits every row and finds corruption`() throws {
     let place = TemporaryDirectory()
     let path = place.file("state")
-    try Self.history(path)
+    try Self.makeStoreWithHistory(path)
     do {
       let store = try StateStore.open(path: path)
       var cursor = StateScrubCursor()

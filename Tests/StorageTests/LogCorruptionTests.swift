@@ -1,4 +1,4 @@
-// LogDamageTests: flips, zeroes and removes durable bytes. Each corruption must be harmless or be
+// LogCorruptionTests: flips, zeroes and removes durable bytes. Each corruption must be harmless or be
 // reported with its file and offset.
 //
 // The only exception is a zeroed sector in the last group, which looks like a torn write.
@@ -10,9 +10,9 @@ import TestSupport
 import Testing
 import Wire
 
-@Suite struct LogDamageTests {
+@Suite struct LogCorruptionTests {
   /// Runs the scenario to completion and returns the disk and its expected contents.
-  private func finished() throws -> (disk: FaultDisk, log: ModelLog, segments: [String]) {
+  private func makeLog() throws -> (disk: FaultDisk, log: ModelLog, segments: [String]) {
     let disk = FaultDisk()
     let run = LogRun(LogScenario.standard(cuts: false), on: disk)
     #expect(run.finished)
@@ -25,8 +25,8 @@ import Wire
     try LogStore.verify(disk: disk, directory: LogScenario.directory)
   }
 
-  @Test func `one flipped bit anywhere in use is reported with its file and offset`() throws {
-    let (disk, _, _) = try finished()
+  @Test func `a bit flip in any used block is reported with its file and offset`() throws {
+    let (disk, _, _) = try makeLog()
     let whole = try report(disk)
     #expect(whole.corruptions.isEmpty && whole.tail == .clean)
     var random = SeededRandom(3)
@@ -53,8 +53,8 @@ import Wire
     }
   }
 
-  @Test func `a flipped bit where nothing was written loses nothing`() throws {
-    let (disk, log, _) = try finished()
+  @Test func `a bit flip in unused space loses nothing`() throws {
+    let (disk, log, _) = try makeLog()
     let last = try #require(try report(disk).segments.last)
     var random = SeededRandom(4)
     for _ in 0..<50 {
@@ -68,8 +68,8 @@ import Wire
     }
   }
 
-  @Test func `a suspect log is left alone and refuses writes`() throws {
-    let (disk, _, _) = try finished()
+  @Test func `a suspect log is left unchanged and rejects writes`() throws {
+    let (disk, _, _) = try makeLog()
     let segment = try #require(try report(disk).segments.last)
     disk.flip(segment.file, byte: 3 * 4096 + 100, bit: 0)
     let before = disk.bytes(segment.file)
@@ -87,10 +87,8 @@ import Wire
     #expect(try disk.list(LogScenario.directory) == names)
   }
 
-  @Test func `a block that is zero, or cannot be read, is reported unless it is in the last group`()
-    throws
-  {
-    let (disk, log, _) = try finished()
+  @Test func `a zeroed or unreadable block is reported unless it is in the last group`() throws {
+    let (disk, log, _) = try makeLog()
     let segments = try report(disk).segments
     for segment in segments {
       for block in 0..<segment.bytesUsed / 4096 {
@@ -114,14 +112,14 @@ import Wire
   }
 
   @Test func `an unreadable block after the end makes the log suspect`() throws {
-    let (disk, _, _) = try finished()
+    let (disk, _, _) = try makeLog()
     let last = try #require(try report(disk).segments.last)
     disk.makeUnreadable(last.file, byte: last.bytesUsed + 700)
     #expect(isSuspect(try LogRun.reopen(disk)))
   }
 
-  @Test func `a segment that is missing, shortened, swapped or foreign is reported`() throws {
-    let (disk, _, _) = try finished()
+  @Test func `a missing, truncated, swapped or foreign segment is reported`() throws {
+    let (disk, _, _) = try makeLog()
     let segments = try report(disk).segments
     #expect(segments.count >= 3)
     let middle = segments[segments.count - 2].file
@@ -140,8 +138,8 @@ import Wire
     #expect(isSuspect(try LogRun.reopen(swapped)))
   }
 
-  @Test func `a block of an earlier place is not taken for a later one`() throws {
-    let (disk, _, _) = try finished()
+  @Test func `a copy of an earlier block is not accepted at a later position`() throws {
+    let (disk, _, _) = try makeLog()
     let segment = try #require(try report(disk).segments.first { $0.bytesUsed >= 4 * 4096 })
     disk.damage(segment.file) { bytes in
       let earlier = Array(bytes[2 * 4096..<3 * 4096])
@@ -150,7 +148,7 @@ import Wire
     #expect(isSuspect(try LogRun.reopen(disk)))
   }
 
-  @Test func `a segment of another history of the same node is reported`() throws {
+  @Test func `a segment from a different history of the same node is reported`() throws {
     // Two logs with the same identity, sizes, terms and indexes: only the payloads differ.
     func history(_ seed: UInt64) throws -> FaultDisk {
       var script = LogScenario(seed: seed)
@@ -179,8 +177,8 @@ import Wire
     #expect(isSuspect(found) && "\(found.tail)".contains("does not follow"), "\(found.tail)")
   }
 
-  @Test func `a segment that became all zero is not taken for an unused one`() throws {
-    let (disk, _, _) = try finished()
+  @Test func `a zeroed segment is not mistaken for an unused one`() throws {
+    let (disk, _, _) = try makeLog()
     let segments = try report(disk).segments
     for segment in segments.dropLast() {
       let zeroed = disk.after(.process)
@@ -189,7 +187,7 @@ import Wire
     }
   }
 
-  @Test func `a damaged group is not torn if anything follows it`() throws {
+  @Test func `a corrupt group followed by data is not treated as a torn write`() throws {
     let disk = FaultDisk()
     var script = LogScenario(seed: 2)
     script.append(term: 1, sizes: [10])
@@ -224,8 +222,8 @@ import Wire
     }
   }
 
-  @Test func `a log of another node or cluster is refused with both names`() throws {
-    let (disk, _, _) = try finished()
+  @Test func `a log of another node or cluster is rejected with both identities`() throws {
+    let (disk, _, _) = try makeLog()
     var other = LogScenario.identity
     other.node = NodeID(3)
     let error = #expect(throws: StorageError.self) {

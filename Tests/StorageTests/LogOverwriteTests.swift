@@ -1,4 +1,4 @@
-// LogEarlierTests: the intact part of a corrupt log can be an earlier state that contains
+// LogOverwriteTests: the intact part of a corrupt log can be an earlier state that contains
 // overwritten entries.
 //
 // Not here: how a node with such a log behaves (the `own-damage-*` transcripts in RaftTests).
@@ -8,7 +8,7 @@ import Storage
 import TestSupport
 import Testing
 
-@Suite struct LogEarlierTests {
+@Suite struct LogOverwriteTests {
   private func id(_ term: UInt64, _ index: UInt64) -> EntryID {
     EntryID(term: Term(term), index: LogIndex(index))
   }
@@ -30,7 +30,7 @@ import Testing
 
   /// Writes entries 1 to 5 in term 1 and 6 to 8 in term 3, replaces the latter with two entries in
   /// `term`, and corrupts that last group.
-  private func replaced(by term: UInt64) throws -> FaultDisk {
+  private func makeOverwrittenLog(by term: UInt64) throws -> FaultDisk {
     let disk = FaultDisk()
     let (store, _) = try LogRepairTests.open(disk)
     try write(store, 1...5, term: 1, in: 1)
@@ -43,9 +43,10 @@ import Testing
     return disk
   }
 
-  @Test func `a log that holds another entry than the state store begins after the state`() throws {
+  @Test func `a log that conflicts with the state store is reset to start after the state`() throws
+  {
     for applied in [id(4, 7), id(4, 6)] {
-      let disk = try replaced(by: 4)
+      let disk = try makeOverwrittenLog(by: 4)
       let (store, found) = try LogRepairTests.open(disk)
       #expect(found.last == id(3, 7) && found.suspect == .upTo(id(4, 7)))
       try store.repair()
@@ -57,25 +58,21 @@ import Testing
     }
   }
 
-  @Test func `a log that holds the state's last entry stays, and so does one without damage`()
-    throws
-  {
-    let disk = try replaced(by: 4)
+  @Test func `a log is kept if it contains the last applied entry or is not corrupt`() throws {
+    let disk = try makeOverwrittenLog(by: 4)
     let (store, _) = try LogRepairTests.open(disk)
     try store.repair()
     #expect(try store.fit(to: id(1, 5)).last == id(3, 7))
     #expect(try store.fit(to: .zero).base == .zero)
-    let (sound, log, _) = try LogRepairTests.finished()
+    let (sound, log, _) = try LogRepairTests.makeLog()
     let (whole, _) = try LogRepairTests.open(sound)
     let calls = sound.calls
     #expect(try whole.fit(to: id(9, 2)).last == log.last)
     #expect(try whole.fit(to: log.entries[1].id).base == .zero && sound.calls == calls)
   }
 
-  @Test func `an entry of a later term than the claim was replaced, and is dropped by the repair`()
-    throws
-  {
-    let damaged = try replaced(by: 2)
+  @Test func `repair drops an overwritten entry whose term is later than the claim`() throws {
+    let damaged = try makeOverwrittenLog(by: 2)
     var stopAfter = 0
     var isDone = false
     while !isDone {
@@ -102,7 +99,7 @@ import Testing
   }
 
   @Test
-  func `whatever is damaged after a cut, the log begins after an entry that it held to the end`()
+  func `after compaction and any corruption, the log base is an entry that was never overwritten`()
     throws
   {
     let disk = FaultDisk()

@@ -1,4 +1,4 @@
-// FoundingTests: a data directory keeps its bootstrap record across any crash, and can switch to
+// StoredGenesisTests: a data directory keeps its bootstrap record across any crash, and can switch to
 // another cluster only while it is empty.
 
 import Raft
@@ -7,7 +7,7 @@ import Testing
 
 @testable import Storage
 
-@Suite struct FoundingTests {
+@Suite struct StoredGenesisTests {
   private static let own = [UInt8](repeating: 0xA1, count: 32)
   private static let other = [UInt8](repeating: 0xB2, count: 32)
   private static let genesis = Array("{}".utf8)
@@ -22,11 +22,11 @@ import Testing
       disk: disk)
   }
 
-  private func founding(_ disk: FaultDisk) throws -> StoredGenesis? {
+  private func storedGenesis(_ disk: FaultDisk) throws -> StoredGenesis? {
     try DataDirectory.founding(at: "/data", disk: disk)
   }
 
-  @Test func `who founds a cluster can do so after any crash`() throws {
+  @Test func `the stored genesis survives any crash`() throws {
     var stopAfter = 0
     var isDone = false
     while !isDone {
@@ -34,7 +34,7 @@ import Testing
       isDone = (try? open(disk)) != nil
       for crash in Self.crashes {
         let after = disk.after(crash)
-        let found = try founding(after)
+        let found = try storedGenesis(after)
         #expect(found != nil || !isDone, "\(stopAfter), \(crash)")
         if let found {
           #expect(found == StoredGenesis(genesisHash: Self.own, genesis: Self.genesis))
@@ -46,14 +46,14 @@ import Testing
     #expect(stopAfter > 8)
   }
 
-  @Test func `a new directory and one of an earlier program have no genesis`() throws {
+  @Test func `a new directory and one from an older version have no genesis`() throws {
     let disk = FaultDisk()
-    #expect(try founding(disk) == nil)
+    #expect(try storedGenesis(disk) == nil)
     _ = try open(disk, genesis: nil)
-    #expect(try founding(disk) == StoredGenesis(genesisHash: Self.own, genesis: nil))
+    #expect(try storedGenesis(disk) == StoredGenesis(genesisHash: Self.own, genesis: nil))
   }
 
-  @Test func `an empty directory changes over to another cluster, whatever crashes`() throws {
+  @Test func `an empty directory switches to another cluster atomically`() throws {
     var stopAfter = 0
     var isDone = false
     while !isDone {
@@ -63,11 +63,11 @@ import Testing
       try directory.join(genesisHash: Self.other)
       let disk = start.after(.process)
       disk.setFaults(FaultDisk.Faults(stopAfter: stopAfter))
-      isDone = (try? founding(disk)) != nil
+      isDone = (try? storedGenesis(disk)) != nil
       for crash in Self.crashes {
         let after = disk.after(crash)
         #expect(
-          try founding(after) == StoredGenesis(genesisHash: Self.other, genesis: []),
+          try storedGenesis(after) == StoredGenesis(genesisHash: Self.other, genesis: []),
           "\(stopAfter), \(crash)")
         let joined = try open(after, hash: Self.other)
         #expect(joined.incarnation == 77 && !joined.isNew)
@@ -78,11 +78,11 @@ import Testing
     #expect(stopAfter > 8)
   }
 
-  @Test func `who may found the other cluster keeps what it begins with`() throws {
+  @Test func `switching clusters stores the new genesis if it is known`() throws {
     let disk = FaultDisk()
     try open(disk, genesis: nil).join(genesisHash: Self.other, genesis: Self.genesis)
     #expect(
-      try founding(disk.after(.process))
+      try storedGenesis(disk.after(.process))
         == StoredGenesis(genesisHash: Self.other, genesis: Self.genesis))
   }
 
@@ -94,7 +94,7 @@ import Testing
     let vote = HardState(term: Term(1), vote: NodeID(2))
     try log.write([LogWrite(sequence: 1, entries: [], hardState: vote)])
     let after = disk.after(.process)
-    #expect(try founding(after) == StoredGenesis(genesisHash: Self.own, genesis: Self.genesis))
+    #expect(try storedGenesis(after) == StoredGenesis(genesisHash: Self.own, genesis: Self.genesis))
     #expect(try open(after).openLog(options: LogScenario.options).1.hardState == vote)
     #expect(try !after.exists("/data/joins"))
   }

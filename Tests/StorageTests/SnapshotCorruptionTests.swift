@@ -1,4 +1,4 @@
-// SnapshotDamageTests: corrupt chunks, files, manifests and pointers are detected and reported, and
+// SnapshotCorruptionTests: corrupt chunks, files, manifests and pointers are detected and reported, and
 // interrupted transfers resume.
 //
 // Not here: crashes (SnapshotCrashTests) and formats (SnapshotFormatTests).
@@ -10,50 +10,50 @@ import Testing
 
 @testable import Storage
 
-@Suite struct SnapshotDamageTests {
-  private typealias Installing = SnapshotInstalling
+@Suite struct SnapshotCorruptionTests {
+  private typealias InstallRun = SnapshotInstallRun
 
-  @Test func `an interrupted transfer goes on where it ended`() throws {
-    let disk = try Installing.node()
-    let manifest = try Installing.manifest()
-    let first = try SnapshotInstall(try Installing.open(disk), manifest: manifest)
+  @Test func `an interrupted transfer resumes where it stopped`() throws {
+    let disk = try InstallRun.makeDisk()
+    let manifest = try InstallRun.manifest()
+    let first = try SnapshotInstall(try InstallRun.open(disk), manifest: manifest)
     let reused = first.bytesReused
     #expect(reused == 3000 + 2 * 1000 + 3000 + 3 * 1000, "two of the four tables are here")
     #expect(first.bytesReused + first.bytesMissing == manifest.bytes)
-    _ = try Installing.send(first, chunks: 4)
+    _ = try InstallRun.send(first, chunks: 4)
     let missing = first.bytesMissing
     #expect(missing < manifest.bytes - reused && missing > 0)
     let restarted = disk.after(.process)
-    let again = try SnapshotInstall(try Installing.open(restarted), manifest: manifest)
+    let again = try SnapshotInstall(try InstallRun.open(restarted), manifest: manifest)
     let wanted = try again.wanted(chunks: 1, bytes: SnapshotInstall.chunkBytesMax)
     #expect(wanted.first?.offset ?? 0 > 0, "in the middle of a file")
-    _ = try Installing.send(again)
+    _ = try InstallRun.send(again)
     try again.finishFiles { try ModelSnapshot.read(restarted, $0) }
-    let data = try Installing.open(restarted.after(.power))
-    #expect(data.installed == Installing.new.applied)
+    let data = try InstallRun.open(restarted.after(.power))
+    #expect(data.installed == InstallRun.new.applied)
   }
 
-  @Test func `a newer snapshot takes what an abandoned download has`() throws {
-    let disk = try Installing.node()
+  @Test func `a newer snapshot reuses the files of an abandoned download`() throws {
+    let disk = try InstallRun.makeDisk()
     let abandoned = try SnapshotInstall(
-      try Installing.open(disk), manifest: try Installing.manifest())
-    _ = try Installing.send(abandoned)
+      try InstallRun.open(disk), manifest: try InstallRun.manifest())
+    _ = try InstallRun.send(abandoned)
     let newer = ModelSnapshot(index: 60, tables: [2, 8, 9, 77])
-    let data = try Installing.open(disk)
-    let install = try SnapshotInstall(data, manifest: try Installing.manifest(newer))
+    let data = try InstallRun.open(disk)
+    let install = try SnapshotInstall(data, manifest: try InstallRun.manifest(newer))
     #expect(install.bytesReused == [2, 8, 9].reduce(0) { $0 + 3000 + ($1 % 7) * 1000 })
     #expect(try !disk.exists(abandoned.path))
-    _ = try Installing.send(install, of: newer)
+    _ = try InstallRun.send(install, of: newer)
     try install.finishFiles { try ModelSnapshot.read(disk, $0) }
-    #expect(try Installing.open(disk.after(.power)).installed == newer.applied)
+    #expect(try InstallRun.open(disk.after(.power)).installed == newer.applied)
   }
 
-  @Test func `a snapshot that the disk has no room for is not begun, and leaves nothing`() throws {
-    let inner = try Installing.node()
-    let disk = TightDisk(inner)
-    let data = try Installing.open(disk)
+  @Test func `a download that cannot fit on the disk is not started and leaves no files`() throws {
+    let inner = try InstallRun.makeDisk()
+    let disk = LimitedSpaceDisk(inner)
+    let data = try InstallRun.open(disk)
     let before = try disk.list("/data")
-    let manifest = try Installing.manifest()
+    let manifest = try InstallRun.manifest()
     let needed = try SnapshotInstall(data, manifest: manifest).bytesMissing
     disk.free.store(needed + SnapshotInstall.preallocatedBytes - 1, ordering: .relaxed)
     let refused = #expect(throws: StorageError.self) {
@@ -65,18 +65,18 @@ import Testing
     _ = try SnapshotInstall(data, manifest: manifest)
   }
 
-  @Test func `a disk that becomes full on the way gets back what was fetched`() throws {
+  @Test func `a download frees its space if the disk fills up`() throws {
     var number = 0
     var isFinished = false
     while !isFinished {
       number += 1
-      let disk = try Installing.node()
-      let data = try Installing.open(disk)
+      let disk = try InstallRun.makeDisk()
+      let data = try InstallRun.open(disk)
       let before = try disk.list("/data")
-      let install = try SnapshotInstall(data, manifest: try Installing.manifest())
+      let install = try SnapshotInstall(data, manifest: try InstallRun.manifest())
       disk.setFaults(FaultDisk.Faults(failAt: number, failure: ENOSPC))
       do {
-        _ = try Installing.send(install)
+        _ = try InstallRun.send(install)
         isFinished = true
       } catch let error as StorageError {
         #expect(error.isFull, "call \(number): \(error)")
@@ -86,13 +86,13 @@ import Testing
     #expect(number > 5)
   }
 
-  @Test func `a piece that arrives damaged, twice or out of order does no harm`() throws {
-    let disk = try Installing.node()
+  @Test func `corrupt, duplicate and out-of-order chunks are harmless`() throws {
+    let disk = try InstallRun.makeDisk()
     let install = try SnapshotInstall(
-      try Installing.open(disk), manifest: try Installing.manifest())
+      try InstallRun.open(disk), manifest: try InstallRun.manifest())
     let first = try #require(try install.wanted(bytes: 10).first)
     let name = install.manifest.files[first.file].name
-    let bytes = Installing.new.files[name] ?? []
+    let bytes = InstallRun.new.files[name] ?? []
     for offset in [1, 10, -1] {
       let received = try install.receive(
         file: first.file, offset: offset, bytes: Array(bytes.prefix(5)))
@@ -102,7 +102,7 @@ import Testing
     let tooMuch = bytes + bytes
     #expect(try install.receive(file: first.file, offset: 0, bytes: tooMuch) == .ignored)
     var spoiled: Set<Int> = [1, 4]
-    let results = try Installing.send(install) { bytes, number in
+    let results = try InstallRun.send(install) { bytes, number in
       if spoiled.remove(number) != nil, !bytes.isEmpty { bytes[0] ^= 4 }
     }
     let wrong = results.compactMap { result -> String? in
@@ -111,10 +111,10 @@ import Testing
     }
     #expect(!wrong.isEmpty && wrong.allSatisfy { $0.contains(install.path) })
     try install.finishFiles { try ModelSnapshot.read(disk, $0) }
-    #expect(try Installing.open(disk.after(.power)).installed == Installing.new.applied)
+    #expect(try InstallRun.open(disk.after(.power)).installed == InstallRun.new.applied)
   }
 
-  @Test func `a flipped bit in any file of a snapshot is found and named`() throws {
+  @Test func `a bit flip in any snapshot file is reported with the file name`() throws {
     let disk = FaultDisk()
     let store = try SnapshotStore.open(disk: disk, directory: "/s")
     let snapshot = try ModelSnapshot(index: 10, tables: [1, 2]).make(store, disk)
@@ -140,9 +140,7 @@ import Testing
     }
   }
 
-  @Test func `a snapshot whose manifest is damaged is ignored with its name, and others serve`()
-    throws
-  {
+  @Test func `a snapshot with a corrupt manifest is reported and skipped`() throws {
     let disk = FaultDisk()
     let store = try SnapshotStore.open(disk: disk, directory: "/s")
     let older = try ModelSnapshot(index: 10, tables: [1]).make(store, disk)
@@ -160,64 +158,63 @@ import Testing
     }
   }
 
-  @Test func `a damaged pointer is named, and a damaged note of a download only starts it over`()
+  @Test
+  func `a corrupt state pointer is reported, and a corrupt download record restarts the download`()
     throws
   {
-    let disk = try Installing.node()
-    let data = try Installing.open(disk)
-    let install = try SnapshotInstall(data, manifest: try Installing.manifest())
-    _ = try Installing.send(install, chunks: 3)
+    let disk = try InstallRun.makeDisk()
+    let data = try InstallRun.open(disk)
+    let install = try SnapshotInstall(data, manifest: try InstallRun.manifest())
+    _ = try InstallRun.send(install, chunks: 3)
     for byte in 0..<disk.bytes("/data/incoming").count {
       let damaged = disk.after(.process)
       damaged.flip("/data/incoming", byte: byte, bit: byte % 8)
-      let opened = try Installing.open(damaged)
+      let opened = try InstallRun.open(damaged)
       #expect(opened.notes.map(\.path) == ["/data/incoming"])
-      #expect(try ModelSnapshot.read(damaged, opened.statePath).applied == Installing.old.applied)
+      #expect(try ModelSnapshot.read(damaged, opened.statePath).applied == InstallRun.old.applied)
     }
-    _ = try Installing.send(install)
+    _ = try InstallRun.send(install)
     try install.finishFiles { try ModelSnapshot.read(disk, $0) }
     for byte in 0..<disk.bytes("/data/CURRENT").count {
       let damaged = disk.after(.process)
       damaged.flip("/data/CURRENT", byte: byte, bit: byte % 8)
-      let text = try #require(try Installing.open(damaged).stateCorruption).description
+      let text = try #require(try InstallRun.open(damaged).stateCorruption).description
       #expect(text.hasPrefix("/data/CURRENT: ") && text.contains("damaged"), "\(text)")
       #expect(!text.contains("\n"))
     }
     // With the pointer missing, the store that it referred to must not be treated as unused.
     let lost = disk.after(.process)
-    _ = try Installing.open(lost)
+    _ = try InstallRun.open(lost)
     let restarted = lost.after(.process)
     try restarted.remove("/data/CURRENT")
-    let text = try #require(try Installing.open(restarted).stateCorruption).description
+    let text = try #require(try InstallRun.open(restarted).stateCorruption).description
     #expect(text.hasPrefix("/data/CURRENT: "), "\(text)")
     let name = try #require(try restarted.list("/data").first { $0.hasPrefix("state-") })
     let kept = try ModelSnapshot.read(restarted, "/data/" + name)
-    #expect(kept.applied == Installing.new.applied)
+    #expect(kept.applied == InstallRun.new.applied)
     // A peer's snapshot replaces it, as it would replace a corrupt store.
     let newest = ModelSnapshot(index: 90, tables: [1, 5])
     let again = try SnapshotInstall(
-      try Installing.open(restarted), manifest: try Installing.manifest(newest))
-    _ = try Installing.send(again, of: newest)
+      try InstallRun.open(restarted), manifest: try InstallRun.manifest(newest))
+    _ = try InstallRun.send(again, of: newest)
     try again.finishFiles { try ModelSnapshot.read(restarted, $0) }
-    let whole = try Installing.open(restarted.after(.power))
+    let whole = try InstallRun.open(restarted.after(.power))
     #expect(whole.stateCorruption == nil && whole.installed == newest.applied)
   }
 
   @Test
-  func `a store that the pointer names and that is gone is told, and nothing else is removed`()
-    throws
-  {
-    let disk = try Installing.node()
+  func `a missing state store is reported, and nothing else is removed`() throws {
+    let disk = try InstallRun.makeDisk()
     let install = try SnapshotInstall(
-      try Installing.open(disk), manifest: try Installing.manifest())
-    _ = try Installing.send(install)
+      try InstallRun.open(disk), manifest: try InstallRun.manifest())
+    _ = try InstallRun.send(install)
     try install.finishFiles { try ModelSnapshot.read(disk, $0) }
     let before = disk.after(.process)
     try before.removeTree(install.path)
-    let data = try Installing.open(before)
+    let data = try InstallRun.open(before)
     #expect(data.stateCorruption?.description.contains("is missing") == true)
     #expect(try before.exists("/data/state"), "the old store is still there")
     try data.startFreshState()
-    #expect(try Installing.open(before.after(.power)).stateCorruption == nil)
+    #expect(try InstallRun.open(before.after(.power)).stateCorruption == nil)
   }
 }

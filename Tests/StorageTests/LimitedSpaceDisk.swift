@@ -1,11 +1,11 @@
-// TightDisk: a disk that reports a chosen amount of free space, for full-disk tests.
+// LimitedSpaceDisk: a disk that reports a chosen amount of free space, for full-disk tests.
 // Not here: faults (FaultDisk, which handles all other calls).
 
 import Storage
 import Synchronization
 import TestSupport
 
-final class TightDisk: Disk {
+final class LimitedSpaceDisk: Disk {
   /// The free space to report, in bytes.
   let free = Atomic(Int.max)
   private let inner: FaultDisk
