@@ -82,7 +82,7 @@ let package = Package(
     .target(name: "CRocksCheck"),
     .target(name: "CLinux"),
     .target(name: "CGzip", linkerSettings: [.linkedLibrary("z")]),
-    .target(name: "CWeb", exclude: ["site"]),
+    .target(name: "CWeb"),
 
     module("Wire", ["CLinux", "COpenSSL"]),
     module("Support", ["Wire", "CGzip", "COpenSSL"]),

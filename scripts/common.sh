@@ -39,7 +39,7 @@ built_mark=.build/castle-built
 is_built() {
   local product
   for product in exnode exctl exbench; do [[ -x .build/release/$product ]] || return 1; done
-  [[ -f $built_mark && -z $(find Package.swift Sources -newer "$built_mark" -print -quit) ]]
+  [[ -f $built_mark && -z $(find Package.swift Sources web -newer "$built_mark" -print -quit) ]]
 }
 
 # Builds exnode, exctl and exbench in release, unless they are up to date.

@@ -64,7 +64,8 @@ def take_out(cases: list[Case]) -> None:
                 text = re.sub(r"\n\n", "\n\nimport Wire\n\n", text, count=1)
             texts[file] = text.replace("\n".join(rule), "\n".join(instead))
     tracked = subprocess.run(
-        ["git", "ls-files", "-co", "--exclude-standard", "Sources", "Tests", "Package.swift", "Package.resolved"],
+        ["git", "ls-files", "-co", "--exclude-standard", "Sources", "Tests", "web",
+         "Package.swift", "Package.resolved"],
         cwd=ROOT, check=True, capture_output=True, text=True).stdout.split("\n")
     files = {name for name in tracked if name and (ROOT / name).is_file()} | set(texts)
     for name in files:
@@ -73,7 +74,7 @@ def take_out(cases: list[Case]) -> None:
         if not target.is_file() or target.read_bytes() != new:
             target.parent.mkdir(parents=True, exist_ok=True)
             target.write_bytes(new)
-    for folder in ("Sources", "Tests"):
+    for folder in ("Sources", "Tests", "web"):
         for path in (COPY / folder).rglob("*"):
             if path.is_file() and str(path.relative_to(COPY)) not in files:
                 path.unlink()

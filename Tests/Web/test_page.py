@@ -9,7 +9,7 @@ from castle import ROOT, Cluster, exchange, free_ports
 from desk import PICTURES, Desk, Venue, resize
 from playwright.sync_api import Browser, BrowserContext, expect
 
-SITE = ROOT / "Sources" / "CWeb" / "site"
+SITE = ROOT / "web"
 SIZES = [(1440, 900), (1366, 700), (1180, 800), (768, 1024), (390, 844), (360, 740)]
 
 

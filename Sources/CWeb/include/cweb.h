@@ -1,21 +1,21 @@
-// cweb: the files of the web pages, as they stand in the folder site, inside the program.
-// Not here: how they are served (Node/Server/Web).
+// Access to the files in web/, which are embedded in the binary.
+// Not here: serving them (Node/Server/Web).
 #ifndef CWEB_H
 #define CWEB_H
 
 #include <stddef.h>
 
-/// One file: its path below site, and its bytes.
+/// An embedded file: its path relative to web/, and its contents.
 typedef struct {
   const char *name;
   const unsigned char *bytes;
   size_t count;
 } cweb_file;
 
-/// How many files there are.
+/// Returns the number of embedded files.
 size_t cweb_count(void);
 
-/// The file with this number, from 0 on.
+/// Returns the file at a zero-based index, or NULL if the index is out of range.
 const cweb_file *cweb_at(size_t number);
 
 #endif

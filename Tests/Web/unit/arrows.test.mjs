@@ -7,7 +7,7 @@ import test from 'node:test';
 
 const SITE = path.resolve(
   import.meta.dirname ?? path.dirname(new URL(import.meta.url).pathname),
-  '../../../Sources/CWeb/site',
+  '../../../web',
 );
 const files = readdirSync(SITE, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.js'));
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { Book } from '../../../Sources/CWeb/site/js/market/book.js';
+import { Book } from '../../../web/js/market/book.js';
 
 /** A repeatable source of numbers. @param {number} seed */
 function source(seed) {

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { units } from '../../../Sources/CWeb/site/js/core/decimal.js';
-import { averageAt, candleOf, carry, put, toldCandle } from '../../../Sources/CWeb/site/js/market/candles.js';
+import { units } from '../../../web/js/core/decimal.js';
+import { averageAt, candleOf, carry, put, toldCandle } from '../../../web/js/market/candles.js';
 
 /** @param {number} id @param {number} time @param {string} price */
 const deal = (id, time, price) => ({ id, time, price: units(price), amount: units('1'), isSale: false });

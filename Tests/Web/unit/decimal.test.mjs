@@ -15,7 +15,7 @@ import {
   text,
   times,
   units,
-} from '../../../Sources/CWeb/site/js/core/decimal.js';
+} from '../../../web/js/core/decimal.js';
 
 const PYTHON = `
 import decimal, json, random, sys

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { units } from '../../../Sources/CWeb/site/js/core/decimal.js';
-import { affordable, faultsOf, kindsOf, requestOf } from '../../../Sources/CWeb/site/js/market/draft.js';
-import { marketOf } from '../../../Sources/CWeb/site/js/market/rules.js';
+import { units } from '../../../web/js/core/decimal.js';
+import { affordable, faultsOf, kindsOf, requestOf } from '../../../web/js/market/draft.js';
+import { marketOf } from '../../../web/js/market/rules.js';
 
 const market = marketOf({
   symbol: 'BTCUSDT',
@@ -26,7 +26,7 @@ const market = marketOf({
   ],
 });
 
-/** @param {Partial<import('../../../Sources/CWeb/site/js/market/draft.js').Draft>} changes */
+/** @param {Partial<import('../../../web/js/market/draft.js').Draft>} changes */
 const draft = (changes) => ({
   side: /** @type {const} */ ('BUY'),
   kind: /** @type {const} */ ('limit'),

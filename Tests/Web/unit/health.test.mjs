@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { healthOf } from '../../../Sources/CWeb/site/js/operator/health.js';
+import { healthOf } from '../../../web/js/operator/health.js';
 
 const NOW = 1_700_000_000_000_000;
 

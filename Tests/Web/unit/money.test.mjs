@@ -2,13 +2,13 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { parsed } from '../../../Sources/CWeb/site/js/core/csv.js';
-import { units } from '../../../Sources/CWeb/site/js/core/decimal.js';
+import { parsed } from '../../../web/js/core/csv.js';
+import { units } from '../../../web/js/core/decimal.js';
 
 // What the modules need of a browser.
 Object.assign(globalThis, { localStorage: { getItem: () => null }, requestAnimationFrame: () => {}, location: {} });
-const { most, reckon } = await import('../../../Sources/CWeb/site/js/market/money.js');
-const { course } = await import('../../../Sources/CWeb/site/js/market/past.js');
+const { most, reckon } = await import('../../../web/js/market/money.js');
+const { course } = await import('../../../web/js/market/past.js');
 
 const terms = { fee: units('3'), min: units('10'), max: 0n, step: units('0.01'), left: units('500') };
 

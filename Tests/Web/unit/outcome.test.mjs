@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { Refused, Unanswered, settle } from '../../../Sources/CWeb/site/js/net/outcome.js';
+import { Refused, Unanswered, settle } from '../../../web/js/net/outcome.js';
 
 /** What each copy gets: an answer, `null` for a broken connection, `'silence'` until it is cut. */
 function venue(/** @type {([number, object] | null | 'silence')[]} */ answers) {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { createStore } from '../../../Sources/CWeb/site/js/core/store.js';
+import { createStore } from '../../../web/js/core/store.js';
 
 /** A store whose views write down what they show, under a clock that moves when it is told to. */
 function bench(context) {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { told } from '../../../Sources/CWeb/site/js/text/trail.js';
+import { told } from '../../../web/js/text/trail.js';
 
 test('a record is a sentence, whatever stands in it', () => {
   const deposit = told('deposit.book', 'account=7 asset=USDT amount=1000.5 id=first one');

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 
-import { typed } from '../../../Sources/CWeb/site/js/core/typed.js';
+import { typed } from '../../../web/js/core/typed.js';
 
 test('one meaning, however it is written', () => {
   for (const [written, meant] of Object.entries({
