@@ -24,7 +24,7 @@ help:
 	@echo "make clean          remove build output and .venv; data/ is kept"
 
 run:
-	@exec scripts/demo.sh
+	@exec demo/demo.sh
 
 test:
 	@exec scripts/test.sh

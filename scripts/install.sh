@@ -64,9 +64,8 @@ install_help() {
 }
 
 install_demo() {
-  put 755 "$root/lib/castle" scripts/demo.sh
+  put 755 "$root/lib/castle" demo/demo.sh demo/wallet.py
   put 644 "$root/lib/castle" scripts/common.sh
-  [[ ! -f scripts/wallet.py ]] || put 755 "$root/lib/castle" scripts/wallet.py
   scripts/web-assets.sh .build/web-vendor
   put 644 "$root/share/castle/web" .build/web-vendor/{lightweight-charts.js,LICENSE,NOTICE}
 }

@@ -15,7 +15,7 @@ from playwright.sync_api import Browser, BrowserContext, Page, expect
 
 
 class Plug(threading.Thread):
-    """Kills whom the console names, and starts them again, as scripts/demo.sh does."""
+    """Kills whom the console names, and starts them again, as demo/demo.sh does."""
 
     def __init__(self, cluster: Cluster, folder: pathlib.Path) -> None:
         super().__init__(daemon=True)

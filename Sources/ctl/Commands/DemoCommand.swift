@@ -1,6 +1,6 @@
 // DemoCommand: starts the demo from an installed package, without a compiler or the sources.
 //
-// Not here: the demo itself (scripts/demo.sh, which `make run` also starts).
+// Not here: the demo itself (demo/demo.sh, which `make run` also starts).
 
 import ArgumentParser
 import Glibc

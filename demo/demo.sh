@@ -11,13 +11,16 @@
 # `demo.sh code NAME` prints what the authenticator app of ada or ann would show now.
 set -euo pipefail
 here=$(dirname "$(realpath -- "${BASH_SOURCE[0]}")")
-. "$here/common.sh"
+scripts=$here
+[[ ! -f $here/../Package.swift ]] || scripts=$here/../scripts
+# shellcheck source=common.sh
+. "$scripts/common.sh"
 if [[ -f $here/../Package.swift ]]; then
   cd "$here/.."
   bin=${CASTLE_BUILD:-$PWD/.build/release}
   web=$PWD/.build/web-vendor
-  demo=scripts/demo.sh
-  wallet=scripts/wallet.py
+  demo=demo/demo.sh
+  wallet=demo/wallet.py
 else
   bin=$(realpath -- "$here/../../bin")
   web=$(realpath -- "$here/../../share/castle/web")
@@ -400,7 +403,7 @@ chmod 700 "$folder"
 check_ports
 rm -rf "${folder:?}/drill"
 mkdir "$folder/drill"
-[[ ! -x $here/web-assets.sh ]] || "$here/web-assets.sh" ||
+[[ ! -x $scripts/web-assets.sh ]] || "$scripts/web-assets.sh" ||
   echo "The chart library could not be installed, so the trading page has no price chart."
 node_pids=()
 secret_file "$folder/cluster.secret"
