@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # fuzz.sh [parsers|sockets|engine] [SECONDS]: libFuzzer over what reads bytes of strangers (ParserFuzz of the Gateway's
-# tests), over heads of HTTP and the peers' handshake, or over the command decoder and apply (scripts/fuzz).
+# tests), over heads of HTTP and the peers' handshake, or over the command decoder and apply (Tests/Fuzz).
 # SANITIZE=fuzzer leaves the address sanitizer out, and is several times as fast. Findings and the corpus stay under
 # .build/fuzz. Not part of make test, which runs the parsers on seeds.
 set -euo pipefail
@@ -44,7 +44,7 @@ link_sockets() {
   done
   flags+=(-I "$release/Modules")
   mapfile -t objects < <(tr -d "'" <"$release/exnode.product/Objects.LinkFileList" | grep -v /exnode.build/)
-  link scripts/fuzz/SocketFuzz.swift "$node"/Server/HTTP/{HTTPHeadCheck,RequestDecoder}.swift \
+  link Tests/Fuzz/SocketFuzz.swift "$node"/Server/HTTP/{HTTPHeadCheck,RequestDecoder}.swift \
     "$node"/Server/Peers/{PeerFrames,PeerHandshake,PeerIntroduction}.swift -lrocksdb
 }
 
@@ -72,7 +72,7 @@ case $target in
     for name in Wire Schema Raft; do room $name "${watched[@]}"; done
     for name in Engine Market; do room $name; done
     for name in Replica Gateway; do room $name "${watched[@]}"; done
-    link Tests/GatewayTests/Parser{Fuzz,Seeds}.swift scripts/fuzz/ParserTarget.swift
+    link Tests/GatewayTests/Parser{Fuzz,Seeds}.swift Tests/Fuzz/ParserTarget.swift
     export CASTLE_SEEDS=$out/corpus
     ;;
   sockets)
@@ -82,7 +82,7 @@ case $target in
     ;;
   engine)
     for name in Wire Schema Engine; do room $name "${watched[@]}"; done
-    link scripts/fuzz/EngineFuzz.swift
+    link Tests/Fuzz/EngineFuzz.swift
     engine_seeds
     ;;
   *) die "no such target: $target (parsers, sockets, engine)" ;;
