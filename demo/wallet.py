@@ -126,7 +126,7 @@ class Wallet:
             try:
                 self.pay(payment)
             except Refused as refusal:  # another connector was first, or people have decided otherwise
-                print(f"withdrawal {payment['id']}: {refusal}", flush=True)
+                print(f"skipped withdrawal {payment['id']}: {refusal}", flush=True)
         for transaction in self.chain.transactions():
             if "address" in transaction and "label" not in transaction and not transaction.get("told"):
                 self.tell(transaction)
@@ -163,8 +163,8 @@ class Wallet:
         try:
             state = self.desk.ask("custody/deposits", {**report, **seen})["state"]
         except Refused as refusal:
-            state = "refused"
-            print(f"deposit {txid}: {refusal}", flush=True)
+            state = "rejected"
+            print(f"cannot report deposit {txid}: {refusal}", flush=True)
         if state != self.told.get(txid):
             print(f"{state}: {transaction['amount']} {transaction['asset']} at {transaction['address']}", flush=True)
         self.told[txid] = state
@@ -229,7 +229,7 @@ def main() -> None:
     elif given.verb == "drop":
         known = next((one for one in chain.transactions() if one["txId"] == given.tx), None)
         if known is None:
-            sys.exit(f"no such transaction: {given.tx}")
+            sys.exit(f"transaction {given.tx} is not in {given.chain}")
         chain.mark(known, gone=True, told=False)
     else:
         if not given.amount > 0:

@@ -18,6 +18,6 @@ python3 - "$work/figures.json" "$bound_allocations" "$bound_references" <<'P'
 import json, sys
 figures = json.load(open(sys.argv[1]))["rounds"][0]
 allocations, references = figures["allocationsPerCommand"], figures["referencesPerCommand"]
-print(f"allocations {allocations} and retains or releases {references} a command")
+print(f"per command: {allocations} allocations, {references} retains or releases")
 sys.exit(allocations > float(sys.argv[2]) or references > float(sys.argv[3]))
 P

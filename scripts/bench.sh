@@ -38,12 +38,13 @@ part() {
     steady) .build/release/exbench steady ;;
     repair) .build/release/exbench repair --spawn --data-dir "$dir" ;;
     match)
-      [[ -n ${ORDERS:-} ]] || die "ORDERS names no workload"
+      [[ -n ${ORDERS:-} ]] || die "ORDERS is not set; set it to the workload file for the match benchmark"
       swift build -c release --quiet --product castle-match || die "the build failed"
       # shellcheck disable=SC2086 # PEERS are several.
       .build/release/exbench match --orders "$ORDERS" .build/release/libcastle-match.so ${PEERS:-}
       ;;
-    *) die "no such part: $1" ;;
+    *) die "unknown benchmark '$1'; expected load, rate, sockets, streams, tls, failover, stop, raft, engine, size," \
+      "history, steady, repair or match" ;;
   esac
 }
 

@@ -7,5 +7,5 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 need_build_packages python3 python3-venv
 scripts/lint.sh
 swift build -c release --build-tests --quiet || die "the build failed"
-swift test -c release --skip-build --quiet --filter '^TidyTests\.' || die "a house rule is broken"
-echo "Clean"
+swift test -c release --skip-build --quiet --filter '^TidyTests\.' || die "the tidy tests failed"
+echo "All checks passed"

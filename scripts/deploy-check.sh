@@ -16,8 +16,8 @@ parts=("$@")
 test=(.venv/bin/python3 -m pytest -q -rs --tb=short)
 
 leave_out() {
-  [[ -z ${CI:-} || " ${CASTLE_LEAVE_OUT:-} " == *" $part "* ]] || die "$part: $1 (CASTLE_LEAVE_OUT=$part leaves it out)"
-  echo "$part: left out, as $1"
+  [[ -z ${CI:-} || " ${CASTLE_LEAVE_OUT:-} " == *" $part "* ]] || die "$part: $1 (set CASTLE_LEAVE_OUT=$part to skip this check)"
+  echo "$part: skipped because $1"
 }
 
 # Debian's package is unpacked, as installing it would start a server.
@@ -111,27 +111,27 @@ mkdir -p "$tools"
 for part in "${parts[@]}"; do
   case $part in
     monitoring)
-      if has_prometheus; then "${test[@]}" Tests/Deploy/test_monitoring.py; else leave_out "there is no promtool"; fi
+      if has_prometheus; then "${test[@]}" Tests/Deploy/test_monitoring.py; else leave_out "promtool is not available"; fi
       ;;
     aws | moto | root)
       if ! has_terraform || ! has_aws; then
-        leave_out "there is no Terraform with AWS's provider, or no awscli"
+        leave_out "Terraform, its AWS provider or awscli is not available"
       elif ! alone true 2>/dev/null; then
-        leave_out "only root can make a host without a network, and not in every container"
+        leave_out "creating a network namespace requires root and, in a container, extra privileges"
       else
         "check_$part"
       fi
       ;;
     kubernetes)
       if ! has_kubectl; then
-        leave_out "there is no kubectl"
+        leave_out "kubectl is not available"
       elif ! alone true 2>/dev/null; then
-        leave_out "only root can make hosts of its own, and not in every container"
+        leave_out "creating a network namespace requires root and, in a container, extra privileges"
       else
         "${test[@]}" Tests/Deploy/test_kubernetes.py
       fi
       ;;
     package) check_package ;;
-    *) die "no such part: $part (monitoring, aws, kubernetes, package, moto, root)" ;;
+    *) die "unknown part '$part'; expected monitoring, aws, kubernetes, package, moto or root" ;;
   esac
 done

@@ -85,6 +85,6 @@ case $target in
     link Tests/Fuzz/EngineFuzz.swift
     engine_seeds
     ;;
-  *) die "no such target: $target (parsers, sockets, engine)" ;;
+  *) die "unknown target '$target'; expected parsers, sockets or engine" ;;
 esac
 exec "$out/fuzz" -max_total_time="$seconds" -max_len="$longest" -artifact_prefix="$out/" "$out/corpus"

@@ -10,7 +10,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
 
 prefix=${PREFIX:-/usr/local}
-[[ $prefix == /* ]] || die "PREFIX must begin with a slash: '$prefix'"
+[[ $prefix == /* ]] || die "PREFIX must be an absolute path, got '$prefix'"
 prefix=${prefix%/}
 root=${DESTDIR:-}$prefix
 programs=(exnode exctl exbench)
@@ -38,7 +38,7 @@ libraries() {
 install_programs() {
   local found file
   mapfile -t found < <(libraries)
-  ((${#found[@]} > 0)) || die "the programs in $bin load no Swift library of this toolchain"
+  ((${#found[@]} > 0)) || die "the binaries in $bin were not built with the current Swift toolchain; rebuild them"
   put 755 "$root/bin" "${programs[@]/#/$bin/}"
   rm -f "$root"/lib/castle/*.so*
   put 644 "$root/lib/castle" "${found[@]}"

@@ -26,4 +26,4 @@ for script in scripts/*.sh demo/*.sh; do
   .venv/bin/shellcheck --shell bash --severity info --external-sources --source-path scripts \
     --exclude "$meant,${meant_in[${script##*/}]:-}" "$script" || failed+=("shellcheck($script)")
 done
-((${#failed[@]} == 0)) || die "findings of: ${failed[*]}"
+((${#failed[@]} == 0)) || die "these linters reported problems: ${failed[*]}"

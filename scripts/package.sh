@@ -38,7 +38,7 @@ write_documents() {
   gzip -9n >"$folder/changelog.gz" <<END
 castle ($version) bookworm; urgency=medium
 
-  * What is new stands in CHANGELOG.md.gz.
+  * See CHANGELOG.md.gz for the changes in this release.
 
  -- $maintainer  $(LC_ALL=C date -Ru -d "@$SOURCE_DATE_EPOCH")
 END
@@ -52,7 +52,7 @@ write_control() {
   depends=$(cd "$scratch" && dpkg-shlibdeps -O -l"$1/usr/lib/castle" --ignore-missing-info \
     "$1"/usr/bin/* "$1"/usr/lib/castle/*.so 2>/dev/null)
   [[ $depends == *librocksdb* && $depends == *libcurl* ]] ||
-    die "the dependencies of the programs are not known: $depends"
+    die "dpkg-shlibdeps did not report both librocksdb and libcurl: '$depends'"
   cat <<END
 Package: castle
 Version: $version
@@ -64,12 +64,12 @@ Recommends: ca-certificates, curl, openssl, python3
 Suggests: librdkafka1
 Section: net
 Priority: optional
-Description: spot exchange that loses no order
- Matching engine, ledger, Binance-compatible API, market data and history in one
- program, exnode. Three of them keep a replicated log, and any one may fail.
+Description: replicated spot exchange with a Binance-compatible API
+ The exnode server contains the matching engine, ledger, API, market data and
+ history. Three nodes replicate every order and survive the loss of one node.
  .
- exctl administers a cluster, exbench measures it. "exctl demo" starts a whole
- exchange on this machine.
+ exctl administers a cluster, and exbench benchmarks it. "exctl demo" starts a
+ complete exchange on the local machine.
 END
 }
 

@@ -59,7 +59,7 @@ def take_out(cases: list[Case]) -> None:
         for file, rule, instead in case.edits:
             text = texts.get(file) or (ROOT / file).read_text()
             if text.count("\n".join(rule)) != 1:
-                sys.exit(f"castle: case {case.number}: {file} does not hold this rule once: {rule[0]}")
+                sys.exit(f"castle: case {case.number}: {file} must contain this rule exactly once: {rule[0]}")
             if not re.search(r"^import Wire$", text, re.MULTILINE):
                 text = re.sub(r"\n\n", "\n\nimport Wire\n\n", text, count=1)
             texts[file] = text.replace("\n".join(rule), "\n".join(instead))
@@ -108,12 +108,12 @@ def main() -> None:
         subprocess.run(["swift", "build", "--build-tests", "--quiet"], cwd=COPY, check=True)
     missed = 0
     for case in (one for one in cases if one.number in wanted):
-        outcome = "fails with it" if fails(case, 0) else "stops it" if fails(case, case.number) else "IS NOT MISSED"
-        missed += outcome != "stops it"
+        outcome = "ALWAYS FAILS" if fails(case, 0) else "detected" if fails(case, case.number) else "NOT DETECTED"
+        missed += outcome != "detected"
         print(f"{case.number:2} {outcome:14} {case.name}", flush=True)
     if missed:
-        sys.exit(f"castle: {missed} rules can be taken out, and no test fails")
-    print(f"Each of {len(wanted)} rules is missed by its test")
+        sys.exit(f"castle: the tests of {missed} rules do not detect their removal")
+    print(f"The tests detected the removal of all {len(wanted)} rules")
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
 . scripts/debian.sh
 
-((EUID == 0)) || die "this makes a Debian of its own, which only root may"
+((EUID == 0)) || die "these tests run debootstrap, which requires root"
 parts=("$@")
 ((${#parts[@]} > 0)) || parts=(package archive image library)
 
@@ -21,7 +21,7 @@ try_package() {
   inside alone chroot --userspec=nobody:nogroup "$root" \
     env -C /try HOME=/try /check/trade.sh /check/README.md exctl demo
   system apt-get remove -y -qq castle >/dev/null 2>&1
-  system sh -c '! command -v exnode && test -d /var/lib/castle' || die "the package does not go, or takes data along"
+  system sh -c '! command -v exnode && test -d /var/lib/castle' || die "removing the package left exnode installed or deleted /var/lib/castle"
 }
 
 try_archive() {
@@ -33,7 +33,7 @@ try_archive() {
 
 try_image() {
   inside python3 Tests/Packages/image.py deploy/docker/Dockerfile dist "$root" \
-    /check/trade.sh /check/README.md -- demo >"$root/image.txt" 2>&1 || die "the image does not work: $(tail -n 30 "$root/image.txt")"
+    /check/trade.sh /check/README.md -- demo >"$root/image.txt" 2>&1 || die "the image test failed: $(tail -n 30 "$root/image.txt")"
   system ldconfig -p | grep librdkafka.so.1 >/dev/null || die "the image lacks librdkafka, which Kafka export needs"
 }
 
@@ -53,8 +53,8 @@ try_library() {
     inside bash -c 'mount --bind "$1" "$0$1" && shift && exec chroot "$0" "$@"' "$root" "$swift" \
       env -C /try HOME=/root GIT_CONFIG_COUNT=1 GIT_CONFIG_VALUE_0=https://castle.invalid/ \
       GIT_CONFIG_KEY_0=url.file:///check/.insteadOf "$swift/bin/swift" run -c "$mode" --quiet >"$root/$mode.txt" ||
-      die "the library cannot be used in $mode: $(tail "$root/$mode.txt")"
-    grep -qx "3 at 20001 from order 1" "$root/$mode.txt" || die "in $mode orders do not match: $(cat "$root/$mode.txt")"
+      die "the library example failed in $mode mode: $(tail "$root/$mode.txt")"
+    grep -qx "3 at 20001 from order 1" "$root/$mode.txt" || die "the library example printed unexpected output in $mode mode: $(cat "$root/$mode.txt")"
   done
 }
 
@@ -65,7 +65,7 @@ need_packages debootstrap iproute2 python3
 [[ -n $(compgen -G "dist/castle_*.deb") ]] || scripts/package.sh
 trap 'rm -rf "$root"' EXIT
 for part in "${parts[@]}"; do
-  [[ $(type -t "try_$part") == function ]] || die "no such part: $part (package, archive, image, library)"
+  [[ $(type -t "try_$part") == function ]] || die "unknown part '$part'; expected package, archive, image or library"
   start=$SECONDS
   new_system
   install -D -t "$root/check" Tests/Packages/trade.sh README.md

@@ -31,16 +31,16 @@ suite() {
 swift_suite() {
   swift test -c release --skip-build --quiet --filter "^$1\\." 2>&1 |
     tee ".build/test-logs/$1.raw" || return 1
-  grep -qaE 'Test run with [1-9]' ".build/test-logs/$1.raw" || { echo "no test ran" && return 1; }
+  grep -qaE 'Test run with [1-9]' ".build/test-logs/$1.raw" || { echo "no tests ran" && return 1; }
 }
 
 # How many tests a log speaks of.
 summary() {
-  grep -aoE 'Test run with [0-9]+ tests?|[0-9]+ passed.* in [0-9.]+s|[0-9]+ seeds, [0-9]+ failed|left out, as .*' "$1" | tail -n 1 | sed 's/Test run with //' || true
+  grep -aoE 'Test run with [0-9]+ tests?|[0-9]+ passed.* in [0-9.]+s|[0-9]+ seeds, [0-9]+ failed|skipped because .*' "$1" | tail -n 1 | sed 's/Test run with //' || true
 }
 
 build() {
-  echo "Building products and tests in release (the first time takes several minutes)"
+  echo "Building products and tests in release mode (the first build takes several minutes)"
   mkdir -p .build
   touch "$built_mark.new"
   swift build -c release --build-tests --quiet || die "the build failed"
@@ -69,8 +69,8 @@ for part in "${parts[@]}"; do
       [[ $part == cluster ]] && side_by_side=(-n 2 --dist loadscope) || side_by_side=()
       suite "$part" .venv/bin/python3 -m pytest -q -x --tb=short "${side_by_side[@]}" "Tests/${part^}"
       ;;
-    *) die "no such part: $part (lint, swift, sim, cluster, web, releases, packages, compat, deploy)" ;;
+    *) die "unknown part '$part'; expected lint, swift, sim, cluster, web, releases, packages, compat or deploy" ;;
   esac
 done
-((${#failed[@]} == 0)) || die "failed: ${failed[*]}"
+((${#failed[@]} == 0)) || die "these suites failed: ${failed[*]}"
 echo "All tests passed in $SECONDS s"

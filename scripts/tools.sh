@@ -12,5 +12,5 @@ forge() { # forge FOLDER PACKAGE ...
 # Installs MinIO for the S3 tests. Without it they run against moto (Tests/Cluster/object_store.py).
 need_minio() {
   [[ -x $tools/minio/bin/minio && -x $tools/minio/bin/mc ]] || forge minio minio-server minio-client ||
-    echo "MinIO cannot be installed (it needs micromamba and conda-forge): the S3 tests use moto instead"
+    echo "Cannot install MinIO, which requires micromamba and conda-forge. The S3 tests will use moto instead."
 }

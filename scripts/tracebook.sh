@@ -8,7 +8,7 @@ cd "$(dirname "$0")/.."
 traces=${1:-10000}
 seed=${2:-1}
 tracebook=${TRACEBOOK:-tracebook-conformance}
-command -v "$tracebook" >/dev/null || { echo "no $tracebook: pip install tracebook-conformance==0.6.0" >&2; exit 2; }
+command -v "$tracebook" >/dev/null || { echo "$tracebook not found; run: pip install tracebook-conformance==0.6.0" >&2; exit 2; }
 out=.build/tracebook
 mkdir -p "$out"
 flags=(-O -wmo -swift-version 6 -package-name castle -I "$out" -I Sources/CLinux/include)
@@ -41,10 +41,10 @@ done
 # A planted bug must be seen.
 if "$tracebook" run "$out/suite/order-instructions.jsonl" --candidate "$out/adapter" fokPartial \
   >"$out/planted.txt" 2>&1; then
-  echo "the referee saw no planted bug" >&2
+  echo "tracebook did not detect the injected bug" >&2
   exit 1
 fi
 grep -q 'order-instructions\|ivergence' "$out/planted.txt" || { cat "$out/planted.txt"; exit 1; }
-echo "a planted bug: seen"
+echo "injected bug: detected"
 "$tracebook" campaign --profile fifo-full-v1 --seed "$seed" --traces "$traces" \
   --events-per-trace 50 --output-dir "$out/results" --candidate "$out/adapter"

@@ -14,11 +14,11 @@ build_release() {
   local folder=$PWD/.build-$release
   CASTLE_RELEASE=$folder/build/release
   [[ ! -f $folder/built ]] || return 0
-  echo "Building the last release, $release (several minutes, once)"
+  echo "Building the last release, $release (the first build takes several minutes)"
   rm -rf "$folder/source"
   mkdir -p "$folder/source"
   git archive "$release" | tar -x -C "$folder/source" ||
-    die "commit $release is not in this clone: fetch the whole history (git fetch --unshallow)"
+    die "commit $release is not in this clone; run git fetch --unshallow"
   swift build -c release --quiet --package-path "$folder/source" --scratch-path "$folder/build" --product exnode ||
     die "the build of the last release failed"
   touch "$folder/built"

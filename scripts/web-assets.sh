@@ -21,9 +21,9 @@ download=$(mktemp -d)
 trap 'rm -rf "$download"' EXIT
 echo "$package --hash=sha256:$package_hash" >"$download/wanted.txt"
 python3 -m pip download --quiet --disable-pip-version-check --no-deps --only-binary :all: --require-hashes \
-  --dest "$download" --requirement "$download/wanted.txt" || die "the chart library cannot be fetched"
-python3 -m zipfile -e "$download"/*.whl "$download/package" || die "the package of the chart library cannot be read"
-is_right "$download/package/lightweight_charts/js/$file" || die "the chart library is not the one that was examined"
+  --dest "$download" --requirement "$download/wanted.txt" || die "cannot download the chart library ($package)"
+python3 -m zipfile -e "$download"/*.whl "$download/package" || die "cannot unpack the chart library ($package)"
+is_right "$download/package/lightweight_charts/js/$file" || die "$file does not match its pinned SHA-256 hash"
 cp LICENSE "$folder/LICENSE"
 cat >"$folder/NOTICE" <<END
 TradingView Lightweight Charts™

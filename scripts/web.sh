@@ -12,7 +12,7 @@ need_python
 scripts/web-assets.sh
 # A node that is not Debian's does not look where Debian's modules lie.
 NODE_PATH=/usr/share/nodejs /usr/bin/eslint --no-eslintrc --config Tests/Web/eslint.yaml --ext .js,.mjs --format unix \
-  web Tests/Web/unit || die "the linter finds fault with the page"
-node --test Tests/Web/unit || die "a module of the page is wrong"
-tsc -p Tests/Web/jsconfig.json || die "a type in the page is wrong"
+  web Tests/Web/unit || die "ESLint reported problems"
+node --test Tests/Web/unit || die "the JavaScript unit tests failed"
+tsc -p Tests/Web/jsconfig.json || die "the JavaScript type check failed"
 .venv/bin/python3 -m pytest -q -x --tb=short Tests/Web

@@ -21,7 +21,7 @@ if [ "$POD" = reader ]; then
 elif [ -n "$id" ]; then
   set -- --id "$id" --data-dir "/var/lib/castle/node$id" --cluster-state "$state" --peer-listen 0.0.0.0:9081
 else
-  echo "the map castle has no id for pod $place: its ids are '$ids'" >&2
+  echo "the ConfigMap castle has no node id for pod $place (ids: '$ids'); add one" >&2
   exit 1
 fi
 

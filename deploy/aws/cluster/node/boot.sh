@@ -58,7 +58,7 @@ mount_volume() {
     [[ -b $device ]] && break
     sleep 1
   done
-  [[ -b $device ]] || { echo "the volume $VOLUME did not come" && exit 1; }
+  [[ -b $device ]] || { echo "timed out waiting for volume $VOLUME to be attached" && exit 1; }
   format_if_new "$device"
   grep -q " /var/lib/castle " /etc/fstab || echo "$device /var/lib/castle ext4 noatime,nofail 0 2" >>/etc/fstab
   mountpoint -q /var/lib/castle || mount /var/lib/castle
