@@ -60,18 +60,20 @@ engine_seeds() {
   done <Tests/EngineTests/Scenarios/replay.log
 }
 
-need_packages libssl-dev libargon2-dev libqrencode-dev
+need_packages libssl-dev libargon2-dev libqrencode-dev zlib1g-dev
 mkdir -p "$out/corpus"
-for file in cmemory cwire cgzip; do
-  cc -O2 -c -ISources/CLinux/include "Sources/CLinux/$file.c" -o "$out/$file.o"
-  objects+=("$out/$file.o")
+for file in CLinux/cmemory CLinux/cwire CGzip/cgzip; do
+  cc -O2 -c "-ISources/${file%/*}/include" "Sources/$file.c" -o "$out/${file#*/}.o"
+  objects+=("$out/${file#*/}.o")
 done
 case $target in
   parsers)
     longest=1024
-    for name in Wire Schema Raft; do room $name "${watched[@]}"; done
+    # CGzip has no module map of its own, because SwiftPM generates one.
+    echo "module CGzip { header \"$PWD/Sources/CGzip/include/cgzip.h\" }" >"$out/module.modulemap"
+    for name in Wire Support Schema Raft; do room $name "${watched[@]}"; done
     for name in Engine Market; do room $name; done
-    for name in Replica Gateway; do room $name "${watched[@]}"; done
+    for name in Replica Gateway BinanceAPI; do room $name "${watched[@]}"; done
     link Tests/GatewayTests/Parser{Fuzz,Seeds}.swift Tests/Fuzz/ParserTarget.swift
     export CASTLE_SEEDS=$out/corpus
     ;;

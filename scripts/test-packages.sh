@@ -41,7 +41,7 @@ try_image() {
 try_library() {
   local swift mode
   swift=$(realpath "$(dirname "$(realpath "$(command -v swiftc)")")/..")
-  add git libssl-dev zlib1g-dev pkg-config g++ binutils-gold libcurl4 libxml2 libedit2 libncurses6 \
+  add git libssl-dev pkg-config g++ binutils-gold libcurl4 libxml2 libedit2 libncurses6 \
     libsqlite3-0 tzdata ca-certificates
   git clone -q --bare . "$root/check/castle.git"
   git -C "$root/check/castle.git" tag -f 0.1.0 >/dev/null

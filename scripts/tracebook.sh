@@ -11,7 +11,7 @@ tracebook=${TRACEBOOK:-tracebook-conformance}
 command -v "$tracebook" >/dev/null || { echo "$tracebook not found; run: pip install tracebook-conformance==0.6.0" >&2; exit 2; }
 out=.build/tracebook
 mkdir -p "$out"
-flags=(-O -wmo -swift-version 6 -package-name castle -I "$out" -I Sources/CLinux/include)
+flags=(-O -wmo -swift-version 6 -package-name castle -I "$out" -I Sources/CLinux/include -I Sources/COpenSSL)
 build() { # MODULE SOURCE...
   local module=$1
   shift
@@ -23,7 +23,7 @@ build Wire $(find Sources/Wire -name '*.swift' | sort)
 build Schema $(find Sources/Schema -name '*.swift' | sort)
 build Engine $(find Sources/Engine -name '*.swift' | sort)
 swiftc "${flags[@]}" -static-stdlib -module-name Tracebook scripts/tracebook/*.swift \
-  "$out/Wire.o" "$out/Schema.o" "$out/Engine.o" "$out/cmemory.o" "$out/cwire.o" -o "$out/adapter"
+  "$out/Wire.o" "$out/Schema.o" "$out/Engine.o" "$out/cmemory.o" "$out/cwire.o" -lcrypto -o "$out/adapter"
 rm -rf "$out/results" "$out/suite"
 "$tracebook" sample "$out/suite" --suite-version v2 >/dev/null
 # Pro-rata allocation is no rule of this engine.
