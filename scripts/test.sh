@@ -9,7 +9,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/python.sh
 . scripts/tools.sh
 
-suites=(Tidy Wire Support Raft Engine Storage Remote Replica Market Gateway Simulator)
 parts=("$@")
 ((${#parts[@]} > 0)) || parts=(lint swift sim cluster web releases packages compat deploy)
 failed=()
@@ -54,8 +53,8 @@ for part in "${parts[@]}"; do
   case $part in
     lint) suite lint scripts/lint.sh ;;
     swift)
-      for name in "${suites[@]}"; do
-        suite "${name}Tests" swift_suite "${name}Tests"
+      for folder in Tests/*Tests; do
+        suite "${folder#Tests/}" swift_suite "${folder#Tests/}"
       done
       suite allocations scripts/allocations.sh
       ;;
