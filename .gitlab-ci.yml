@@ -1,6 +1,6 @@
-# Every push has to pass what `make test` runs. A tag such as 0.2.0 publishes package, archive and image of that version,
-# with their checksums.
-stages: [test, package, publish]
+# Runs every part of `make test` on each push. A tag such as 0.2.0 publishes the package, archive and image of that
+# version, with their checksums.
+stages: [build, test, package, publish]
 
 workflow:
   rules:
@@ -12,17 +12,36 @@ workflow:
   before_script:
     - apt-get update && apt-get install -y --no-install-recommends git make
 
+# Builds once, and runs the parts of `make test` that need the build directory.
+build:
+  extends: .swift
+  stage: build
+  timeout: 2h
+  rules:
+    - if: $CI_COMMIT_BRANCH
+  script:
+    - scripts/test.sh swift sim packages
+    - tar -czf binaries.tar.gz -C .build/release exnode exctl exbench
+  artifacts:
+    paths: [binaries.tar.gz]
+    expire_in: 1 day
+
+# Runs the other parts in parallel against those binaries.
 test:
   extends: .swift
   stage: test
-  timeout: 3h
+  timeout: 1h
   rules:
     - if: $CI_COMMIT_BRANCH
+  parallel:
+    matrix:
+      - PART: [lint, cluster, web, releases, compat, deploy]
   variables:
-    # They need hosts of their own, which a container without further rights cannot make.
+    # These checks create network namespaces, which an unprivileged container cannot do.
     CASTLE_LEAVE_OUT: aws kubernetes
   script:
-    - make test
+    - mkdir -p .build/release && tar -xzf binaries.tar.gz -C .build/release
+    - CASTLE_BUILD=$PWD/.build/release scripts/test.sh "$PART"
 
 package:
   extends: .swift
@@ -31,7 +50,7 @@ package:
     - if: $CI_COMMIT_TAG
   script:
     - make deb
-    # The program has to call itself what the tag says.
+    # The version of the binaries must match the tag.
     - ls "dist/castle_${CI_COMMIT_TAG}_amd64.deb"
   artifacts:
     paths: [dist]

@@ -3,6 +3,7 @@
 # sim, cluster, web, releases, packages, compat, deploy). ALL=1 adds the clients of compat that take minutes to install.
 #
 # Products and tests are built once, in release, in one folder. Each suite prints one line; a failing one prints all.
+# If CASTLE_BUILD names a directory of prebuilt binaries, only the parts swift, sim and packages need that build.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
@@ -47,7 +48,7 @@ build() {
 }
 
 need_build_packages librdkafka1 python3 python3-venv
-build
+if [[ -z ${CASTLE_BUILD:-} || " ${parts[*]} " =~ \ (swift|sim|packages)\  ]]; then build; fi
 mkdir -p .build/test-logs
 for part in "${parts[@]}"; do
   case $part in

@@ -8,6 +8,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/python.sh
 
 need_packages chromium eslint nodejs node-typescript
+python3 -m pip --version >/dev/null 2>&1 || need_packages python3-pip
 need_python
 scripts/web-assets.sh
 # A node that is not Debian's does not look where Debian's modules lie.

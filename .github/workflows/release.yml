@@ -1,4 +1,4 @@
-# A tag such as 0.2.0 publishes package, archive and image of that version, with their checksums.
+# A tag such as 0.2.0 publishes the package, archive and image of that version, with their checksums.
 name: release
 
 on:
@@ -18,7 +18,7 @@ jobs:
       - uses: actions/checkout@v5
       - run: git config --global --add safe.directory "$PWD"
       - run: make deb
-      - name: The program has to call itself what the tag says
+      - name: Check that the version matches the tag
         run: ls "dist/castle_${GITHUB_REF_NAME}_amd64.deb"
       - uses: actions/upload-artifact@v4
         with:
