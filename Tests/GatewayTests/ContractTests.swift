@@ -20,7 +20,7 @@ import Testing
   }
 
   /// Checks that every released operation still exists and accepts its parameters.
-  private func check(_ kind: String, _ operations: [(String, Gateway.Operation)]) throws {
+  private func check(_ kind: String, _ operations: [(String, BinanceAPI.Operation)]) throws {
     var now: Set<String> = []
     for (name, operation) in operations {
       now.insert(name)

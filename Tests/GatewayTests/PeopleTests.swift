@@ -15,9 +15,10 @@ import Wire
   init() throws { house = try PeopleVenue() }
 
   @Test func `what programs sign under the same prefix is not a person's`() {
-    #expect(CustomerService.serves("/castle/v1/me") && CustomerService.serves("/castle/v1/nothing"))
-    for route in RouteTable.standard.all where route.path.hasPrefix(CustomerService.prefix) {
-      #expect(!CustomerService.serves(route.path))
+    let api = RESTAPI()
+    #expect(!api.hasRoute("/castle/v1/me") && !api.hasRoute("/castle/v1/nothing"))
+    for route in RouteTable.standard.all where route.path.hasPrefix(HTTPRequest.castlePrefix) {
+      #expect(api.hasRoute(route.path))
     }
   }
 
