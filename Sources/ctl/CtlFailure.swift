@@ -1,5 +1,6 @@
 // CtlFailure: the error of a failed command, with a one-line message and an exit code.
 
+import Glibc
 import Remote
 
 /// The exit codes. Scripts depend on them, so never renumber them. ArgumentParser exits with 64 for
@@ -47,6 +48,9 @@ func reporting<Value>(_ call: @autoclosure () throws -> Value) throws(CtlFailure
 }
 
 extension CtlFailure {
+  /// Describes the system call that has just failed on `file`.
+  init(errnoAt file: String) { self.init("\(file): \(String(cString: strerror(errno)))") }
+
   init(_ failure: BucketFailure) {
     self.init(
       failure.description, code: failure.isUnreachable ? ExitStatus.unreachable : ExitStatus.failed,

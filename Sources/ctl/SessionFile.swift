@@ -30,19 +30,15 @@ struct SessionFile {
     let new = path + ".new"
     unlink(new)
     let descriptor = open(new, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else { throw failure() }
+    guard descriptor >= 0 else { throw CtlFailure(errnoAt: path) }
     let bytes = Array((token + "\n").utf8)
     let written = Glibc.write(descriptor, bytes, bytes.count)
     guard close(descriptor) == 0, written == bytes.count, rename(new, path) == 0 else {
-      throw failure()
+      throw CtlFailure(errnoAt: path)
     }
   }
 
   func clear() throws(CtlFailure) {
-    guard unlink(path) == 0 || errno == ENOENT else { throw failure() }
-  }
-
-  private func failure() -> CtlFailure {
-    CtlFailure("\(path): \(String(cString: strerror(errno)))")
+    guard unlink(path) == 0 || errno == ENOENT else { throw CtlFailure(errnoAt: path) }
   }
 }

@@ -120,24 +120,3 @@ struct AuditCommand: ParsableCommand {
       .flatMap { try? JSONValue.parse(Array($0)) }?["number"]?.integer
   }
 }
-
-/// Reads a file of any size line by line.
-enum Lines {
-  private static let lineMax = 1 << 20
-
-  static func each(of path: String, _ body: ([UInt8]) throws -> Void) throws {
-    guard let file = fopen(path, "r") else {
-      throw CtlFailure("\(path): \(String(cString: strerror(errno)))")
-    }
-    defer { fclose(file) }
-    var line: UnsafeMutablePointer<CChar>?
-    var size = 0
-    defer { free(line) }
-    while case let count = getline(&line, &size, file), count > 0 {
-      guard count <= lineMax, let line else { throw CtlFailure("\(path): a line is too long") }
-      var bytes = UnsafeBufferPointer(start: line, count: count).map { UInt8(bitPattern: $0) }
-      while let last = bytes.last, last == 0x0A || last == 0x0D { bytes.removeLast() }
-      if !bytes.isEmpty { try body(bytes) }
-    }
-  }
-}

@@ -71,7 +71,7 @@ struct DebugCommand: ParsableCommand {
 
     private static func write(_ bytes: [UInt8], to path: String) throws {
       let file = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0o600)
-      guard file >= 0 else { throw CtlFailure("\(path): \(String(cString: strerror(errno)))") }
+      guard file >= 0 else { throw CtlFailure(errnoAt: path) }
       defer { close(file) }
       try writeAll(bytes, to: file, path)
     }

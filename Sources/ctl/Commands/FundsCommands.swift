@@ -258,18 +258,3 @@ struct TransferCommand: ParsableCommand {
       })
   }
 }
-
-/// Percent-encodes `text` for use in a URL.
-func escaped(_ text: String) -> String {
-  var out = ""
-  for byte in text.utf8 {
-    let isPlain =
-      (0x30...0x39).contains(byte) || (0x41...0x5A).contains(byte) || (0x61...0x7A).contains(byte)
-    if isPlain {
-      out.unicodeScalars.append(Unicode.Scalar(byte))
-    } else {
-      out += "%" + Hex.encode(byte)
-    }
-  }
-  return out
-}

@@ -143,10 +143,3 @@ struct AcceptCommand: ParsableCommand {
       })
   }
 }
-
-extension JSONValue {
-  /// Formats a field that holds microseconds since 1970 as a UTC time.
-  func time(_ name: String) -> String {
-    self[name]?.integer.map { $0 == 0 ? "-" : CivilTime.text($0) + " UTC" } ?? "-"
-  }
-}

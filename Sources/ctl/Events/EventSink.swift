@@ -32,12 +32,12 @@ final class EventFile: EventSink {
   init(path: String) throws(CtlFailure) {
     self.path = path
     descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-    guard descriptor >= 0 else { throw failure(path) }
+    guard descriptor >= 0 else { throw CtlFailure(errnoAt: path) }
     let end = lseek(descriptor, 0, SEEK_END)
     let start = max(0, end - Self.lineBytesMax)
     var tail = [UInt8](repeating: 0, count: Int(end - start))
     guard end >= 0, pread(descriptor, &tail, tail.count, start) == tail.count else {
-      throw failure(path)
+      throw CtlFailure(errnoAt: path)
     }
     let whole = (tail.lastIndex(of: UInt8(ascii: "\n")) ?? -1) + 1
     last = eventNumber(tail[..<whole])
@@ -49,30 +49,14 @@ final class EventFile: EventSink {
     }
     guard ftruncate(descriptor, start + off_t(whole)) == 0,
       lseek(descriptor, 0, SEEK_END) >= 0
-    else { throw failure(path) }
+    else { throw CtlFailure(errnoAt: path) }
   }
 
   deinit { close(descriptor) }
 
   func append(_ lines: [UInt8]) throws(CtlFailure) {
     try writeAll(lines, to: descriptor, path)
-    guard fdatasync(descriptor) == 0 else { throw failure(path) }
+    guard fdatasync(descriptor) == 0 else { throw CtlFailure(errnoAt: path) }
     last = eventNumber(lines)
   }
-}
-
-func writeAll(_ bytes: [UInt8], to descriptor: Int32, _ name: String) throws(CtlFailure) {
-  var written = 0
-  while written < bytes.count {
-    let count = bytes.withUnsafeBytes { p in
-      p.baseAddress.map { write(descriptor, $0 + written, p.count - written) } ?? 0
-    }
-    if count < 0, errno == EINTR { continue }
-    guard count > 0 else { throw failure(name) }
-    written += count
-  }
-}
-
-private func failure(_ name: String) -> CtlFailure {
-  CtlFailure("\(name): \(String(cString: strerror(errno)))")
 }

@@ -46,3 +46,14 @@ extension JSONValue {
     return String(decoding: writer.bytes, as: UTF8.self).escapingControls()
   }
 }
+
+extension JSONValue.Field {
+  init(_ name: String, _ value: JSONValue) { self.init(name: name, value: value) }
+}
+
+extension JSONValue {
+  /// Formats a field that holds microseconds since 1970 as a UTC time.
+  func time(_ name: String) -> String {
+    self[name]?.integer.map { $0 == 0 ? "-" : CivilTime.text($0) + " UTC" } ?? "-"
+  }
+}

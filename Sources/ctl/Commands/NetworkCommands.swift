@@ -1,10 +1,9 @@
-// MoneyCommands: networks, withdrawal limits, deposit addresses and accounting reports.
+// NetworkCommands: blockchain networks, daily withdrawal limits and deposit addresses.
 //
 // Not here: individual funds movements (FundsCommands), the custody connector, which calls the
 // admin API directly.
 
 import ArgumentParser
-import Glibc
 import Support
 
 struct NetworkCommand: ParsableCommand {
@@ -71,63 +70,6 @@ struct NetworkCommand: ParsableCommand {
     /// Formats a limit, showing 0 (no limit) as a dash.
     private static func bound(_ value: JSONValue?) -> String {
       value?.text?.contains { ("1"..."9").contains($0) } == true ? value?.cell ?? "-" : "-"
-    }
-  }
-}
-
-/// One KEY=VALUE setting of a network.
-private struct NetworkTerm {
-  private enum Value {
-    case flag(Bool)
-    case count(UInt16)
-    case text(String)
-  }
-
-  private static let flags = ["deposits", "withdrawals", "default", "needsTag"]
-  private static let texts = [
-    "fee", "min", "max", "step", "aloneMax", "oneMax", "depositMin", "sharedAddress",
-    "addressPattern", "tagPattern",
-  ]
-
-  private let name: String
-  private let value: Value
-
-  /// Parses a setting. Keys are case-insensitive.
-  init(_ text: String) throws {
-    let halves = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-    let key = halves[0].lowercased()
-    guard halves.count == 2,
-      let name = (Self.flags + Self.texts + ["confirmations"]).first(where: {
-        $0.lowercased() == key
-      })
-    else {
-      throw ValidationError(
-        "'\(text)' is not a network setting (KEY=VALUE); see 'exctl network set --help'")
-    }
-    self.name = name
-    let value = String(halves[1])
-    if Self.texts.contains(name) {
-      self.value = .text(value)
-    } else if name == "confirmations" {
-      guard let count = UInt16(value) else {
-        throw ValidationError("'\(text)': expected an integer from 0 to 65535")
-      }
-      self.value = .count(count)
-    } else {
-      let isOn = ["on": true, "yes": true, "true": true, "off": false, "no": false, "false": false]
-      guard let flag = isOn[value.lowercased()] else {
-        throw ValidationError("'\(text)': expected on or off")
-      }
-      self.value = .flag(flag)
-    }
-  }
-
-  func write(to w: inout JSONWriter) {
-    w.key(dynamic: name)
-    switch value {
-    case .flag(let flag): w.bool(flag)
-    case .count(let count): w.int(count)
-    case .text(let text): w.string(text)
     }
   }
 }
@@ -229,76 +171,6 @@ struct AddressCommand: ParsableCommand {
         var table = Table("NETWORK", "UNUSED")
         for item in answer["stock"]?.elements ?? [] {
           table.add(item.cell("network"), item.cell("unused"))
-        }
-        return table.text
-      }
-    }
-  }
-}
-
-struct ReportCommand: ParsableCommand {
-  static let configuration = CommandConfiguration(
-    commandName: "report", abstract: "Print accounting reports.",
-    subcommands: [Totals.self, Fees.self, Statement.self])
-
-  struct Fees: ParsableCommand {
-    static let configuration = CommandConfiguration(
-      abstract: "Show trading and withdrawal fee income by day (UTC) and asset.")
-    @Option(help: "The number of days, including today.") var days = 31
-    @OptionGroup var cluster: ClusterOptions
-
-    func run() throws {
-      try cluster.show(.get("reports/fees?days=\(days)")) { answer in
-        var table = Table("DAY", "ASSET", "TRADES", "WITHDRAWALS")
-        for item in answer["fees"]?.elements ?? [] {
-          table.add(
-            item.cell("day"), item.cell("asset"), item.cell("trades"), item.cell("withdrawals"))
-        }
-        return table.text
-      }
-    }
-  }
-
-  struct Statement: ParsableCommand {
-    static let configuration = CommandConfiguration(
-      abstract: "Print every balance change of an account as CSV.")
-    @Argument(help: "The account name or id.") var account: String
-    @Option(help: "The number of days to cover, ending now.") var days = 31
-    @OptionGroup var cluster: ClusterOptions
-
-    func run() throws {
-      let client = try cluster.client()
-      var (table, next) = ([UInt8](), String?("days=\(days)"))
-      while let query = next {
-        let (page, _) = try client.answer(.get("accounts/\(escaped(account))/statement?\(query)"))
-        // Keep the header row of the first page only.
-        let head = page.body.firstIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? 0
-        table += table.isEmpty ? page.body[...] : page.body[head...]
-        next = page.headers["x-castle-next"]
-      }
-      guard cluster.printing.output == .json else {
-        return try writeLines(table)
-      }
-      let text = JSONValue.string(String(decoding: table, as: UTF8.self))
-      cluster.printing.show(.object([.init("statement", text)]))
-    }
-  }
-
-  struct Totals: ParsableCommand {
-    static let configuration = CommandConfiguration(
-      abstract: "Compare the sum of all balances with the wallets' reports and payments in flight.")
-    @OptionGroup var cluster: ClusterOptions
-
-    func run() throws {
-      try cluster.show(.get("custody/holdings")) { answer in
-        var table = Table("ASSET", "OWED", "HELD", "IN FLIGHT", "FEES", "REPORTED", "")
-        for item in answer["holdings"]?.elements ?? [] {
-          let isReported = item["reported"] != .bool(false)
-          let problem = isReported ? "LESS THAN OWED" : "NO WALLET REPORT"
-          table.add(
-            item.cell("asset"), item.cell("owed"), isReported ? item.cell("held") : "-",
-            item.cell("inFlight"), item.cell("fees"), isReported ? item.time("toldAt") : "-",
-            item["short"] == .bool(true) ? problem : "")
         }
         return table.text
       }

@@ -1,4 +1,4 @@
-// PeopleCommands: the policies for all users, and service logins.
+// PolicyCommands: the policies for all users, and service logins.
 //
 // Not here: individual users (PersonCommands).
 

@@ -1,10 +1,9 @@
-// Setting: helpers for subcommands that show a setting or change a part of it.
+// SettingHelpers: helpers for subcommands that show a setting or change a part of it.
 //
 // The admin API replaces a setting as a whole. A subcommand therefore reads the current value and
 // sends it back with the changes. If two operators do so concurrently, the later write wins.
 // Not here: the subcommands.
 
-import ArgumentParser
 import Support
 
 extension ClusterOptions {
@@ -42,10 +41,4 @@ extension JSONValue {
 
   /// The strings in an array.
   var texts: [String] { elements?.compactMap(\.text) ?? [] }
-}
-
-/// An `on` or `off` argument.
-enum Switch: String, ExpressibleByArgument, CaseIterable {
-  case on
-  case off
 }

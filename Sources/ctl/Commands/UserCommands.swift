@@ -1,4 +1,4 @@
-// PersonCommands: invites, inspects and manages customers and operators.
+// UserCommands: invites, inspects and manages customers and operators.
 //
 // Not here: logging in (LoginCommands), the policies for all users (PeopleCommands).
 

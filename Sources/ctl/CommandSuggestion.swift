@@ -1,4 +1,4 @@
-// Spelling: suggests the closest match for a misspelled subcommand.
+// CommandSuggestion: suggests the closest match for a misspelled subcommand.
 //
 // Not here: misspelled options, which ArgumentParser handles.
 

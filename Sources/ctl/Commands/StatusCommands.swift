@@ -1,0 +1,165 @@
+// StatusCommands: the status, health and verify subcommands, which query every node.
+
+import ArgumentParser
+import Glibc
+import Remote
+import Support
+import Wire
+
+struct StatusCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "status",
+    abstract: "Show the role, term, log indexes and state hash of every node.")
+  @OptionGroup var cluster: ClusterOptions
+
+  func run() throws {
+    let client = try cluster.client()
+    var round = StatusPoll(client)
+    round.others = UnreachableMember.find(round, client)
+    if cluster.printing.output == .json || !round.statuses.isEmpty {
+      cluster.printing.show(round.json) { round.table }
+    }
+    try round.requireAnswer()
+    if let divergence = round.divergence { throw CtlFailure(divergence) }
+  }
+}
+
+struct HealthCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "health", abstract: "Check whether the nodes are ready.",
+    discussion: "Exits with 0 if they are ready, 1 if they are not, and 2 if no node is reachable.")
+
+  @Option(
+    help: ArgumentHelp("The maximum time to wait for readiness, in seconds.", valueName: "seconds"))
+  var wait: Double = 0
+
+  @Option(
+    help: ArgumentHelp("The number of nodes that must be ready. Default: all.", valueName: "count"))
+  var nodes: Int?
+
+  @OptionGroup var cluster: ClusterOptions
+
+  func run() throws {
+    let configured = try cluster.client()
+    let wanted = nodes ?? configured.urls.count
+    guard (1...configured.urls.count).contains(wanted) else {
+      throw ValidationError("--nodes must be from 1 to \(configured.urls.count)")
+    }
+    let end = HTTPClientRequest.now() + wait
+    let client = AdminClient(
+      urls: configured.urls, token: configured.token,
+      seconds: wait > 0 ? min(configured.seconds, 2) : configured.seconds, caFile: configured.caFile
+    )
+    var round = StatusPoll(client)
+    while round.readyCount < wanted, HTTPClientRequest.now() < end {
+      usleep(100_000)
+      round = StatusPoll(client)
+    }
+    cluster.printing.show(round.json) {
+      "\(round.readyCount) of \(configured.urls.count) nodes are ready"
+    }
+    try round.requireAnswer()
+    if let divergence = round.divergence { throw CtlFailure(divergence) }
+    if round.readyCount < wanted { throw CtlFailure(Self.reasons(round)) }
+  }
+
+  /// Describes why each unready node is not ready.
+  private static func reasons(_ round: StatusPoll) -> String {
+    let reasons = round.answers.compactMap { answer -> String? in
+      switch answer.result {
+      case .success(let status) where status["ready"] == .bool(true): nil
+      case .success(let status):
+        "node \(status.cell("id")): \(status["reason"]?.text ?? "not ready")"
+      case .failure(let failure): failure.description
+      }
+    }
+    return "not ready: " + reasons.joined(separator: "; ")
+  }
+}
+
+struct VerifyCommand: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "verify",
+    abstract: "Compare the state of all members at one log index.",
+    discussion: """
+      Queries the nodes at the admin URLs. Exits with 1 if a member's state differs, or if a \
+      member does not respond or has no admin URL in the list.
+      """)
+  @OptionGroup var cluster: ClusterOptions
+
+  @Option(
+    help: ArgumentHelp(
+      "The maximum time to wait for all state hashes, in seconds.", valueName: "seconds"))
+  var wait: Double = 30
+
+  /// The state hash that one node reported, if any.
+  private struct Finding {
+    var node: String
+    var hash: String?
+    var hasAnswered = true
+  }
+
+  func run() throws {
+    let client = try cluster.client()
+    let answer = try client.send(.post("verify") { _ in })
+    guard let index = answer["index"]?.integer else {
+      throw CtlFailure("the response has no log index")
+    }
+    let end = HTTPClientRequest.now() + wait
+    var round = StatusPoll(client)
+    var found = Self.findings(round, index)
+    while found.contains(where: { $0.hash == nil }), HTTPClientRequest.now() < end {
+      usleep(50_000)
+      round = StatusPoll(client)
+      found = Self.findings(round, index)
+    }
+    let unseen = round.unseenMembers.map { "node \($0)" }
+    // A URL that did not respond belongs to one of the unseen members, so avoid listing it twice.
+    if !unseen.isEmpty { found.removeAll { !$0.hasAnswered } }
+    show(found + unseen.map { Finding(node: $0) }, index)
+    guard Set(found.compactMap(\.hash)).count <= 1 else {
+      throw CtlFailure("the nodes differ in their state at log index \(index)")
+    }
+    let silent = found.filter { $0.hash == nil }.map(\.node)
+    var gaps: [String] = []
+    if !silent.isEmpty {
+      gaps.append("no state hash at log index \(index) from \(silent.joined(separator: ", "))")
+    }
+    if !unseen.isEmpty {
+      gaps.append(
+        "not compared (did not answer, or no admin URL leads there): "
+          + unseen.joined(separator: ", "))
+    }
+    guard gaps.isEmpty else { throw CtlFailure(gaps.joined(separator: "; ")) }
+  }
+
+  private func show(_ found: [Finding], _ index: Int64) {
+    let hashes = found.map { finding in
+      JSONValue.object([
+        .init("node", .string(finding.node)),
+        .init("stateHash", finding.hash.map { .string($0) } ?? .null),
+      ])
+    }
+    let isEqual = Set(found.map(\.hash)).count == 1 && found.first?.hash != nil
+    let json = JSONValue.object([
+      .init("index", .number("\(index)")), .init("equal", .bool(isEqual)),
+      .init("hashes", .array(hashes)),
+    ])
+    cluster.printing.show(json) {
+      var table = Table("NODE", "STATE HASH @\(index)")
+      for finding in found { table.add(finding.node, finding.hash ?? "-") }
+      return table.text
+    }
+  }
+
+  /// Returns each queried node's state hash at `index`, if it has one.
+  private static func findings(_ round: StatusPoll, _ index: Int64) -> [Finding] {
+    round.answers.map { url, result in
+      guard case .success(let status) = result else {
+        return Finding(node: url.description, hasAnswered: false)
+      }
+      let at = status["hashes"]?.elements?.first { $0["index"]?.integer == index }
+      return Finding(node: "node \(status.cell("id"))", hash: at?["stateHash"]?.text)
+    }
+  }
+}

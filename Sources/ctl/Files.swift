@@ -1,0 +1,58 @@
+// Files: reads input files and writes output, with errors that name the file.
+
+import Glibc
+
+/// Reads a file. Throws if it is larger than `bytesMax`.
+func smallFile(_ path: String, what: String, bytesMax: Int) throws(CtlFailure) -> [UInt8] {
+  let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+  guard descriptor >= 0 else { throw CtlFailure(errnoAt: "\(what) \(path)") }
+  defer { close(descriptor) }
+  var bytes = [UInt8](repeating: 0, count: bytesMax + 1)
+  var count = 0
+  while count < bytes.count {
+    let more = bytes.withUnsafeMutableBytes { p in
+      p.baseAddress.map { read(descriptor, $0 + count, p.count - count) } ?? 0
+    }
+    guard more >= 0 else { throw CtlFailure(errnoAt: "\(what) \(path)") }
+    if more == 0 { break }
+    count += more
+  }
+  guard count <= bytesMax else {
+    throw CtlFailure("\(what) \(path): longer than \(bytesMax) bytes")
+  }
+  return Array(bytes[..<count])
+}
+
+/// Writes all bytes, continuing after a partial write.
+func writeAll(_ bytes: [UInt8], to descriptor: Int32, _ name: String) throws(CtlFailure) {
+  var written = 0
+  while written < bytes.count {
+    let count = bytes.withUnsafeBytes { p in
+      p.baseAddress.map { write(descriptor, $0 + written, p.count - written) } ?? 0
+    }
+    if count < 0, errno == EINTR { continue }
+    guard count > 0 else { throw CtlFailure(errnoAt: name) }
+    written += count
+  }
+}
+
+/// Reads a file of any size line by line.
+enum Lines {
+  private static let lineMax = 1 << 20
+
+  static func each(of path: String, _ body: ([UInt8]) throws -> Void) throws {
+    guard let file = fopen(path, "r") else {
+      throw CtlFailure(errnoAt: path)
+    }
+    defer { fclose(file) }
+    var line: UnsafeMutablePointer<CChar>?
+    var size = 0
+    defer { free(line) }
+    while case let count = getline(&line, &size, file), count > 0 {
+      guard count <= lineMax, let line else { throw CtlFailure("\(path): a line is too long") }
+      var bytes = UnsafeBufferPointer(start: line, count: count).map { UInt8(bitPattern: $0) }
+      while let last = bytes.last, last == 0x0A || last == 0x0D { bytes.removeLast() }
+      if !bytes.isEmpty { try body(bytes) }
+    }
+  }
+}
