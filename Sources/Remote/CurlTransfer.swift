@@ -27,7 +27,7 @@ final class CurlTransfer {
 
   func perform() -> Result<HTTPClientResponse, HTTPClientError> {
     guard let handle = Self.acquireHandle() else {
-      return .failure(trouble("libcurl cannot be initialised", isTransient: false))
+      return .failure(failure("libcurl cannot be initialised", isTransient: false))
     }
     var headers: UnsafeMutablePointer<curl_slist>?
     let detail = UnsafeMutablePointer<CChar>.allocate(capacity: Int(CURL_ERROR_SIZE))
@@ -44,7 +44,7 @@ final class CurlTransfer {
     installCallbacks(handle)
     let code = send(handle)
     guard code == CURLE_OK else {
-      return .failure(trouble(code, detail: String(cString: detail), handle))
+      return .failure(failure(code, detail: String(cString: detail), handle))
     }
     castle_curl_get_long(handle, CURLINFO_RESPONSE_CODE, &response.status)
     return .success(response)
@@ -169,35 +169,35 @@ final class CurlTransfer {
 
   // MARK: Errors
 
-  private func trouble(
+  private func failure(
     _ code: CURLcode, detail: String, _ handle: UnsafeMutableRawPointer
   ) -> HTTPClientError {
     let reason = detail.isEmpty ? String(cString: curl_easy_strerror(code)) : detail
     switch code {
     case CURLE_OPERATION_TIMEDOUT:
-      return trouble(wasSent ? "timed out waiting for the response" : "timed out connecting")
+      return failure(wasSent ? "timed out waiting for the response" : "timed out connecting")
     case CURLE_COULDNT_CONNECT where !request.allowsProxy:
       var number = 0
       castle_curl_get_long(handle, CURLINFO_OS_ERRNO, &number)
-      return trouble(number == 0 ? reason : String(cString: strerror(Int32(number))))
+      return failure(number == 0 ? reason : String(cString: strerror(Int32(number))))
     case CURLE_COULDNT_CONNECT:
       // The detail names the proxy, if any. Its duration would defeat the suppression of repeated errors.
-      return trouble(String(reason.split(separator: " after ").first ?? ""))
+      return failure(String(reason.split(separator: " after ").first ?? ""))
     case CURLE_GOT_NOTHING, CURLE_PARTIAL_FILE, CURLE_ABORTED_BY_CALLBACK:
-      return trouble("the connection was closed before the response was complete")
-    case CURLE_WRITE_ERROR: return trouble("the response is too large", isTransient: false)
+      return failure("the connection was closed before the response was complete")
+    case CURLE_WRITE_ERROR: return failure("the response is too large", isTransient: false)
     case CURLE_UNSUPPORTED_PROTOCOL, CURLE_WEIRD_SERVER_REPLY:
-      return trouble("the response is not HTTP; check the port", isTransient: false)
+      return failure("the response is not HTTP; check the port", isTransient: false)
     case CURLE_PEER_FAILED_VERIFICATION:
-      return trouble(certificateProblem(reason), isTransient: false)
+      return failure(certificateProblem(reason), isTransient: false)
     case CURLE_SSL_CACERT_BADFILE:
       let file = request.caFile ?? "the system's trust store"
-      return trouble(
+      return failure(
         "cannot load certificates from \(file); set \(request.caSetting) to a readable PEM file",
         isTransient: false)
     case CURLE_SSL_CONNECT_ERROR where reason.contains("wrong version number"):
-      return trouble("the server does not use TLS; use http://", isTransient: false)
-    default: return trouble(PlainText.trimmed(reason))
+      return failure("the server does not use TLS; use http://", isTransient: false)
+    default: return failure(PlainText.trimmed(reason))
     }
   }
 
@@ -212,7 +212,7 @@ final class CurlTransfer {
       + "lists, or reissue it with '\(host)' as a subject alternative name"
   }
 
-  private func trouble(_ text: String, isTransient: Bool = true) -> HTTPClientError {
+  private func failure(_ text: String, isTransient: Bool = true) -> HTTPClientError {
     HTTPClientError(
       description: "\(request.url): \(text)", wasSent: wasSent, isTransient: isTransient)
   }

@@ -85,18 +85,18 @@ struct ClusterOptions: ParsableArguments {
     _ call: @autoclosure () throws -> AdminClient.Call, defaultTimeout: Double = 15,
     table: ((JSONValue) -> String)? = nil
   ) throws {
-    let answer = try client(defaultTimeout: defaultTimeout).send(try call())
-    if let number = answer["proposal"]?.integer {
+    let response = try client(defaultTimeout: defaultTimeout).send(try call())
+    if let number = response["proposal"]?.integer {
       let waiting =
         "Approval required: created proposal \(number) (exctl proposal approve \(number))"
       let secrets = ["apiKey", "secretKey", "token"].compactMap { name in
-        answer[name]?.text.map { "\(name)  \($0)" }
+        response[name]?.text.map { "\(name)  \($0)" }
       }
       let advice = secrets.isEmpty ? [] : ["Save these now. They work once it is approved:"]
-      return printing.show(answer) { ([waiting] + advice + secrets).joined(separator: "\n") }
+      return printing.show(response) { ([waiting] + advice + secrets).joined(separator: "\n") }
     }
-    guard let table else { return printing.show(answer) }
-    printing.show(answer) { table(answer) }
+    guard let table else { return printing.show(response) }
+    printing.show(response) { table(response) }
   }
 
   private static func environment(_ name: String) -> String? {

@@ -6,10 +6,10 @@ import ArgumentParser
 import Support
 import Wire
 
-enum Spelling {
+enum CommandSuggestion {
   /// Returns an error message if an argument is an unknown subcommand. It names the closest match,
   /// or lists all subcommands.
-  static func objection(to arguments: [String]) -> String? {
+  static func message(for arguments: [String]) -> String? {
     var command: any ParsableCommand.Type = Exctl.self
     var path = "exctl"
     for word in arguments {

@@ -25,18 +25,18 @@ struct CtlFailure: Error, CustomStringConvertible {
   let description: String
   let code: Int32
   /// The error code in the node's response. Nodes of release 0.1 send none.
-  let refusal: String?
+  let errorCode: String?
   /// Whether a retry may succeed without operator action.
   let isTransient: Bool
 
   init(
-    _ description: String, code: Int32 = ExitStatus.failed, refusal: String? = nil,
+    _ description: String, code: Int32 = ExitStatus.failed, errorCode: String? = nil,
     isTransient: Bool = false
   ) {
     self.isTransient = isTransient || code == ExitStatus.unreachable
     self.description = description
     self.code = code
-    self.refusal = refusal
+    self.errorCode = errorCode
   }
 }
 

@@ -31,10 +31,10 @@ import Glibc
       ReversalCommand.self, AssetCommand.self, SettingsCommand.self,
       SymbolCommand.self, LogCommand.self, SnapshotCommand.self, RecoverCommand.self,
       GenesisCommand.self, EventsCommand.self, LoginCommand.self, LogoutCommand.self,
-      WhoamiCommand.self, AcceptCommand.self, PersonCommand.self, PeoplePolicyCommand.self,
+      WhoamiCommand.self, AcceptCommand.self, UserCommand.self, PolicyCommand.self,
       ProposalCommand.self,
       ServiceCommand.self, OrderCommand.self, AuditCommand.self, NetworkCommand.self,
-      AllowanceCommand.self, AddressCommand.self, ReportCommand.self, DemoCommand.self,
+      WithdrawalLimitCommand.self, AddressCommand.self, ReportCommand.self, DemoCommand.self,
       MailCommand.self, NoticeCommand.self, NodeCommand.self, DebugCommand.self, BackupCommand.self,
     ])
 
@@ -44,24 +44,24 @@ import Glibc
       var command = try parseAsRoot(arguments)
       try command.run()
     } catch let failure as CtlFailure {
-      end(arguments, "\(failure)", refusal: failure.refusal, failure.code)
+      fail(arguments, "\(failure)", errorCode: failure.errorCode, failure.code)
     } catch {
       let code = exitCode(for: error)
       guard code == .validationFailure else { exit(withError: error) }
-      if let objection = Spelling.objection(to: arguments) {
-        end(arguments, objection, refusal: nil, code.rawValue)
+      if let suggestion = CommandSuggestion.message(for: arguments) {
+        fail(arguments, suggestion, errorCode: nil, code.rawValue)
       }
       let reason =
         message(for: error).split(separator: "\n").first.map { String($0) } ?? "wrong usage"
-      OutputOptions.showFailure(arguments, reason, refusal: nil)
+      OutputOptions.showFailure(arguments, reason, errorCode: nil)
       exit(withError: error)
     }
   }
 
-  private static func end(
-    _ arguments: [String], _ reason: String, refusal: String?, _ code: Int32
+  private static func fail(
+    _ arguments: [String], _ reason: String, errorCode: String?, _ code: Int32
   ) -> Never {
-    OutputOptions.showFailure(arguments, reason, refusal: refusal)
+    OutputOptions.showFailure(arguments, reason, errorCode: errorCode)
     printError("exctl: \(reason)\n")
     Glibc.exit(code)
   }

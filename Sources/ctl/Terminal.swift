@@ -14,7 +14,7 @@ enum Terminal {
 
   /// Prompts on standard error and reads one line. Surrounding spaces are trimmed unless it is
   /// secret.
-  static func ask(_ question: String, isSecret: Bool = false) throws(CtlFailure) -> String {
+  static func prompt(_ question: String, isSecret: Bool = false) throws(CtlFailure) -> String {
     guard isInteractive else { return try line(question) }
     guard isSecret else {
       write(question + ": ")
@@ -73,7 +73,7 @@ enum Terminal {
 
   /// Renders a QR code with half blocks in fixed colours, so that it scans on both dark and light
   /// terminals.
-  static func picture(of rows: [String]) -> String {
+  static func qrCode(of rows: [String]) -> String {
     let border = 2
     let width = (rows.first?.count ?? 0) + 2 * border
     let empty = [Bool](repeating: true, count: width)

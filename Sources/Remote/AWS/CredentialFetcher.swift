@@ -101,7 +101,7 @@ struct CredentialFetcher: Sendable {
     case .success(let response) where response.status == 200: return response.body
     case .success(let response):
       failure = BucketFailure("cannot \(purpose): \(request.url): \(response.errorText)")
-    case .failure(let trouble): failure = BucketFailure("cannot \(purpose): \(trouble)")
+    case .failure(let error): failure = BucketFailure("cannot \(purpose): \(error)")
     }
     failure.isTransient = RetryPolicy.cause(result) != nil
     throw failure

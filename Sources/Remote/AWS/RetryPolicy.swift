@@ -26,7 +26,7 @@ public struct RetryPolicy: Sendable {
   /// Returns why a request should be repeated, or `nil` if its result is final.
   static func cause(_ result: Result<HTTPClientResponse, HTTPClientError>) -> Cause? {
     switch result {
-    case .failure(let trouble): return trouble.isTransient ? .transient : nil
+    case .failure(let error): return error.isTransient ? .transient : nil
     case .success(let response):
       guard response.status >= 400 else { return nil }
       let code = response.errorCode ?? ""

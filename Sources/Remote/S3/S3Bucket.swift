@@ -108,9 +108,9 @@ public struct S3Bucket: Sendable {
     var mayBeRepeat = false
     let result = retry.run(on: host) {
       switch host.send(signer.sign(unsigned, with: keys, at: host.now())) {
-      case .failure(let trouble):
-        mayBeRepeat = mayBeRepeat || trouble.wasSent
-        return .failure(trouble)
+      case .failure(let error):
+        mayBeRepeat = mayBeRepeat || error.wasSent
+        return .failure(error)
       case .success(var response):
         // S3 can send status 200 before it has finished, and then report an error in the body or break off.
         if response.status == 200, let element = request.resultElement,
@@ -124,8 +124,8 @@ public struct S3Bucket: Sendable {
     }
     switch result {
     case .success(let response): return Response(http: response, mayBeRepeat: mayBeRepeat)
-    case .failure(let trouble):
-      var failure = BucketFailure(trouble.description)
+    case .failure(let error):
+      var failure = BucketFailure(error.description)
       (failure.isUnreachable, failure.isTransient) = (true, true)
       throw failure
     }

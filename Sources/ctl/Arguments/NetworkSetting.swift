@@ -4,7 +4,7 @@ import ArgumentParser
 import Support
 
 /// One KEY=VALUE setting of a network.
-struct NetworkTerm {
+struct NetworkSetting {
   private enum Value {
     case flag(Bool)
     case count(UInt16)

@@ -13,7 +13,7 @@ struct Rate {
   let text: String
 
   /// The highest rate that a node accepts, 10%.
-  private static let most: Int64 = 10_000_000
+  private static let unitsMax: Int64 = 10_000_000
 
   /// Parses a fraction such as `0.001` or a percentage such as `0.1%`.
   init(_ text: String) throws(CtlFailure) {
@@ -37,7 +37,7 @@ struct Rate {
   /// is left for the node to reject.
   static func confirm(_ rates: [Rate], isConfirmed: Bool) throws(CtlFailure) {
     guard !isConfirmed, let highest = rates.max(by: { $0.units < $1.units }),
-      highest.units > Genesis.usualFeeMax, highest.units <= most
+      highest.units > Genesis.usualFeeMax, highest.units <= unitsMax
     else { return }
     try confirmOrFail(
       "'\(highest.text)' is a commission of \(Genesis.percent(highest.units)) %")

@@ -76,6 +76,6 @@ func openDestination(_ address: String) throws(CtlFailure) -> any BackupDestinat
       """
     )
   }
-  return TarDestination.isMeant(by: address)
+  return TarDestination.matches(address)
     ? TarDestination(address: address) : FolderDestination(address: address)
 }

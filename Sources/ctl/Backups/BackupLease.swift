@@ -13,34 +13,34 @@ final class BackupLease {
   /// The lifetime of a lease, in seconds.
   private static let secondsMax = 3600
 
-  private let place: any BackupDestination
+  private let destination: any BackupDestination
   private let prefix: String
   private var name: String?
 
   /// - Parameter after: the newest snapshot, or `nil` if there is none.
-  init(place: any BackupDestination, exchange: String, after newest: BackupSnapshot?) {
-    self.place = place
+  init(destination: any BackupDestination, exchange: String, after newest: BackupSnapshot?) {
+    self.destination = destination
     prefix = "\(exchange)/turn-\(newest?.time ?? "0")-"
   }
 
   /// Acquires the lease. Returns `false` if another run holds it.
   func acquire() throws(CtlFailure) -> Bool {
     var count = 1
-    for file in try place.list(prefix) {
+    for file in try destination.list(prefix) {
       guard let number = Int(file.name.dropFirst(prefix.count)) else { continue }
-      let text = String(decoding: try place.read(file.name) ?? [], as: UTF8.self)
+      let text = String(decoding: try destination.read(file.name) ?? [], as: UTF8.self)
       // A lease without a readable time has just been released.
       if let since = Int(text), time(nil) - since < Self.secondsMax { return false }
       count = max(count, number + 1)
     }
     let name = prefix + String(count)
-    guard try place.write(name, Array(String(time(nil)).utf8)) else { return false }
+    guard try destination.write(name, Array(String(time(nil)).utf8)) else { return false }
     self.name = name
     return true
   }
 
   /// Releases the lease. Must also be called after a failure.
   func release() {
-    if let name { cleanUp("remove \(name)") { try place.remove(name) } }
+    if let name { cleanUp("remove \(name)") { try destination.remove(name) } }
   }
 }

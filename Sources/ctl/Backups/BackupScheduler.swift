@@ -21,10 +21,10 @@ struct BackupScheduler {
   let client: AdminClient
   /// A client with a longer timeout, for taking snapshots.
   let snapshotClient: AdminClient
-  let place: any BackupDestination
+  let destination: any BackupDestination
   /// The interval between snapshots, in seconds.
-  let every: Int
-  let keep: Int
+  let intervalSeconds: Int
+  let retentionSeconds: Int
   let mibPerSecond: Int
 
   private var archive: LogArchive?
@@ -36,20 +36,21 @@ struct BackupScheduler {
   private(set) var archivedIndex: UInt64?
 
   init(
-    client: AdminClient, snapshotClient: AdminClient, place: any BackupDestination, every: Int,
-    keep: Int,
+    client: AdminClient, snapshotClient: AdminClient, destination: any BackupDestination,
+    intervalSeconds: Int,
+    retentionSeconds: Int,
     mibPerSecond: Int
   ) {
     self.client = client
     self.snapshotClient = snapshotClient
-    self.place = place
-    self.every = every
-    self.keep = keep
+    self.destination = destination
+    self.intervalSeconds = intervalSeconds
+    self.retentionSeconds = retentionSeconds
     self.mibPerSecond = mibPerSecond
   }
 
   /// Archives the log and saves a snapshot if one is due. Returns that snapshot, or `nil`.
-  mutating func work() throws(CtlFailure) -> SnapshotDownload.Saved? {
+  mutating func runOnce() throws(CtlFailure) -> SnapshotDownload.Saved? {
     var saved: SnapshotDownload.Saved?
     do throws(CtlFailure) {
       if time(nil) >= nextScan { saved = try scan(isNeeded: false) }
@@ -64,57 +65,64 @@ struct BackupScheduler {
     return saved
   }
 
-  private mutating func archiveLog() throws(CtlFailure) -> LogArchive.Followed? {
+  private mutating func archiveLog() throws(CtlFailure) -> LogArchive.Outcome? {
     guard var archive else { return nil }
-    let followed = try archive.follow(client, snapshot: newest?.index ?? 0, others: snapshotIndexes)
+    let outcome = try archive.follow(client, snapshot: newest?.index ?? 0, others: snapshotIndexes)
     self.archive = archive
-    if case .upTo(let index) = followed, newest != nil { archivedIndex = index }
-    return followed
+    if case .upTo(let index) = outcome, newest != nil { archivedIndex = index }
+    return outcome
   }
 
   /// Scans the destination, saves a snapshot if it is due or `isNeeded`, and removes expired ones.
   private mutating func scan(isNeeded: Bool) throws(CtlFailure) -> SnapshotDownload.Saved? {
-    let round = StatusPoll(client)
-    try round.requireAnswer()
-    guard let exchange = round.statuses.compactMap({ $0["exchangeId"]?.text }).first else {
+    let poll = StatusPoll(client)
+    try poll.requireResponse()
+    guard let exchange = poll.statuses.compactMap({ $0["exchangeId"]?.text }).first else {
       throw CtlFailure("the nodes have not formed a cluster yet", isTransient: true)
     }
-    if archive?.exchange != exchange { archive = LogArchive(place: place, exchange: exchange) }
+    if archive?.exchange != exchange {
+      archive = LogArchive(destination: destination, exchange: exchange)
+    }
     let previous = newest
     let found = try snapshots(of: exchange)
     (newest, snapshotIndexes) = (found.last, found.map(\.index))
     var saved: SnapshotDownload.Saved?
     // Another run may already have saved the snapshot that was needed.
-    if (isNeeded && newest == previous) || age(newest) >= every {
-      let lease = BackupLease(place: place, exchange: exchange, after: newest)
+    if (isNeeded && newest == previous) || age(newest) >= intervalSeconds {
+      let lease = BackupLease(destination: destination, exchange: exchange, after: newest)
       if try lease.acquire() {
         defer { lease.release() }
         // The previous lease holder may have saved a snapshot since the scan above.
         let present = try snapshots(of: exchange).last
         if present == newest {
-          let (asked, place, pace) = (snapshotClient.asking(round.byLoad), place, mibPerSecond)
-          saved = try SnapshotDownload.save(asked, to: place, mibPerSecond: pace) {
-            follow(after: $0)
+          let (source, destination, pace) = (
+            snapshotClient.withURLs(poll.byLoad), destination, mibPerSecond
+          )
+          saved = try SnapshotDownload.save(source, to: destination, mibPerSecond: pace) {
+            archiveDuringCopy(after: $0)
           }
         }
         newest = saved?.snapshot ?? present
       }
     }
     cleanUp("remove expired backups") { try expire(exchange) }
-    nextScan = time(nil) + min(max(every - age(newest), Self.scanSecondsMin), Self.scanSecondsMax)
+    nextScan =
+      time(nil) + min(max(intervalSeconds - age(newest), Self.scanSecondsMin), Self.scanSecondsMax)
     return saved
   }
 
   /// Archives the log during a snapshot copy, which can outlast the nodes' log retention.
-  private mutating func follow(after snapshot: UInt64) {
+  private mutating func archiveDuringCopy(after snapshot: UInt64) {
     guard var archive else { return }
     // A failure here is retried, and reported, after the snapshot.
-    let followed = try? archive.follow(client, snapshot: snapshot, others: snapshotIndexes)
-    if followed != nil { self.archive = archive }
+    let outcome = try? archive.follow(client, snapshot: snapshot, others: snapshotIndexes)
+    if outcome != nil { self.archive = archive }
   }
 
   private func snapshots(of exchange: String) throws(CtlFailure) -> [BackupSnapshot] {
-    BackupSnapshot.whole(try place.list("\(exchange)/snapshot-")).sorted { $0.time < $1.time }
+    BackupSnapshot.complete(try destination.list("\(exchange)/snapshot-")).sorted {
+      $0.time < $1.time
+    }
   }
 
   private func age(_ snapshot: BackupSnapshot?) -> Int {
@@ -124,23 +132,24 @@ struct BackupScheduler {
   // MARK: Retention
 
   private func expire(_ exchange: String) throws(CtlFailure) {
-    let files = try place.list("\(exchange)/snapshot-")
-    let whole = BackupSnapshot.whole(files).sorted { $0.time < $1.time }
-    let old = whole.dropLast().filter { age($0) > keep }
+    let files = try destination.list("\(exchange)/snapshot-")
+    let complete = BackupSnapshot.complete(files).sorted { $0.time < $1.time }
+    let old = complete.dropLast().filter { age($0) > retentionSeconds }
     let removed = old.filter { remove($0, files) }
     // Remove the leftovers of interrupted runs. After a day, no run is still writing to them.
     let all = Set(
       files.compactMap { file in
         file.name.lastIndex(of: "/").flatMap { BackupSnapshot(folder: file.name[..<$0]) }
       })
-    for begun in all.subtracting(whole).sorted(by: { $0.time < $1.time })
+    for begun in all.subtracting(complete).sorted(by: { $0.time < $1.time })
     where age(begun) > 24 * 3600 {
       _ = remove(begun, files)
     }
     // A lagging node may have saved a later snapshot with a lower index.
-    guard !removed.isEmpty, let oldest = whole.filter({ !removed.contains($0) }).map(\.index).min()
+    guard !removed.isEmpty,
+      let oldest = complete.filter({ !removed.contains($0) }).map(\.index).min()
     else { return }
-    try archive?.forget(before: oldest)
+    try archive?.removeFiles(before: oldest)
   }
 
   /// Removes a snapshot and returns whether that succeeded. The manifest goes first, so that the remaining files are
@@ -149,15 +158,15 @@ struct BackupScheduler {
     let manifest = "\(snapshot.folder)/\(BackupSnapshot.manifestName)"
     let names = files.map(\.name).filter { $0.hasPrefix(snapshot.folder + "/") }
     return cleanUp("remove \(snapshot.folder)") {
-      if names.contains(manifest) { try place.remove(manifest) }
-      for name in names where name != manifest { try place.remove(name) }
+      if names.contains(manifest) { try destination.remove(manifest) }
+      for name in names where name != manifest { try destination.remove(name) }
     }
   }
 }
 
 extension AdminClient {
   /// Returns a copy of this client that uses other URLs.
-  func asking(_ urls: [NodeURL]) -> AdminClient {
+  func withURLs(_ urls: [NodeURL]) -> AdminClient {
     AdminClient(urls: urls, token: token, seconds: seconds, caFile: caFile, code: code)
   }
 }
@@ -171,6 +180,6 @@ extension StatusPoll {
       guard status["ready"] == .bool(true) else { return 2 }
       return status["leader"] == status["id"] ? 1 : 0
     }
-    return (0...3).flatMap { wanted in answers.filter { rank($0.result) == wanted }.map(\.url) }
+    return (0...3).flatMap { wanted in results.filter { rank($0.result) == wanted }.map(\.url) }
   }
 }

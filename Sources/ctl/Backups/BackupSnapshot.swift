@@ -53,12 +53,12 @@ struct BackupSnapshot: Hashable {
   }
 
   /// Returns the complete snapshots in a destination, sorted by exchange and index.
-  static func list(in place: any BackupDestination) throws(CtlFailure) -> [BackupSnapshot] {
-    whole(try place.list(""))
+  static func list(in destination: any BackupDestination) throws(CtlFailure) -> [BackupSnapshot] {
+    complete(try destination.list(""))
   }
 
   /// Returns the snapshots whose manifest is among `files`.
-  static func whole(_ files: [BackupFile]) -> [BackupSnapshot] {
+  static func complete(_ files: [BackupFile]) -> [BackupSnapshot] {
     files.compactMap { file in
       guard file.name.hasSuffix("/" + manifestName) else { return nil }
       return BackupSnapshot(folder: file.name.dropLast(manifestName.count + 1))
@@ -78,15 +78,15 @@ struct BackupSnapshot: Hashable {
     return timegm(&parts)
   }
 
-  func manifest(in place: any BackupDestination) throws(CtlFailure) -> SnapshotManifest {
+  func manifest(in destination: any BackupDestination) throws(CtlFailure) -> SnapshotManifest {
     let name = "\(folder)/\(Self.manifestName)"
-    guard let bytes = try place.read(name, bytesMax: SnapshotManifest.bytesMax) else {
-      throw CtlFailure("\(place.address): \(name) is missing")
+    guard let bytes = try destination.read(name, bytesMax: SnapshotManifest.bytesMax) else {
+      throw CtlFailure("\(destination.address): \(name) is missing")
     }
     do throws(WireError) {
       return try SnapshotManifest(decoding: bytes)
     } catch {
-      throw CtlFailure("\(place.address): \(name) is damaged (\(error))")
+      throw CtlFailure("\(destination.address): \(name) is damaged (\(error))")
     }
   }
 }

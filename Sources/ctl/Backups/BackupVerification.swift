@@ -83,7 +83,7 @@ struct BackupVerification {
     var archive: LogArchive?
     var ends: [EntryID: UInt64] = [:]
     if let destination = series.destination {
-      let log = LogArchive(place: try openDestination(destination), exchange: series.exchange)
+      let log = LogArchive(destination: try openDestination(destination), exchange: series.exchange)
       ends = try checkLog(log, after: members.map(\.item.applied))
       archive = log
     }
@@ -119,7 +119,7 @@ struct BackupVerification {
         try archive.replay(after: start) { entry in
           if remaining.contains(where: { $0.index == entry.index && $0 != entry.id }) {
             throw CtlFailure(
-              "\(archive.place.address): the log and the snapshot at index \(entry.index) have different terms"
+              "\(archive.destination.address): the log and the snapshot at index \(entry.index) have different terms"
             )
           }
           last = entry.index
@@ -143,7 +143,7 @@ struct BackupVerification {
     defer { try? LinuxDisk().removeTree(path) }
     var restoration = Restoration(path: path, node: NodeID(1), erased: [])
     do {
-      try restoration.run(snapshot, archive.place, archive, end, notAfter: nil)
+      try restoration.run(snapshot, archive.destination, archive, end, notAfter: nil)
       return restoration.stamp
     } catch {
       problems.append("a trial restore of \(base.name) up to index \(end) failed: \(error)")

@@ -75,11 +75,11 @@ struct FolderDestination: BackupDestination {
   ) throws(CtlFailure) -> Bool {
     let target = path(name)
     let folder = DiskPath.parent(of: target) ?? "."
-    let isThere = try storage { () throws(StorageError) in
+    let exists = try storage { () throws(StorageError) in
       try disk.makeDirectory(folder)
       return try disk.exists(target)
     }
-    if isThere { return false }
+    if exists { return false }
     let part = "\(target).\(String(Random.u64(), radix: 16))\(Self.unfinished)"
     let file = try storage { () throws(StorageError) in try disk.create(part) }
     defer { unlink(part) }

@@ -18,7 +18,7 @@ import Wire
 /// The archived log of one exchange.
 struct LogArchive {
   /// The result of archiving new entries.
-  enum Followed: Equatable {
+  enum Outcome: Equatable {
     /// The archive covers everything up to this index.
     case upTo(UInt64)
     /// Entries after the newest snapshot are neither archived nor available from a node. Only a new snapshot helps.
@@ -35,12 +35,12 @@ struct LogArchive {
 
   /// Files are merged when they reach this count or this total size.
   private static let pendingFilesMax = 256
-  private static let joinedBytes = 4 << 20
+  private static let mergedBytes = 4 << 20
   /// After this many idle seconds the archive is rescanned, because other runs may have merged its
   /// files.
-  private static let pause = 60
+  private static let rescanSeconds = 60
 
-  let place: any BackupDestination
+  let destination: any BackupDestination
   /// The 16-digit exchange id, as shown by `exctl status`.
   let exchange: String
   /// The next entry to archive, once it is known.
@@ -53,8 +53,8 @@ struct LogArchive {
   private var pendingBytes = 0
   private var lastUsedAt = 0
 
-  init(place: any BackupDestination, exchange: String) {
-    self.place = place
+  init(destination: any BackupDestination, exchange: String) {
+    self.destination = destination
     self.exchange = exchange
   }
 
@@ -72,13 +72,13 @@ struct LogArchive {
   ///
   /// - Parameters:
   ///   - snapshot: the index of the newest snapshot.
-  ///   - others: the indexes of the snapshots in the place. A new archive begins, and an interrupted one resumes, after
+  ///   - others: the indexes of the snapshots in the destination. A new archive begins, and an interrupted one resumes, after
   ///     the oldest snapshot whose log a node still has, so that it leaves no avoidable gap.
   mutating func follow(
     _ client: AdminClient, snapshot: UInt64, others: [UInt64]
-  ) throws(CtlFailure) -> Followed {
+  ) throws(CtlFailure) -> Outcome {
     let now = time(nil)
-    if next == nil || now - lastUsedAt > Self.pause { try scan() }
+    if next == nil || now - lastUsedAt > Self.rescanSeconds { try scan() }
     lastUsedAt = now
     let (client, commitIndex) = try Self.source(client)
     let starts = others.filter { $0 < snapshot }.sorted() + [snapshot]
@@ -87,9 +87,9 @@ struct LogArchive {
     while from <= commitIndex {
       let bytes: [UInt8]
       do throws(CtlFailure) {
-        bytes = try client.answer(.get("log?from=\(from)")).0.body
+        bytes = try client.rawResponse(.get("log?from=\(from)")).0.body
       } catch {
-        guard error.refusal == "cut" else { throw error }
+        guard error.errorCode == "cut" else { throw error }
         // A newer snapshot closes the gap.
         guard let start = starts.first(where: { $0 >= from }) else { return .needsSnapshot }
         from = start + 1
@@ -98,7 +98,7 @@ struct LogArchive {
       if bytes.isEmpty { break }
       let page = try decode(bytes, "the node's response")
       let name = prefix + Self.digits(page.after.index.value + 1)
-      let isNew = try place.write(name, Gzip.compress(page.encoded, effort: 6))
+      let isNew = try destination.write(name, Gzip.compress(page.encoded, effort: 6))
       let kept = isNew ? page : try read(name)
       append(kept, name)
       from = kept.last.index.value + 1
@@ -114,17 +114,17 @@ struct LogArchive {
   private static func source(_ client: AdminClient) throws(CtlFailure) -> (AdminClient, UInt64) {
     var best: (url: NodeURL, index: Int64)?
     for url in client.urls {
-      guard let status = try? client.ask(.get("status"), at: url).get(),
+      guard let status = try? client.query(.get("status"), at: url).get(),
         let index = status["commitIndex"]?.integer
       else { continue }
       if index > best?.index ?? -1 { best = (url, index) }
       if status["ready"] == .bool(true) { break }
     }
     guard let best else {
-      try StatusPoll(client).requireAnswer()
+      try StatusPoll(client).requireResponse()
       throw CtlFailure("no node reported its commit index", isTransient: true)
     }
-    return (client.asking([best.url] + client.urls.filter { $0 != best.url }), UInt64(best.index))
+    return (client.withURLs([best.url] + client.urls.filter { $0 != best.url }), UInt64(best.index))
   }
 
   /// Scans the destination to find where the archive ends.
@@ -132,9 +132,9 @@ struct LogArchive {
     (pendingFiles, pending, pendingBytes) = ([], nil, 0)
     let files = try files()
     continuousFrom = files.first?.first ?? 0
-    let joined = files.compactMap(\.last).max() ?? 0
-    next = joined > 0 ? joined + 1 : nil
-    for file in files where file.last == nil && file.first > joined {
+    let lastMerged = files.compactMap(\.last).max() ?? 0
+    next = lastMerged > 0 ? lastMerged + 1 : nil
+    for file in files where file.last == nil && file.first > lastMerged {
       append(try read(file.name), file.name)
     }
   }
@@ -145,32 +145,34 @@ struct LogArchive {
     let first = page.after.index.value + 1
     if first > next ?? continuousFrom { continuousFrom = first }
     next = max(next ?? 0, page.last.index.value + 1)
-    if let pending, pending.last != page.after { join() }
+    if let pending, pending.last != page.after { mergePending() }
     pending?.entries += page.entries
     pending = pending ?? page
     pendingFiles.append(name)
     pendingBytes += page.entries.reduce(0) { $0 + $1.payload.count + 32 }
-    if pendingFiles.count >= Self.pendingFilesMax || pendingBytes >= Self.joinedBytes { join() }
+    if pendingFiles.count >= Self.pendingFilesMax || pendingBytes >= Self.mergedBytes {
+      mergePending()
+    }
   }
 
-  private mutating func join() {
+  private mutating func mergePending() {
     defer { (pendingFiles, pending, pendingBytes) = ([], nil, 0) }
     guard let pending, pendingFiles.count > 1 else { return }
     let first = pending.after.index.value + 1
     let name = "\(prefix)\(Self.digits(first))-\(Self.digits(pending.last.index.value))"
-    cleanUp("merge log files into \(name)") { [place, pendingFiles] in
-      _ = try place.write(name, Gzip.compress(pending.encoded, effort: 6))
-      for chunk in pendingFiles { try place.remove(chunk) }
+    cleanUp("merge log files into \(name)") { [destination, pendingFiles] in
+      _ = try destination.write(name, Gzip.compress(pending.encoded, effort: 6))
+      for chunk in pendingFiles { try destination.remove(chunk) }
     }
   }
 
   /// Removes the files whose entries are all covered by the oldest snapshot, which is at `index`.
-  func forget(before index: UInt64) throws(CtlFailure) {
+  func removeFiles(before index: UInt64) throws(CtlFailure) {
     for file in try files() where file.first <= index {
       var last = file.last
       if last == nil { last = try read(file.name).last.index.value }
       guard let last, last <= index else { return }
-      try place.remove(file.name)
+      try destination.remove(file.name)
     }
   }
 
@@ -178,7 +180,7 @@ struct LogArchive {
 
   /// Returns all log files, sorted by first index.
   private func files() throws(CtlFailure) -> [File] {
-    try place.list(prefix).compactMap { file in
+    try destination.list(prefix).compactMap { file in
       let numbers = file.name.dropFirst(prefix.count).split(separator: "-").map { UInt64($0) }
       guard let first = numbers.first ?? nil, numbers.count <= 2 else { return nil }
       return File(name: file.name, first: first, last: numbers.dropFirst().first ?? nil)
@@ -186,40 +188,40 @@ struct LogArchive {
   }
 
   private func read(_ name: String) throws(CtlFailure) -> LogPage {
-    guard let bytes = try place.read(name) else {
-      throw CtlFailure("\(place.address): \(name) no longer exists", isTransient: true)
+    guard let bytes = try destination.read(name) else {
+      throw CtlFailure("\(destination.address): \(name) no longer exists", isTransient: true)
     }
     return try decode(file: bytes, name)
   }
 
   private func decode(file bytes: [UInt8], _ name: String) throws(CtlFailure) -> LogPage {
     guard let plain = Gzip.expand(bytes, bytesMax: LogPage.bytesMax) else {
-      throw CtlFailure("\(place.address): \(name) is damaged")
+      throw CtlFailure("\(destination.address): \(name) is damaged")
     }
-    return try decode(plain, "\(place.address): \(name)")
+    return try decode(plain, "\(destination.address): \(name)")
   }
 
-  private func decode(_ bytes: [UInt8], _ what: String) throws(CtlFailure) -> LogPage {
+  private func decode(_ bytes: [UInt8], _ source: String) throws(CtlFailure) -> LogPage {
     let page: LogPage
     do throws(WireError) {
       page = try LogPage(decoding: bytes)
     } catch {
-      throw CtlFailure("\(what) is damaged (\(error))")
+      throw CtlFailure("\(source) is damaged (\(error))")
     }
     guard Hex.encode(page.exchange) == exchange else {
       throw CtlFailure(
-        "\(what) belongs to exchange \(Hex.encode(page.exchange)), not to \(exchange)")
+        "\(source) belongs to exchange \(Hex.encode(page.exchange)), not to \(exchange)")
     }
     return page
   }
 
-  /// Passes the entries after `start` to `take` in order, up to `end` or the end of the archive.
+  /// Passes the entries after `start` to `body` in order, up to `end` or the end of the archive.
   /// Later files are not read.
   ///
   /// - Throws: if an entry is corrupt or missing, naming the last restorable index. Also rethrows
-  ///   the errors of `take`.
+  ///   the errors of `body`.
   func replay(
-    after start: EntryID, upTo end: UInt64 = .max, _ take: (Entry) throws -> Void
+    after start: EntryID, upTo end: UInt64 = .max, _ body: (Entry) throws -> Void
   ) throws {
     var last = start
     var rest = try files()[...]
@@ -241,10 +243,10 @@ struct LogArchive {
         // Another run has merged this file since the listing.
         rest = try files()[...]
         guard rest.contains(where: { $0.name == file.name }) else { continue }
-        throw CtlFailure("\(place.address): \(file.name) cannot be read")
+        throw CtlFailure("\(destination.address): \(file.name) cannot be read")
       }
       for entry in page.entries where entry.index > last.index && entry.index.value <= end {
-        try take(entry)
+        try body(entry)
         last = entry.id
       }
     }
@@ -254,15 +256,15 @@ struct LogArchive {
   private func page(of file: File, after last: EntryID) throws(CtlFailure) -> LogPage? {
     guard file.first <= last.index.value + 1 else {
       throw CtlFailure(
-        "\(place.address): entries \(last.index.next) to \(file.first - 1) are missing")
+        "\(destination.address): entries \(last.index.next) to \(file.first - 1) are missing")
     }
-    guard let bytes = try place.read(file.name) else { return nil }
+    guard let bytes = try destination.read(file.name) else { return nil }
     let page = try decode(file: bytes, file.name)
     let known =
       page.after.index == last.index
       ? page.after : page.entries.first { $0.index == last.index }?.id
     guard known ?? last == last else {
-      throw CtlFailure("\(place.address): \(file.name) does not continue the preceding log")
+      throw CtlFailure("\(destination.address): \(file.name) does not continue the preceding log")
     }
     return page
   }
@@ -278,18 +280,18 @@ struct LogArchive {
     var (low, high) = (0, files.count)
     while low < high {
       let middle = (low + high) / 2
-      if try begin(of: files[middle...]) > time { high = middle } else { low = middle + 1 }
+      if try firstTimestamp(of: files[middle...]) > time { high = middle } else { low = middle + 1 }
     }
     guard low > 0 else { return files[0].first - 1 }
     let page = try read(files[low - 1].name)
-    if let later = page.entries.first(where: { (Self.stamp($0) ?? 0) > time }) {
+    if let later = page.entries.first(where: { (Self.timestamp($0) ?? 0) > time }) {
       return later.index.value - 1
     }
     let last = page.last.index.value
     guard low == files.count || files[low].first <= last + 1 else {
       throw CtlFailure(
         """
-        \(place.address): entries \(last + 1) to \(files[low].first - 1) are missing, and \
+        \(destination.address): entries \(last + 1) to \(files[low].first - 1) are missing, and \
         the requested time may fall in that gap
         """
       )
@@ -298,15 +300,15 @@ struct LogArchive {
   }
 
   /// Returns the first entry timestamp in these files.
-  private func begin(of files: ArraySlice<File>) throws(CtlFailure) -> Int64 {
+  private func firstTimestamp(of files: ArraySlice<File>) throws(CtlFailure) -> Int64 {
     for file in files {
       let page = try read(file.name)
-      if let stamp = page.entries.lazy.compactMap(Self.stamp).first { return stamp }
+      if let timestamp = page.entries.lazy.compactMap(Self.timestamp).first { return timestamp }
     }
     return .max
   }
 
-  private static func stamp(_ entry: Entry) -> Int64? {
+  private static func timestamp(_ entry: Entry) -> Int64? {
     entry.kind == .command ? EntryPayload.stamp(of: entry.payload) : nil
   }
 }

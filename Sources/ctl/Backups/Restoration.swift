@@ -19,7 +19,7 @@ struct Restoration {
 
   private var exchange: UInt64 = 0
   /// The restored state as the old exchange had it, before any user was erased again.
-  private var landed: SnapshotContents?
+  private var restored: SnapshotContents?
   /// The time of the state in microseconds since 1970, or `nil` if it was not read.
   private(set) var stamp: Int64?
   private var erasedAgain: [PersonID] = []
@@ -42,7 +42,7 @@ struct Restoration {
     do throws(StorageError) {
       exchange = try SnapshotRestore.restore(
         from: snapshot, to: path, node: node, incarnation: Random.u64() | 1,
-        advance: { path, state in try land(path, at: state, erasing: erased) },
+        advance: { path, state in try finish(path, at: state, erasing: erased) },
         describe: StateReading.contents
       ).lineage
     } catch {
@@ -56,13 +56,13 @@ struct Restoration {
   ///   - wanted: the exchange to restore, or `nil` for the most recently saved one.
   ///   - toTime: microseconds since 1970.
   mutating func run(
-    _ place: any BackupDestination, exchange wanted: String?, toIndex: UInt64?, toTime: Int64?
+    _ destination: any BackupDestination, exchange wanted: String?, toIndex: UInt64?, toTime: Int64?
   ) throws {
-    let all = try BackupSnapshot.list(in: place)
+    let all = try BackupSnapshot.list(in: destination)
     guard let newest = all.max(by: { $0.time < $1.time }) else {
       throw CtlFailure(
         """
-        \(place.address) holds no snapshot; specify the --to destination of 'exctl backup \
+        \(destination.address) holds no snapshot; specify the --to destination of 'exctl backup \
         run' or 'exctl snapshot save'
         """
       )
@@ -71,9 +71,9 @@ struct Restoration {
     let snapshots = all.filter { $0.exchange == old }
     guard let oldest = snapshots.map(\.index).min() else {
       let known = Set(all.map(\.exchange)).sorted().joined(separator: ", ")
-      throw CtlFailure("\(place.address) has no backup of exchange \(old), only of \(known)")
+      throw CtlFailure("\(destination.address) has no backup of exchange \(old), only of \(known)")
     }
-    let archive = LogArchive(place: place, exchange: old)
+    let archive = LogArchive(destination: destination, exchange: old)
     // An exchange that was idle since its snapshot has no archived log, so the newest snapshot is
     // the latest state.
     let target =
@@ -85,7 +85,7 @@ struct Restoration {
     {
       throw CtlFailure(
         """
-        \(place.address): the archived log ends at index \(target), before the requested \
+        \(destination.address): the archived log ends at index \(target), before the requested \
         time; use --to-index
         """
       )
@@ -95,29 +95,29 @@ struct Restoration {
     else {
       throw CtlFailure(
         """
-        \(place.address): the oldest snapshot is at index \(oldest); earlier states cannot \
+        \(destination.address): the oldest snapshot is at index \(oldest); earlier states cannot \
         be restored
         """
       )
     }
-    try run(source, place, archive, target, notAfter: toTime)
+    try run(source, destination, archive, target, notAfter: toTime)
   }
 
   /// Restores `source` and applies the archived log up to `target`, or to its end.
   mutating func run(
-    _ source: BackupSnapshot, _ place: any BackupDestination, _ archive: LogArchive,
+    _ source: BackupSnapshot, _ destination: any BackupDestination, _ archive: LogArchive,
     _ target: UInt64?,
     notAfter toTime: Int64?
   ) throws {
-    let manifest = try source.manifest(in: place)
+    let manifest = try source.manifest(in: destination)
     func read(_ file: String, _ offset: Int, _ count: Int) throws(StorageError) -> [UInt8] {
       let name = "\(source.folder)/\(file)"
       do throws(CtlFailure) {
-        if let bytes = try place.read(name, at: offset, count: count) { return bytes }
+        if let bytes = try destination.read(name, at: offset, count: count) { return bytes }
       } catch {
-        throw StorageError(place.address, error.description)
+        throw StorageError(destination.address, error.description)
       }
-      throw StorageError(place.address, "\(name) is missing")
+      throw StorageError(destination.address, "\(name) is missing")
     }
     do throws(StorageError) {
       exchange = try SnapshotRestore.restore(
@@ -138,12 +138,12 @@ struct Restoration {
     guard time <= toTime ?? .max else {
       throw CtlFailure(
         """
-        \(archive.place.address): the requested time is before the earliest restorable \
+        \(archive.destination.address): the requested time is before the earliest restorable \
         time, \(CivilTime.text(time)) UTC; use --to-index to restore an older snapshot
         """)
     }
     stamp = time
-    return try land(path, at: contents, erasing: erased ?? later)
+    return try finish(path, at: contents, erasing: erased ?? later)
   }
 
   /// - Returns: the summary of the state, its time, and the users erased after it.
@@ -154,7 +154,7 @@ struct Restoration {
     try archive.replay(after: replay.applied, upTo: target ?? .max) { try replay.apply($0) }
     if let target, replay.applied.index.value < target {
       throw CtlFailure(
-        "\(archive.place.address): the archived log ends at index \(replay.applied.index), before \(target)"
+        "\(archive.destination.address): the archived log ends at index \(replay.applied.index), before \(target)"
       )
     }
     let (contents, time) = (try replay.finish(), replay.stamp)
@@ -175,39 +175,39 @@ struct Restoration {
 
   // MARK: Erasure
 
-  private mutating func land(
-    _ path: String, at contents: SnapshotContents, erasing persons: [PersonID]
+  private mutating func finish(
+    _ path: String, at contents: SnapshotContents, erasing users: [PersonID]
   ) throws -> SnapshotContents {
-    landed = contents
-    guard !persons.isEmpty else { return contents }
+    restored = contents
+    guard !users.isEmpty else { return contents }
     var replay = try Replay(path: path)
-    erasedAgain = try replay.erase(again: persons)
+    erasedAgain = try replay.erase(again: users)
     return erasedAgain.isEmpty ? contents : try replay.finish()
   }
 
   /// Reads the users to erase from a file of audit records or user numbers.
-  static func persons(_ file: String) throws -> [PersonID] {
-    var (persons, count) = ([PersonID](), 0)
+  static func users(in file: String) throws -> [PersonID] {
+    var (users, count) = ([PersonID](), 0)
     try Lines.each(of: file) { line in
       count += 1
       let text = PlainText.trimmed(String(decoding: line, as: UTF8.self))
       if text.isEmpty { return }
-      if let number = UInt64(text) { return persons.append(PersonID(number)) }
+      if let number = UInt64(text) { return users.append(PersonID(number)) }
       guard let record = try? JSONValue.parse(line), let action = record["action"]?.text else {
         throw CtlFailure(
           "\(file), line \(count): expected an audit record or a user number")
       }
       guard action == "person.erase", let person = record["about"]?.integer else { return }
-      persons.append(PersonID(UInt64(person)))
+      users.append(PersonID(UInt64(person)))
     }
-    return persons
+    return users
   }
 
   // MARK: Output
 
   private var exchangeID: String { Hex.encode(exchange) }
-  private var index: UInt64 { landed?.applied.index.value ?? 0 }
-  private var hash: String { Hex.encode(landed?.stateHash ?? 0) }
+  private var index: UInt64 { restored?.applied.index.value ?? 0 }
+  private var hash: String { Hex.encode(restored?.stateHash ?? 0) }
 
   var json: JSONValue {
     .object([

@@ -24,25 +24,25 @@ struct SnapshotCatalog {
   fileprivate enum Source {
     /// Local files, which are read in place.
     case files(SnapshotStore, Snapshot)
-    case place(any BackupDestination, folder: String)
+    case destination(any BackupDestination, folder: String)
   }
 
   private(set) var items: [Item] = []
   private(set) var ignored: [String] = []
 
   init(_ address: String) throws(CtlFailure) {
-    let place = try openDestination(address)
+    let destination = try openDestination(address)
     do throws(StorageError) {
-      if let folder = place as? FolderDestination {
+      if let folder = destination as? FolderDestination {
         if try add(directory: folder.address) { return }
       }
     } catch {
       throw CtlFailure(error.description)
     }
-    for file in try place.list("") {
+    for file in try destination.list("") {
       let name = BackupSnapshot.manifestName
       guard file.name == name || file.name.hasSuffix("/\(name)") else { continue }
-      add(place, folder: String(file.name.dropLast(name.count)))
+      add(destination, folder: String(file.name.dropLast(name.count)))
     }
     items.sort { $0.manifest.contents.applied.index > $1.manifest.contents.applied.index }
     guard !items.isEmpty || !ignored.isEmpty else {
@@ -72,14 +72,15 @@ struct SnapshotCatalog {
     return true
   }
 
-  private mutating func add(_ place: any BackupDestination, folder: String) {
-    let name = DiskPath.join(place.address, String(folder.dropLast(folder.isEmpty ? 0 : 1)))
+  private mutating func add(_ destination: any BackupDestination, folder: String) {
+    let name = DiskPath.join(destination.address, String(folder.dropLast(folder.isEmpty ? 0 : 1)))
     do throws(StorageError) {
-      if place is FolderDestination {
+      if destination is FolderDestination {
         _ = try add(directory: name)
       } else {
-        let manifest = try Self.manifest(place, folder, name)
-        items.append(Item(name: name, manifest: manifest, source: .place(place, folder: folder)))
+        let manifest = try Self.manifest(destination, folder, name)
+        items.append(
+          Item(name: name, manifest: manifest, source: .destination(destination, folder: folder)))
       }
     } catch {
       ignored.append(error.description)
@@ -87,12 +88,12 @@ struct SnapshotCatalog {
   }
 
   private static func manifest(
-    _ place: any BackupDestination, _ folder: String, _ name: String
+    _ destination: any BackupDestination, _ folder: String, _ name: String
   ) throws(StorageError) -> SnapshotManifest {
     var bytes: [UInt8]?
     do throws(CtlFailure) {
       let file = folder + BackupSnapshot.manifestName
-      bytes = try place.read(file, bytesMax: SnapshotManifest.bytesMax)
+      bytes = try destination.read(file, bytesMax: SnapshotManifest.bytesMax)
     } catch {
       throw StorageError(name, error.description)
     }
@@ -121,13 +122,13 @@ extension SnapshotCatalog.Item {
   func check(scratch: String) throws(CtlFailure) -> Finding {
     switch source {
     case .files(let store, let snapshot): return Self.check(store, snapshot)
-    case .place(let place, let folder):
+    case .destination(let destination, let folder):
       let copy = DiskPath.join(scratch, "castle-\(Hex.encode(Random.u64()))")
       let disk = LinuxDisk()
       defer { try? disk.removeTree(copy) }
       do throws(StorageError) {
         try disk.makeDirectory(copy)
-        for file in manifest.files { try fetch(file, place, folder, to: copy) }
+        for file in manifest.files { try fetch(file, destination, folder, to: copy) }
         let name = BackupSnapshot.manifestName
         try disk.create(DiskPath.join(copy, name)).write(manifest.encoded, at: 0)
         let store = try SnapshotStore.inspect(directory: copy)
@@ -146,8 +147,8 @@ extension SnapshotCatalog.Item {
     let corruptions = Mutex<[Int: StorageError]>([:])
     let state = Mutex<(objection: StorageError?, totals: [AssetTotal], time: Int64)>((nil, [], 0))
     let files = snapshot.manifest.files.count
-    DispatchQueue.concurrentPerform(iterations: 1 + files) { turn in
-      if turn == 0 {
+    DispatchQueue.concurrentPerform(iterations: 1 + files) { task in
+      if task == 0 {
         var (totals, time) = ([AssetTotal](), Int64(0))
         let objection = store.objection(snapshot) { path in
           let found = try StateReading.totals(path)
@@ -155,8 +156,8 @@ extension SnapshotCatalog.Item {
           return found.contents
         }
         state.withLock { [totals, time] in $0 = (objection, totals, time) }
-      } else if let damage = store.damage(snapshot, file: turn - 1) {
-        corruptions.withLock { $0[turn - 1] = damage }
+      } else if let damage = store.damage(snapshot, file: task - 1) {
+        corruptions.withLock { $0[task - 1] = damage }
       }
     }
     // A corrupt file also breaks the state, so report the state only if all files are intact.
@@ -169,7 +170,8 @@ extension SnapshotCatalog.Item {
 
   /// Copies a file. A short copy is not an error here, because the later check detects it.
   private func fetch(
-    _ file: SnapshotManifest.File, _ place: any BackupDestination, _ folder: String, to copy: String
+    _ file: SnapshotManifest.File, _ destination: any BackupDestination, _ folder: String,
+    to copy: String
   ) throws(StorageError) {
     let target = try LinuxDisk().create(DiskPath.join(copy, file.name))
     var offset = 0
@@ -177,7 +179,7 @@ extension SnapshotCatalog.Item {
       let chunk: [UInt8]?
       do throws(CtlFailure) {
         let count = min(BucketDestination.partBytes, file.bytes - offset)
-        chunk = try place.read(folder + file.name, at: offset, count: count)
+        chunk = try destination.read(folder + file.name, at: offset, count: count)
       } catch {
         throw StorageError(DiskPath.join(name, file.name), error.description)
       }

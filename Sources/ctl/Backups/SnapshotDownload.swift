@@ -14,13 +14,13 @@ import Wire
 /// The download of one snapshot from one node.
 struct SnapshotDownload {
   /// The number of attempts per chunk, and the pause between them in microseconds.
-  private static let tries = 5
-  private static let pause: useconds_t = 2_000_000
+  private static let attemptsMax = 5
+  private static let retryDelay: useconds_t = 2_000_000
   private static let chunkSeconds = 60.0
-  /// Seconds between two calls of `meanwhile`.
-  private static let meanwhilePause = 2.0
+  /// Seconds between two calls of `onProgress`.
+  private static let callbackSeconds = 2.0
 
-  private let place: any BackupDestination
+  private let destination: any BackupDestination
   private let client: AdminClient
   private let number: UInt64
   private let node: UInt64
@@ -29,8 +29,8 @@ struct SnapshotDownload {
   private var bytes = 0
   private var totalBytes = 0
   private var progress = ProgressPrinter()
-  /// The time of the last call of `meanwhile`.
-  private var pausedAt = 0.0
+  /// The time of the last call of `onProgress`.
+  private var lastCallbackAt = 0.0
 
   /// A saved snapshot and its size.
   struct Saved {
@@ -38,17 +38,17 @@ struct SnapshotDownload {
     var bytes: Int
   }
 
-  /// Takes a snapshot on the first node that responds, and copies it to `place`.
+  /// Takes a snapshot on the first node that responds, and copies it to `destination`.
   ///
   /// - Parameter meanwhile: called with the snapshot's index every few seconds during the copy.
   static func save(
-    _ client: AdminClient, to place: any BackupDestination, mibPerSecond: Int,
-    meanwhile: (UInt64) -> Void = { _ in }
+    _ client: AdminClient, to destination: any BackupDestination, mibPerSecond: Int,
+    onProgress: (UInt64) -> Void = { _ in }
   ) throws(CtlFailure) -> Saved {
     let call = AdminClient.Call.post("snapshots", isIdempotent: false) { _ in }
-    let (answer, url) = try client.answer(call)
-    let made = try? JSONValue.parse(answer.body)
-    guard let number = made?["snapshot"]?.integer, let node = made?["node"]?.integer else {
+    let (response, url) = try client.rawResponse(call)
+    let created = try? JSONValue.parse(response.body)
+    guard let number = created?["snapshot"]?.integer, let node = created?["node"]?.integer else {
       throw CtlFailure(
         "\(url): this node's version does not support snapshot downloads; upgrade it")
     }
@@ -56,25 +56,25 @@ struct SnapshotDownload {
       urls: [url], token: client.token, seconds: min(client.seconds, Self.chunkSeconds),
       caFile: client.caFile)
     one.code = client.code
-    var saving = SnapshotDownload(
-      place: place, client: one, number: UInt64(number), node: UInt64(node),
+    var download = SnapshotDownload(
+      destination: destination, client: one, number: UInt64(number), node: UInt64(node),
       bytesPerSecond: Double(mibPerSecond << 20))
-    return try saving.run(meanwhile)
+    return try download.run(onProgress)
   }
 
   private init(
-    place: any BackupDestination, client: AdminClient, number: UInt64, node: UInt64,
+    destination: any BackupDestination, client: AdminClient, number: UInt64, node: UInt64,
     bytesPerSecond: Double
   ) {
-    self.place = place
+    self.destination = destination
     self.client = client
     self.number = number
     self.node = node
     self.bytesPerSecond = bytesPerSecond
   }
 
-  private mutating func run(_ meanwhile: (UInt64) -> Void) throws(CtlFailure) -> Saved {
-    let encoded = try ask("manifest")
+  private mutating func run(_ onProgress: (UInt64) -> Void) throws(CtlFailure) -> Saved {
+    let encoded = try fetch("manifest")
     let manifest: SnapshotManifest
     do throws(WireError) {
       manifest = try SnapshotManifest(decoding: encoded)
@@ -85,23 +85,23 @@ struct SnapshotDownload {
     totalBytes = manifest.bytes
     printError("exctl: copying the snapshot at index \(snapshot.index) (\(totalBytes) bytes)\n")
     var written: [String] = []
-    let place = place
+    let destination = destination
     do throws(CtlFailure) {
       for (index, file) in manifest.files.enumerated() {
         let name = "\(snapshot.folder)/\(file.name)"
-        try copy(file, index, to: name) { meanwhile(snapshot.index) }
+        try copy(file, index, to: name) { onProgress(snapshot.index) }
         written.append(name)
       }
       let name = "\(snapshot.folder)/\(BackupSnapshot.manifestName)"
-      guard try place.write(name, encoded) else { throw taken(name) }
+      guard try destination.write(name, encoded) else { throw alreadyExists(name) }
     } catch {
       cleanUp("remove the incomplete \(snapshot.folder)") {
-        for name in written { try place.remove(name) }
+        for name in written { try destination.remove(name) }
       }
       throw error
     }
     do throws(CtlFailure) {
-      _ = try client.answer(.post("snapshots/\(number)/copied") { _ in })
+      _ = try client.rawResponse(.post("snapshots/\(number)/copied") { _ in })
     } catch {
       printError("exctl: the snapshot was saved, but the node could not be notified: \(error)\n")
     }
@@ -109,53 +109,53 @@ struct SnapshotDownload {
   }
 
   private mutating func copy(
-    _ file: SnapshotManifest.File, _ index: Int, to name: String, meanwhile: () -> Void
+    _ file: SnapshotManifest.File, _ index: Int, to name: String, onProgress: () -> Void
   ) throws(CtlFailure) {
     var (offset, checksum) = (0, FileChecksum())
-    let place = place
-    let isNew = try place.write(name) { () throws(CtlFailure) in
+    let destination = destination
+    let isNew = try destination.write(name) { () throws(CtlFailure) in
       guard offset < file.bytes else {
         guard checksum.value == file.checksum else {
           throw CtlFailure("\(client.urls[0]): \(file.name) arrived damaged", isTransient: true)
         }
         return []
       }
-      let chunk = try ask("files/\(index)?from=\(offset)")
+      let chunk = try fetch("files/\(index)?from=\(offset)")
       guard !chunk.isEmpty, chunk.count <= file.bytes - offset else {
         throw CtlFailure("\(client.urls[0]): the size of \(file.name) does not match the manifest")
       }
       checksum.mix(chunk)
       offset += chunk.count
-      pace(chunk.count)
+      throttle(chunk.count)
       let (copied, total) = (bytes, totalBytes)
       progress.update("copied \(copied) of \(total) bytes of the snapshot")
-      if HTTPClientRequest.now() - pausedAt > Self.meanwhilePause {
-        meanwhile()
-        pausedAt = HTTPClientRequest.now()
+      if HTTPClientRequest.now() - lastCallbackAt > Self.callbackSeconds {
+        onProgress()
+        lastCallbackAt = HTTPClientRequest.now()
       }
       return chunk
     }
-    guard isNew else { throw taken(name) }
+    guard isNew else { throw alreadyExists(name) }
   }
 
-  private func taken(_ name: String) -> CtlFailure {
-    CtlFailure("\(place.address): \(name) already exists", isTransient: true)
+  private func alreadyExists(_ name: String) -> CtlFailure {
+    CtlFailure("\(destination.address): \(name) already exists", isTransient: true)
   }
 
-  private func ask(_ what: String) throws(CtlFailure) -> [UInt8] {
-    var left = Self.tries
+  private func fetch(_ resource: String) throws(CtlFailure) -> [UInt8] {
+    var left = Self.attemptsMax
     while true {
       left -= 1
       do throws(CtlFailure) {
-        return try client.answer(.get("snapshots/\(number)/\(what)")).0.body
+        return try client.rawResponse(.get("snapshots/\(number)/\(resource)")).0.body
       } catch {
         guard error.isTransient, left > 0 else { throw error }
-        usleep(Self.pause)
+        usleep(Self.retryDelay)
       }
     }
   }
 
-  private mutating func pace(_ count: Int) {
+  private mutating func throttle(_ count: Int) {
     bytes += count
     let early = start + Double(bytes) / bytesPerSecond - HTTPClientRequest.now()
     if early > 0 { usleep(useconds_t(min(early, 1) * 1e6)) }

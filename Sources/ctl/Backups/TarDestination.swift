@@ -26,22 +26,22 @@ final class TarDestination: BackupDestination {
   private let disk = LinuxDisk()
   private var members: [Member]?
   /// The temporary file being written, and its length.
-  private var begun: (file: any DiskFile, path: String, bytes: Int)?
+  private var partial: (file: any DiskFile, path: String, bytes: Int)?
 
   init(address: String) { self.address = address }
 
-  deinit { if let begun { unlink(begun.path) } }
+  deinit { if let partial { unlink(partial.path) } }
 
   /// Returns whether the address is an existing regular file, or a new name that ends in `.tar`.
-  static func isMeant(by address: String) -> Bool {
+  static func matches(_ address: String) -> Bool {
     var status = stat()
     if stat(address, &status) == 0 { return status.st_mode & S_IFMT == S_IFREG }
     return address.lowercased().hasSuffix(".tar")
   }
 
   func requireWritable() throws(CtlFailure) {
-    let isThere = try storage { () throws(StorageError) in try disk.exists(address) }
-    guard !isThere else { throw CtlFailure("\(address) already exists; choose another name") }
+    let exists = try storage { () throws(StorageError) in try disk.exists(address) }
+    guard !exists else { throw CtlFailure("\(address) already exists; choose another name") }
     try FolderDestination.requireWritable(DiskPath.parent(of: address) ?? ".")
   }
 
@@ -111,7 +111,7 @@ final class TarDestination: BackupDestination {
     _ name: String, _ next: () throws(CtlFailure) -> [UInt8]
   ) throws(CtlFailure) -> Bool {
     let file = try begin()
-    let start = (begun?.bytes ?? 0) + Self.block
+    let start = (partial?.bytes ?? 0) + Self.block
     var end = start
     while true {
       let chunk = try next()
@@ -124,31 +124,31 @@ final class TarDestination: BackupDestination {
         "\(address): \(name) exceeds the size or name limit of a tar archive; save to a folder")
     }
     try storage { () throws(StorageError) in try file.write(header, at: start - Self.block) }
-    begun?.bytes = start + Self.padded(end - start)
+    partial?.bytes = start + Self.padded(end - start)
     if name.hasSuffix(BackupSnapshot.manifestName) { try finish() }
     return true
   }
 
   private func begin() throws(CtlFailure) -> any DiskFile {
-    if let begun { return begun.file }
+    if let partial { return partial.file }
     return try storage { () throws(StorageError) in
       guard try !disk.exists(address) else {
         throw StorageError(address, "already exists; choose another name")
       }
       let path = "\(address).\(Hex.encode(Random.u64())).part"
       let file = try disk.create(path)
-      begun = (file, path, 0)
+      partial = (file, path, 0)
       return file
     }
   }
 
   private func finish() throws(CtlFailure) {
-    guard let begun else { return }
+    guard let partial else { return }
     try storage { () throws(StorageError) in
       // Two empty blocks end an archive.
-      try begun.file.write([UInt8](repeating: 0, count: 2 * Self.block), at: begun.bytes)
-      try begun.file.sync()
-      guard try disk.name(begun.path, address) else {
+      try partial.file.write([UInt8](repeating: 0, count: 2 * Self.block), at: partial.bytes)
+      try partial.file.sync()
+      guard try disk.name(partial.path, address) else {
         throw StorageError(address, "already exists; choose another name")
       }
       try disk.syncDirectory(DiskPath.parent(of: address) ?? ".")
@@ -174,7 +174,7 @@ final class TarDestination: BackupDestination {
     guard folder.count <= 155, last.count <= 100, bytes < fileBytesMax else { return nil }
     var header = [UInt8](repeating: 0, count: block)
     func put(_ text: some Sequence<UInt8>, at offset: Int) {
-      for (place, byte) in text.enumerated() { header[offset + place] = byte }
+      for (index, byte) in text.enumerated() { header[offset + index] = byte }
     }
     func octal(_ number: Int, digits: Int) -> [UInt8] {
       let text = String(number, radix: 8)

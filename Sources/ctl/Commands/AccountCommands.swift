@@ -89,18 +89,18 @@ struct AccountCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(.get("accounts/\(try pathPart(account))")) { answer in
+      try cluster.show(.get("accounts/\(try pathPart(account))")) { response in
         var head = Table("ID", "NAME", "PERMISSIONS", "LIMITS")
         head.add(
-          answer.cell("accountId"), answer.cell("name"), answer.cell("permissions"),
-          answer.cell("limits"))
+          response.cell("accountId"), response.cell("name"), response.cell("permissions"),
+          response.cell("limits"))
         var balances = Table("ASSET", "FREE", "LOCKED")
-        for balance in answer["balances"]?.elements ?? [] {
+        for balance in response["balances"]?.elements ?? [] {
           balances.add(balance.cell("asset"), balance.cell("free"), balance.cell("locked"))
         }
         var keys = Table(
           "API KEY", "PERMISSIONS", "REVOKED", "KIND", "LABEL", "ADDRESSES", "UNTIL")
-        for key in answer["keys"]?.elements ?? [] {
+        for key in response["keys"]?.elements ?? [] {
           keys.add(
             key.cell("apiKey"), key.cell("permissions"), key.cell("revoked"), key.cell("kind"),
             key.cell("label"), key.cell("addresses"),
@@ -121,9 +121,9 @@ extension AccountCommand {
 
     func run() throws {
       let path = "accounts/\(try pathPart(account))/transfers"
-      try cluster.show(.get(path)) { answer in
+      try cluster.show(.get(path)) { response in
         var table = Table("INDEX", "ASSET", "AMOUNT", "ID")
-        for item in answer["transfers"]?.elements ?? [] {
+        for item in response["transfers"]?.elements ?? [] {
           table.add(item.cell("index"), item.cell("asset"), item.cell("amount"), item.cell("id"))
         }
         return table.text

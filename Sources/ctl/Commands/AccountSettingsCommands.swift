@@ -17,7 +17,7 @@ extension AccountCommand {
       let path = "accounts/\(try pathPart(account))"
       let named = [("per10Seconds", per10Seconds), ("perDay", perDay)]
       guard named.contains(where: { $0.1 != nil }) else {
-        return try cluster.show(now: path) { $0["limits"] ?? .null }
+        return try cluster.show(current: path) { $0["limits"] ?? .null }
       }
       let now = try cluster.read("limits", of: path)
       try cluster.show(
@@ -38,7 +38,7 @@ extension AccountCommand {
     func run() throws {
       let path = "accounts/\(try pathPart(account))"
       guard let used else {
-        return try cluster.show(now: path) {
+        return try cluster.show(current: path) {
           $0.picking(["accountId": "accountId", "used": "usesDiscount"])
         }
       }
@@ -64,7 +64,7 @@ extension AccountCommand {
     func run() throws {
       let path = "accounts/\(try pathPart(account))"
       guard none || group != nil else {
-        return try cluster.show(now: path) {
+        return try cluster.show(current: path) {
           $0.picking(["accountId": "accountId", "group": "tradeGroup"])
         }
       }

@@ -22,14 +22,14 @@ struct AuditCommand: ParsableCommand {
       let client = try cluster.client()
       var last: Int64?
       while true {
-        let place = last.map { "after=\($0)" } ?? "last=\(count)"
-        let lines = try client.answer(.get("audit?\(place)")).0.body
+        let range = last.map { "after=\($0)" } ?? "last=\(count)"
+        let lines = try client.rawResponse(.get("audit?\(range)")).0.body
         last = AuditCommand.number(ofLast: lines) ?? last ?? 0
         let isPlain = cluster.printing.output == .json
         let shown = isPlain ? lines : Self.text(lines)
         try writeLines(shown)
         guard follow else { return }
-        if lines.isEmpty { usleep(EventPages.pause) }
+        if lines.isEmpty { usleep(EventPages.pollInterval) }
       }
     }
 
@@ -61,7 +61,7 @@ struct AuditCommand: ParsableCommand {
       let client = try cluster.client()
       var last = from - 1
       while true {
-        let lines = try client.answer(.get("audit?after=\(last)&limit=5000")).0.body
+        let lines = try client.rawResponse(.get("audit?after=\(last)&limit=5000")).0.body
         guard let number = AuditCommand.number(ofLast: lines) else { return }
         try writeLines(lines)
         last = number
@@ -102,11 +102,11 @@ struct AuditCommand: ParsableCommand {
           "\(file) ends with record \(last.number), and no record has the hash \(wanted ?? ""): lines are missing at its end"
         )
       }
-      let answer = JSONValue.object([
+      let response = JSONValue.object([
         .init("records", .number("\(check.count)")), .init("last", .number("\(last.number)")),
         .init("hash", .string(last.hash)),
       ])
-      printing.show(answer) {
+      printing.show(response) {
         """
         \(check.count) records are intact, up to record \(last.number) with the hash \
         \(last.hash)

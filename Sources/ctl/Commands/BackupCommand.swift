@@ -29,19 +29,21 @@ struct BackupCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      var keeper = try plan.keeper(cluster, every: plan.every.seconds)
-      var (told, hasWorked) = ("", false)
+      var scheduler = try plan.scheduler(cluster, every: plan.every.seconds)
+      var (lastError, hasSucceeded) = ("", false)
       while true {
         do throws(CtlFailure) {
-          if let saved = try keeper.work() {
-            plan.report(saved, archivedIndex: keeper.archivedIndex, cluster.printing)
+          if let saved = try scheduler.runOnce() {
+            plan.report(saved, archivedIndex: scheduler.archivedIndex, cluster.printing)
           }
-          (told, hasWorked) = ("", true)
+          (lastError, hasSucceeded) = ("", true)
         } catch {
           // A permanent error before the first success is a misconfiguration, so exit.
-          guard hasWorked || error.isTransient else { throw error }
-          if error.description != told { printError("exctl: retrying after a failure: \(error)\n") }
-          told = error.description
+          guard hasSucceeded || error.isTransient else { throw error }
+          if error.description != lastError {
+            printError("exctl: retrying after a failure: \(error)\n")
+          }
+          lastError = error.description
           usleep(10_000_000)
         }
         usleep(2_000_000)
@@ -62,9 +64,9 @@ struct BackupCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      var keeper = try plan.keeper(cluster, every: plan.every.seconds * 9 / 10)
-      let saved = try keeper.work()
-      plan.report(saved, archivedIndex: keeper.archivedIndex, cluster.printing)
+      var scheduler = try plan.scheduler(cluster, every: plan.every.seconds * 9 / 10)
+      let saved = try scheduler.runOnce()
+      plan.report(saved, archivedIndex: scheduler.archivedIndex, cluster.printing)
     }
   }
 }
@@ -77,7 +79,7 @@ struct BackupPlan: ParsableArguments {
   var every = Period(seconds: 24 * 3600)
   @Option(help: "The retention period of snapshots and the log. At least twice --every.")
   var keep = Period(seconds: 30 * 86_400)
-  @OptionGroup var pace: RateLimitOptions
+  @OptionGroup var rateLimit: RateLimitOptions
 
   func validate() throws {
     // The oldest remaining snapshot may be only `keep - every` old.
@@ -90,14 +92,15 @@ struct BackupPlan: ParsableArguments {
     }
   }
 
-  func keeper(_ cluster: ClusterOptions, every: Int) throws -> BackupScheduler {
-    let place = try openDestination(to)
-    guard !(place is TarDestination) else {
+  func scheduler(_ cluster: ClusterOptions, every: Int) throws -> BackupScheduler {
+    let destination = try openDestination(to)
+    guard !(destination is TarDestination) else {
       throw CtlFailure("\(to) is a single file; use a folder or s3://BUCKET/FOLDER")
     }
     return BackupScheduler(
       client: try cluster.client(), snapshotClient: try cluster.client(defaultTimeout: 3600),
-      place: place, every: every, keep: keep.seconds, mibPerSecond: pace.mibPerSecond)
+      destination: destination, intervalSeconds: every, retentionSeconds: keep.seconds,
+      mibPerSecond: rateLimit.mibPerSecond)
   }
 
   /// Prints the new snapshot, if there is one, and the last index that the backup covers.

@@ -35,20 +35,20 @@ extension SymbolCommand {
 
     func run() throws {
       let path = "symbols/\(try pathPart(name))"
-      if none { return try end(path) }
+      if none { return try removeOverride(path) }
       let given = [
         ("standard", try standard.map(Self.rates)), ("tax", try tax.map(Self.rates)),
         ("special", try special.map(Self.rates)),
       ]
-      let now = try inForce(path)
+      let current = try effectiveRates(path)
       let rates = Array(given.compactMap(\.1).joined())
-      guard !rates.isEmpty else { return cluster.printing.show(now) }
+      guard !rates.isEmpty else { return cluster.printing.show(current) }
       try Rate.confirm(rates, isConfirmed: yes)
       try cluster.show(
         .post("\(path)/commission") { w in
           if let account { w.field("account", account) }
           for (name, rates) in given {
-            let layer = rates.map { Self.layer($0.map { .string($0.fraction) }) } ?? now[name]
+            let layer = rates.map { Self.layer($0.map { .string($0.fraction) }) } ?? current[name]
             w.key(dynamic: name)
             w.raw(Array((layer ?? .null).indented().utf8))
           }
@@ -56,18 +56,18 @@ extension SymbolCommand {
     }
 
     /// Removes the override and shows the rates that then apply.
-    private func end(_ path: String) throws {
+    private func removeOverride(_ path: String) throws {
       _ = try cluster.client().send(
         .post("\(path)/commission") { w in
           if let account { w.field("account", account) }
           w.field("none", true)
         })
-      cluster.printing.show(try inForce(path))
+      cluster.printing.show(try effectiveRates(path))
     }
 
     /// Returns the effective rates: the account's own, else those for all accounts, else the
     /// symbol's fees.
-    private func inForce(_ path: String) throws -> JSONValue {
+    private func effectiveRates(_ path: String) throws -> JSONValue {
       let holder = try account.map { try cluster.read("name", of: "accounts/\(try pathPart($0))") }
       let symbol = try cluster.client().send(.get(path))
       guard let special = symbol["commissions"]?.elements, let maker = symbol["makerFee"],
@@ -93,8 +93,8 @@ extension SymbolCommand {
     private static func layer(_ rates: [JSONValue]) -> JSONValue {
       let roles = ["maker", "taker", "buyer", "seller"]
       return .object(
-        roles.enumerated().map { place, role in
-          .init(role, place < rates.count ? rates[place] : .string("0.00000000"))
+        roles.enumerated().map { index, role in
+          .init(role, index < rates.count ? rates[index] : .string("0.00000000"))
         })
     }
 

@@ -29,28 +29,28 @@ struct DebugCommand: ParsableCommand {
     func run() throws {
       let client = try cluster.client()
       let path = to ?? "castle-debug-\(time(nil)).tar"
-      let round = StatusPoll(client)
-      try round.requireAnswer()
+      let poll = StatusPoll(client)
+      try poll.requireResponse()
       var files = [
-        (name: "castle-debug/status.txt", contents: Array((round.table + "\n").utf8)),
+        (name: "castle-debug/status.txt", contents: Array((poll.table + "\n").utf8)),
         ("castle-debug/exctl.txt", Array("exctl \(Exctl.configuration.version)\n".utf8)),
       ]
-      for (number, answer) in round.answers.enumerated() {
-        let id = (try? answer.result.get())?["id"]?.integer
+      for (number, node) in poll.results.enumerated() {
+        let id = (try? node.result.get())?["id"]?.integer
         let folder = "castle-debug/" + (id.map { "node\($0)" } ?? "url\(number + 1)")
         for (name, path) in Self.endpoints {
-          let contents = Self.fetch(client, path, at: answer.url)
+          let contents = Self.fetch(client, path, at: node.url)
           files.append(("\(folder)/\(name)", contents))
         }
       }
       let archive = TarDestination.archive(files)
       try Self.write(archive, to: path)
-      let answer = JSONValue.object([
+      let response = JSONValue.object([
         .init("file", .string(path)), .init("bytes", .number("\(archive.count)")),
-        .init("nodes", .number("\(round.statuses.count)")),
+        .init("nodes", .number("\(poll.statuses.count)")),
       ])
-      cluster.printing.show(answer) {
-        "\(path): \(round.statuses.count) of \(client.urls.count) nodes"
+      cluster.printing.show(response) {
+        "\(path): \(poll.statuses.count) of \(client.urls.count) nodes"
       }
     }
 
@@ -63,7 +63,7 @@ struct DebugCommand: ParsableCommand {
 
     /// Returns a node's response, or the text of the error.
     private static func fetch(_ client: AdminClient, _ path: String, at url: NodeURL) -> [UInt8] {
-      switch client.text(AdminClient.Call(method: "GET", path: path), at: url) {
+      switch client.body(AdminClient.Call(method: "GET", path: path), at: url) {
       case .success(let bytes): bytes
       case .failure(let failure): Array("\(failure)\n".utf8)
       }

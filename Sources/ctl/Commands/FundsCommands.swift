@@ -54,10 +54,10 @@ struct DepositCommand: ParsableCommand {
       var filters = ["limit=1000"]
       if let account { filters.append("account=\(try pathPart(account))") }
       if let state { filters.append("state=\(escaped(state))") }
-      try cluster.show(.get("deposits?\(filters.joined(separator: "&"))")) { answer in
+      try cluster.show(.get("deposits?\(filters.joined(separator: "&"))")) { response in
         var table = Table(
           "SEEN", "ACCOUNT", "ASSET", "AMOUNT", "NETWORK", "STATE", "CONFIRMATIONS", "TRANSACTION")
-        for item in answer["deposits"]?.elements ?? [] {
+        for item in response["deposits"]?.elements ?? [] {
           table.add(
             item.time("seenAt"), item.cell("account"), item.cell("asset"), item.cell("amount"),
             item.cell("network"), item.cell("state"),
@@ -162,20 +162,20 @@ struct WithdrawalCommand: ParsableCommand {
     var note: String?
     @OptionGroup var cluster: ClusterOptions
 
-    func send(_ verb: String) throws {
+    func send(_ action: String) throws {
       try cluster.show(
-        .post("withdrawals/\(verb)") { w in
+        .post("withdrawals/\(action)") { w in
           w.field("id", id)
           if let note { w.field("note", note) }
         }, table: Self.text)
     }
 
-    private static func text(_ answer: JSONValue) -> String {
-      let state = answer.cell("state")
-      guard state == "requested" else { return "\(answer.cell("id")) is \(state)" }
+    private static func text(_ response: JSONValue) -> String {
+      let state = response.cell("state")
+      guard state == "requested" else { return "\(response.cell("id")) is \(state)" }
       return
         """
-        \(answer.cell("agreed")) of \(answer.cell("needed")) approvals: another operator \
+        \(response.cell("agreed")) of \(response.cell("needed")) approvals: another operator \
         must approve
         """
     }

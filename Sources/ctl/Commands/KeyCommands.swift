@@ -113,12 +113,12 @@ struct KeyCommand: ParsableCommand {
         key = part["key"]?.integer ?? key
         person = part["person"]?.integer ?? person
         guard part["done"] == .bool(true) else { continue }
-        let answer = JSONValue.object([
+        let response = JSONValue.object([
           .init("secret", part["secret"] ?? .null), .init("moved", .number("\(moved)")),
           .init("lostKeys", .array(lost["lostKeys"] ?? [])),
           .init("lostPersons", .array(lost["lostPersons"] ?? [])),
         ])
-        return cluster.printing.show(answer) { Self.text(answer) }
+        return cluster.printing.show(response) { Self.text(response) }
       }
     }
 
@@ -129,24 +129,24 @@ struct KeyCommand: ParsableCommand {
         do throws(CtlFailure) {
           return try client.send(call)
         } catch {
-          let awaitsReport = error.refusal == "notReported" || error.refusal == "secretMissing"
+          let awaitsReport = error.errorCode == "notReported" || error.errorCode == "secretMissing"
           guard awaitsReport, HTTPClientRequest.now() < deadline else { throw error }
           usleep(250_000)
         }
       }
     }
 
-    private static func text(_ answer: JSONValue) -> String {
+    private static func text(_ response: JSONValue) -> String {
       func list(_ name: String) -> String {
-        (answer[name]?.elements ?? []).map(\.cell).joined(separator: ", ")
+        (response[name]?.elements ?? []).map(\.cell).joined(separator: ", ")
       }
       var lines = [
-        "Re-encrypted \(answer.cell("moved")) values with secret \(answer.cell("secret"))."
+        "Re-encrypted \(response.cell("moved")) values with secret \(response.cell("secret"))."
       ]
       // A node without --next-secret-file re-encrypts with the current secret, so "the old secret
       // can be deleted" could be wrong.
       lines.append(
-        answer["moved"]?.integer == 0
+        response["moved"]?.integer == 0
           ? "Nothing changed. If you are rotating the secret, check that this is the new one and "
             + "that every node has --next-secret-file before you remove the old one."
           : "Keep this secret. The cluster no longer needs any other.")

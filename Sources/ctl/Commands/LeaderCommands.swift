@@ -15,11 +15,11 @@ struct LeaderCommand: ParsableCommand {
 extension StatusPoll {
   /// The node that reports being leader in the highest term.
   var leader: (url: NodeURL, status: JSONValue)? {
-    let leaders = answers.compactMap { answer -> (url: NodeURL, status: JSONValue)? in
-      guard case .success(let status) = answer.result, status["role"]?.text == "leader" else {
+    let leaders = results.compactMap { node -> (url: NodeURL, status: JSONValue)? in
+      guard case .success(let status) = node.result, status["role"]?.text == "leader" else {
         return nil
       }
-      return (answer.url, status)
+      return (node.url, status)
     }
     return leaders.max { ($0.status["term"]?.integer ?? 0) < ($1.status["term"]?.integer ?? 0) }
   }
@@ -38,9 +38,9 @@ struct LeaderShow: ParsableCommand {
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {
-    let round = StatusPoll(try cluster.client())
-    try round.requireAnswer()
-    guard let leader = round.leader else {
+    let poll = StatusPoll(try cluster.client())
+    try poll.requireResponse()
+    guard let leader = poll.leader else {
       throw CtlFailure("none of the reachable nodes is the leader")
     }
     StatusPoll.show(leader, cluster.printing)
@@ -62,8 +62,8 @@ struct LeaderTransfer: ParsableCommand {
   func run() throws {
     let client = try cluster.client()
     let before = StatusPoll(client)
-    try before.requireAnswer()
-    if let difference = before.difference { throw CtlFailure(difference) }
+    try before.requireResponse()
+    if let mismatch = before.mismatch { throw CtlFailure(mismatch) }
     guard let old = before.leader else {
       throw CtlFailure("none of the reachable nodes is the leader")
     }

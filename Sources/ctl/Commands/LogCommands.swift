@@ -56,7 +56,7 @@ struct LogCommand: ParsableCommand {
       }
     }
 
-    private static func claim(_ log: RecoveredLog) -> String {
+    private static func missingEntries(_ log: RecoveredLog) -> String {
       switch log.suspect {
       case nil: log.voteUnreadable ? "the newest vote" : "none"
       case .upTo(let last)?: "up to entry \(last)"
@@ -74,7 +74,7 @@ struct LogCommand: ParsableCommand {
       return [
         table.text, "", "begins after  \(log.base)", "ends at       \(log.last)",
         "term          \(state.term)", "vote          \(vote)", "commit        \(state.commit)",
-        "missing       \(claim(log))",
+        "missing       \(missingEntries(log))",
       ].joined(separator: "\n")
     }
 
@@ -92,7 +92,7 @@ struct LogCommand: ParsableCommand {
         .init("term", number(log.hardState.term.value)),
         .init("vote", log.hardState.vote.map { number($0.value) } ?? .null),
         .init("commit", number(log.hardState.commit.value)),
-        .init("missing", .string(claim(log))), .init("entries", .array(list)),
+        .init("missing", .string(missingEntries(log))), .init("entries", .array(list)),
       ])
     }
   }

@@ -1,6 +1,6 @@
 // LoginCommands: the login, logout, whoami and accept subcommands.
 //
-// Not here: managing other users (PersonCommands), storing the session (SessionFile).
+// Not here: managing other users (UserCommands), storing the session (SessionFile).
 
 import ArgumentParser
 import Glibc
@@ -20,22 +20,22 @@ struct LoginCommand: ParsableCommand {
   func run() throws {
     let file = try SessionFile(try cluster.tokenFile())
     let client = try cluster.client(token: "")
-    let name = try name ?? Terminal.ask("Name")
-    let password = try Terminal.ask("Password", isSecret: true)
-    let code = try cluster.code ?? Terminal.ask("Code")
-    let answer = try client.send(
+    let name = try name ?? Terminal.prompt("Name")
+    let password = try Terminal.prompt("Password", isSecret: true)
+    let code = try cluster.code ?? Terminal.prompt("Code")
+    let response = try client.send(
       .post("login", isIdempotent: false) { w in
         w.field("name", name)
         w.field("password", password)
         w.field("code", code)
       })
-    guard let token = answer["token"]?.text else {
+    guard let token = response["token"]?.text else {
       throw CtlFailure("the response has no session token")
     }
     try file.write(token)
-    let shown = answer.picking(["person": "person", "roles": "roles", "ends": "ends"])
+    let shown = response.picking(["person": "person", "roles": "roles", "ends": "ends"])
     cluster.printing.show(shown) {
-      "Logged in as \(name) (\(answer.cell("roles"))) until \(answer.time("ends")) at the latest."
+      "Logged in as \(name) (\(response.cell("roles"))) until \(response.time("ends")) at the latest."
     }
   }
 }
@@ -49,7 +49,7 @@ struct LogoutCommand: ParsableCommand {
     let file = try SessionFile(try cluster.tokenFile())
     do {
       _ = try cluster.client().send(.post("logout") { _ in })
-    } catch let failure as CtlFailure where failure.refusal == "login" {
+    } catch let failure as CtlFailure where failure.errorCode == "login" {
       // The session had already expired.
     }
     try file.clear()
@@ -63,9 +63,9 @@ struct WhoamiCommand: ParsableCommand {
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {
-    try cluster.show(.get("whoami")) { answer in
-      guard answer["person"]?.integer != nil else { return "the admin token" }
-      return "\(answer.cell("name")) (\(answer.cell("roles"))) until \(answer.time("ends"))"
+    try cluster.show(.get("whoami")) { response in
+      guard response["person"]?.integer != nil else { return "the admin token" }
+      return "\(response.cell("name")) (\(response.cell("roles"))) until \(response.time("ends"))"
     }
   }
 }
@@ -84,20 +84,20 @@ struct AcceptCommand: ParsableCommand {
 
   func run() throws {
     let client = try cluster.client(token: "")
-    let password = try Terminal.ask("New password", isSecret: true)
+    let password = try Terminal.prompt("New password", isSecret: true)
     if Terminal.isInteractive {
-      guard try Terminal.ask("The same again", isSecret: true) == password else {
+      guard try Terminal.prompt("The same again", isSecret: true) == password else {
         throw CtlFailure("the passwords do not match")
       }
     }
-    var answer = try send(client, password, setup: setup, code: cluster.code)
-    if answer["setup"] != nil {
-      guard Terminal.isInteractive else { return cluster.printing.show(answer) }
-      answer = try confirm(answer, client, password)
+    var response = try send(client, password, setup: setup, code: cluster.code)
+    if response["setup"] != nil {
+      guard Terminal.isInteractive else { return cluster.printing.show(response) }
+      response = try confirm(response, client, password)
     }
-    cluster.printing.show(answer) {
-      let codes = answer["recoveryCodes"]?.texts ?? []
-      let name = answer.cell("name")
+    cluster.printing.show(response) {
+      let codes = response["recoveryCodes"]?.texts ?? []
+      let name = response.cell("name")
       guard !codes.isEmpty else {
         return "The password of \(name) has been changed. Log in with the new password."
       }
@@ -115,15 +115,15 @@ struct AcceptCommand: ParsableCommand {
   ) throws -> JSONValue {
     Terminal.write(
       """
-      \(Terminal.picture(of: shown["qr"]?.texts ?? []))
+      \(Terminal.qrCode(of: shown["qr"]?.texts ?? []))
       Scan this with your authenticator app, or type into it: \(shown.cell("secret"))
 
       """)
     while true {
-      let code = try Terminal.ask("Code")
+      let code = try Terminal.prompt("Code")
       do {
         return try send(client, password, setup: shown["setup"]?.text, code: code)
-      } catch let failure as CtlFailure where failure.refusal == "input" {
+      } catch let failure as CtlFailure where failure.errorCode == "input" {
         printError("\(failure)\n")
       }
     }

@@ -16,11 +16,11 @@ struct MailCommand: ParsableCommand {
     func run() throws {
       try cluster.show(
         .post("mail/test", isIdempotent: false) { $0.field("address", address) },
-        table: { answer in
-          let warning = answer["warning"]?.text.map { "\nWarning: \($0)." } ?? ""
+        table: { response in
+          let warning = response["warning"]?.text.map { "\nWarning: \($0)." } ?? ""
           return
             """
-            The mail server accepted a message to \(answer.cell("address")). Check that \
+            The mail server accepted a message to \(response.cell("address")). Check that \
             inbox.\(warning)
             """
         })

@@ -39,9 +39,9 @@ struct MemberList: ParsableCommand {
 
   /// Returns the leader's member list, or another node's if there is no leader.
   static func members(_ client: AdminClient) throws -> JSONValue {
-    let round = StatusPoll(client)
-    try round.requireAnswer()
-    return (round.leader?.status ?? round.statuses[0])["members"] ?? .array([])
+    let poll = StatusPoll(client)
+    try poll.requireResponse()
+    return (poll.leader?.status ?? poll.statuses[0])["members"] ?? .array([])
   }
 
   private static func state(_ member: JSONValue) -> String {
@@ -71,7 +71,7 @@ struct MemberOptions: ParsableArguments {
   /// Transient rejections are retried: there may be no leader yet, a newly started node may be
   /// silent or lagging, and the previous change appears in the member list before it is committed.
   func change(
-    _ verb: String, body: @escaping (inout JSONWriter) -> Void,
+    _ action: String, body: @escaping (inout JSONWriter) -> Void,
     until done: @escaping ([JSONValue]) -> Bool
   ) throws {
     let client = try cluster.client()
@@ -79,14 +79,14 @@ struct MemberOptions: ParsableArguments {
     // Most rejections pass within an election. After that the operator needs to know the reason for the wait.
     let quietUntil = HTTPClientRequest.now() + 2
     var reported: String?
-    var answer: JSONValue
+    var response: JSONValue
     while true {
       do throws(CtlFailure) {
-        answer = try client.send(.post("members/" + verb, isIdempotent: false, body))
+        response = try client.send(.post("members/" + action, isIdempotent: false, body))
         break
       } catch {
         guard Self.isRetryable(error), HTTPClientRequest.now() < end else { throw error }
-        let reason = error.refusal ?? error.description
+        let reason = error.errorCode ?? error.description
         if HTTPClientRequest.now() > quietUntil, reason != reported {
           reported = reason
           let left = (end - HTTPClientRequest.now()).rounded(.up)
@@ -97,7 +97,7 @@ struct MemberOptions: ParsableArguments {
     }
     while HTTPClientRequest.now() < end {
       if let members = try? MemberList.members(client).elements, done(members) {
-        return cluster.printing.show(answer) { "done" }
+        return cluster.printing.show(response) { "done" }
       }
       usleep(100_000)
     }
@@ -111,8 +111,8 @@ struct MemberOptions: ParsableArguments {
 
 extension MemberOptions {
   /// Returns whether the rejection is transient.
-  private static func isRetryable(_ refusal: CtlFailure) -> Bool {
-    if let code = refusal.refusal {
+  private static func isRetryable(_ failure: CtlFailure) -> Bool {
+    if let code = failure.errorCode {
       return [
         "notLeader", "handingOver", "notCommittedYet", "changeInFlight", "notHeardFrom", "lagging",
       ].contains(code)
@@ -122,7 +122,7 @@ extension MemberOptions {
       "does not lead", "has no leader", "about to hand over", "has not committed in its term yet",
       "has not been heard from", "wait until it has caught up",
     ]
-    .contains { refusal.description.contains($0) }
+    .contains { failure.description.contains($0) }
   }
 }
 

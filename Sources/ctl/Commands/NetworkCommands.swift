@@ -38,7 +38,7 @@ struct NetworkCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      let terms = try terms.map { try NetworkTerm($0) }
+      let terms = try terms.map { try NetworkSetting($0) }
       try cluster.show(
         .post("networks") { w in
           w.field("asset", asset)
@@ -53,11 +53,11 @@ struct NetworkCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(.get("networks")) { answer in
+      try cluster.show(.get("networks")) { response in
         var table = Table(
           "ASSET", "NETWORK", "DEPOSITS", "WITHDRAWALS", "FEE", "MIN", "MAX", "ALONE", "ONE",
           "CONFIRMATIONS")
-        for item in answer["networks"]?.elements ?? [] {
+        for item in response["networks"]?.elements ?? [] {
           table.add(
             item.cell("asset"), item.cell("network"), item.cell("deposits"),
             item.cell("withdrawals"), item.cell("fee"), item.cell("min"), Self.bound(item["max"]),
@@ -74,7 +74,7 @@ struct NetworkCommand: ParsableCommand {
   }
 }
 
-struct AllowanceCommand: ParsableCommand {
+struct WithdrawalLimitCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "allowance",
     abstract: "Show or set the daily withdrawal limits.",
@@ -101,9 +101,9 @@ struct AllowanceCommand: ParsableCommand {
 
   func run() throws {
     guard let asset else {
-      return try cluster.show(.get("allowances")) { answer in
+      return try cluster.show(.get("allowances")) { response in
         var table = Table("ASSET", "LEVEL", "WITHIN 24 HOURS")
-        for item in answer["allowances"]?.elements ?? [] {
+        for item in response["allowances"]?.elements ?? [] {
           table.add(item.cell("asset"), item.cell("level"), item.cell("amount"))
         }
         return table.text
@@ -128,10 +128,10 @@ struct AllowanceCommand: ParsableCommand {
           }
         }
       }
-    ) { answer in
-      let levels = answer["levels"]?.elements ?? []
+    ) { response in
+      let levels = response["levels"]?.elements ?? []
       return levels.map {
-        "level \($0.cell("level")): \($0.cell("amount")) \(answer.cell("asset")) within 24 hours"
+        "level \($0.cell("level")): \($0.cell("amount")) \(response.cell("asset")) within 24 hours"
       }.joined(separator: "\n")
     }
   }
@@ -167,9 +167,9 @@ struct AddressCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(.get("custody/addresses")) { answer in
+      try cluster.show(.get("custody/addresses")) { response in
         var table = Table("NETWORK", "UNUSED")
-        for item in answer["stock"]?.elements ?? [] {
+        for item in response["stock"]?.elements ?? [] {
           table.add(item.cell("network"), item.cell("unused"))
         }
         return table.text

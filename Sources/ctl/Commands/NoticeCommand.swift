@@ -45,8 +45,8 @@ struct NoticeCommand: ParsableCommand {
       }, table: Self.line)
   }
 
-  private static func line(_ answer: JSONValue) -> String {
-    guard let notice = answer["notice"], notice != .null else {
+  private static func line(_ response: JSONValue) -> String {
+    guard let notice = response["notice"], notice != .null else {
       return "No notice is set."
     }
     let stop = notice.cell("stops") == "true" ? " (maintenance)" : ""

@@ -11,7 +11,7 @@ struct OrderCommand: ParsableCommand {
     subcommands: [List.self, Cancel.self])
 
   /// Selects orders by account, symbol or both.
-  struct Place: ParsableArguments {
+  struct Filter: ParsableArguments {
     @Option(help: "The account name or id.") var account: String?
     @Option(help: "The symbol, for example BTCUSDT.") var symbol: String?
     @OptionGroup var cluster: ClusterOptions
@@ -26,11 +26,11 @@ struct OrderCommand: ParsableCommand {
     func pages(_ body: ([JSONValue]) throws -> Void) throws {
       let client = try cluster.client()
       var next: String? = ""
-      while let place = next {
+      while let after = next {
         var query: [String] = []
         if let account { query.append("account=\(escaped(account))") }
         if let symbol { query.append("symbol=\(escaped(symbol))") }
-        if !place.isEmpty { query.append("after=\(place)") }
+        if !after.isEmpty { query.append("after=\(after)") }
         let page = try client.send(.get("orders?" + query.joined(separator: "&")))
         try body(page["orders"]?.elements ?? [])
         next = page["next"]?.integer.map { String($0) }
@@ -41,12 +41,12 @@ struct OrderCommand: ParsableCommand {
   struct List: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "List the open orders of an account or a symbol.")
-    @OptionGroup var place: Place
+    @OptionGroup var filter: Filter
 
     func run() throws {
       var orders: [JSONValue] = []
-      try place.pages { orders += $0 }
-      place.cluster.printing.show(.object([.init("orders", .array(orders))])) {
+      try filter.pages { orders += $0 }
+      filter.cluster.printing.show(.object([.init("orders", .array(orders))])) {
         var table = Table("ACCOUNT", "SYMBOL", "ORDER", "SIDE", "TYPE", "PRICE", "LEFT OF", "DONE")
         for item in orders {
           let order = item["order"] ?? .null
@@ -63,31 +63,31 @@ struct OrderCommand: ParsableCommand {
   struct Cancel: ParsableCommand {
     static let configuration = CommandConfiguration(
       abstract: "Cancel all open orders of an account or a symbol.")
-    @OptionGroup var place: Place
+    @OptionGroup var filter: Filter
 
     func run() throws {
       var accounts: [String] = []
-      if let account = place.account {
+      if let account = filter.account {
         accounts = [account]
       } else {
-        try place.pages { page in
+        try filter.pages { page in
           for order in page where accounts.last != order.cell("accountId") {
             accounts.append(order.cell("accountId"))
           }
         }
       }
-      let client = try place.cluster.client()
+      let client = try filter.cluster.client()
       var count: Int64 = 0
       for account in accounts {
-        let answer = try client.send(
+        let response = try client.send(
           .post("orders/cancel") { w in
             w.field("account", account)
-            if let symbol = place.symbol { w.field("symbol", symbol) }
+            if let symbol = filter.symbol { w.field("symbol", symbol) }
           })
-        count += answer["cancelled"]?.integer ?? 0
+        count += response["cancelled"]?.integer ?? 0
       }
-      let answer = JSONValue.object([.init("cancelled", .number("\(count)"))])
-      place.cluster.printing.show(answer) { "\(count) orders cancelled" }
+      let response = JSONValue.object([.init("cancelled", .number("\(count)"))])
+      filter.cluster.printing.show(response) { "\(count) orders cancelled" }
     }
   }
 }

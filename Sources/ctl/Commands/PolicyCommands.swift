@@ -1,11 +1,11 @@
 // PolicyCommands: the policies for all users, and service logins.
 //
-// Not here: individual users (PersonCommands).
+// Not here: individual users (UserCommands).
 
 import ArgumentParser
 import Support
 
-struct PeoplePolicyCommand: ParsableCommand {
+struct PolicyCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "people", abstract: "Configure login, sign-up and retention policies.",
     subcommands: [Require.self, Policy.self])

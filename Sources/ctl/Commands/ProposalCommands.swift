@@ -14,8 +14,8 @@ struct ProposalCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(.get("proposals")) { answer in
-        let proposals = answer["proposals"]?.elements ?? []
+      try cluster.show(.get("proposals")) { response in
+        let proposals = response["proposals"]?.elements ?? []
         guard !proposals.isEmpty else { return "No proposals are waiting." }
         return proposals.map(Self.text).joined(separator: "\n\n")
       }

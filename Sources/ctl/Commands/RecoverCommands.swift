@@ -40,7 +40,7 @@ struct RecoverCommand: ParsableCommand {
       do throws(StorageError) {
         let recovery = try ClusterRecovery.survey(
           directories, describe: StateReading.contents)
-        say(Self.plan(recovery) + "\n")
+        printPreamble(Self.plan(recovery) + "\n")
         guard despiteQuorum || !recovery.isQuorum else {
           throw StorageError(
             recovery.source.directory.path,
@@ -49,18 +49,18 @@ struct RecoverCommand: ParsableCommand {
             without loss; start these nodes instead, or pass --despite-quorum
             """)
         }
-        let words = "lose everything after \(recovery.keptUpTo.index)"
-        guard confirmed(words) else {
+        let phrase = "lose everything after \(recovery.keptUpTo.index)"
+        guard confirmed(phrase) else {
           throw StorageError(
             recovery.source.directory.path, "not confirmed, and nothing was changed")
         }
         try recovery.begin(incarnation: Random.u64() | 1)
         let node = recovery.source.directory.node
-        let answer = JSONValue.object([
+        let response = JSONValue.object([
           .init("node", .number("\(node)")), .init("index", .number("\(recovery.keptUpTo.index)")),
           .init("term", .number("\(recovery.newTerm)")),
         ])
-        printing.show(answer) {
+        printing.show(response) {
           """
           Node \(node) is now a single-node cluster. Start it, then add members with \
           'exctl member add'. It serves no requests while nodes of the old cluster in its \
@@ -116,17 +116,17 @@ struct RecoverCommand: ParsableCommand {
 
     /// Prints text that precedes the result. With `-o json` it goes to standard error, so that
     /// standard output holds only the result.
-    private func say(_ text: String) {
+    private func printPreamble(_ text: String) {
       if printing.output == .json { return printError(text) }
       print(text.printable, terminator: "")
       fflush(nil)
     }
 
-    private func confirmed(_ words: String) -> Bool {
-      if let confirm { return confirm == words }
+    private func confirmed(_ phrase: String) -> Bool {
+      if let confirm { return confirm == phrase }
       // Recovery scripts parse this prompt, so its wording must not change.
-      say("Type '\(words)' to go on: ")
-      return readLine() == words
+      printPreamble("Type '\(phrase)' to go on: ")
+      return readLine() == phrase
     }
   }
 }

@@ -15,9 +15,9 @@ struct ReportCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(.get("reports/fees?days=\(days)")) { answer in
+      try cluster.show(.get("reports/fees?days=\(days)")) { response in
         var table = Table("DAY", "ASSET", "TRADES", "WITHDRAWALS")
-        for item in answer["fees"]?.elements ?? [] {
+        for item in response["fees"]?.elements ?? [] {
           table.add(
             item.cell("day"), item.cell("asset"), item.cell("trades"), item.cell("withdrawals"))
         }
@@ -37,7 +37,8 @@ struct ReportCommand: ParsableCommand {
       let client = try cluster.client()
       var (table, next) = ([UInt8](), String?("days=\(days)"))
       while let query = next {
-        let (page, _) = try client.answer(.get("accounts/\(escaped(account))/statement?\(query)"))
+        let (page, _) = try client.rawResponse(
+          .get("accounts/\(escaped(account))/statement?\(query)"))
         // Keep the header row of the first page only.
         let head = page.body.firstIndex(of: UInt8(ascii: "\n")).map { $0 + 1 } ?? 0
         table += table.isEmpty ? page.body[...] : page.body[head...]
@@ -57,9 +58,9 @@ struct ReportCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(.get("custody/holdings")) { answer in
+      try cluster.show(.get("custody/holdings")) { response in
         var table = Table("ASSET", "OWED", "HELD", "IN FLIGHT", "FEES", "REPORTED", "")
-        for item in answer["holdings"]?.elements ?? [] {
+        for item in response["holdings"]?.elements ?? [] {
           let isReported = item["reported"] != .bool(false)
           let problem = isReported ? "LESS THAN OWED" : "NO WALLET REPORT"
           table.add(

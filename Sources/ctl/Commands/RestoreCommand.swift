@@ -76,7 +76,7 @@ extension SnapshotCommand {
     }
 
     func run() throws {
-      let erased = try erased.map(Restoration.persons)
+      let erased = try erased.map(Restoration.users)
       var restoration = Restoration(path: dataDir, node: NodeID(id), erased: erased)
       let hasManifest: Bool
       do throws(StorageError) {
@@ -95,8 +95,8 @@ extension SnapshotCommand {
         }
         try restoration.run(snapshot: backup)
       } else {
-        let place = try openDestination(backup)
-        try restoration.run(place, exchange: exchange, toIndex: toIndex, toTime: try moment())
+        let destination = try openDestination(backup)
+        try restoration.run(destination, exchange: exchange, toIndex: toIndex, toTime: try moment())
       }
       printing.show(restoration.json) { restoration.text }
     }

@@ -15,10 +15,10 @@ struct ReversalCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(.get("custody/reversals")) { answer in
+      try cluster.show(.get("custody/reversals")) { response in
         var table = Table(
           "ID", "STATUS", "REPORTED", "ACCOUNT", "ASSET", "AMOUNT", "NETWORK", "TRANSACTION")
-        for item in answer["reversals"]?.elements ?? [] {
+        for item in response["reversals"]?.elements ?? [] {
           table.add(
             item.cell("id"), item.cell("status"), item.time("reportedAt"), item.cell("account"),
             item.cell("asset"), item.cell("amount"), item.cell("network"), item.cell("txId"))

@@ -19,7 +19,7 @@ extension ClusterOptions {
   }
 
   /// Prints the response to `GET path`, transformed by `shape`.
-  func show(now path: String, as shape: (JSONValue) -> JSONValue) throws {
+  func show(current path: String, as shape: (JSONValue) -> JSONValue) throws {
     printing.show(shape(try client().send(.get(path))))
   }
 }

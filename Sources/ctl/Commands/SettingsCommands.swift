@@ -46,9 +46,9 @@ struct SettingsCommand: ParsableCommand {
     }
 
     func run() throws {
-      if none { return try cluster.refuse([]) }
+      if none { return try cluster.setDisabledFeatures([]) }
       guard !features.isEmpty else { return try cluster.showFeatures() }
-      try cluster.refuse(try cluster.read("refused", of: "settings").texts + features)
+      try cluster.setDisabledFeatures(try cluster.read("refused", of: "settings").texts + features)
     }
   }
 
@@ -61,13 +61,13 @@ struct SettingsCommand: ParsableCommand {
 
     func run() throws {
       guard !features.isEmpty else { return try cluster.showFeatures() }
-      let refused = try cluster.read("refused", of: "settings").texts
-      let known = try cluster.read("served", of: "settings").texts + refused
+      let disabled = try cluster.read("refused", of: "settings").texts
+      let known = try cluster.read("served", of: "settings").texts + disabled
       if let unknown = features.first(where: { !known.contains($0) }) {
         throw CtlFailure(
           "unknown feature '\(unknown)'; expected one of \(known.joined(separator: ", "))")
       }
-      try cluster.refuse(refused.filter { !features.contains($0) })
+      try cluster.setDisabledFeatures(disabled.filter { !features.contains($0) })
     }
   }
 
@@ -88,7 +88,7 @@ struct SettingsCommand: ParsableCommand {
         ("maxIcebergOrders", maxIcebergOrders), ("maxOrderLists", maxOrderLists),
       ]
       guard none || named.contains(where: { $0.1 != nil }) else {
-        return try cluster.show(now: "settings") { $0["limits"] ?? .null }
+        return try cluster.show(current: "settings") { $0["limits"] ?? .null }
       }
       let now = none ? JSONValue.null : try cluster.read("limits", of: "settings")
       try cluster.show(.post("limits") { now.write(with: named, to: &$0) })
@@ -116,7 +116,7 @@ struct SettingsCommand: ParsableCommand {
 
     func run() throws {
       guard none || asset != nil else {
-        return try cluster.show(now: "settings") { $0["discount"] ?? .null }
+        return try cluster.show(current: "settings") { $0["discount"] ?? .null }
       }
       try cluster.show(
         .post("discount") { w in
@@ -143,7 +143,7 @@ struct SettingsCommand: ParsableCommand {
 
     func run() throws {
       guard let version else {
-        return try cluster.show(now: "settings") {
+        return try cluster.show(current: "settings") {
           $0.picking(["level": "level", "newestLevel": "newestLevel"])
         }
       }
@@ -154,7 +154,7 @@ struct SettingsCommand: ParsableCommand {
     private func check(_ version: UInt32) throws {
       let client = try cluster.client()
       for url in client.urls {
-        let status = try client.ask(.get("status"), at: url).get()
+        let status = try client.query(.get("status"), at: url).get()
         guard let newest = status["newestLevel"]?.integer, newest >= Int64(version) else {
           let id = status["id"]?.integer.map { "node \($0)" } ?? "this node"
           throw CtlFailure(
@@ -171,11 +171,11 @@ struct SettingsCommand: ParsableCommand {
 
 extension ClusterOptions {
   fileprivate func showFeatures() throws {
-    try show(now: "settings") { $0.picking(["refused": "refused", "served": "served"]) }
+    try show(current: "settings") { $0.picking(["refused": "refused", "served": "served"]) }
   }
 
   /// Replaces the list of disabled features.
-  fileprivate func refuse(_ features: [String]) throws {
+  fileprivate func setDisabledFeatures(_ features: [String]) throws {
     try show(
       .post("features") { w in
         w.key("refused")

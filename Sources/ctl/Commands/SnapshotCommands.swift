@@ -29,7 +29,7 @@ struct SnapshotCommand: ParsableCommand {
       help: ArgumentHelp(
         "A folder, s3://BUCKET/FOLDER, or a new .tar file.", valueName: "destination"))
     var to: String?
-    @OptionGroup var pace: RateLimitOptions
+    @OptionGroup var rateLimit: RateLimitOptions
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
@@ -37,10 +37,10 @@ struct SnapshotCommand: ParsableCommand {
         return try cluster.show(
           .post("snapshots", isIdempotent: false) { _ in }, defaultTimeout: 3600)
       }
-      let place = try openDestination(to)
-      try place.requireWritable()
+      let destination = try openDestination(to)
+      try destination.requireWritable()
       let saved = try SnapshotDownload.save(
-        cluster.client(defaultTimeout: 3600), to: place, mibPerSecond: pace.mibPerSecond)
+        cluster.client(defaultTimeout: 3600), to: destination, mibPerSecond: rateLimit.mibPerSecond)
       cluster.printing.show(.object(saved.fields(at: to)))
     }
   }
@@ -50,7 +50,7 @@ struct SnapshotCommand: ParsableCommand {
       abstract: "List the snapshots in a data directory or backup destination.",
       discussion:
         "Reads only the manifests, so it is safe to use on a running node's data directory.")
-    @Argument(help: ArgumentHelp(SnapshotCommand.placeHelp)) var place: String
+    @Argument(help: ArgumentHelp(SnapshotCommand.locationHelp)) var place: String
     @OptionGroup var printing: OutputOptions
 
     func run() throws {
@@ -75,7 +75,7 @@ struct SnapshotCommand: ParsableCommand {
         Checks the archived log for corruption and gaps, and replays it on a copy of the newest intact snapshot. Exits \
         with 1 if it finds a problem.
         """)
-    @Argument(help: ArgumentHelp(SnapshotCommand.placeHelp)) var place: String
+    @Argument(help: ArgumentHelp(SnapshotCommand.locationHelp)) var place: String
     @Option(
       help: ArgumentHelp(
         "A folder with space for a temporary copy of one snapshot. Default: $TMPDIR or /var/tmp.",
@@ -87,12 +87,12 @@ struct SnapshotCommand: ParsableCommand {
       let folder = scratch ?? getenv("TMPDIR").map { String(cString: $0) } ?? "/var/tmp"
       let result = try BackupVerification(place, scratch: folder)
       let corruptions = result.problems
-      let answer = JSONValue.object([
+      let response = JSONValue.object([
         .init("snapshots", .array(result.snapshots.map { $0.item.json($0.finding) })),
         .init("restorable", .array(result.restorePoints.map(\.json))),
         .init("damages", .array(corruptions.map { .string($0) })),
       ])
-      printing.show(answer) {
+      printing.show(response) {
         var lines = result.snapshots.map { $0.item.text($0.finding) }
         lines += corruptions.map { "damage   \($0)" }
         return (lines + result.restorePoints.map(\.text)).joined(separator: "\n")
@@ -108,7 +108,7 @@ struct SnapshotCommand: ParsableCommand {
     }
   }
 
-  private static let placeHelp = """
+  private static let locationHelp = """
     A node's data directory, a snapshot directory or a backup destination.
     """
 }

@@ -14,13 +14,13 @@ struct StatusCommand: ParsableCommand {
 
   func run() throws {
     let client = try cluster.client()
-    var round = StatusPoll(client)
-    round.others = UnreachableMember.find(round, client)
-    if cluster.printing.output == .json || !round.statuses.isEmpty {
-      cluster.printing.show(round.json) { round.table }
+    var poll = StatusPoll(client)
+    poll.others = UnreachableMember.find(poll, client)
+    if cluster.printing.output == .json || !poll.statuses.isEmpty {
+      cluster.printing.show(poll.json) { poll.table }
     }
-    try round.requireAnswer()
-    if let divergence = round.divergence { throw CtlFailure(divergence) }
+    try poll.requireResponse()
+    if let divergence = poll.divergence { throw CtlFailure(divergence) }
   }
 }
 
@@ -50,23 +50,23 @@ struct HealthCommand: ParsableCommand {
       urls: configured.urls, token: configured.token,
       seconds: wait > 0 ? min(configured.seconds, 2) : configured.seconds, caFile: configured.caFile
     )
-    var round = StatusPoll(client)
-    while round.readyCount < wanted, HTTPClientRequest.now() < end {
+    var poll = StatusPoll(client)
+    while poll.readyCount < wanted, HTTPClientRequest.now() < end {
       usleep(100_000)
-      round = StatusPoll(client)
+      poll = StatusPoll(client)
     }
-    cluster.printing.show(round.json) {
-      "\(round.readyCount) of \(configured.urls.count) nodes are ready"
+    cluster.printing.show(poll.json) {
+      "\(poll.readyCount) of \(configured.urls.count) nodes are ready"
     }
-    try round.requireAnswer()
-    if let divergence = round.divergence { throw CtlFailure(divergence) }
-    if round.readyCount < wanted { throw CtlFailure(Self.reasons(round)) }
+    try poll.requireResponse()
+    if let divergence = poll.divergence { throw CtlFailure(divergence) }
+    if poll.readyCount < wanted { throw CtlFailure(Self.reasons(poll)) }
   }
 
   /// Describes why each unready node is not ready.
-  private static func reasons(_ round: StatusPoll) -> String {
-    let reasons = round.answers.compactMap { answer -> String? in
-      switch answer.result {
+  private static func reasons(_ poll: StatusPoll) -> String {
+    let reasons = poll.results.compactMap { node -> String? in
+      switch node.result {
       case .success(let status) where status["ready"] == .bool(true): nil
       case .success(let status):
         "node \(status.cell("id")): \(status["reason"]?.text ?? "not ready")"
@@ -96,26 +96,26 @@ struct VerifyCommand: ParsableCommand {
   private struct Finding {
     var node: String
     var hash: String?
-    var hasAnswered = true
+    var hasResponded = true
   }
 
   func run() throws {
     let client = try cluster.client()
-    let answer = try client.send(.post("verify") { _ in })
-    guard let index = answer["index"]?.integer else {
+    let response = try client.send(.post("verify") { _ in })
+    guard let index = response["index"]?.integer else {
       throw CtlFailure("the response has no log index")
     }
     let end = HTTPClientRequest.now() + wait
-    var round = StatusPoll(client)
-    var found = Self.findings(round, index)
+    var poll = StatusPoll(client)
+    var found = Self.findings(poll, index)
     while found.contains(where: { $0.hash == nil }), HTTPClientRequest.now() < end {
       usleep(50_000)
-      round = StatusPoll(client)
-      found = Self.findings(round, index)
+      poll = StatusPoll(client)
+      found = Self.findings(poll, index)
     }
-    let unseen = round.unseenMembers.map { "node \($0)" }
+    let unseen = poll.unseenMembers.map { "node \($0)" }
     // A URL that did not respond belongs to one of the unseen members, so avoid listing it twice.
-    if !unseen.isEmpty { found.removeAll { !$0.hasAnswered } }
+    if !unseen.isEmpty { found.removeAll { !$0.hasResponded } }
     show(found + unseen.map { Finding(node: $0) }, index)
     guard Set(found.compactMap(\.hash)).count <= 1 else {
       throw CtlFailure("the nodes differ in their state at log index \(index)")
@@ -153,10 +153,10 @@ struct VerifyCommand: ParsableCommand {
   }
 
   /// Returns each queried node's state hash at `index`, if it has one.
-  private static func findings(_ round: StatusPoll, _ index: Int64) -> [Finding] {
-    round.answers.map { url, result in
+  private static func findings(_ poll: StatusPoll, _ index: Int64) -> [Finding] {
+    poll.results.map { url, result in
       guard case .success(let status) = result else {
-        return Finding(node: url.description, hasAnswered: false)
+        return Finding(node: url.description, hasResponded: false)
       }
       let at = status["hashes"]?.elements?.first { $0["index"]?.integer == index }
       return Finding(node: "node \(status.cell("id"))", hash: at?["stateHash"]?.text)

@@ -27,9 +27,9 @@ struct AssetCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(.get("assets")) { answer in
+      try cluster.show(.get("assets")) { response in
         var table = Table("ID", "NAME", "SCALE")
-        for asset in answer["assets"]?.elements ?? [] {
+        for asset in response["assets"]?.elements ?? [] {
           table.add(asset.cell("assetId"), asset.cell("name"), asset.cell("scale"))
         }
         return table.text
@@ -54,8 +54,8 @@ extension AssetCommand {
 
     func run() throws {
       let path = "assets/\(try pathPart(name))/limit"
-      if let most = none ? "0" : orderMax {
-        return try cluster.show(.post(path) { $0.field("orderMax", most) })
+      if let limit = none ? "0" : orderMax {
+        return try cluster.show(.post(path) { $0.field("orderMax", limit) })
       }
       let assets = try cluster.read("assets", of: "assets").elements ?? []
       guard let asset = assets.first(where: { $0["name"]?.text == name }) else {
@@ -134,10 +134,10 @@ struct SymbolCommand: ParsableCommand {
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {
-      try cluster.show(.get("symbols")) { answer in
+      try cluster.show(.get("symbols")) { response in
         var table = Table(
           "ID", "NAME", "STATUS", "TICK", "STEP", "MIN NOTIONAL", "MAKER FEE", "TAKER FEE")
-        for symbol in answer["symbols"]?.elements ?? [] {
+        for symbol in response["symbols"]?.elements ?? [] {
           table.add(
             symbol.cell("symbolId"), symbol.cell("name"), symbol.cell("status"),
             symbol.cell("tickSize"), symbol.cell("stepSize"), symbol.cell("minNotional"),

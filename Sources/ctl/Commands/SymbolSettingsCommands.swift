@@ -27,7 +27,7 @@ extension SymbolCommand {
 
     func run() throws {
       if let status { return try change.send(status) }
-      try change.cluster.show(now: "symbols/\(try pathPart(change.name))") {
+      try change.cluster.show(current: "symbols/\(try pathPart(change.name))") {
         $0.picking(["name": "name", "status": "status"])
       }
     }
@@ -162,7 +162,7 @@ extension SymbolCommand {
     func run() throws {
       let path = "symbols/\(try pathPart(name))"
       guard let offered else {
-        return try cluster.show(now: path) {
+        return try cluster.show(current: path) {
           $0.picking(["name": "name", "offered": "offersDiscount"])
         }
       }

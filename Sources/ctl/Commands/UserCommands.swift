@@ -1,11 +1,11 @@
 // UserCommands: invites, inspects and manages customers and operators.
 //
-// Not here: logging in (LoginCommands), the policies for all users (PeopleCommands).
+// Not here: logging in (LoginCommands), the policies for all users (PolicyCommands).
 
 import ArgumentParser
 import Support
 
-struct PersonCommand: ParsableCommand {
+struct UserCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "person", abstract: "Manage users: customers and operators.",
     subcommands: [
@@ -39,11 +39,11 @@ struct PersonCommand: ParsableCommand {
       try cluster.show(
         .post("people", isIdempotent: false) { w in
           w.field("name", name)
-          if !role.isEmpty { PersonCommand.write(role, to: &w) }
+          if !role.isEmpty { UserCommand.write(role, to: &w) }
           if let account { w.field("account", account) }
           if let level { w.field("level", level) }
           if mail { w.field("mail", true) }
-        }, table: PersonCommand.link)
+        }, table: UserCommand.link)
     }
   }
 
@@ -56,22 +56,22 @@ struct PersonCommand: ParsableCommand {
         and the customer is notified immediately. An emailed link is valid immediately.
         """)
     @Flag(help: "Email the link to the customer instead of printing it.") var mail = false
-    @OptionGroup var one: One
+    @OptionGroup var user: Selector
     func run() throws {
-      try one.cluster.show(
-        .post(try one.path("link")) { if mail { $0.field("mail", true) } },
-        table: PersonCommand.link)
+      try user.cluster.show(
+        .post(try user.path("link")) { if mail { $0.field("mail", true) } },
+        table: UserCommand.link)
     }
   }
 
   /// Formats a link with instructions for its recipient.
-  private static func link(_ answer: JSONValue) -> String {
-    let (link, name) = (answer.cell("link"), answer.cell("name"))
-    if answer["link"] == .null {
-      return "A link was emailed to \(name). It is valid until \(answer.time("ends"))."
+  private static func link(_ response: JSONValue) -> String {
+    let (link, name) = (response.cell("link"), response.cell("name"))
+    if response["link"] == .null {
+      return "A link was emailed to \(name). It is valid until \(response.time("ends"))."
     }
     let use = link.contains("#") ? "opens this in a browser:\n  " : "runs this:\n  exctl accept "
-    let span = "From \(answer.time("starts")) until \(answer.time("ends"))"
+    let span = "From \(response.time("starts")) until \(response.time("ends"))"
     return "\(span) \(name) \(use)\(link)"
   }
 
@@ -92,16 +92,16 @@ struct PersonCommand: ParsableCommand {
 
     func run() throws {
       let client = try cluster.client()
-      var people: [JSONValue] = []
+      var users: [JSONValue] = []
       var next: String? = "0"
       while let after = next {
         let page = try client.send(.get("people?after=\(after)\(operators ? "&roles=yes" : "")"))
-        people += page["people"]?.elements ?? []
+        users += page["people"]?.elements ?? []
         next = page["next"]?.integer.map { String($0) }
       }
-      cluster.printing.show(.object([.init("people", .array(people))])) {
+      cluster.printing.show(.object([.init("people", .array(users))])) {
         var table = Table("PERSON", "NAME", "STATE", "ROLES", "ACCOUNT", "LEVEL", "FACTOR")
-        for person in people {
+        for person in users {
           table.add(
             person.cell("person"), person.cell("name"), person.cell("state"), person.cell("roles"),
             person.cell("account"), person.cell("level"), person.cell("factor"))
@@ -116,38 +116,38 @@ struct PersonCommand: ParsableCommand {
       abstract: "Show a user and their sessions.",
       discussion: "Viewing the profile is recorded in the audit log.")
     @Flag(help: "Include the unmasked name and the login addresses.") var profile = false
-    @OptionGroup var one: One
+    @OptionGroup var user: Selector
 
     func run() throws {
-      guard profile else { return try one.cluster.show(.get(try one.path())) }
-      try one.cluster.show(.post(try one.path("profile")) { _ in })
+      guard profile else { return try user.cluster.show(.get(try user.path())) }
+      try user.cluster.show(.post(try user.path("profile")) { _ in })
     }
   }
 
   // MARK: Changes
 
   /// The argument that selects a user.
-  struct One: ParsableArguments {
+  struct Selector: ParsableArguments {
     @Argument(help: "The user's login name or number.") var person: String
     @OptionGroup var cluster: ClusterOptions
 
-    func path(_ verb: String? = nil) throws -> String {
+    func path(_ action: String? = nil) throws -> String {
       guard !person.isEmpty, person != ".", person != ".." else {
         throw ValidationError("'\(person)' is not a valid login name")
       }
-      return "people/\(escaped(person))" + (verb.map { "/" + $0 } ?? "")
+      return "people/\(escaped(person))" + (action.map { "/" + $0 } ?? "")
     }
 
   }
 
   /// The user to change, and the reason for the audit log.
   struct Change: ParsableArguments {
-    @OptionGroup var one: One
+    @OptionGroup var user: Selector
     @Option(help: "The reason, for the audit log.") var note: String?
 
-    func send(_ verb: String, _ write: (inout JSONWriter) -> Void = { _ in }) throws {
-      try one.cluster.show(
-        .post(try one.path(verb)) { w in
+    func send(_ action: String, _ write: (inout JSONWriter) -> Void = { _ in }) throws {
+      try user.cluster.show(
+        .post(try user.path(action)) { w in
           write(&w)
           if let note { w.field("note", note) }
         })
@@ -182,8 +182,8 @@ struct PersonCommand: ParsableCommand {
         The account must be empty, and the retention period (keepDays in 'exctl people \
         policy') must have passed.
         """)
-    @OptionGroup var one: One
-    func run() throws { try one.cluster.show(.post(try one.path("erase")) { _ in }) }
+    @OptionGroup var user: Selector
+    func run() throws { try user.cluster.show(.post(try user.path("erase")) { _ in }) }
   }
 
   struct EndFactors: ParsableCommand {
@@ -208,8 +208,8 @@ struct PersonCommand: ParsableCommand {
   struct EndSessions: ParsableCommand {
     static let configuration = CommandConfiguration(
       commandName: "end-sessions", abstract: "End all sessions of a user.")
-    @OptionGroup var one: One
-    func run() throws { try one.cluster.show(.post(try one.path("end-sessions")) { _ in }) }
+    @OptionGroup var user: Selector
+    func run() throws { try user.cluster.show(.post(try user.path("end-sessions")) { _ in }) }
   }
 
   struct LiftHold: ParsableCommand {
@@ -225,7 +225,7 @@ struct PersonCommand: ParsableCommand {
       commandName: "roles", abstract: "Replace an operator's roles.")
     @OptionGroup var change: Change
     @Argument(help: "The new roles: support, risk, treasury, admin, auditor.") var roles: [String]
-    func run() throws { try change.send("roles") { PersonCommand.write(roles, to: &$0) } }
+    func run() throws { try change.send("roles") { UserCommand.write(roles, to: &$0) } }
   }
 
   struct Level: ParsableCommand {

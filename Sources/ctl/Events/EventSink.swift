@@ -39,15 +39,15 @@ final class EventFile: EventSink {
     guard end >= 0, pread(descriptor, &tail, tail.count, start) == tail.count else {
       throw CtlFailure(errnoAt: path)
     }
-    let whole = (tail.lastIndex(of: UInt8(ascii: "\n")) ?? -1) + 1
-    last = eventNumber(tail[..<whole])
+    let completeBytes = (tail.lastIndex(of: UInt8(ascii: "\n")) ?? -1) + 1
+    last = eventNumber(tail[..<completeBytes])
     let mark = Array("{\"sequence\":".utf8)
-    guard last != nil || whole == 0 && start == 0,
-      zip(tail[whole...], mark).allSatisfy({ $0 == $1 })
+    guard last != nil || completeBytes == 0 && start == 0,
+      zip(tail[completeBytes...], mark).allSatisfy({ $0 == $1 })
     else {
       throw CtlFailure("\(path) is not an event export; specify an existing export or a new file")
     }
-    guard ftruncate(descriptor, start + off_t(whole)) == 0,
+    guard ftruncate(descriptor, start + off_t(completeBytes)) == 0,
       lseek(descriptor, 0, SEEK_END) >= 0
     else { throw CtlFailure(errnoAt: path) }
   }

@@ -39,7 +39,7 @@ final class EventTopic: EventSink {
     name = String(parts[1])
     partition = try KafkaPartition(
       brokers: String(parts[0]), topic: name, properties: try file.map(Self.properties) ?? [])
-    try look()
+    try readPosition()
   }
 
   private static func properties(
@@ -54,7 +54,7 @@ final class EventTopic: EventSink {
   }
 
   /// Reads the end offset and the last sequence number of the topic.
-  private func look() throws(CtlFailure) {
+  private func readPosition() throws(CtlFailure) {
     end = try partition.end()
     guard let end else { return }
     guard let number = eventNumber(try partition.newest(before: end)) else {
@@ -68,7 +68,7 @@ final class EventTopic: EventSink {
     if isStandby { usleep(.random(in: 1_000_000...3_000_000)) }
     if try partition.end() != end {
       isStandby = true
-      return try look()
+      return try readPosition()
     }
     isStandby = false
     let events = lines.split(separator: UInt8(ascii: "\n"))

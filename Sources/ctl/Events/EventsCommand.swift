@@ -24,18 +24,18 @@ struct EventsCommand: ParsableCommand {
 
     func run() throws {
       let client = try cluster.client()
-      var pages = EventPages(client: client, place: try Self.place(from, client))
+      var pages = EventPages(client: client, start: try Self.firstPage(from, client))
       while true {
         let lines = try pages.next()
         try writeLines(lines)
         if lines.isEmpty {
           if once { return }
-          usleep(EventPages.pause)
+          usleep(EventPages.pollInterval)
         }
       }
     }
 
-    private static func place(_ from: String?, _ client: AdminClient) throws -> String {
+    private static func firstPage(_ from: String?, _ client: AdminClient) throws -> String {
       switch from {
       case "oldest": return ""
       case let number?: return "&from=\(escaped(number))"
@@ -79,35 +79,35 @@ struct EventsCommand: ParsableCommand {
 
     func run() throws {
       let client = try cluster.client()
-      var told = ""
+      var lastError = ""
       while true {
         do throws(CtlFailure) {
-          return try carry(client)
+          return try export(client)
         } catch {
           guard follow, error.isTransient else { throw error }
           // Report each distinct error once, because an outage may last for hours.
-          if error.description != told { printError("exctl: waiting: \(error)\n") }
-          told = error.description
-          usleep(4 * EventPages.pause)
+          if error.description != lastError { printError("exctl: waiting: \(error)\n") }
+          lastError = error.description
+          usleep(4 * EventPages.pollInterval)
         }
       }
     }
 
-    private func carry(_ client: AdminClient) throws(CtlFailure) {
-      let store = try store()
-      var pages = EventPages(client: client, place: "")
+    private func export(_ client: AdminClient) throws(CtlFailure) {
+      let sink = try openSink()
+      var pages = EventPages(client: client, start: "")
       while true {
-        pages.last = store.last
+        pages.last = sink.last
         let lines = try pages.next()
-        if !lines.isEmpty { try store.append(lines) }
+        if !lines.isEmpty { try sink.append(lines) }
         if lines.isEmpty {
           if !follow { return }
-          usleep(EventPages.pause)
+          usleep(EventPages.pollInterval)
         }
       }
     }
 
-    private func store() throws(CtlFailure) -> any EventSink {
+    private func openSink() throws(CtlFailure) -> any EventSink {
       if to.hasPrefix("s3://") { return try EventBucket(address: to) }
       if to.hasPrefix("kafka://") {
         return try EventTopic(address: to, properties: kafkaProperties)
@@ -120,18 +120,18 @@ struct EventsCommand: ParsableCommand {
 /// Fetches consecutive pages of events.
 struct EventPages {
   /// The polling interval when there are no new events, in microseconds.
-  static let pause: useconds_t = 250_000
+  static let pollInterval: useconds_t = 250_000
 
   let client: AdminClient
   /// The query parameter that selects the first page. Empty to start at the oldest event.
-  let place: String
+  let start: String
   /// The sequence number of the last event read, or `nil` before the first.
   var last: String?
 
   /// Returns the next page, which is empty if there are no new events.
   mutating func next() throws(CtlFailure) -> [UInt8] {
-    let place = last.map { "&after=\(escaped($0))" } ?? place
-    let lines = try client.answer(.get("events?limit=1000\(place)")).0.body
+    let position = last.map { "&after=\(escaped($0))" } ?? start
+    let lines = try client.rawResponse(.get("events?limit=1000\(position)")).0.body
     last = eventNumber(lines) ?? last
     return lines
   }

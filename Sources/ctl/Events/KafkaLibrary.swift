@@ -16,55 +16,55 @@ struct KafkaMessage {
   var key: UnsafeRawPointer?
   var keyLength: Int
   var offset: Int64
-  var note: UnsafeMutableRawPointer?
+  var opaque: UnsafeMutableRawPointer?
 }
 
 /// The loaded library.
 struct KafkaLibrary {
   typealias Text = UnsafePointer<CChar>
   typealias Buffer = UnsafeMutablePointer<CChar>
-  typealias Delivered =
+  typealias DeliveryCallback =
     @convention(c) (OpaquePointer?, UnsafeRawPointer?, UnsafeMutableRawPointer?)
     -> Void
-  typealias Complaint =
+  typealias ErrorCallback =
     @convention(c) (OpaquePointer?, Int32, Text?, UnsafeMutableRawPointer?)
     -> Void
 
   static let producer: Int32 = 0
   static let consumer: Int32 = 1
   /// `RD_KAFKA_MSG_F_COPY`: the library copies the message before it returns.
-  static let copies: Int32 = 2
+  static let copyFlag: Int32 = 2
 
-  let makeSettings: @convention(c) () -> OpaquePointer?
-  let set: @convention(c) (OpaquePointer?, Text, Text, Buffer, Int) -> Int32
-  let setNote: @convention(c) (OpaquePointer?, UnsafeMutableRawPointer?) -> Void
-  let onDelivery: @convention(c) (OpaquePointer?, Delivered) -> Void
-  let onError: @convention(c) (OpaquePointer?, Complaint) -> Void
-  let open: @convention(c) (Int32, OpaquePointer?, Buffer, Int) -> OpaquePointer?
-  let close: @convention(c) (OpaquePointer?) -> Void
-  let openTopic: @convention(c) (OpaquePointer?, Text, OpaquePointer?) -> OpaquePointer?
-  let closeTopic: @convention(c) (OpaquePointer?) -> Void
+  let confNew: @convention(c) () -> OpaquePointer?
+  let confSet: @convention(c) (OpaquePointer?, Text, Text, Buffer, Int) -> Int32
+  let confSetOpaque: @convention(c) (OpaquePointer?, UnsafeMutableRawPointer?) -> Void
+  let confSetDeliveryCallback: @convention(c) (OpaquePointer?, DeliveryCallback) -> Void
+  let confSetErrorCallback: @convention(c) (OpaquePointer?, ErrorCallback) -> Void
+  let new: @convention(c) (Int32, OpaquePointer?, Buffer, Int) -> OpaquePointer?
+  let destroy: @convention(c) (OpaquePointer?) -> Void
+  let topicNew: @convention(c) (OpaquePointer?, Text, OpaquePointer?) -> OpaquePointer?
+  let topicDestroy: @convention(c) (OpaquePointer?) -> Void
   let produce:
     @convention(c) (
       OpaquePointer?, Int32, Int32, UnsafeRawPointer?, Int, UnsafeRawPointer?, Int,
       UnsafeMutableRawPointer?
     ) -> Int32
   let flush: @convention(c) (OpaquePointer?, Int32) -> Int32
-  let describe:
+  let metadata:
     @convention(c) (
       OpaquePointer?, Int32, OpaquePointer?, UnsafeMutablePointer<OpaquePointer?>, Int32
     ) -> Int32
-  let freeDescription: @convention(c) (OpaquePointer?) -> Void
-  let ends:
+  let metadataDestroy: @convention(c) (OpaquePointer?) -> Void
+  let queryWatermarkOffsets:
     @convention(c) (
       OpaquePointer?, Text, Int32, UnsafeMutablePointer<Int64>, UnsafeMutablePointer<Int64>, Int32
     ) -> Int32
-  let startReading: @convention(c) (OpaquePointer?, Int32, Int64) -> Int32
-  let read: @convention(c) (OpaquePointer?, Int32, Int32) -> UnsafeMutableRawPointer?
-  let stopReading: @convention(c) (OpaquePointer?, Int32) -> Int32
-  let free: @convention(c) (UnsafeMutableRawPointer?) -> Void
+  let consumeStart: @convention(c) (OpaquePointer?, Int32, Int64) -> Int32
+  let consume: @convention(c) (OpaquePointer?, Int32, Int32) -> UnsafeMutableRawPointer?
+  let consumeStop: @convention(c) (OpaquePointer?, Int32) -> Int32
+  let messageDestroy: @convention(c) (UnsafeMutableRawPointer?) -> Void
   let lastError: @convention(c) () -> Int32
-  let text: @convention(c) (Int32) -> Text?
+  let err2str: @convention(c) (Int32) -> Text?
 
   init() throws(CtlFailure) {
     guard let library = dlopen("librdkafka.so.1", RTLD_NOW) else {
@@ -76,27 +76,29 @@ struct KafkaLibrary {
       }
       return unsafeBitCast(found, to: Function.self)
     }
-    makeSettings = try find("conf_new")
-    set = try find("conf_set")
-    setNote = try find("conf_set_opaque")
-    onDelivery = try find("conf_set_dr_msg_cb")
-    onError = try find("conf_set_error_cb")
-    open = try find("new")
-    close = try find("destroy")
-    openTopic = try find("topic_new")
-    closeTopic = try find("topic_destroy")
+    confNew = try find("conf_new")
+    confSet = try find("conf_set")
+    confSetOpaque = try find("conf_set_opaque")
+    confSetDeliveryCallback = try find("conf_set_dr_msg_cb")
+    confSetErrorCallback = try find("conf_set_error_cb")
+    new = try find("new")
+    destroy = try find("destroy")
+    topicNew = try find("topic_new")
+    topicDestroy = try find("topic_destroy")
     produce = try find("produce")
     flush = try find("flush")
-    describe = try find("metadata")
-    freeDescription = try find("metadata_destroy")
-    ends = try find("query_watermark_offsets")
-    startReading = try find("consume_start")
-    read = try find("consume")
-    stopReading = try find("consume_stop")
-    free = try find("message_destroy")
+    metadata = try find("metadata")
+    metadataDestroy = try find("metadata_destroy")
+    queryWatermarkOffsets = try find("query_watermark_offsets")
+    consumeStart = try find("consume_start")
+    consume = try find("consume")
+    consumeStop = try find("consume_stop")
+    messageDestroy = try find("message_destroy")
     lastError = try find("last_error")
-    text = try find("err2str")
+    err2str = try find("err2str")
   }
 
-  func words(_ error: Int32) -> String { text(error).map { String(cString: $0) } ?? "\(error)" }
+  func errorText(_ error: Int32) -> String {
+    err2str(error).map { String(cString: $0) } ?? "\(error)"
+  }
 }

@@ -16,7 +16,7 @@ final class KafkaPartition {
     var offset: Int64 = -1
     var error: Int32 = 0
     /// The latest connection or broker error.
-    var complaint = ""
+    var brokerError = ""
   }
 
   /// Brokers are considered down after this many seconds without progress.
@@ -40,16 +40,16 @@ final class KafkaPartition {
     library = try KafkaLibrary()
     (self.brokers, self.name, self.properties) = (brokers, name, properties)
     client = try open(KafkaLibrary.producer)
-    topic = name.withCString { library.openTopic(client, $0, nil) }
+    topic = name.withCString { library.topicNew(client, $0, nil) }
   }
 
   deinit {
-    if let topic { library.closeTopic(topic) }
-    if let client { library.close(client) }
+    if let topic { library.topicDestroy(topic) }
+    if let client { library.destroy(client) }
   }
 
   private func open(_ kind: Int32) throws(CtlFailure) -> OpaquePointer {
-    let settings = library.makeSettings()
+    let settings = library.confNew()
     var reason = [CChar](repeating: 0, count: 512)
     // The delivery guarantees come last, so that the properties file cannot override them.
     let all =
@@ -57,22 +57,24 @@ final class KafkaPartition {
         ("bootstrap.servers", brokers), ("enable.idempotence", "true"),
         ("enable.gapless.guarantee", "true"),
       ]
-    for (name, value) in all where library.set(settings, name, value, &reason, reason.count) != 0 {
+    for (name, value) in all
+    where library.confSet(settings, name, value, &reason, reason.count) != 0 {
       throw CtlFailure("Kafka: \(Self.string(reason))")
     }
-    library.setNote(settings, Unmanaged.passUnretained(reports).toOpaque())
-    library.onDelivery(settings) { _, message, note in
-      guard let message = message?.load(as: KafkaMessage.self), let note else { return }
-      let reports = Unmanaged<Reports>.fromOpaque(note).takeUnretainedValue()
+    library.confSetOpaque(settings, Unmanaged.passUnretained(reports).toOpaque())
+    library.confSetDeliveryCallback(settings) { _, message, opaque in
+      guard let message = message?.load(as: KafkaMessage.self), let opaque else { return }
+      let reports = Unmanaged<Reports>.fromOpaque(opaque).takeUnretainedValue()
       reports.delivered += 1
       if message.error != 0, reports.error == 0 { reports.error = message.error }
       if message.error == 0 { reports.offset = message.offset }
     }
-    library.onError(settings) { _, _, reason, note in
-      guard let reason, let note else { return }
-      Unmanaged<Reports>.fromOpaque(note).takeUnretainedValue().complaint = String(cString: reason)
+    library.confSetErrorCallback(settings) { _, _, reason, opaque in
+      guard let reason, let opaque else { return }
+      Unmanaged<Reports>.fromOpaque(opaque).takeUnretainedValue().brokerError = String(
+        cString: reason)
     }
-    guard let client = library.open(kind, settings, &reason, reason.count) else {
+    guard let client = library.new(kind, settings, &reason, reason.count) else {
       throw CtlFailure("Kafka: \(Self.string(reason))")
     }
     return client
@@ -83,9 +85,9 @@ final class KafkaPartition {
   }
 
   private func failure(_ error: Int32) -> CtlFailure {
-    let reason = reports.complaint.isEmpty ? "" : " (\(reports.complaint))"
+    let reason = reports.brokerError.isEmpty ? "" : " (\(reports.brokerError))"
     return CtlFailure(
-      "topic \(name): \(library.words(error))\(reason)",
+      "topic \(name): \(library.errorText(error))\(reason)",
       isTransient: !Self.permanentErrors.contains(error))
   }
 
@@ -98,11 +100,11 @@ final class KafkaPartition {
       // An offset query blocks indefinitely while no broker responds, but a metadata query times
       // out.
       var found: OpaquePointer?
-      let trouble = library.describe(client, 0, topic, &found, Int32(Self.timeoutSeconds * 1000))
-      guard trouble == 0 else { throw failure(trouble) }
-      library.freeDescription(found)
+      let status = library.metadata(client, 0, topic, &found, Int32(Self.timeoutSeconds * 1000))
+      guard status == 0 else { throw failure(status) }
+      library.metadataDestroy(found)
       var (low, high): (Int64, Int64) = (0, 0)
-      let error = library.ends(
+      let error = library.queryWatermarkOffsets(
         client, name, Self.partition, &low, &high, Int32(Self.timeoutSeconds * 1000))
       if error == 0 { return high > low ? high : nil }
       guard Self.unknown.contains(error) else { throw failure(error) }
@@ -118,19 +120,19 @@ final class KafkaPartition {
   /// Returns the message just before the offset `end`.
   func newest(before end: Int64) throws(CtlFailure) -> [UInt8] {
     let reader = try open(KafkaLibrary.consumer)
-    let topic = library.openTopic(reader, name, nil)
+    let topic = library.topicNew(reader, name, nil)
     defer {
-      library.closeTopic(topic)
-      library.close(reader)
+      library.topicDestroy(topic)
+      library.destroy(reader)
     }
-    guard library.startReading(topic, Self.partition, end - 1) == 0 else {
+    guard library.consumeStart(topic, Self.partition, end - 1) == 0 else {
       throw failure(library.lastError())
     }
-    defer { _ = library.stopReading(topic, Self.partition) }
+    defer { _ = library.consumeStop(topic, Self.partition) }
     let start = HTTPClientRequest.now()
     while HTTPClientRequest.now() < start + Self.timeoutSeconds {
-      guard let found = library.read(topic, Self.partition, 1000) else { continue }
-      defer { library.free(found) }
+      guard let found = library.consume(topic, Self.partition, 1000) else { continue }
+      defer { library.messageDestroy(found) }
       let message = found.load(as: KafkaMessage.self)
       guard message.error == 0 else { throw failure(message.error) }
       return Array(UnsafeRawBufferPointer(start: message.payload, count: message.length))
@@ -144,12 +146,12 @@ final class KafkaPartition {
   func write(_ messages: [(key: ArraySlice<UInt8>, value: ArraySlice<UInt8>)]) throws(CtlFailure)
     -> Int64
   {
-    (reports.delivered, reports.error, reports.complaint) = (0, 0, "")
+    (reports.delivered, reports.error, reports.brokerError) = (0, 0, "")
     for (key, value) in messages {
       let result = key.withUnsafeBytes { key in
         value.withUnsafeBytes { value in
           library.produce(
-            topic, Self.partition, KafkaLibrary.copies, value.baseAddress, value.count,
+            topic, Self.partition, KafkaLibrary.copyFlag, value.baseAddress, value.count,
             key.isEmpty ? nil : key.baseAddress, key.count, nil)
         }
       }

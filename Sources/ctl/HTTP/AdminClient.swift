@@ -43,83 +43,83 @@ struct AdminClient {
   }
 
   /// The connect timeout for checking which exchange a node belongs to.
-  private static let lookSeconds = 1.0
+  private static let pollConnectSeconds = 1.0
 
   /// Returns the reachable URLs, or throws if they belong to different exchanges. This costs one
   /// status request per node, plus the connect timeout for each node that drops packets.
   private func urlsForChange() throws(CtlFailure) -> [NodeURL] {
     guard urls.count > 1 else { return urls }
-    let round = StatusPoll(self, connecting: Self.lookSeconds)
-    if let difference = round.difference {
-      throw CtlFailure("\(difference), so nothing was sent; use the URLs of one exchange")
+    let poll = StatusPoll(self, connecting: Self.pollConnectSeconds)
+    if let mismatch = poll.mismatch {
+      throw CtlFailure("\(mismatch), so nothing was sent; use the URLs of one exchange")
     }
-    return round.reached.isEmpty ? urls : round.reached
+    return poll.reached.isEmpty ? urls : poll.reached
   }
 
   /// Returns the JSON response of the first node that can serve the call.
   func send(_ call: Call) throws(CtlFailure) -> JSONValue {
-    let (answer, url) = try answer(call)
-    return try json(answer, url)
+    let (response, url) = try rawResponse(call)
+    return try json(response, url)
   }
 
   /// Returns the raw response and the node that sent it. Prompts for an authenticator code if one
   /// is required.
-  func answer(_ call: Call) throws(CtlFailure) -> (HTTPClientResponse, NodeURL) {
+  func rawResponse(_ call: Call) throws(CtlFailure) -> (HTTPClientResponse, NodeURL) {
     var client = self
     while true {
       do throws(CtlFailure) {
-        return try client.answerOnce(call)
+        return try client.sendOnce(call)
       } catch {
-        let takesCode = error.refusal == "code" || error.refusal == "used"
+        let takesCode = error.errorCode == "code" || error.errorCode == "used"
         guard takesCode, !token.isEmpty else { throw error }
         guard Terminal.isInteractive else {
-          throw CtlFailure("\(error) (--code)", refusal: error.refusal)
+          throw CtlFailure("\(error) (--code)", errorCode: error.errorCode)
         }
-        if error.refusal == "used" { printError("\(error)\n") }
-        client.code = try Terminal.ask("Code")
+        if error.errorCode == "used" { printError("\(error)\n") }
+        client.code = try Terminal.prompt("Code")
       }
     }
   }
 
-  private func answerOnce(_ call: Call) throws(CtlFailure) -> (HTTPClientResponse, NodeURL) {
+  private func sendOnce(_ call: Call) throws(CtlFailure) -> (HTTPClientResponse, NodeURL) {
     var unreachable: [String] = []
-    var refused: CtlFailure?
+    var rejected: CtlFailure?
     for url in call.method == "GET" ? urls : try urlsForChange() {
       switch attempt(call, at: url) {
-      case .success(let answer) where (200..<300).contains(answer.status):
-        return (answer, url)
-      case .success(let answer):
-        let refusal = failure(answer, url)
+      case .success(let response) where (200..<300).contains(response.status):
+        return (response, url)
+      case .success(let response):
+        let rejection = failure(response, url)
         // Another node may still have the entries that this one has compacted away.
-        let isElsewhere = answer.status == 503 || refusal.refusal == "cut"
-        guard isElsewhere || (answer.status == 504 && call.isIdempotent) else { throw refusal }
-        refused = refusal
-      case .failure(let trouble):
-        guard !trouble.wasSent || call.isIdempotent else {
-          throw CtlFailure("\(trouble): the outcome is unknown; check the result before retrying")
+        let isElsewhere = response.status == 503 || rejection.errorCode == "cut"
+        guard isElsewhere || (response.status == 504 && call.isIdempotent) else { throw rejection }
+        rejected = rejection
+      case .failure(let error):
+        guard !error.wasSent || call.isIdempotent else {
+          throw CtlFailure("\(error): the outcome is unknown; check the result before retrying")
         }
-        unreachable.append(trouble.description)
+        unreachable.append(error.description)
       }
     }
-    if let refused { throw refused }
+    if let rejected { throw rejected }
     throw CtlFailure(
       "no node could be reached (\(unreachable.joined(separator: "; ")))",
       code: ExitStatus.unreachable)
   }
 
   /// Returns the JSON response of one node, or the error.
-  func ask(
+  func query(
     _ call: Call, at url: NodeURL, connecting: Double = HTTPClientRequest.connectSecondsMax
   ) -> Result<JSONValue, CtlFailure> {
     switch attempt(call, at: url, connecting: connecting) {
-    case .failure(let trouble):
-      return .failure(CtlFailure(trouble.description, code: ExitStatus.unreachable))
-    case .success(let answer):
-      guard (200..<300).contains(answer.status) else {
-        return .failure(failure(answer, url))
+    case .failure(let error):
+      return .failure(CtlFailure(error.description, code: ExitStatus.unreachable))
+    case .success(let response):
+      guard (200..<300).contains(response.status) else {
+        return .failure(failure(response, url))
       }
       do throws(CtlFailure) {
-        return .success(try json(answer, url))
+        return .success(try json(response, url))
       } catch {
         return .failure(error)
       }
@@ -127,12 +127,13 @@ struct AdminClient {
   }
 
   /// Returns the raw response body of one node, or the error.
-  func text(_ call: Call, at url: NodeURL) -> Result<[UInt8], CtlFailure> {
+  func body(_ call: Call, at url: NodeURL) -> Result<[UInt8], CtlFailure> {
     switch attempt(call, at: url) {
-    case .failure(let trouble):
-      .failure(CtlFailure(trouble.description, code: ExitStatus.unreachable))
-    case .success(let answer):
-      (200..<300).contains(answer.status) ? .success(answer.body) : .failure(failure(answer, url))
+    case .failure(let error):
+      .failure(CtlFailure(error.description, code: ExitStatus.unreachable))
+    case .success(let response):
+      (200..<300).contains(response.status)
+        ? .success(response.body) : .failure(failure(response, url))
     }
   }
 
@@ -159,24 +160,25 @@ struct AdminClient {
     String(text.unicodeScalars.filter { $0.value >= 0x20 && $0.value != 0x7F }.map(Character.init))
   }
 
-  private func json(_ answer: HTTPClientResponse, _ url: NodeURL) throws(CtlFailure) -> JSONValue {
+  private func json(_ response: HTTPClientResponse, _ url: NodeURL) throws(CtlFailure) -> JSONValue
+  {
     do throws(JSONValue.Failure) {
-      return try JSONValue.parse(answer.body, bytesMax: answer.body.count)
+      return try JSONValue.parse(response.body, bytesMax: response.body.count)
     } catch {
       throw CtlFailure("\(url): the response is not JSON: \(error.reason)")
     }
   }
 
-  private func failure(_ answer: HTTPClientResponse, _ url: NodeURL) -> CtlFailure {
-    let json = try? JSONValue.parse(answer.body)
+  private func failure(_ response: HTTPClientResponse, _ url: NodeURL) -> CtlFailure {
+    let json = try? JSONValue.parse(response.body)
     // Every 404 of the admin port has an "error" field.
-    if answer.status == 404, json?["error"] == nil {
+    if response.status == 404, json?["error"] == nil {
       return CtlFailure(
         "\(url) is not an admin port (HTTP status 404); it may be the client port: "
           + "use the node's admin-listen address (port 7081 by default)")
     }
     return CtlFailure(
-      json?["error"]?.text ?? json?["msg"]?.text ?? "\(url): HTTP status \(answer.status)",
-      refusal: json?["code"]?.text, isTransient: answer.status >= 502)
+      json?["error"]?.text ?? json?["msg"]?.text ?? "\(url): HTTP status \(response.status)",
+      errorCode: json?["code"]?.text, isTransient: response.status >= 502)
   }
 }

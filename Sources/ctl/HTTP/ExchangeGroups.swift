@@ -20,7 +20,7 @@ enum ExchangeGroups {
 
   /// Returns a message that lists the URLs of each exchange, or `nil` if there is at most one
   /// exchange.
-  static func difference(_ nodes: [(url: NodeURL, status: JSONValue)]) -> String? {
+  static func mismatch(_ nodes: [(url: NodeURL, status: JSONValue)]) -> String? {
     var groups: [Group] = []
     for (url, status) in nodes {
       let members = members(status)
@@ -34,13 +34,14 @@ enum ExchangeGroups {
       }
     }
     guard groups.count > 1 else { return nil }
-    let places = groups.map { group in
-      let isTwin = groups.count { $0.name == group.name } > 1
+    let descriptions = groups.map { group in
+      let sharesName = groups.count { $0.name == group.name } > 1
       let members =
-        isTwin ? " of the data directories \(group.members.sorted().joined(separator: ", "))" : ""
+        sharesName
+        ? " of the data directories \(group.members.sorted().joined(separator: ", "))" : ""
       return "\(group.urls.joined(separator: ", ")) to \(group.name)\(members)"
     }
-    return "the admin URLs lead to different exchanges: " + places.joined(separator: "; ")
+    return "the admin URLs lead to different exchanges: " + descriptions.joined(separator: "; ")
   }
 
   /// Returns the incarnations of the members that a node knows, or none if it is not a member

@@ -7,20 +7,20 @@ import Wire
 
 /// The result of querying the status of every admin URL once.
 struct StatusPoll {
-  let answers: [(url: NodeURL, result: Result<JSONValue, CtlFailure>)]
+  let results: [(url: NodeURL, result: Result<JSONValue, CtlFailure>)]
   /// The members that did not respond. The caller fills this in with `UnreachableMember.find`.
   var others: [UnreachableMember] = []
 
   init(_ client: AdminClient, connecting: Double = HTTPClientRequest.connectSecondsMax) {
-    answers = client.urls.map { ($0, client.ask(.get("status"), at: $0, connecting: connecting)) }
+    results = client.urls.map { ($0, client.query(.get("status"), at: $0, connecting: connecting)) }
   }
 
-  var statuses: [JSONValue] { answers.compactMap { try? $0.result.get() } }
+  var statuses: [JSONValue] { results.compactMap { try? $0.result.get() } }
 
   /// The URLs that responded, even if with an error.
   var reached: [NodeURL] {
-    answers.filter { answer in
-      if case .failure(let failure) = answer.result {
+    results.filter { node in
+      if case .failure(let failure) = node.result {
         failure.code != ExitStatus.unreachable
       } else {
         true
@@ -29,16 +29,16 @@ struct StatusPoll {
   }
 
   /// An error message if the URLs belong to different exchanges.
-  var difference: String? {
-    ExchangeGroups.difference(
-      answers.compactMap { answer in (try? answer.result.get()).map { (answer.url, $0) } })
+  var mismatch: String? {
+    ExchangeGroups.mismatch(
+      results.compactMap { node in (try? node.result.get()).map { (node.url, $0) } })
   }
 
   var readyCount: Int { statuses.count { $0["ready"] == .bool(true) } }
 
   /// An error message if two nodes have different state hashes at the same log index.
   var divergence: String? {
-    guard difference == nil else { return nil }
+    guard mismatch == nil else { return nil }
     for (i, a) in statuses.enumerated() {
       for b in statuses[..<i] where a["stateHash"] != b["stateHash"] {
         guard let index = a["stateHashIndex"]?.integer, index > 0,
@@ -61,12 +61,14 @@ struct StatusPoll {
   }
 
   /// Throws if no node returned its status.
-  func requireAnswer() throws(CtlFailure) {
+  func requireResponse() throws(CtlFailure) {
     guard statuses.isEmpty else { return }
-    let failures = answers.compactMap { answer -> CtlFailure? in
-      if case .failure(let failure) = answer.result { failure } else { nil }
+    let failures = results.compactMap { node -> CtlFailure? in
+      if case .failure(let failure) = node.result { failure } else { nil }
     }
-    if let refused = failures.first(where: { $0.code != ExitStatus.unreachable }) { throw refused }
+    if let rejected = failures.first(where: { $0.code != ExitStatus.unreachable }) {
+      throw rejected
+    }
     let reasons = failures.map(\.description).joined(separator: "; ")
     throw CtlFailure("no node could be reached (\(reasons))", code: ExitStatus.unreachable)
   }
@@ -74,9 +76,9 @@ struct StatusPoll {
   /// A JSON array of each URL's status or error, followed by the members that did not respond.
   var json: JSONValue {
     .array(
-      answers.map { answer -> JSONValue in
-        let url = JSONValue.Field("url", .string(answer.url.description))
-        switch answer.result {
+      results.map { node -> JSONValue in
+        let url = JSONValue.Field("url", .string(node.url.description))
+        switch node.result {
         case .success(.object(let fields)): return .object([url] + fields)
         case .success(let value): return .object([url, .init("answer", value)])
         case .failure(let failure):
@@ -105,7 +107,7 @@ struct StatusPoll {
     var table = Table(
       "URL", "ID", "ROLE", "TERM", "LEADER", "COMMIT", "APPLIED", "STORED", "READY", "AGREED",
       "EXCHANGE", "ZONE", "VERSION", "BEHAVIOUR", "STATE HASH")
-    for (url, result) in answers {
+    for (url, result) in results {
       switch result {
       case .success(let s):
         table.add(
@@ -128,14 +130,14 @@ struct StatusPoll {
 
   /// The lines below the table, which describe problems of nodes and of the cluster.
   private var notes: [String] {
-    let reasons = answers.compactMap { answer -> String? in
-      guard let status = try? answer.result.get(), let reason = status["reason"]?.text,
+    let reasons = results.compactMap { node -> String? in
+      guard let status = try? node.result.get(), let reason = status["reason"]?.text,
         !reason.isEmpty
       else { return nil }
       let state = status["ready"] == .bool(true) ? "is ready, but" : "is not ready"
       return "node \(status.cell("id")) \(state): \(reason)"
     }
-    return reasons + others.map(\.note) + [difference, clockNote, auditNote].compactMap { $0 }
+    return reasons + others.map(\.note) + [mismatch, clockNote, auditNote].compactMap { $0 }
   }
 
   /// The head of the audit log, for verifying an export.

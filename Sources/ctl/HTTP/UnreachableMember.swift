@@ -14,12 +14,13 @@ struct UnreachableMember {
   private static let silentSecondsMax: Int64 = 5
 
   /// Queries a reachable node about the members that did not respond.
-  static func find(_ round: StatusPoll, _ client: AdminClient) -> [UnreachableMember] {
-    let unseen = round.unseenMembers
-    guard !unseen.isEmpty, let url = round.leader?.url ?? round.reached.first,
-      let told = try? client.ask(.get("nodes"), at: url).get(), let now = told["time"]?.integer
+  static func find(_ poll: StatusPoll, _ client: AdminClient) -> [UnreachableMember] {
+    let unseen = poll.unseenMembers
+    guard !unseen.isEmpty, let url = poll.leader?.url ?? poll.reached.first,
+      let overview = try? client.query(.get("nodes"), at: url).get(),
+      let now = overview["time"]?.integer
     else { return [] }
-    return (told["nodes"]?.elements ?? []).filter { unseen.contains($0["id"]?.integer ?? 0) }
+    return (overview["nodes"]?.elements ?? []).filter { unseen.contains($0["id"]?.integer ?? 0) }
       .compactMap { UnreachableMember($0, now: now) }
   }
 
@@ -28,8 +29,8 @@ struct UnreachableMember {
     let silence = node["lastSeen"]?.integer.map { max(0, now - $0) / 1_000_000 }
     let isHeard = (silence ?? .max) <= Self.silentSecondsMax
     // A silent member's last report is stale, so do not show it as leader or ready.
-    for place in fields.indices where !isHeard && ["leader", "ready"].contains(fields[place].name) {
-      fields[place].value = .bool(false)
+    for index in fields.indices where !isHeard && ["leader", "ready"].contains(fields[index].name) {
+      fields[index].value = .bool(false)
     }
     var text = "did not respond or is not among the admin URLs; its peers "
     text += silence.map { "last heard from it \($0) s ago" } ?? "have not heard from it"

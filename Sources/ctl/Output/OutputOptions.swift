@@ -19,13 +19,13 @@ struct OutputOptions: ParsableArguments {
 
   /// With `-o json`, prints `{"error": ..., "code": ...}` as the admin API does, unless a result
   /// was already printed. Standard output therefore always holds one JSON value.
-  static func showFailure(_ arguments: [String], _ reason: String, refusal: String?) {
+  static func showFailure(_ arguments: [String], _ reason: String, errorCode: String?) {
     let wantsJSON = arguments.indices.contains { i in
       ["-o=json", "-ojson", "--output=json"].contains(arguments[i])
         || ["-o", "--output"].contains(arguments[i]) && arguments.dropFirst(i + 1).first == "json"
     }
     guard wantsJSON, !hasShown else { return }
-    let code = refusal.map { [JSONValue.Field("code", .string($0))] } ?? []
+    let code = errorCode.map { [JSONValue.Field("code", .string($0))] } ?? []
     print(JSONValue.object([.init("error", .string(reason))] + code).indented())
   }
 
