@@ -3,6 +3,7 @@
 // Not here: enforcing the maximum commission (Engine).
 
 import Admin
+import ArgumentParser
 import Support
 
 /// A commission rate.
@@ -28,6 +29,15 @@ struct Rate {
           : "'\(text)' is not a commission rate; write 0.001 or 0.1%")
     }
     self.text = text
+  }
+
+  /// Parses `MAKER:TAKER` or `MAKER:TAKER:BUYER:SELLER`.
+  static func list(_ text: String) throws -> [Rate] {
+    let rates = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
+    guard rates.count == 2 || rates.count == 4 else {
+      throw ValidationError("'\(text)' is not MAKER:TAKER or MAKER:TAKER:BUYER:SELLER")
+    }
+    return try rates.map(Rate.init)
   }
 
   /// The rate in the admin API's format.

@@ -6,8 +6,6 @@
 // expires after an hour.
 // Not here: the work done under the lease (BackupScheduler).
 
-import Glibc
-
 /// The exclusive right to save the next snapshot.
 final class BackupLease {
   /// The lifetime of a lease, in seconds.
@@ -17,24 +15,26 @@ final class BackupLease {
   private let prefix: String
   private var name: String?
 
-  /// - Parameter after: the newest snapshot, or `nil` if there is none.
+  /// - Parameter newest: the newest snapshot, or `nil` if there is none.
   init(destination: any BackupDestination, exchange: String, after newest: BackupSnapshot?) {
     self.destination = destination
     prefix = "\(exchange)/turn-\(newest?.time ?? "0")-"
   }
 
   /// Acquires the lease. Returns `false` if another run holds it.
-  func acquire() throws(CtlFailure) -> Bool {
+  ///
+  /// - Parameter now: seconds since 1970.
+  func acquire(now: Int) throws(CtlFailure) -> Bool {
     var count = 1
     for file in try destination.list(prefix) {
       guard let number = Int(file.name.dropFirst(prefix.count)) else { continue }
       let text = String(decoding: try destination.read(file.name) ?? [], as: UTF8.self)
       // A lease without a readable time has just been released.
-      if let since = Int(text), time(nil) - since < Self.secondsMax { return false }
+      if let since = Int(text), now - since < Self.secondsMax { return false }
       count = max(count, number + 1)
     }
     let name = prefix + String(count)
-    guard try destination.write(name, Array(String(time(nil)).utf8)) else { return false }
+    guard try destination.write(name, Array(String(now).utf8)) else { return false }
     self.name = name
     return true
   }

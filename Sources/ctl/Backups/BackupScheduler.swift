@@ -2,11 +2,9 @@
 // backups.
 //
 // Invariants: among concurrent runs for one destination, only one saves a snapshot (BackupLease);
-// the newest complete snapshot is always kept; snapshots and their log expire together; backups of
-// other exchanges are not touched; neither a failed snapshot nor a failed cleanup stops log
-// archiving.
-// Not here: copying a snapshot (SnapshotDownload), archiving the log (LogArchive), the retry loop
-// (BackupCommand).
+// neither a failed snapshot nor a failed cleanup stops log archiving.
+// Not here: copying a snapshot (SnapshotDownload), archiving the log (LogArchive), retention
+// (BackupRetention), the retry loop (BackupCommand).
 
 import Glibc
 import Support
@@ -90,7 +88,7 @@ struct BackupScheduler {
     // Another run may already have saved the snapshot that was needed.
     if (isNeeded && newest == previous) || age(newest) >= intervalSeconds {
       let lease = BackupLease(destination: destination, exchange: exchange, after: newest)
-      if try lease.acquire() {
+      if try lease.acquire(now: time(nil)) {
         defer { lease.release() }
         // The previous lease holder may have saved a snapshot since the scan above.
         let present = try snapshots(of: exchange).last
@@ -105,7 +103,9 @@ struct BackupScheduler {
         newest = saved?.snapshot ?? present
       }
     }
-    cleanUp("remove expired backups") { try expire(exchange) }
+    let retention = BackupRetention(
+      destination: destination, exchange: exchange, seconds: retentionSeconds)
+    cleanUp("remove expired backups") { try retention.removeExpired(now: time(nil)) }
     nextScan =
       time(nil) + min(max(intervalSeconds - age(newest), Self.scanSecondsMin), Self.scanSecondsMax)
     return saved
@@ -127,47 +127,6 @@ struct BackupScheduler {
 
   private func age(_ snapshot: BackupSnapshot?) -> Int {
     snapshot.map { time(nil) - $0.seconds } ?? .max
-  }
-
-  // MARK: Retention
-
-  private func expire(_ exchange: String) throws(CtlFailure) {
-    let files = try destination.list("\(exchange)/snapshot-")
-    let complete = BackupSnapshot.complete(files).sorted { $0.time < $1.time }
-    let old = complete.dropLast().filter { age($0) > retentionSeconds }
-    let removed = old.filter { remove($0, files) }
-    // Remove the leftovers of interrupted runs. After a day, no run is still writing to them.
-    let all = Set(
-      files.compactMap { file in
-        file.name.lastIndex(of: "/").flatMap { BackupSnapshot(folder: file.name[..<$0]) }
-      })
-    for begun in all.subtracting(complete).sorted(by: { $0.time < $1.time })
-    where age(begun) > 24 * 3600 {
-      _ = remove(begun, files)
-    }
-    // A lagging node may have saved a later snapshot with a lower index.
-    guard !removed.isEmpty,
-      let oldest = complete.filter({ !removed.contains($0) }).map(\.index).min()
-    else { return }
-    try archive?.removeFiles(before: oldest)
-  }
-
-  /// Removes a snapshot and returns whether that succeeded. The manifest goes first, so that the remaining files are
-  /// never mistaken for a snapshot.
-  private func remove(_ snapshot: BackupSnapshot, _ files: [BackupFile]) -> Bool {
-    let manifest = "\(snapshot.folder)/\(BackupSnapshot.manifestName)"
-    let names = files.map(\.name).filter { $0.hasPrefix(snapshot.folder + "/") }
-    return cleanUp("remove \(snapshot.folder)") {
-      if names.contains(manifest) { try destination.remove(manifest) }
-      for name in names where name != manifest { try destination.remove(name) }
-    }
-  }
-}
-
-extension AdminClient {
-  /// Returns a copy of this client that uses other URLs.
-  func withURLs(_ urls: [NodeURL]) -> AdminClient {
-    AdminClient(urls: urls, token: token, seconds: seconds, caFile: caFile, code: code)
   }
 }
 

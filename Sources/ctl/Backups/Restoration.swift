@@ -1,8 +1,10 @@
-// Restoration: creates a new single-node exchange from a snapshot and the archived log after it.
+// Restoration: point-in-time recovery (PITR). Creates a new single-node exchange from a snapshot
+// and the archived log after it.
 //
 // Invariants: the state is restored to exactly the requested point, or no exchange is created;
 // users whom the old exchange erased after that point are erased again before the node can start.
-// Not here: the files of the new directory (Storage's SnapshotRestore), applying entries (Replay).
+// Not here: choosing the snapshot (RestorePlan), the files of the new directory (Storage's
+// SnapshotRestore), applying entries (Replay).
 
 import Raft
 import Schema
@@ -53,54 +55,14 @@ struct Restoration {
   // MARK: From a backup destination
 
   /// - Parameters:
-  ///   - wanted: the exchange to restore, or `nil` for the most recently saved one.
-  ///   - toTime: microseconds since 1970.
+  ///  - wanted: the exchange to restore, or `nil` for the most recently saved one.
+  ///  - toTime: microseconds since 1970.
   mutating func run(
     _ destination: any BackupDestination, exchange wanted: String?, toIndex: UInt64?, toTime: Int64?
   ) throws {
-    let all = try BackupSnapshot.list(in: destination)
-    guard let newest = all.max(by: { $0.time < $1.time }) else {
-      throw CtlFailure(
-        """
-        \(destination.address) holds no snapshot; specify the --to destination of 'exctl backup \
-        run' or 'exctl snapshot save'
-        """
-      )
-    }
-    let old = PlainText.trimmed(wanted ?? newest.exchange).lowercased()
-    let snapshots = all.filter { $0.exchange == old }
-    guard let oldest = snapshots.map(\.index).min() else {
-      let known = Set(all.map(\.exchange)).sorted().joined(separator: ", ")
-      throw CtlFailure("\(destination.address) has no backup of exchange \(old), only of \(known)")
-    }
-    let archive = LogArchive(destination: destination, exchange: old)
-    // An exchange that was idle since its snapshot has no archived log, so the newest snapshot is
-    // the latest state.
-    let target =
-      try toIndex ?? toTime.flatMap { time throws(CtlFailure) in try archive.index(at: time) }
-    lacksLog = toTime != nil && target == nil
-    // A later snapshot saved before the requested time proves that the archive is incomplete.
-    if let toTime, let target,
-      snapshots.contains(where: { $0.index > target && ($0.seconds + 1) * 1_000_000 <= toTime })
-    {
-      throw CtlFailure(
-        """
-        \(destination.address): the archived log ends at index \(target), before the requested \
-        time; use --to-index
-        """
-      )
-    }
-    guard
-      let source = snapshots.filter({ $0.index <= target ?? .max }).max(by: { $0.index < $1.index })
-    else {
-      throw CtlFailure(
-        """
-        \(destination.address): the oldest snapshot is at index \(oldest); earlier states cannot \
-        be restored
-        """
-      )
-    }
-    try run(source, destination, archive, target, notAfter: toTime)
+    let plan = try RestorePlan(destination, exchange: wanted, toIndex: toIndex, toTime: toTime)
+    lacksLog = toTime != nil && plan.target == nil
+    try run(plan.snapshot, destination, plan.archive, plan.target, notAfter: toTime)
   }
 
   /// Restores `source` and applies the archived log up to `target`, or to its end.

@@ -52,12 +52,10 @@ struct SnapshotDownload {
       throw CtlFailure(
         "\(url): this node's version does not support snapshot downloads; upgrade it")
     }
-    var one = AdminClient(
-      urls: [url], token: client.token, seconds: min(client.seconds, Self.chunkSeconds),
-      caFile: client.caFile)
-    one.code = client.code
+    var source = client.withURLs([url])
+    source.seconds = min(client.seconds, Self.chunkSeconds)
     var download = SnapshotDownload(
-      destination: destination, client: one, number: UInt64(number), node: UInt64(node),
+      destination: destination, client: source, number: UInt64(number), node: UInt64(node),
       bytesPerSecond: Double(mibPerSecond << 20))
     return try download.run(onProgress)
   }

@@ -37,8 +37,8 @@ extension SymbolCommand {
       let path = "symbols/\(try pathPart(name))"
       if none { return try removeOverride(path) }
       let given = [
-        ("standard", try standard.map(Self.rates)), ("tax", try tax.map(Self.rates)),
-        ("special", try special.map(Self.rates)),
+        ("standard", try standard.map(Rate.list)), ("tax", try tax.map(Rate.list)),
+        ("special", try special.map(Rate.list)),
       ]
       let current = try effectiveRates(path)
       let rates = Array(given.compactMap(\.1).joined())
@@ -96,14 +96,6 @@ extension SymbolCommand {
         roles.enumerated().map { index, role in
           .init(role, index < rates.count ? rates[index] : .string("0.00000000"))
         })
-    }
-
-    private static func rates(_ text: String) throws -> [Rate] {
-      let rates = text.split(separator: ":", omittingEmptySubsequences: false).map(String.init)
-      guard rates.count == 2 || rates.count == 4 else {
-        throw ValidationError("'\(text)' is not MAKER:TAKER or MAKER:TAKER:BUYER:SELLER")
-      }
-      return try rates.map(Rate.init)
     }
   }
 }

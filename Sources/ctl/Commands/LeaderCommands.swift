@@ -68,9 +68,7 @@ struct LeaderTransfer: ParsableCommand {
       throw CtlFailure("none of the reachable nodes is the leader")
     }
     let id = old.status["id"]?.integer
-    let direct = AdminClient(
-      urls: [old.url], token: client.token, seconds: client.seconds, caFile: client.caFile)
-    _ = try direct.send(
+    _ = try client.withURLs([old.url]).send(
       .post("leader/transfer") { w in
         if let to { w.field("to", to) }
       })

@@ -111,7 +111,7 @@ struct MemberOptions: ParsableArguments {
 
 extension MemberOptions {
   /// Returns whether the rejection is transient.
-  private static func isRetryable(_ failure: CtlFailure) -> Bool {
+  static func isRetryable(_ failure: CtlFailure) -> Bool {
     if let code = failure.errorCode {
       return [
         "notLeader", "handingOver", "notCommittedYet", "changeInFlight", "notHeardFrom", "lagging",

@@ -45,7 +45,8 @@ struct NoticeCommand: ParsableCommand {
       }, table: Self.line)
   }
 
-  private static func line(_ response: JSONValue) -> String {
+  /// Formats the notice on one line.
+  static func line(_ response: JSONValue) -> String {
     guard let notice = response["notice"], notice != .null else {
       return "No notice is set."
     }

@@ -1,4 +1,5 @@
-// PolicyCommands: the policies for all users, and service logins.
+// PolicyCommands: the policies for sign-up, two-person approval and data retention, and service
+// logins.
 //
 // Not here: individual users (UserCommands).
 
@@ -56,36 +57,8 @@ struct PolicyCommand: ParsableCommand {
 
     func run() throws {
       guard !settings.isEmpty else { return try cluster.show(.get("policy")) }
-      let changes = try settings.map(Self.change)
-      try cluster.show(.post("policy") { w in for change in changes { change(&w) } })
-    }
-
-    private static let numbers = [
-      "newaddresshours": "newAddressHours", "keepdays": "keepDays", "auditdays": "auditDays",
-      "movementsmax": "movementsMax",
-    ]
-
-    private static func change(_ text: String) throws -> (inout JSONWriter) -> Void {
-      let halves = text.split(separator: "=", maxSplits: 1).map(String.init)
-      switch (halves.first?.lowercased(), halves.count == 2 ? halves[1].lowercased() : "") {
-      case ("signup", let value) where ["off", "approval", "open"].contains(value):
-        return { $0.field("signUp", value) }
-      case ("factor", "optional"): return { $0.field("requiresFactor", false) }
-      case ("factor", "required"): return { $0.field("requiresFactor", true) }
-      case (let name?, let value) where numbers[name] != nil:
-        guard let name = numbers[name], let number = Int(value) else { break }
-        return {
-          $0.key(dynamic: name)
-          $0.int(number)
-        }
-      default: break
-      }
-      throw ValidationError(
-        """
-        '\(text)' is not a policy setting; expected signup=off|approval|open, \
-        factor=optional|required, newAddressHours=N, keepDays=N, auditDays=N or \
-        movementsMax=N
-        """)
+      let changes = try settings.map(PolicySetting.init)
+      try cluster.show(.post("policy") { w in for change in changes { change.write(to: &w) } })
     }
   }
 }

@@ -40,23 +40,20 @@ struct HealthCommand: ParsableCommand {
   @OptionGroup var cluster: ClusterOptions
 
   func run() throws {
-    let configured = try cluster.client()
-    let wanted = nodes ?? configured.urls.count
-    guard (1...configured.urls.count).contains(wanted) else {
-      throw ValidationError("--nodes must be from 1 to \(configured.urls.count)")
+    var client = try cluster.client()
+    let wanted = nodes ?? client.urls.count
+    guard (1...client.urls.count).contains(wanted) else {
+      throw ValidationError("--nodes must be from 1 to \(client.urls.count)")
     }
     let end = HTTPClientRequest.now() + wait
-    let client = AdminClient(
-      urls: configured.urls, token: configured.token,
-      seconds: wait > 0 ? min(configured.seconds, 2) : configured.seconds, caFile: configured.caFile
-    )
+    if wait > 0 { client.seconds = min(client.seconds, 2) }
     var poll = StatusPoll(client)
     while poll.readyCount < wanted, HTTPClientRequest.now() < end {
       usleep(100_000)
       poll = StatusPoll(client)
     }
     cluster.printing.show(poll.json) {
-      "\(poll.readyCount) of \(configured.urls.count) nodes are ready"
+      "\(poll.readyCount) of \(client.urls.count) nodes are ready"
     }
     try poll.requireResponse()
     if let divergence = poll.divergence { throw CtlFailure(divergence) }

@@ -64,59 +64,9 @@ extension SymbolCommand {
     func run() throws {
       let path = "symbols/\(try pathPart(name))"
       guard !filters.isEmpty else { return try cluster.show(.get(path)) }
-      let parts = try filters.map(Self.parse)
+      let settings = try filters.map(FilterSetting.init)
       try cluster.show(
-        .post("\(path)/filters") { w in
-          for (name, value) in parts {
-            w.key(dynamic: name)
-            Self.write(name, value, to: &w)
-          }
-        })
-    }
-
-    private static let counts: Set<String> = [
-      "maxOpenOrders", "icebergParts", "maxAlgoOrders", "maxIcebergOrders", "maxOrderLists",
-      "maxOrderAmends",
-    ]
-
-    private static func parse(_ text: String) throws -> (name: String, value: [String]) {
-      let parts = text.split(separator: "=", maxSplits: 1).map(String.init)
-      guard parts.count == 2 else { throw ValidationError("'\(text)' is not NAME=VALUE") }
-      let value = parts[1].split(separator: ":", omittingEmptySubsequences: false).map(String.init)
-      guard parts[0] != "trailingDelta" || value.count == 4 else {
-        throw ValidationError("trailingDelta requires four numbers, such as 10:2000:10:2000")
-      }
-      let areCounts = counts.contains(parts[0]) || parts[0] == "trailingDelta"
-      guard !areCounts || value.allSatisfy({ UInt32($0) != nil }) else {
-        throw ValidationError("'\(text)': expected a non-negative integer")
-      }
-      return (parts[0], value)
-    }
-
-    private static func write(_ name: String, _ value: [String], to w: inout JSONWriter) {
-      switch value.count {
-      case 2:
-        w.object {
-          $0.field("up", value[0])
-          $0.field("down", value[1])
-        }
-      case 4:
-        w.object { w in
-          for (bound, count) in zip(["minAbove", "maxAbove", "minBelow", "maxBelow"], value) {
-            w.key(dynamic: bound)
-            w.int(UInt32(count) ?? 0)
-          }
-        }
-      default:
-        let text = value.joined(separator: ":")
-        if text == "true" || text == "false" {
-          w.bool(text == "true")
-        } else if counts.contains(name) {
-          w.int(UInt32(text) ?? 0)
-        } else {
-          w.string(text)
-        }
-      }
+        .post("\(path)/filters") { w in for setting in settings { setting.write(to: &w) } })
     }
   }
 

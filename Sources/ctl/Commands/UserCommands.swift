@@ -65,7 +65,7 @@ struct UserCommand: ParsableCommand {
   }
 
   /// Formats a link with instructions for its recipient.
-  private static func link(_ response: JSONValue) -> String {
+  static func link(_ response: JSONValue) -> String {
     let (link, name) = (response.cell("link"), response.cell("name"))
     if response["link"] == .null {
       return "A link was emailed to \(name). It is valid until \(response.time("ends"))."

@@ -25,7 +25,7 @@ final class EventBucket: EventSink {
   }
 
   func append(_ lines: [UInt8]) throws(CtlFailure) {
-    let name = "\(folder)/after-\(Self.sortable(last ?? "0-0")).ndjson"
+    let name = "\(folder)/\(Self.objectName(after: last))"
     var stored = lines
     if try !reporting(bucket.put(name, lines, isNew: true)) {
       // A concurrent or interrupted run already wrote this page. Continue after its version.
@@ -38,11 +38,12 @@ final class EventBucket: EventSink {
     last = newest
   }
 
-  /// Pads a sequence number with zeros so that names sort numerically, and drops its time part.
-  private static func sortable(_ number: String) -> String {
-    let parts = number.split(separator: "-")
-    return zip(parts, [20, 10]).map { part, width in
+  /// Returns the name of the page that follows a sequence number. The number is padded with zeros so
+  /// that names sort numerically, and its time part is dropped.
+  static func objectName(after number: String?) -> String {
+    let parts = zip((number ?? "0-0").split(separator: "-"), [20, 10]).map { part, width in
       String(repeating: "0", count: max(0, width - part.count)) + part
-    }.joined(separator: "-")
+    }
+    return "after-\(parts.joined(separator: "-")).ndjson"
   }
 }

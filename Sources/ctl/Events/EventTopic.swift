@@ -22,6 +22,15 @@ final class EventTopic: EventSink {
 
   /// Opens `kafka://HOST:PORT,HOST:PORT/TOPIC` and reads the last exported sequence number.
   init(address: String, properties file: String?) throws(CtlFailure) {
+    let (brokers, topic) = try Self.parts(of: address)
+    name = topic
+    partition = try KafkaPartition(
+      brokers: brokers, topic: name, properties: try file.map(Self.properties) ?? [])
+    try readPosition()
+  }
+
+  /// Splits an address into its comma-separated brokers and its topic.
+  static func parts(of address: String) throws(CtlFailure) -> (brokers: String, topic: String) {
     let parts = address.dropFirst("kafka://".count).split(
       separator: "/", omittingEmptySubsequences: false)
     let isPlain = parts.last?.utf8.allSatisfy {
@@ -36,10 +45,7 @@ final class EventTopic: EventSink {
         """
       )
     }
-    name = String(parts[1])
-    partition = try KafkaPartition(
-      brokers: String(parts[0]), topic: name, properties: try file.map(Self.properties) ?? [])
-    try readPosition()
+    return (String(parts[0]), String(parts[1]))
   }
 
   private static func properties(
@@ -77,7 +83,7 @@ final class EventTopic: EventSink {
   }
 
   /// Returns the message key: the event's symbol, else its account, else nothing.
-  private static func key(of line: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+  static func key(of line: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
     value(of: "\"symbol\":\"", in: line) ?? value(of: "\"accountId\":", in: line) ?? []
   }
 

@@ -13,14 +13,16 @@ import Wire
 
 /// A client for a cluster's admin ports.
 struct AdminClient {
-  let urls: [NodeURL]
+  var urls: [NodeURL]
   let token: String
   /// The timeout of each attempt.
-  let seconds: Double
+  var seconds: Double
   /// A PEM file of trusted certificate authorities, or `nil` for the system's.
   let caFile: String?
   /// The authenticator code, for calls that require one.
   var code: String?
+  /// Sends one request. Tests substitute their own.
+  var transport: (HTTPClientRequest) -> Result<HTTPClientResponse, HTTPClientError> = { $0.run() }
 
   /// A request to the admin API.
   struct Call {
@@ -40,6 +42,13 @@ struct AdminClient {
       return Call(
         method: "POST", path: "/admin/v1/" + path, body: writer.bytes, isIdempotent: isIdempotent)
     }
+  }
+
+  /// Returns a copy of this client that uses other URLs.
+  func withURLs(_ urls: [NodeURL]) -> AdminClient {
+    var client = self
+    client.urls = urls
+    return client
   }
 
   /// The connect timeout for checking which exchange a node belongs to.
@@ -152,7 +161,7 @@ struct AdminClient {
     }
     // On a new connection, a node that is down is known not to have received the change.
     request.reusesConnection = call.method == "GET"
-    return request.run()
+    return transport(request)
   }
 
   /// Removes control characters, which could end a header line.

@@ -20,13 +20,17 @@ struct OutputOptions: ParsableArguments {
   /// With `-o json`, prints `{"error": ..., "code": ...}` as the admin API does, unless a result
   /// was already printed. Standard output therefore always holds one JSON value.
   static func showFailure(_ arguments: [String], _ reason: String, errorCode: String?) {
-    let wantsJSON = arguments.indices.contains { i in
+    guard wantsJSON(arguments), !hasShown else { return }
+    let code = errorCode.map { [JSONValue.Field("code", .string($0))] } ?? []
+    print(JSONValue.object([.init("error", .string(reason))] + code).indented())
+  }
+
+  /// Returns whether the arguments select JSON output. They need not be valid otherwise.
+  static func wantsJSON(_ arguments: [String]) -> Bool {
+    arguments.indices.contains { i in
       ["-o=json", "-ojson", "--output=json"].contains(arguments[i])
         || ["-o", "--output"].contains(arguments[i]) && arguments.dropFirst(i + 1).first == "json"
     }
-    guard wantsJSON, !hasShown else { return }
-    let code = errorCode.map { [JSONValue.Field("code", .string($0))] } ?? []
-    print(JSONValue.object([.init("error", .string(reason))] + code).indented())
   }
 
   /// Prints `value` as JSON or `table` as text, depending on the output format.

@@ -1,0 +1,47 @@
+// PolicySetting: parses a KEY=VALUE argument of `exctl people policy`.
+//
+// Not here: the ranges of the numbers (Admin's PolicyHandlers).
+
+import ArgumentParser
+import Support
+
+/// One setting of the user policy.
+enum PolicySetting {
+  case signUp(String)
+  case requiresFactor(Bool)
+  case number(name: String, Int)
+
+  private static let numbers = ["newAddressHours", "keepDays", "auditDays", "movementsMax"]
+
+  /// Parses a setting, ignoring case.
+  init(_ text: String) throws {
+    let halves = text.lowercased().split(separator: "=", maxSplits: 1).map(String.init)
+    let (key, value) = halves.count == 2 ? (halves[0], halves[1]) : ("", "")
+    if key == "signup", ["off", "approval", "open"].contains(value) {
+      self = .signUp(value)
+    } else if key == "factor", ["optional", "required"].contains(value) {
+      self = .requiresFactor(value == "required")
+    } else if let name = Self.numbers.first(where: { $0.lowercased() == key }),
+      let number = Int(value)
+    {
+      self = .number(name: name, number)
+    } else {
+      throw ValidationError(
+        """
+        '\(text)' is not a policy setting; expected signup=off|approval|open, \
+        factor=optional|required, newAddressHours=N, keepDays=N, auditDays=N or \
+        movementsMax=N
+        """)
+    }
+  }
+
+  func write(to w: inout JSONWriter) {
+    switch self {
+    case .signUp(let mode): w.field("signUp", mode)
+    case .requiresFactor(let isRequired): w.field("requiresFactor", isRequired)
+    case .number(let name, let number):
+      w.key(dynamic: name)
+      w.int(number)
+    }
+  }
+}

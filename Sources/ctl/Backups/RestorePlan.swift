@@ -1,0 +1,67 @@
+// RestorePlan: chooses the snapshot and the last log index for point-in-time recovery.
+//
+// Not here: restoring them (Restoration).
+
+import Support
+
+/// The parts of a backup that reproduce the requested state.
+struct RestorePlan {
+  /// The newest snapshot at or before the target.
+  let snapshot: BackupSnapshot
+  let archive: LogArchive
+  /// The last index to apply, or `nil` for the end of the archived log.
+  let target: UInt64?
+
+  /// - Parameters:
+  ///   - wanted: the exchange to restore, or `nil` for the most recently saved one.
+  ///   - toTime: microseconds since 1970.
+  init(
+    _ destination: any BackupDestination, exchange wanted: String?, toIndex: UInt64?, toTime: Int64?
+  ) throws {
+    let all = try BackupSnapshot.list(in: destination)
+    guard let newest = all.max(by: { $0.time < $1.time }) else {
+      throw CtlFailure(
+        """
+        \(destination.address) holds no snapshot; specify the --to destination of 'exctl backup \
+        run' or 'exctl snapshot save'
+        """
+      )
+    }
+    let exchange = PlainText.trimmed(wanted ?? newest.exchange).lowercased()
+    let snapshots = all.filter { $0.exchange == exchange }
+    guard let oldest = snapshots.map(\.index).min() else {
+      let known = Set(all.map(\.exchange)).sorted().joined(separator: ", ")
+      throw CtlFailure(
+        "\(destination.address) has no backup of exchange \(exchange), only of \(known)")
+    }
+    let archive = LogArchive(destination: destination, exchange: exchange)
+    // An exchange that was idle since its snapshot has no archived log, so the newest snapshot is
+    // the latest state.
+    let target =
+      try toIndex ?? toTime.flatMap { time throws(CtlFailure) in try archive.index(at: time) }
+    // A later snapshot saved before the requested time proves that the archive is incomplete.
+    if let toTime, let target,
+      snapshots.contains(where: { $0.index > target && ($0.seconds + 1) * 1_000_000 <= toTime })
+    {
+      throw CtlFailure(
+        """
+        \(destination.address): the archived log ends at index \(target), before the requested \
+        time; use --to-index
+        """
+      )
+    }
+    guard
+      let source = snapshots.filter({ $0.index <= target ?? .max }).max(by: { $0.index < $1.index })
+    else {
+      throw CtlFailure(
+        """
+        \(destination.address): the oldest snapshot is at index \(oldest); earlier states cannot \
+        be restored
+        """
+      )
+    }
+    snapshot = source
+    self.archive = archive
+    self.target = target
+  }
+}
