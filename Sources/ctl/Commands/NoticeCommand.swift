@@ -50,7 +50,7 @@ struct NoticeCommand: ParsableCommand {
     guard let notice = response["notice"], notice != .null else {
       return "No notice is set."
     }
-    let stop = notice.cell("stops") == "true" ? " (maintenance)" : ""
+    let stop = notice["stops"] == .bool(true) ? " (maintenance)" : ""
     return "\(notice.time("begins")) to \(notice.time("ends"))\(stop): \(notice.cell("text"))"
   }
 }
