@@ -54,5 +54,6 @@ enum Lines {
       while let last = bytes.last, last == 0x0A || last == 0x0D { bytes.removeLast() }
       if !bytes.isEmpty { try body(bytes) }
     }
+    guard ferror(file) == 0 else { throw CtlFailure(errnoAt: path) }
   }
 }

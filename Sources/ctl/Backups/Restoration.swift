@@ -159,8 +159,11 @@ struct Restoration {
         throw CtlFailure(
           "\(file), line \(count): expected an audit record or a user number")
       }
-      guard action == "person.erase", let person = record["about"]?.integer else { return }
-      users.append(PersonID(UInt64(person)))
+      guard action == "person.erase" else { return }
+      guard let user = record["about"]?.integer.flatMap({ UInt64(exactly: $0) }) else {
+        throw CtlFailure("\(file), line \(count): expected a user number in the field 'about'")
+      }
+      users.append(PersonID(user))
     }
     return users
   }
