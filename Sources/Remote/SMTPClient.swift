@@ -79,7 +79,7 @@ public final class SMTPClient: Sendable {
   /// Submits `message`, which has its headers and CRLF line endings. Blocks for up to a minute per connection.
   public func send(_ message: [UInt8], from sender: String, to recipient: String) -> SMTPResult {
     guard Self.isAddress(sender), Self.isAddress(recipient) else {
-      return .rejected("the sender or recipient is not an e-mail address")
+      return .rejected("the sender or recipient is not an email address")
     }
     func attempt(usesTLS: Bool) -> SMTPTransfer {
       let transfer = SMTPTransfer(message, server: server, client: self)

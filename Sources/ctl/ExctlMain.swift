@@ -52,7 +52,7 @@ import Glibc
         fail(arguments, suggestion, errorCode: nil, code.rawValue)
       }
       let reason =
-        message(for: error).split(separator: "\n").first.map { String($0) } ?? "wrong usage"
+        message(for: error).split(separator: "\n").first.map { String($0) } ?? "invalid usage"
       OutputOptions.showFailure(arguments, reason, errorCode: nil)
       exit(withError: error)
     }

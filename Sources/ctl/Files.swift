@@ -49,7 +49,9 @@ enum Lines {
     var size = 0
     defer { free(line) }
     while case let count = getline(&line, &size, file), count > 0 {
-      guard count <= lineMax, let line else { throw CtlFailure("\(path): a line is too long") }
+      guard count <= lineMax, let line else {
+        throw CtlFailure("\(path): a line is longer than \(lineMax) bytes")
+      }
       var bytes = UnsafeBufferPointer(start: line, count: count).map { UInt8(bitPattern: $0) }
       while let last = bytes.last, last == 0x0A || last == 0x0D { bytes.removeLast() }
       if !bytes.isEmpty { try body(bytes) }

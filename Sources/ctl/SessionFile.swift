@@ -19,7 +19,7 @@ struct SessionFile {
     guard text.isEmpty || (text.count == 1 && SessionToken(text[0]) != nil) else {
       throw CtlFailure(
         """
-        \(path) holds the admin token; choose another file for your session with \
+        \(path) is not a session file and may hold the admin token; choose another file with \
         --admin-token-file or CASTLE_ADMIN_TOKEN_FILE
         """
       )

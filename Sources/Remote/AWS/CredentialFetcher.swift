@@ -26,7 +26,8 @@ struct CredentialFetcher: Sendable {
       return try assume(role, [("Action", "AssumeRole")], signedBy: try fetch(source))
     case .process(let command):
       guard let output = host.output(of: command) else {
-        throw BucketFailure("the profile's credential_process failed; run it by hand to see why")
+        throw BucketFailure(
+          "the profile's credential_process failed; run it manually to see the error")
       }
       return try credentials(json: output, from: "credential_process")
     case .container(let url, let target): return try container(url, target)

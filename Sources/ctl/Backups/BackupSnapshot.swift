@@ -86,7 +86,7 @@ struct BackupSnapshot: Hashable {
     do throws(WireError) {
       return try SnapshotManifest(decoding: bytes)
     } catch {
-      throw CtlFailure("\(destination.address): \(name) is damaged (\(error))")
+      throw CtlFailure("\(destination.address): \(name) is corrupt (\(error))")
     }
   }
 }

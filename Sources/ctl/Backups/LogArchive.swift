@@ -1,4 +1,5 @@
-// LogArchive: stores an exchange's committed log in a backup destination, and reads it back.
+// LogArchive: continuous log archiving. Stores an exchange's committed log in a backup
+// destination, and reads it back for point-in-time recovery.
 //
 //   DESTINATION/EXCHANGE/log-FIRST        a gzipped LogPage that starts at index FIRST
 //   DESTINATION/EXCHANGE/log-FIRST-LAST   merged pages, which replace their single files
@@ -196,7 +197,7 @@ struct LogArchive {
 
   private func decode(file bytes: [UInt8], _ name: String) throws(CtlFailure) -> LogPage {
     guard let plain = Gzip.expand(bytes, bytesMax: LogPage.bytesMax) else {
-      throw CtlFailure("\(destination.address): \(name) is damaged")
+      throw CtlFailure("\(destination.address): \(name) is corrupt")
     }
     return try decode(plain, "\(destination.address): \(name)")
   }
@@ -206,7 +207,7 @@ struct LogArchive {
     do throws(WireError) {
       page = try LogPage(decoding: bytes)
     } catch {
-      throw CtlFailure("\(source) is damaged (\(error))")
+      throw CtlFailure("\(source) is corrupt (\(error))")
     }
     guard Hex.encode(page.exchange) == exchange else {
       throw CtlFailure(

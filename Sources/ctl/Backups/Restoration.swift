@@ -194,7 +194,7 @@ struct Restoration {
     }
     if !erasedAgain.isEmpty {
       let names = erasedAgain.map { "\($0.value)" }.joined(separator: ", ")
-      lines.append("Erased again: person \(names). Their accounts keep the restored balances.")
+      lines.append("Users erased again: \(names). Their accounts keep the restored balances.")
     }
     if !isErasureKnown {
       lines.append(

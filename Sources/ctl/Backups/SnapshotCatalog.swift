@@ -100,7 +100,7 @@ struct SnapshotCatalog {
     do throws(WireError) {
       return try SnapshotManifest(decoding: bytes ?? [])
     } catch {
-      throw StorageError(name, "its manifest is damaged, so it is ignored (\(error))")
+      throw StorageError(name, "ignored because its manifest is corrupt (\(error))")
     }
   }
 }

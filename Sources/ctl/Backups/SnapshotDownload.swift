@@ -114,7 +114,9 @@ struct SnapshotDownload {
     let isNew = try destination.write(name) { () throws(CtlFailure) in
       guard offset < file.bytes else {
         guard checksum.value == file.checksum else {
-          throw CtlFailure("\(client.urls[0]): \(file.name) arrived damaged", isTransient: true)
+          throw CtlFailure(
+            "\(client.urls[0]): the checksum of \(file.name) does not match the manifest",
+            isTransient: true)
         }
         return []
       }

@@ -52,7 +52,7 @@ extension SnapshotCatalog.Item {
   }
 
   func text(_ finding: Finding) -> String {
-    let head = "\(name)  \(finding.corruptions.isEmpty ? "intact" : "damaged")"
+    let head = "\(name)  \(finding.corruptions.isEmpty ? "intact" : "corrupt")"
     guard !finding.totals.isEmpty else { return head }
     var table = Table("ASSET", "AVAILABLE", "HELD", "OWED")
     for total in finding.totals {

@@ -73,7 +73,7 @@ final class TarDestination: BackupDestination {
         guard let size = Self.number(header[124..<136]),
           Self.number(header[148..<156]) == Self.sum(header)
         else {
-          throw StorageError(address, "is not a snapshot archive, or is damaged at byte \(offset)")
+          throw StorageError(address, "is not a snapshot archive, or is corrupt at byte \(offset)")
         }
         let folder = Self.text(header[345..<500])
         let name = (folder.isEmpty ? "" : folder + "/") + Self.text(header[0..<100])

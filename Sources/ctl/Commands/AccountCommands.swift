@@ -99,7 +99,7 @@ struct AccountCommand: ParsableCommand {
           balances.add(balance.cell("asset"), balance.cell("free"), balance.cell("locked"))
         }
         var keys = Table(
-          "API KEY", "PERMISSIONS", "REVOKED", "KIND", "LABEL", "ADDRESSES", "UNTIL")
+          "API KEY", "PERMISSIONS", "REVOKED", "KIND", "LABEL", "IP ALLOWLIST", "EXPIRES")
         for key in response["keys"]?.elements ?? [] {
           keys.add(
             key.cell("apiKey"), key.cell("permissions"), key.cell("revoked"), key.cell("kind"),

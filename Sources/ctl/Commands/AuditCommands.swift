@@ -42,9 +42,9 @@ struct AuditCommand: ParsableCommand {
     private static func text(line: [UInt8]) -> String {
       guard let record = try? JSONValue.parse(line) else { return "" }
       var words = [record.cell("number"), record.cell("time"), record.cell("actor")]
-      if let person = record["person"]?.integer { words.append("(person \(person))") }
+      if let person = record["person"]?.integer { words.append("(user \(person))") }
       words.append(record.cell("action"))
-      if let about = record["about"]?.integer { words.append("person \(about)") }
+      if let about = record["about"]?.integer { words.append("user \(about)") }
       if let details = record["details"]?.text, !details.isEmpty { words.append(details) }
       return words.joined(separator: " ")
     }
@@ -99,7 +99,7 @@ struct AuditCommand: ParsableCommand {
       guard let last = check.last else { throw CtlFailure("\(file) has no records") }
       guard isFound else {
         throw CtlFailure(
-          "\(file) ends with record \(last.number), and no record has the hash \(wanted ?? ""): lines are missing at its end"
+          "\(file) ends with record \(last.number), and no record has the hash \(wanted ?? ""); the export is truncated, or the hash is wrong"
         )
       }
       let response = JSONValue.object([

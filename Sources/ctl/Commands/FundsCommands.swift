@@ -73,7 +73,7 @@ struct WithdrawalCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "withdrawal", abstract: "Request, review and settle withdrawals.",
     discussion: """
-      A withdrawal isTransient through the states requested, approved, sending (claimed by a \
+      A withdrawal passes through the states requested, approved, sending (claimed by a \
       custody connector), sent and confirmed. It can be rejected or cancelled until it is \
       claimed, and can fail afterwards. The amount and fee are held from the request until \
       they are debited or released.
@@ -141,7 +141,7 @@ struct WithdrawalCommand: ParsableCommand {
       }
       cluster.printing.show(.object([.init("withdrawals", .array(all))])) {
         var table = Table(
-          "ID", "STATE", "AGREED", "ACCOUNT", "ASSET", "AMOUNT", "FEE", "ADDRESS", "NOTE")
+          "ID", "STATE", "APPROVALS", "ACCOUNT", "ASSET", "AMOUNT", "FEE", "ADDRESS", "NOTE")
         for item in all {
           let isAtRisk = item["depositReversed"] == .bool(true)
           table.add(

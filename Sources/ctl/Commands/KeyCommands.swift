@@ -1,4 +1,5 @@
-// KeyCommands: creates and revokes API keys, and re-encrypts them with a new cluster secret.
+// KeyCommands: creates and revokes API keys, with their permissions and IP allowlists, and
+// re-encrypts them for a rotation of the cluster secret.
 
 import ArgumentParser
 import Gateway
@@ -30,8 +31,8 @@ struct KeyCommand: ParsableCommand {
     @Option(help: "A descriptive name for the key.") var label: String?
     @Option(
       help: """
-        An IP address or range that may use the key, such as 10.0.0.0/8. Can be repeated. \
-        Default: any.
+        An address or range for the key's IP allowlist, such as 10.0.0.0/8. Can be repeated. \
+        Default: any address.
         """)
     var address: [String] = []
     @Option(help: "The number of days until the key expires.") var days: Int64?

@@ -112,13 +112,15 @@ struct LogCommand: ParsableCommand {
         printing.show(Self.json(report, data)) { Self.table(report) }
         guard report.corruptions.isEmpty else {
           let count = report.corruptions.count
-          throw StorageError(data.logPath, "\(count) damaged \(count == 1 ? "place" : "places")")
+          throw StorageError(
+            data.logPath, "found \(count) \(count == 1 ? "corruption" : "corruptions")")
         }
       } catch {
         throw CtlFailure(error.description)
       }
     }
 
+    /// Returns the `tail` value of the JSON output. Programs may compare it, so it must not change.
     private static func tail(_ report: LogReport) -> String {
       switch report.tail {
       case .empty: "empty"
@@ -138,7 +140,13 @@ struct LogCommand: ParsableCommand {
       let last = report.last.index.value
       let range = report.first.value > last ? "none" : "\(report.first.value) to \(last)"
       lines.append("entries  \(range)")
-      lines.append("tail     \(tail(report))")
+      let state =
+        switch report.tail {
+        case .empty, .clean: tail(report)
+        case .torn: "torn (the last write is incomplete and was never acknowledged)"
+        case .suspect: "corrupt"
+        }
+      lines.append("tail     \(state)")
       lines += report.corruptions.map { "damage   \($0)" }
       return lines.joined(separator: "\n")
     }

@@ -22,7 +22,7 @@ struct LoginCommand: ParsableCommand {
     let client = try cluster.client(token: "")
     let name = try name ?? Terminal.prompt("Name")
     let password = try Terminal.prompt("Password", isSecret: true)
-    let code = try cluster.code ?? Terminal.prompt("Code")
+    let code = try cluster.code ?? Terminal.prompt("Authenticator code")
     let response = try client.send(
       .post("login", isIdempotent: false) { w in
         w.field("name", name)
@@ -86,7 +86,7 @@ struct AcceptCommand: ParsableCommand {
     let client = try cluster.client(token: "")
     let password = try Terminal.prompt("New password", isSecret: true)
     if Terminal.isInteractive {
-      guard try Terminal.prompt("The same again", isSecret: true) == password else {
+      guard try Terminal.prompt("Repeat the password", isSecret: true) == password else {
         throw CtlFailure("the passwords do not match")
       }
     }
@@ -116,11 +116,11 @@ struct AcceptCommand: ParsableCommand {
     Terminal.write(
       """
       \(Terminal.qrCode(of: shown["qr"]?.texts ?? []))
-      Scan this with your authenticator app, or type into it: \(shown.cell("secret"))
+      Scan this QR code with your authenticator app, or enter this secret: \(shown.cell("secret"))
 
       """)
     while true {
-      let code = try Terminal.prompt("Code")
+      let code = try Terminal.prompt("Authenticator code")
       do {
         return try send(client, password, setup: shown["setup"]?.text, code: code)
       } catch let failure as CtlFailure where failure.errorCode == "input" {

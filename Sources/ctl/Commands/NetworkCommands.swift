@@ -55,7 +55,8 @@ struct NetworkCommand: ParsableCommand {
     func run() throws {
       try cluster.show(.get("networks")) { response in
         var table = Table(
-          "ASSET", "NETWORK", "DEPOSITS", "WITHDRAWALS", "FEE", "MIN", "MAX", "ALONE", "ONE",
+          "ASSET", "NETWORK", "DEPOSITS", "WITHDRAWALS", "FEE", "MIN", "MAX", "NO APPROVAL MAX",
+          "ONE APPROVAL MAX",
           "CONFIRMATIONS")
         for item in response["networks"]?.elements ?? [] {
           table.add(
@@ -102,7 +103,7 @@ struct WithdrawalLimitCommand: ParsableCommand {
   func run() throws {
     guard let asset else {
       return try cluster.show(.get("allowances")) { response in
-        var table = Table("ASSET", "LEVEL", "WITHIN 24 HOURS")
+        var table = Table("ASSET", "LEVEL", "24-HOUR LIMIT")
         for item in response["allowances"]?.elements ?? [] {
           table.add(item.cell("asset"), item.cell("level"), item.cell("amount"))
         }

@@ -47,7 +47,8 @@ struct OrderCommand: ParsableCommand {
       var orders: [JSONValue] = []
       try filter.pages { orders += $0 }
       filter.cluster.printing.show(.object([.init("orders", .array(orders))])) {
-        var table = Table("ACCOUNT", "SYMBOL", "ORDER", "SIDE", "TYPE", "PRICE", "LEFT OF", "DONE")
+        var table = Table(
+          "ACCOUNT", "SYMBOL", "ORDER", "SIDE", "TYPE", "PRICE", "QUANTITY", "FILLED")
         for item in orders {
           let order = item["order"] ?? .null
           table.add(
@@ -87,7 +88,9 @@ struct OrderCommand: ParsableCommand {
         count += response["cancelled"]?.integer ?? 0
       }
       let response = JSONValue.object([.init("cancelled", .number("\(count)"))])
-      filter.cluster.printing.show(response) { "\(count) orders cancelled" }
+      filter.cluster.printing.show(response) {
+        "cancelled \(count) \(count == 1 ? "order" : "orders")"
+      }
     }
   }
 }

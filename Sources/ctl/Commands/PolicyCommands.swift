@@ -22,8 +22,8 @@ struct PolicyCommand: ParsableCommand {
     @Argument(help: "Whether operator logins are required.") var state: Switch
     @Option(
       help: """
-        The number of additional operators, 0 to 2, who must approve changes to funds or \
-        permissions.
+        Two-person approval: the number of additional operators, 0 to 2, who must approve \
+        changes to funds or permissions.
         """)
     var others: Int?
     @OptionGroup var cluster: ClusterOptions
@@ -81,8 +81,8 @@ struct ServiceCommand: ParsableCommand {
     @Option(
       help:
         """
-        An IP address or range that may use the token, such as 10.0.0.0/8. Can be \
-        repeated. Default: any.
+        An address or range for the token's IP allowlist, such as 10.0.0.0/8. Can be \
+        repeated. Default: any address.
         """
     )
     var address: [String] = []

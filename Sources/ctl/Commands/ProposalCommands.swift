@@ -16,7 +16,7 @@ struct ProposalCommand: ParsableCommand {
     func run() throws {
       try cluster.show(.get("proposals")) { response in
         let proposals = response["proposals"]?.elements ?? []
-        guard !proposals.isEmpty else { return "No proposals are waiting." }
+        guard !proposals.isEmpty else { return "No pending proposals." }
         return proposals.map(Self.text).joined(separator: "\n\n")
       }
     }
@@ -25,7 +25,7 @@ struct ProposalCommand: ParsableCommand {
     private static func text(_ item: JSONValue) -> String {
       var table = Table(
         "Proposal \(item.cell("number"))", item["command"]?.text ?? item.cell("details"))
-      table.add("  proposed by", "person \(item.cell("person"))")
+      table.add("  proposed by", "user \(item.cell("person"))")
       table.add("  approved by", item.cell("agreed"))
       table.add("  expires", item.time("ends"))
       for field in item["fields"]?.elements ?? [] {

@@ -52,7 +52,7 @@ struct RecoverCommand: ParsableCommand {
         let phrase = "lose everything after \(recovery.keptUpTo.index)"
         guard confirmed(phrase) else {
           throw StorageError(
-            recovery.source.directory.path, "not confirmed, and nothing was changed")
+            recovery.source.directory.path, "not confirmed, so nothing was changed")
         }
         try recovery.begin(incarnation: Random.u64() | 1)
         let node = recovery.source.directory.node
@@ -80,8 +80,8 @@ struct RecoverCommand: ParsableCommand {
         let log = candidate.log
         table.add(
           "\(candidate.directory.node)", candidate.directory.path, "\(candidate.last.term)",
-          "\(candidate.last.index)", log.suspect == nil ? "intact" : "damaged",
-          "\(candidate.applied.index)", candidate.stateCorruption == nil ? "intact" : "damaged")
+          "\(candidate.last.index)", log.suspect == nil ? "intact" : "corrupt",
+          "\(candidate.applied.index)", candidate.stateCorruption == nil ? "intact" : "corrupt")
       }
       var lines = [table.text, ""]
       let outdated = recovery.outdated.map { "\($0)" }

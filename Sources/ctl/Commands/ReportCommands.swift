@@ -54,7 +54,8 @@ struct ReportCommand: ParsableCommand {
 
   struct Totals: ParsableCommand {
     static let configuration = CommandConfiguration(
-      abstract: "Compare the sum of all balances with the wallets' reports and payments in flight.")
+      abstract:
+        "Reconcile the reserves: compare all balances with wallet holdings and payments in flight.")
     @OptionGroup var cluster: ClusterOptions
 
     func run() throws {

@@ -1,5 +1,5 @@
-// RestoreCommand: creates a new single-node exchange from a snapshot, or from a backup at any point
-// in time.
+// RestoreCommand: creates a new single-node exchange from a snapshot, or from a backup with
+// point-in-time recovery.
 //
 // Not here: the restore logic (Restoration), the new data directory (Storage's SnapshotRestore).
 
@@ -14,9 +14,10 @@ extension SnapshotCommand {
     static let configuration = CommandConfiguration(
       abstract: "Restore a backup as a new single-node exchange, after the loss of all nodes.",
       discussion: """
-        Restores the newest snapshot before the requested index or time, and replays the \
-        archived log up to that point, or to its end by default. Every file is checked, and \
-        the state hash is recomputed.
+        By default, restores the latest backed-up state. For point-in-time recovery, pass \
+        --to-index or --to-time: the command restores the newest snapshot before that point \
+        and replays the archived log up to it. Every file is checked, and the state hash is \
+        recomputed.
 
         Add more nodes with 'exctl member add'. The restored node serves no requests while a \
         node in its --peers still belongs to the old exchange.

@@ -115,7 +115,7 @@ struct VerifyCommand: ParsableCommand {
     if !unseen.isEmpty { found.removeAll { !$0.hasResponded } }
     show(found + unseen.map { Finding(node: $0) }, index)
     guard Set(found.compactMap(\.hash)).count <= 1 else {
-      throw CtlFailure("the nodes differ in their state at log index \(index)")
+      throw CtlFailure("the nodes have different state hashes at log index \(index)")
     }
     let silent = found.filter { $0.hash == nil }.map(\.node)
     var gaps: [String] = []
@@ -124,7 +124,7 @@ struct VerifyCommand: ParsableCommand {
     }
     if !unseen.isEmpty {
       gaps.append(
-        "not compared (did not answer, or no admin URL leads there): "
+        "not compared (unreachable, or not in --admin-urls): "
           + unseen.joined(separator: ", "))
     }
     guard gaps.isEmpty else { throw CtlFailure(gaps.joined(separator: "; ")) }

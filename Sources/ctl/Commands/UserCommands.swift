@@ -1,4 +1,4 @@
-// UserCommands: invites, inspects and manages customers and operators.
+// UserCommands: invites, inspects and manages customers and operators, and assigns their roles.
 //
 // Not here: logging in (LoginCommands), the policies for all users (PolicyCommands).
 
@@ -70,9 +70,10 @@ struct UserCommand: ParsableCommand {
     if response["link"] == .null {
       return "A link was emailed to \(name). It is valid until \(response.time("ends"))."
     }
-    let use = link.contains("#") ? "opens this in a browser:\n  " : "runs this:\n  exctl accept "
-    let span = "From \(response.time("starts")) until \(response.time("ends"))"
-    return "\(span) \(name) \(use)\(link)"
+    let step = link.contains("#") ? "open it in a browser:\n  " : "run:\n  exctl accept "
+    let validity =
+      "The link is valid from \(response.time("starts")) until \(response.time("ends"))."
+    return "\(validity) Ask \(name) to \(step)\(link)"
   }
 
   static func write(_ roles: [String], to w: inout JSONWriter) {
@@ -100,7 +101,7 @@ struct UserCommand: ParsableCommand {
         next = page["next"]?.integer.map { String($0) }
       }
       cluster.printing.show(.object([.init("people", .array(users))])) {
-        var table = Table("PERSON", "NAME", "STATE", "ROLES", "ACCOUNT", "LEVEL", "FACTOR")
+        var table = Table("USER", "NAME", "STATE", "ROLES", "ACCOUNT", "LEVEL", "2FA")
         for person in users {
           table.add(
             person.cell("person"), person.cell("name"), person.cell("state"), person.cell("roles"),

@@ -68,11 +68,13 @@ struct KafkaLibrary {
 
   init() throws(CtlFailure) {
     guard let library = dlopen("librdkafka.so.1", RTLD_NOW) else {
-      throw CtlFailure("Kafka needs librdkafka: install it (Debian: apt-get install librdkafka1)")
+      throw CtlFailure(
+        "Kafka export requires librdkafka; install it (Debian: apt-get install librdkafka1)")
     }
     func find<Function>(_ name: String) throws(CtlFailure) -> Function {
       guard let found = dlsym(library, "rd_kafka_\(name)") else {
-        throw CtlFailure("this librdkafka has no rd_kafka_\(name): install release 1.0 or later")
+        throw CtlFailure(
+          "the installed librdkafka lacks rd_kafka_\(name); install version 1.0 or later")
       }
       return unsafeBitCast(found, to: Function.self)
     }

@@ -85,7 +85,7 @@ struct AdminClient {
           throw CtlFailure("\(error) (--code)", errorCode: error.errorCode)
         }
         if error.errorCode == "used" { printError("\(error)\n") }
-        client.code = try Terminal.prompt("Code")
+        client.code = try Terminal.prompt("Authenticator code")
       }
     }
   }

@@ -38,10 +38,10 @@ enum ExchangeGroups {
       let sharesName = groups.count { $0.name == group.name } > 1
       let members =
         sharesName
-        ? " of the data directories \(group.members.sorted().joined(separator: ", "))" : ""
+        ? " (member incarnations \(group.members.sorted().joined(separator: ", ")))" : ""
       return "\(group.urls.joined(separator: ", ")) to \(group.name)\(members)"
     }
-    return "the admin URLs lead to different exchanges: " + descriptions.joined(separator: "; ")
+    return "the admin URLs belong to different exchanges: " + descriptions.joined(separator: "; ")
   }
 
   /// Returns the incarnations of the members that a node knows, or none if it is not a member

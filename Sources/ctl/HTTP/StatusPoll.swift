@@ -45,7 +45,7 @@ struct StatusPoll {
           b["stateHashIndex"]?.integer == index
         else { continue }
         return
-          "nodes \(b.cell("id")) and \(a.cell("id")) differ in their state at log index \(index)"
+          "nodes \(b.cell("id")) and \(a.cell("id")) have different state hashes at log index \(index)"
       }
     }
     return nil
