@@ -1,6 +1,5 @@
-// EngineFuzz: a libFuzzer target: bytes as framed commands, applied to an exchange with two
-// accounts and a symbol. Whatever
-// decodes must get an answer, and leave every invariant standing.
+// EngineFuzz: a libFuzzer target that decodes its input as commands and applies them to an exchange
+// with two accounts and a symbol. Every command must return a reply and preserve the invariants.
 //
 // Built by scripts/fuzz.sh; not part of the package.
 
@@ -57,6 +56,6 @@ public func fuzz(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     stamp &+= request.header.timestamp & 0xFFFF_FFFF
     apply(request.command, key: request.header.key, to: &exchange, stamp: stamp)
   }
-  precondition(exchange.checkInvariants().isEmpty, "an invariant broke")
+  precondition(exchange.checkInvariants().isEmpty, "an invariant was violated")
   return 0
 }

@@ -1,4 +1,6 @@
-// ParserTarget: libFuzzer's doors to the readers of the tests. Built by scripts/fuzz.sh; not part of the package.
+// ParserTarget: the libFuzzer entry points for ParserFuzz in GatewayTests.
+//
+// Built by scripts/fuzz.sh; not part of the package.
 
 import Glibc
 
@@ -7,7 +9,9 @@ import Glibc
 public func prepare(_: UnsafePointer<CInt>?, _: UnsafePointer<UnsafePointer<CChar>?>?) -> CInt {
   guard let folder = getenv("CASTLE_SEEDS").map({ String(cString: $0) }) else { return 0 }
   for (number, seed) in ParserFuzz.seeds.enumerated() {
-    guard let file = fopen("\(folder)/seed-\(number)", "w") else { fatalError("no \(folder)") }
+    guard let file = fopen("\(folder)/seed-\(number)", "w") else {
+      fatalError("cannot write a seed to \(folder)")
+    }
     fwrite(seed, 1, seed.count, file)
     fclose(file)
   }

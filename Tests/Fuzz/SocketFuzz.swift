@@ -1,9 +1,7 @@
-// SocketFuzz: a libFuzzer target over what stands before a connection is understood: heads of HTTP, frames of peers and
-// their handshake.
+// SocketFuzz: a libFuzzer target for HTTP request heads, peer frames and the peer handshake.
 //
-// Whatever NIO's decoder takes and the node does not refuse has to leave the connection in step: the request behind it
-// is read as that request, however the bytes are cut.
-// Built by scripts/fuzz.sh together with the files of Node that it looks at; not part of the package.
+// An accepted request must not change how the next one is parsed, however the bytes are split.
+// Built by scripts/fuzz.sh together with the Node files that it tests; not part of the package.
 
 import Gateway
 import NIOCore
@@ -12,18 +10,18 @@ import NIOHTTP1
 import Raft
 import Wire
 
-/// All that the peers' files need of the node's log.
+/// A stub for the part of the node's log that the peer files use.
 enum StderrLog {
   static func escaped(_ text: String) -> String { text }
 }
 
-/// Takes requests as HTTPConnection does, as far as it has to know where they end.
+/// Finds request boundaries in the same way as HTTPConnection.
 private final class Requests: ChannelInboundHandler {
   typealias InboundIn = HTTPServerRequestPart
 
-  /// Targets and lengths of the requests that were taken whole.
-  private(set) var whole: [String] = []
-  private(set) var isOver = false
+  /// The method, target and body length of each complete request.
+  private(set) var complete: [String] = []
+  private(set) var isClosed = false
   private var head: HTTPRequestHead?
   private var bytes = 0
   private var hasStopped = false
@@ -34,30 +32,30 @@ private final class Requests: ChannelInboundHandler {
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    if isOver { return }
+    if isClosed { return }
     switch Self.unwrapInboundIn(data) {
     case .head(var next):
       if !next.uri.hasPrefix("/") { next.uri = HTTPHeadCheck.originForm(of: next.uri) }
-      isOver = HTTPHeadCheck.refusal(of: next) != nil
+      isClosed = HTTPHeadCheck.refusal(of: next) != nil
       head = next
       bytes = 0
     case .body(let part): bytes += part.readableBytes
     case .end:
       guard let head else { return }
-      whole.append("\(head.method) \(head.uri) \(bytes)")
+      complete.append("\(head.method) \(head.uri) \(bytes)")
       hasStopped = HTTPHeadCheck.stopsDecoder(head)
-      isOver = !head.isKeepAlive || (head.headers.contains(name: "upgrade") && !hasStopped)
+      isClosed = !head.isKeepAlive || (head.headers.contains(name: "upgrade") && !hasStopped)
     }
   }
 
-  func errorCaught(context: ChannelHandlerContext, error: any Error) { isOver = true }
+  func errorCaught(context: ChannelHandlerContext, error: any Error) { isClosed = true }
 }
 
 private func requests(_ bytes: [UInt8], size: Int) -> Requests {
   let requests = Requests()
   let decoder = ByteToMessageHandler(RequestDecoder { requests.takeStop() })
   let channel = EmbeddedChannel(handlers: [decoder, requests])
-  for start in stride(from: 0, to: bytes.count, by: size) where !requests.isOver {
+  for start in stride(from: 0, to: bytes.count, by: size) where !requests.isClosed {
     try? channel.writeInbound(ByteBuffer(bytes: bytes[start..<min(start + size, bytes.count)]))
   }
   _ = try? channel.finish(acceptAlreadyClosed: true)
@@ -70,17 +68,20 @@ private func checkHeads(_ input: [UInt8]) {
   let bytes = Array(input.dropFirst())
   let first = requests(bytes, size: bytes.count + 1)
   let both = requests(bytes + next, size: bytes.count + next.count)
-  precondition(requests(bytes + next, size: size).whole == both.whole, "other requests in pieces")
-  guard !first.isOver, both.whole.count > first.whole.count else { return }
-  precondition(both.whole.starts(with: first.whole), "other requests when one follows")
+  precondition(
+    requests(bytes + next, size: size).complete == both.complete,
+    "splitting the input changed the requests")
+  guard !first.isClosed, both.complete.count > first.complete.count else { return }
+  precondition(
+    both.complete.starts(with: first.complete), "a following request changed the earlier ones")
 }
 
 private func checkHandshake(_ input: [UInt8]) {
-  if let said = try? PeerIntroduction(decoding: input) {
-    guard let again = try? PeerIntroduction(decoding: said.encoded) else {
-      preconditionFailure("an introduction that cannot be read again")
+  if let decoded = try? PeerIntroduction(decoding: input) {
+    guard let again = try? PeerIntroduction(decoding: decoded.encoded) else {
+      preconditionFailure("a re-encoded introduction cannot be decoded")
     }
-    precondition(again.encoded == said.encoded, "another introduction when written again")
+    precondition(again.encoded == decoded.encoded, "an introduction changed in a round trip")
   }
   let nonce = [UInt8](repeating: 1, count: PeerHandshake.nonceBytes)
   for secret in PeerSecret.all([]) {

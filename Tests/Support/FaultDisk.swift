@@ -117,7 +117,7 @@ public final class FaultDisk: Disk {
   /// Whether the machine was stopped by `stopAfter`.
   public var isStopped: Bool { state.withLock { $0.stopped } }
 
-  // MARK: Damage by hand
+  // MARK: Corruption
 
   public func bytes(_ path: String) -> [UInt8] {
     state.withLock { state in state.names[path].map { state.contents[$0].current } ?? [] }
@@ -126,7 +126,7 @@ public final class FaultDisk: Disk {
   /// Corrupts a file's stored bytes, bypassing the write path.
   public func damage(_ path: String, _ change: (inout [UInt8]) -> Void) {
     state.withLock { state in
-      guard let id = state.names[path] else { preconditionFailure("no file \(path)") }
+      guard let id = state.names[path] else { preconditionFailure("file not found: \(path)") }
       change(&state.contents[id].current)
       state.contents[id].durable = state.contents[id].current
       state.contents[id].dirty = []
@@ -140,7 +140,7 @@ public final class FaultDisk: Disk {
   /// Makes reads that touch the sector of `byte` fail.
   public func makeUnreadable(_ path: String, byte: Int) {
     state.withLock { state in
-      guard let id = state.names[path] else { preconditionFailure("no file \(path)") }
+      guard let id = state.names[path] else { preconditionFailure("file not found: \(path)") }
       state.contents[id].unreadable.insert(byte / Self.sectorBytes)
     }
   }
@@ -228,8 +228,8 @@ public final class FaultDisk: Disk {
   public func syncDirectory(_ path: String) throws(StorageError) {
     try change(path, isSync: true) { state in
       if state.faults.ignoresDirectorySync { return }
-      let settled = state.pending.filter { $0.directory == path }
-      for change in settled { Self.apply(change, &state.durableNames) }
+      let synced = state.pending.filter { $0.directory == path }
+      for change in synced { Self.apply(change, &state.durableNames) }
       state.pending.removeAll { $0.directory == path }
     }
   }
@@ -239,17 +239,17 @@ public final class FaultDisk: Disk {
   }
 
   public func lock(_ path: String) throws(StorageError) -> (any DiskLock)? {
-    let taken = state.withLock { state -> Bool in
+    let acquired = state.withLock { state -> Bool in
       if state.names[path] == nil {
         state.names[path] = state.contents.count
         state.contents.append(Content())
       }
       return state.locks.insert(path).inserted
     }
-    return taken ? FaultLock(self, path) : nil
+    return acquired ? FaultLock(self, path) : nil
   }
 
-  // MARK: Inside
+  // MARK: Implementation
 
   static func apply(_ change: NameChange, _ names: inout [String: Int]) {
     switch change {

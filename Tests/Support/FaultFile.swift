@@ -58,7 +58,8 @@ final class FaultFile: DiskFile {
     do {
       try disk.change(path, isSync: true) { state in
         guard !state.faults.ignoresSync else { return }
-        state.contents[id].settle(state.contents[id].dirty.subtracting(state.contents[id].lost))
+        state.contents[id].makeDurable(
+          state.contents[id].dirty.subtracting(state.contents[id].lost))
       }
     } catch {
       disk.state.withLock { state in
@@ -93,7 +94,7 @@ extension FaultDisk.Content {
   }
 
   /// Makes the given sectors and the file size durable.
-  mutating func settle(_ sectors: Set<Int>) {
+  mutating func makeDurable(_ sectors: Set<Int>) {
     durable.grow(to: current.count)
     for sector in sectors {
       let range = range(sector, in: current)

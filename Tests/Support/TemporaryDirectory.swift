@@ -8,7 +8,7 @@ public final class TemporaryDirectory {
 
   public init(_ name: String = "castle") {
     var template = Array("/tmp/\(name)-XXXXXX".utf8CString)
-    precondition(mkdtemp(&template) != nil, "no temporary directory: errno \(errno)")
+    precondition(mkdtemp(&template) != nil, "cannot create a temporary directory: errno \(errno)")
     path = String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
   }
 

@@ -1,4 +1,4 @@
-// DocumentTests: documentation links resolve, and public declarations in pure modules have doc
+// DocumentTests: links and source paths in the documentation resolve, and public types have doc
 // comments.
 
 import Foundation
@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct DocumentTests {
   @Test func `relative links in Markdown files exist`() throws {
-    var wrong: [String] = []
+    var violations: [String] = []
     let link = try Regex(#"\]\(([^)#\s]+)[^)]*\)"#)
     for file in Source.files([".md"]) {
       let folder = (file.path as NSString).deletingLastPathComponent
@@ -14,14 +14,16 @@ import Testing
         let target = String(match.output[1].substring ?? "")
         if target.hasPrefix("http") { continue }
         let path = Source.root + "/" + (folder as NSString).appendingPathComponent(target)
-        if !FileManager.default.fileExists(atPath: path) { wrong.append("\(file): \(target)") }
+        if !FileManager.default.fileExists(atPath: path) {
+          violations.append("\(file): broken link to \(target)")
+        }
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
-  @Test func `public types of the rooms are documented`() {
-    var wrong: [String] = []
+  @Test func `public types have doc comments`() {
+    var violations: [String] = []
     let kinds = ["struct ", "enum ", "class ", "protocol ", "func "]
     for file in Source.files([".swift"], under: "Sources") {
       for (number, line) in file.lines.enumerated() {
@@ -31,12 +33,12 @@ import Testing
         guard kinds.contains(where: rest.contains), !rest.contains("static func ==") else {
           continue
         }
-        if kinds.dropLast().contains(where: rest.hasPrefix), !documented(file, before: number) {
-          wrong.append("\(file):\(number + 1): \(code.prefix(60))")
+        if kinds.dropLast().contains(where: rest.hasPrefix), !isDocumented(file, before: number) {
+          violations.append("\(file):\(number + 1): missing doc comment: \(code.prefix(60))")
         }
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
   @Test func `the changelog and deployment files name the current version`() throws {
@@ -56,7 +58,7 @@ import Testing
     }
   }
 
-  private func documented(_ file: Source, before number: Int) -> Bool {
+  private func isDocumented(_ file: Source, before number: Int) -> Bool {
     var at = number - 1
     while at >= 0 {
       let line = file.lines[at].trimmingCharacters(in: .whitespaces)

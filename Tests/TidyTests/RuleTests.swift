@@ -12,14 +12,16 @@ import Testing
     (try? String(contentsOfFile: Source.root + "/" + path, encoding: .utf8)) ?? ""
   }
 
-  @Test func `each rule of the list stands in the code once, and has a test`() throws {
-    var (wrong, numbers, file, rule): ([String], [Int], String, [Substring]) = ([], [], "", [])
+  @Test func `each listed rule occurs once in the code and has a test`() throws {
+    var (violations, numbers, file, rule): ([String], [Int], String, [Substring]) = ([], [], "", [])
     let scenarios = "Tests/EngineTests/Scenarios/"
     let tests = Source.files([".swift"], under: "Tests").map { $0.lines.joined(separator: "\n") }
     for line in text(Self.list).split(separator: "\n") {
       let words = line.split(separator: " ", maxSplits: 1)
       let rest = words.count > 1 ? words[1] : ""
-      func expect(_ isSo: Bool) { if !isSo { wrong.append("\(numbers.last ?? 0): \(line)") } }
+      func expect(_ condition: Bool) {
+        if !condition { violations.append("\(numbers.last ?? 0): \(line)") }
+      }
       if line.hasPrefix("+"), !rule.isEmpty {
         expect(text(file).components(separatedBy: rule.joined(separator: "\n")).count == 2)
         rule = []
@@ -37,6 +39,8 @@ import Testing
       }
     }
     #expect(numbers == Array(1...36))
-    #expect(wrong.isEmpty, "\(Self.list) differs from the code:\n\(wrong.joined(separator: "\n"))")
+    #expect(
+      violations.isEmpty,
+      "\(Self.list) differs from the code:\n\(violations.joined(separator: "\n"))")
   }
 }

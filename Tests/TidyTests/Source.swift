@@ -1,5 +1,5 @@
 // Source: reads repository files for the tidy tests.
-// Not here: the rules (TidyTests, ArrowTests, DocumentTests).
+// Not here: the rules (TidyTests, ImportTests, DocumentTests).
 
 import Foundation
 
@@ -12,7 +12,7 @@ struct Source: CustomStringConvertible {
   var description: String { path }
 
   /// The module name: `Raft` for both `Sources/Raft/...` and `Tests/RaftTests/...`.
-  var room: String {
+  var module: String {
     let parts = path.split(separator: "/")
     guard parts.count > 2 else { return "" }
     return parts[1].hasSuffix("Tests") ? String(parts[1].dropLast(5)) : String(parts[1])
@@ -24,8 +24,8 @@ struct Source: CustomStringConvertible {
     return url.path
   }()
 
-  /// Returns the files that git would commit whose names end in one of `endings`.
-  static func files(_ endings: [String], under folder: String = "") -> [Source] {
+  /// Returns the files that git would commit whose names end in one of `suffixes`.
+  static func files(_ suffixes: [String], under folder: String = "") -> [Source] {
     let start = root + "/" + folder
     guard let walk = FileManager.default.enumerator(atPath: start) else { return [] }
     var found: [Source] = []
@@ -36,7 +36,7 @@ struct Source: CustomStringConvertible {
         walk.skipDescendants()
         continue
       }
-      guard endings.contains(where: path.hasSuffix),
+      guard suffixes.contains(where: path.hasSuffix),
         let text = try? String(contentsOfFile: root + "/" + path, encoding: .utf8)
       else { continue }
       var lines = text.components(separatedBy: "\n")

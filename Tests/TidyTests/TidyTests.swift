@@ -1,4 +1,4 @@
-// TidyTests: automated style checks for lengths, banned words, headers and public doc comments.
+// TidyTests: automated style checks for lengths, banned words, headers and stray files.
 
 import Foundation
 import Testing
@@ -22,28 +22,28 @@ import Testing
   }
 
   @Test func `no line of code is longer than 120 columns`() {
-    var wrong: [String] = []
+    var violations: [String] = []
     for file in Source.files([".swift", ".py", ".sh"]) {
       for (number, line) in file.lines.enumerated()
       where line.count > Self.columnsMax && !line.contains("\"") && !line.contains("http") {
-        wrong.append("\(file):\(number + 1): \(line.count) columns")
+        violations.append("\(file):\(number + 1): \(line.count) columns")
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
   @Test func `no function is longer than 70 lines`() {
-    var wrong: [String] = []
+    var violations: [String] = []
     for file in Source.files([".swift"]) {
       for (start, length, name) in functions(of: file) where length > Self.functionLinesMax {
-        wrong.append("\(file):\(start + 1): \(name) has \(length) lines")
+        violations.append("\(file):\(start + 1): \(name) has \(length) lines")
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
-  @Test func `no type outside the engine has more than 30 stored fields`() {
-    var wrong: [String] = []
+  @Test func `no type outside the engine has more than 30 stored properties`() {
+    var violations: [String] = []
     for file in Source.files([".swift"], under: "Sources")
     where !file.path.hasPrefix("Sources/Engine/") {
       var fields = 0
@@ -58,81 +58,83 @@ import Testing
         else { continue }
         fields += 1
         if fields == 31 {
-          wrong.append("\(file):\(number + 1): give some of them a type of their own")
+          violations.append(
+            "\(file):\(number + 1): more than 30 stored properties; move some to a new type")
         }
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
-  @Test func `banned words stay out`() {
+  @Test func `Swift files contain no banned words`() {
     // Each banned word with its alternative. The words are split so that this file passes.
     let banned: [(word: String, instead: String)] = [
-      ("TO" + "DO", "do it, or leave it out and say so in the docs"),
+      ("TO" + "DO", "implement it, or document the limitation"),
       ("FIX" + "ME", "fix it"),
       ("try" + "!", "handle the error"),
       ("as" + "! ", "use as? and handle nil"),
-      ("-O" + "unchecked", "preconditions stay on"),
-      ("placeholder" + " file", "write the real thing"),
+      ("-O" + "unchecked", "preconditions must stay enabled"),
+      ("placeholder" + " file", "implement the file"),
     ]
-    var wrong: [String] = []
+    var violations: [String] = []
     for file in Source.files([".swift"]) {
       for (number, line) in file.lines.enumerated() {
         for (word, instead) in banned where line.contains(word) && !file.path.contains("TidyTests")
         {
-          wrong.append("\(file):\(number + 1): \(word): \(instead)")
+          violations.append("\(file):\(number + 1): \(word): \(instead)")
         }
         let unchecked = line.contains("@unchecked Sendable") || line.contains("nonisolated(unsafe)")
         if unchecked && !line.contains("//") && !file.path.contains("TidyTests") {
-          wrong.append("\(file):\(number + 1): unchecked concurrency needs its reason on the line")
+          violations.append(
+            "\(file):\(number + 1): justify unchecked concurrency in a comment on this line")
         }
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
-  @Test func `only programs for people print`() {
-    var wrong: [String] = []
+  @Test func `only command-line tools call print`() {
+    var violations: [String] = []
     for file in Source.files([".swift"], under: "Sources")
-    where !["ctl", "Bench"].contains(file.room) {
+    where !["ctl", "Bench"].contains(file.module) {
       for (number, line) in file.lines.enumerated() {
         let code = Source.code(line).trimmingPrefix { $0 == " " }
-        if code.hasPrefix("print(") { wrong.append("\(file):\(number + 1)") }
+        if code.hasPrefix("print(") { violations.append("\(file):\(number + 1)") }
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
-  @Test func `every Swift file begins by saying what it is`() {
-    let wrong = Source.files([".swift"]).filter { file in
+  @Test func `every Swift file starts with a header comment`() {
+    let violations = Source.files([".swift"]).filter { file in
       guard let first = file.lines.first else { return true }
       return !first.hasPrefix("// ") || first.lowercased().contains("placeholder")
     }
-    #expect(wrong.isEmpty, "\(wrong.map(\.path).joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.map(\.path).joined(separator: "\n"))")
   }
 
-  @Test func `no hidden file stands among the sources`() throws {
-    var wrong: [String] = []
-    for folder in ["Sources", "Tests", "docs", "scripts"] {
+  @Test func `source directories contain no hidden files`() throws {
+    var violations: [String] = []
+    for folder in ["Sources", "Tests", "demo", "docs", "scripts", "web"] {
       let walk = try #require(FileManager.default.enumerator(atPath: Source.root + "/" + folder))
       for case let path as String in walk {
         let isHidden = path.split(separator: "/").contains { $0.hasPrefix(".") }
         // pytest leaves a cache in its working directory, which git ignores.
-        if isHidden, !path.contains(".pytest_cache") { wrong.append("\(folder)/\(path)") }
+        if isHidden, !path.contains(".pytest_cache") { violations.append("\(folder)/\(path)") }
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
-  @Test func `nothing names the machine it was written on`() {
+  @Test func `no file contains a path from a development machine`() {
     let words = ["/wo" + "rk/", "/ro" + "ot/"]
-    var wrong: [String] = []
+    var violations: [String] = []
     for file in Source.files([".swift", ".md", ".py", ".sh", "Makefile", ".ci/run", ".c", ".h"]) {
       for (number, line) in file.lines.enumerated() {
-        for word in words where line.contains(word) { wrong.append("\(file):\(number + 1)") }
+        for word in words where line.contains(word) { violations.append("\(file):\(number + 1)") }
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
   /// Returns the start line, length and name of each function. A function ends at the closing brace

@@ -1,11 +1,11 @@
-// ArrowTests: imports between modules go one way, and pure modules import nothing that can do I/O.
+// ImportTests: imports between modules go one way, and pure modules import nothing that can do I/O.
 //
 // docs/internals/architecture.md describes the modules. The package manager does not enforce the
 // import rules, because a transitive import compiles.
 
 import Testing
 
-@Suite struct ArrowTests {
+@Suite struct ImportTests {
   /// The imports allowed in each module. Unlisted modules (test support) are unrestricted.
   static let allowed: [String: Set<String>] = [
     "Wire": ["CLinux", "COpenSSL", "Synchronization"],
@@ -49,11 +49,11 @@ import Testing
     ],
   ]
 
-  @Test func `every room imports only what its arrow allows`() {
-    var wrong: [String] = []
+  @Test func `each module has only allowed imports`() {
+    var violations: [String] = []
     for file in Source.files([".swift"], under: "Sources") {
-      guard let allowed = Self.allowed[file.room] else {
-        wrong.append("\(file): room \(file.room) has no row in the table")
+      guard let allowed = Self.allowed[file.module] else {
+        violations.append("\(file): add module \(file.module) to ImportTests.allowed")
         continue
       }
       for (number, line) in file.lines.enumerated() {
@@ -61,44 +61,44 @@ import Testing
         guard let at = words.firstIndex(of: "import"), at <= 1, !line.hasPrefix("//") else {
           continue
         }
-        let module = words.last.map { $0.split(separator: ".")[0] } ?? ""
-        if !allowed.contains(String(module)) {
-          wrong.append("\(file):\(number + 1): \(file.room) may not import \(module)")
+        let imported = words.last.map { $0.split(separator: ".")[0] } ?? ""
+        if !allowed.contains(String(imported)) {
+          violations.append("\(file):\(number + 1): \(file.module) may not import \(imported)")
         }
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
-  @Test func `the C interface holds no book of its own`() {
+  @Test func `the C interface does not implement its own order book`() {
     let banned = [
       "Level", "Slab", "Dictionary", "Array", "[UInt64", "[Int64", ": [", "sorted", "queue(",
     ]
-    var wrong: [String] = []
+    var violations: [String] = []
     for file in Source.files([".swift"], under: "Sources/Match") {
       for (number, line) in file.lines.enumerated() {
         let code = Source.code(line)
         for word in banned where code.contains(word) {
-          wrong.append("\(file):\(number + 1): \(word)")
+          violations.append("\(file):\(number + 1): \(word) is not allowed in this module")
         }
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
-  @Test func `the deterministic rooms hold no floating point, no async and no clock`() {
+  @Test func `deterministic modules use no floating point, async or clock`() {
     let banned = ["Double", "Float", "async", "await", "Date()", "ContinuousClock", "SystemRandom"]
-    var wrong: [String] = []
-    for room in ["Wire", "Schema", "Raft", "Engine", "Market", "Replica"] {
-      for file in Source.files([".swift"], under: "Sources/\(room)") {
+    var violations: [String] = []
+    for module in ["Wire", "Schema", "Raft", "Engine", "Market", "Replica"] {
+      for file in Source.files([".swift"], under: "Sources/\(module)") {
         for (number, line) in file.lines.enumerated() {
           let code = Source.code(line)
           for word in banned where code.contains(word) {
-            wrong.append("\(file):\(number + 1): \(word)")
+            violations.append("\(file):\(number + 1): \(word) is not allowed in this module")
           }
         }
       }
     }
-    #expect(wrong.isEmpty, "\(wrong.joined(separator: "\n"))")
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 }
