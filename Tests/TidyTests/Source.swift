@@ -1,5 +1,5 @@
 // Source: reads repository files for the tidy tests.
-// Not here: the rules (TidyTests, ImportTests, DocumentTests).
+// Not here: the rules (the other files in this directory).
 
 import Foundation
 
@@ -24,11 +24,10 @@ struct Source: CustomStringConvertible {
     return url.path
   }()
 
-  /// Returns the files that git would commit whose names end in one of `suffixes`.
-  static func files(_ suffixes: [String], under folder: String = "") -> [Source] {
-    let start = root + "/" + folder
-    guard let walk = FileManager.default.enumerator(atPath: start) else { return [] }
-    var found: [Source] = []
+  /// Returns the sorted paths of the files that git would commit, relative to the repository root.
+  static func paths(under folder: String) -> [String] {
+    guard let walk = FileManager.default.enumerator(atPath: root + "/" + folder) else { return [] }
+    var found: [String] = []
     for case let name as String in walk {
       let path = folder.isEmpty ? name : folder + "/" + name
       let last = path.split(separator: "/").last ?? ""
@@ -36,14 +35,23 @@ struct Source: CustomStringConvertible {
         walk.skipDescendants()
         continue
       }
+      var isDirectory: ObjCBool = false
+      _ = FileManager.default.fileExists(atPath: root + "/" + path, isDirectory: &isDirectory)
+      if !isDirectory.boolValue { found.append(path) }
+    }
+    return found.sorted()
+  }
+
+  /// Reads the text files whose names end in one of `suffixes`.
+  static func files(_ suffixes: [String], under folder: String = "") -> [Source] {
+    paths(under: folder).compactMap { path in
       guard suffixes.contains(where: path.hasSuffix),
         let text = try? String(contentsOfFile: root + "/" + path, encoding: .utf8)
-      else { continue }
+      else { return nil }
       var lines = text.components(separatedBy: "\n")
       if lines.last == "" { lines.removeLast() }
-      found.append(Source(path: path, lines: lines))
+      return Source(path: path, lines: lines)
     }
-    return found.sorted { $0.path < $1.path }
   }
 
   /// Strips string literals and the comment from a line, so that rules match only code.
