@@ -1,6 +1,6 @@
 // ControlRequest: admin requests addressed to the node or cluster instead of the exchange.
 //
-// Not here: executing them (Node, Replica), their JSON form (AdminCluster).
+// Not here: executing them (Node, Replica), their JSON form (ClusterHandlers).
 
 import Gateway
 import Raft

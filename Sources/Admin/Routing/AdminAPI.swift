@@ -56,7 +56,7 @@ public struct AdminAPI: Sendable {
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, status: NodeStatus, time: Int64,
     isRetry: Bool = false
   ) -> AdminAction {
-    if let door, let action = AdminLogin.action(request, door, at: time) {
+    if let door, let action = LoginHandlers.action(request, door, at: time) {
       return .exchange(action)
     }
     var caller = AdminCaller.token

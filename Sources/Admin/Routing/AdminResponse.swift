@@ -2,7 +2,7 @@
 //
 // Invariant: a response says "not executed" only if the command can never take effect; otherwise it
 // reports an unknown outcome (504).
-// Not here: each route's response fields (AdminAccounts, AdminMarkets).
+// Not here: each route's response fields (AccountHandlers, MarketHandlers).
 
 import Gateway
 import Schema

@@ -143,9 +143,11 @@ extension AdminRoute {
 
   private static let people: [AdminRoute] = [
     AdminRoute(
-      method: "POST", path: "login", access: .anonymous({ try AdminLogin.login($0, $1, at: $2) })),
+      method: "POST", path: "login", access: .anonymous({ try LoginHandlers.login($0, $1, at: $2) })
+    ),
     AdminRoute(
-      method: "POST", path: "accept", access: .anonymous({ try AdminLogin.accept($0, $1, at: $2) })),
+      method: "POST", path: "accept",
+      access: .anonymous({ try LoginHandlers.accept($0, $1, at: $2) })),
     get("whoami", .viewStatus) { api, _ in try api.showCaller() },
     post("logout", .viewStatus) { api, _ in try api.logout() },
     get("people", .viewCustomers) { api, _ in try api.listPeople() },

@@ -3,7 +3,7 @@
 // Invariants: a reader that resumes after its last event receives each event once, from any node.
 // If the exchange was restored to an older state and reuses sequence numbers, the node rejects the
 // request.
-// Not here: the event format (AdminEvents), export destinations (EventSink).
+// Not here: the event format (EventHandlers), export destinations (EventSink).
 
 import ArgumentParser
 import Glibc

@@ -1,4 +1,4 @@
-// AdminReseal: re-encrypts all stored secrets with the next cluster secret.
+// ResealHandlers: re-encrypts all stored secrets with the next cluster secret.
 //
 //   POST keys/reseal  {"key", "person"}
 //     -> {"secret", "moved", "key", "person", "done", "lostKeys", "lostPersons"}

@@ -1,8 +1,8 @@
-// AdminCustody: routes for the custody connector: payments, addresses, deposits and holdings.
+// CustodyHandlers: routes for the custody connector: payments, addresses, deposits and holdings.
 //
 // Invariants: every call is safe to repeat; a payment is returned exactly as it must be signed and,
 // once claimed, only to the connector that claimed it.
-// Not here: operator review (AdminFunds), connector credentials (AdminPolicy).
+// Not here: operator review (FundsHandlers), connector credentials (PolicyHandlers).
 
 import Gateway
 import Market

@@ -1,4 +1,4 @@
-// AdminCluster: admin routes for leadership, membership, snapshots and state verification.
+// ClusterHandlers: admin routes for leadership, membership, snapshots and state verification.
 //
 //   POST leader/transfer   {"to": 2}             "to" is optional
 //   GET  members

@@ -1,4 +1,4 @@
-// AdminOrders: admin routes that list and cancel customers' open orders.
+// OrderHandlers: admin routes that list and cancel customers' open orders.
 //
 // Locking a customer leaves their orders in the book until they are cancelled.
 // Not here: permission to cancel (Engine), the customer API (Gateway).

@@ -1,8 +1,8 @@
-// AdminSettings: admin routes for exchange-wide settings: the behaviour version, feature switches,
+// SettingsHandlers: admin routes for exchange-wide settings: the behaviour version, feature switches,
 // limits and the discount asset.
 //
 // A POST to `features` or `limits` replaces the whole set, regardless of its previous values.
-// Not here: per-symbol settings (AdminSymbols), enforcement (Engine).
+// Not here: per-symbol settings (SymbolHandlers), enforcement (Engine).
 
 import Gateway
 import Market

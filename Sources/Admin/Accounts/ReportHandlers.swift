@@ -1,9 +1,9 @@
-// AdminReports: accounting reports: daily fees and account statements.
+// ReportHandlers: accounting reports: daily fees and account statements.
 //
 //   GET reports/fees?days=N                       fees per day and asset
 //   GET accounts/A/statement?days=N, from=&to=    the same statement that customers get
 //
-// Not here: reserves (AdminCustody), computing the totals (Market).
+// Not here: reserves (CustodyHandlers), computing the totals (Market).
 
 import CustomerAPI
 import Gateway

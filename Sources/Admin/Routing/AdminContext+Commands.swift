@@ -1,4 +1,4 @@
-// AdminWrites: submits admin commands under the caller's identity.
+// AdminContext+Commands: submits admin commands under the caller's identity.
 //
 // Invariant: if the operator sent an authenticator code, the command carries its proof, which
 // `apply` consumes.

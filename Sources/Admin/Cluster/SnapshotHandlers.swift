@@ -1,10 +1,10 @@
-// AdminSnapshots: admin routes for copying one of this node's snapshots to a backup destination.
+// SnapshotHandlers: admin routes for copying one of this node's snapshots to a backup destination.
 //
 //   GET  snapshots/5/manifest         the manifest, in Storage's format; the request is audited
 //   GET  snapshots/5/files/0?from=0   up to 1 MiB of the first file
 //   POST snapshots/5/copied           {}; reports that the copy is complete
 //
-// Not here: creating snapshots (AdminCluster), reading files (Node).
+// Not here: creating snapshots (ClusterHandlers), reading files (Node).
 
 import Replica
 import Schema

@@ -1,4 +1,4 @@
-// AdminMarkets: admin routes for assets and symbols.
+// MarketHandlers: admin routes for assets and symbols.
 //
 // Not here: parsing definitions (SymbolDefinition), exchangeInfo (REST).
 

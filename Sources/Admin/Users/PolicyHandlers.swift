@@ -1,4 +1,4 @@
-// AdminPolicy: admin routes for the user policy and for service logins.
+// PolicyHandlers: admin routes for the user policy and for service logins.
 //
 // Not here: enforcing the policy (Engine).
 

@@ -1,6 +1,6 @@
-// AdminReversals: lists and clears credited deposits that the chain no longer confirms.
+// ReversalHandlers: lists and clears credited deposits that the chain no longer confirms.
 //
-// Not here: the connector's reports that open them (AdminCustody).
+// Not here: the connector's reports that open them (CustodyHandlers).
 
 import Gateway
 import Market

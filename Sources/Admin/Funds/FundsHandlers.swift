@@ -1,6 +1,6 @@
-// AdminFunds: admin routes for transfers between accounts and for two-phase withdrawals.
+// FundsHandlers: admin routes for transfers between accounts and for two-phase withdrawals.
 //
-// Not here: manually booked deposits and withdrawals (AdminAccounts), validation (Engine).
+// Not here: manually booked deposits and withdrawals (AccountHandlers), validation (Engine).
 
 import Gateway
 import Market

@@ -1,6 +1,6 @@
-// AdminNetworks: admin routes for deposit and withdrawal networks and daily withdrawal limits.
+// NetworkHandlers: admin routes for deposit and withdrawal networks and daily withdrawal limits.
 //
-// Not here: enforcement (Engine), the customer API (Gateway), wallets (AdminCustody).
+// Not here: enforcement (Engine), the customer API (Gateway), wallets (CustodyHandlers).
 
 import Gateway
 import Market

@@ -1,8 +1,8 @@
-// AdminSymbols: admin routes for a symbol's filters, self-trade prevention, commissions and
+// SymbolHandlers: admin routes for a symbol's filters, self-trade prevention, commissions and
 // discount.
 //
 // Filter updates are partial, so they require an up-to-date catalog.
-// Not here: adding symbols and setting their status (AdminMarkets).
+// Not here: adding symbols and setting their status (MarketHandlers).
 
 import Gateway
 import Market

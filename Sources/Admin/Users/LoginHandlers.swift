@@ -1,12 +1,12 @@
-// AdminLogin: the unauthenticated admin routes, for logging in and accepting a link.
+// LoginHandlers: the unauthenticated admin routes, for logging in and accepting a link.
 //
-// Not here: the login steps (Gateway's LoginFlow), issuing links (AdminUserChanges).
+// Not here: the login steps (Gateway's LoginFlow), issuing links (UserChangeHandlers).
 
 import CustomerAPI
 import Gateway
 import Schema
 
-enum AdminLogin {
+enum LoginHandlers {
   /// Returns the action for an unauthenticated route, or `nil` for any other request.
   static func action(_ request: HTTPRequest, _ door: OperatorAuthenticator, at time: Int64)
     -> Action?

@@ -1,4 +1,4 @@
-// AdminMail: the admin route that tests email delivery.
+// MailHandlers: the admin route that tests email delivery.
 //
 // Not here: email templates and the SMTP client (Gateway, Node).
 

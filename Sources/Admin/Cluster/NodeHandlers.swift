@@ -1,4 +1,4 @@
-// AdminNodes: admin routes for member health and the last 15 minutes of key metrics.
+// NodeHandlers: admin routes for member health and the last 15 minutes of key metrics.
 //
 //   GET  nodes          the latest status report of each member
 //   GET  figures        recent metrics

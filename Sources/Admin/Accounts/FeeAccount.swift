@@ -1,4 +1,4 @@
-// AdminFeeAccount: lets routes that show or move funds name the venue's fee account.
+// FeeAccount: lets routes that show or move funds name the venue's fee account.
 //
 // The fee account has balances but no definition row, so it cannot have keys, orders or an owner.
 

@@ -1,4 +1,4 @@
-// AdminProposals: lists the commands that wait for approval, and approves or rejects them.
+// ProposalHandlers: lists the commands that wait for approval, and approves or rejects them.
 //
 // Invariant: a proposal is rendered from its stored command, so the approver sees exactly what will
 // run.

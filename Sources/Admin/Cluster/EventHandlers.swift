@@ -1,4 +1,4 @@
-// AdminEvents: serves the event log in pages of JSON lines.
+// EventHandlers: serves the event log in pages of JSON lines.
 //
 // Every line has `sequence`, `time` (microseconds) and `type`, and is identical on every node and
 // on every read.

@@ -1,4 +1,4 @@
-// AdminUserChanges: admin routes that invite, lock, unlock and change users and send them links.
+// UserChangeHandlers: admin routes that invite, lock, unlock and change users and send them links.
 //
 // Operators never see or choose another user's password; they issue a link instead.
 // Not here: permissions (Engine), accepting a link (Gateway).

@@ -1,4 +1,4 @@
-// AdminAudit: serves the audit log in pages.
+// AuditHandlers: serves the audit log in pages.
 //
 // Not here: the line format (AuditLine), which actions are audited (Engine).
 

@@ -1,6 +1,6 @@
-// AdminAccounts: admin routes for accounts and their balances.
+// AccountHandlers: admin routes for accounts and their balances.
 //
-// Not here: API keys (AdminKeys), ledger rules (Engine).
+// Not here: API keys (KeyHandlers), ledger rules (Engine).
 
 import Gateway
 import Market

@@ -1,8 +1,8 @@
-// AdminKeys: admin routes for API keys.
+// KeyHandlers: admin routes for API keys.
 //
 // Invariants: a secret is returned once, on creation, and is stored only in encrypted form. Input
 // that may be a private key is never stored or echoed.
-// Not here: accounts and their initial HMAC key (AdminAccounts), key permissions (Engine).
+// Not here: accounts and their initial HMAC key (AccountHandlers), key permissions (Engine).
 
 import Gateway
 import Schema

@@ -1,8 +1,8 @@
-// AdminUsers: admin routes that list users and show their encrypted profiles.
+// UserHandlers: admin routes that list users and show their encrypted profiles.
 //
 // Invariant: lists mask customers' names, and a full profile is returned only after the access has
 // been audited.
-// Not here: changing users (AdminUserChanges), logins (AdminLogin).
+// Not here: changing users (UserChangeHandlers), logins (LoginHandlers).
 
 import CustomerAPI
 import Gateway

@@ -1,4 +1,4 @@
-// AdminNotice: admin routes for the notice shown to all customers, such as planned maintenance.
+// NoticeHandlers: admin routes for the notice shown to all customers, such as planned maintenance.
 //
 // Not here: displaying it (Gateway, the web site).
 
