@@ -7,7 +7,10 @@ import Market
 import Schema
 import Support
 
-extension AdminContext {
+/// The routes for accounts and their balances.
+struct AccountHandlers: AdminHandlers {
+  let context: AdminContext
+
   private static let accountsPerPageMax: Int64 = 10_000
   private static let transfersMax = 1000
 
@@ -16,44 +19,45 @@ extension AdminContext {
   /// `{name, permissions?, limits?, parent?}` -> `{accountId, name, apiKey, secretKey,
   /// permissions}`.
   func createAccount() throws(AdminRequestError) -> Action {
-    let (name, permissions, limits, above) = try reading { fields throws(AdminFailure) in
+    let (name, permissions, limits, parentName) = try context.readBody {
+      fields throws(AdminFailure) in
       let name = try fields.text("name")
       guard AdminNames.isName(name), !name.utf8.allSatisfy({ (0x30...0x39).contains($0) }) else {
-        throw fields.wrong(
+        throw fields.invalid(
           "name", "must be 1 to 64 of A-Z, a-z, 0-9, '.', '_', '-', and not digits only")
       }
-      let permissions = try Self.permissions(&fields) ?? .trade
+      let permissions = try fields.permissions() ?? .trade
       var limits = OrderLimits.standard
       if let value = fields.value("limits") {
-        var inner = try AdminFields(value, place: "limits.")
+        var inner = try AdminFields(value, prefix: "limits.")
         limits = try Self.limits(&inner)
         try inner.finish()
       }
-      return (name, permissions, limits, try Self.optionalAccountName("parent", &fields))
+      return (name, permissions, limits, try fields.optionalAccountName("parent"))
     }
-    try checkNotFeeAccount(name)
+    try context.checkNotFeeAccount(name)
     var parent = AccountID.operator
-    if let above {
-      let info = try account(above)
+    if let parentName {
+      let info = try context.account(parentName)
       guard info.parent == .operator else {
         throw .failure(
           AdminFailure(400, "the account \(info.name) is a sub-account and cannot be a parent"))
       }
       parent = info.id
     }
-    let (key, secret) = generateKey()
+    let (key, secret) = KeyHandlers.generateKey()
     let command = CreateAccount(
       name: name, permissions: permissions, limits: limits, apiKey: key,
-      sealedSecret: secrets.seal(Array(secret.utf8)), parent: parent)
+      sealedSecret: context.secrets.seal(Array(secret.utf8)), parent: parent)
     let members: @Sendable (inout JSONWriter) -> Void = { w in
       w.field("name", name)
       w.field("apiKey", key)
       w.field("secretKey", secret)
       Self.write(permissions, to: &w)
     }
-    return write(
+    return context.write(
       .createAccount(command),
-      answer: { reply, w in
+      fields: { reply, w in
         guard case .account(let account, _) = reply else { return }
         w.field("accountId", account.value)
         members(&w)
@@ -62,10 +66,10 @@ extension AdminContext {
 
   /// Sets the account's order rate limits from `{per10Seconds, perDay}`.
   func setLimits(_ name: String) throws(AdminRequestError) -> Action {
-    let limits = try reading { fields throws(AdminFailure) in try Self.limits(&fields) }
-    let account = try account(name)
+    let limits = try context.readBody { fields throws(AdminFailure) in try Self.limits(&fields) }
+    let account = try context.account(name)
     let command = SetOrderLimits(account: account.id, limits: limits)
-    return write(.setOrderLimits(command)) { _, w in
+    return context.write(.setOrderLimits(command)) { _, w in
       w.field("accountId", account.id.value)
       Self.write(limits, to: &w)
     }
@@ -73,10 +77,10 @@ extension AdminContext {
 
   /// Sets from `{used}` whether the account pays commission in the discount asset.
   func setAccountDiscount(_ name: String) throws(AdminRequestError) -> Action {
-    let isUsed = try reading { fields throws(AdminFailure) in try fields.flag("used") }
-    let account = try account(name)
+    let isUsed = try context.readBody { fields throws(AdminFailure) in try fields.flag("used") }
+    let account = try context.account(name)
     let command = SetAccountDiscount(account: account.id, isUsed: isUsed)
-    return write(.setAccountDiscount(command)) { _, w in
+    return context.write(.setAccountDiscount(command)) { _, w in
       w.field("accountId", account.id.value)
       w.field("used", isUsed)
     }
@@ -85,48 +89,16 @@ extension AdminContext {
   /// Sets the trade group from `{group}`, a positive number or null. Self-trade prevention treats
   /// the accounts of a group as one.
   func setTradeGroup(_ name: String) throws(AdminRequestError) -> Action {
-    let group = try reading { fields throws(AdminFailure) in
+    let group = try context.readBody { fields throws(AdminFailure) in
       try fields.optionalInteger("group", in: 1...Int64.max)
     }
-    let account = try account(name)
+    let account = try context.account(name)
     let command = SetTradeGroup(
       account: account.id, group: group.map { TradeGroupID($0) } ?? .none)
-    return write(.setTradeGroup(command)) { _, w in
+    return context.write(.setTradeGroup(command)) { _, w in
       w.field("accountId", account.id.value)
       w.key("group")
       if let group { w.int(group) } else { w.null() }
-    }
-  }
-
-  /// Books a deposit or withdrawal from `{account, asset, amount, id}`. The response adds the new
-  /// `free` balance and `repeated`, which is true if the id was already booked.
-  func moveFunds(deposit: Bool) throws(AdminRequestError) -> Action {
-    let (name, assetName) = try fundsNames()
-    let account = try fundsAccount(name)
-    let asset = try asset(assetName)
-    let funds = try reading { fields throws(AdminFailure) in
-      _ = (fields.value("account"), fields.value("asset"))
-      return Funds(
-        account: account.id, asset: asset.id, amount: try Self.amount(asset, &fields),
-        id: try Self.movementID(&fields))
-    }
-    return write(deposit ? .deposit(funds) : .withdraw(funds)) { reply, w in
-      w.field("accountId", funds.account.value)
-      w.field("asset", asset.name)
-      w.field("amount", decimal: funds.amount, scale: Int(asset.scale))
-      w.field("id", funds.id)
-      guard case .funds(let free, let repeated) = reply else { return }
-      w.field("free", decimal: free, scale: Int(asset.scale))
-      w.field("repeated", repeated)
-    }
-  }
-
-  /// Reads the names first, because parsing the amount requires the asset's scale.
-  private func fundsNames() throws(AdminRequestError) -> (account: String, asset: String) {
-    try reading { fields throws(AdminFailure) in
-      let names = (try Self.accountName("account", &fields), try fields.text("asset"))
-      _ = (fields.value("amount"), fields.value("id"))
-      return names
     }
   }
 
@@ -134,8 +106,9 @@ extension AdminContext {
 
   /// Lists accounts in id order, up to 10,000 per page. Page with `?after=ID&limit=N`.
   func listAccounts() throws(AdminRequestError) -> Action {
-    let after = try number("after", in: 0...Int64.max) ?? -1
-    let limit = try number("limit", in: 1...Self.accountsPerPageMax) ?? Self.accountsPerPageMax
+    let after = try context.queryInteger("after", in: 0...Int64.max) ?? -1
+    let limit =
+      try context.queryInteger("limit", in: 1...Self.accountsPerPageMax) ?? Self.accountsPerPageMax
     return .read(linearizable: true) { model in
       let page = model.catalog.directory.accounts(
         after: after < 0 ? nil : AccountID(UInt64(after)), limit: Int(limit))
@@ -147,10 +120,10 @@ extension AdminContext {
 
   /// Returns an account with its balances and API keys, without their secrets.
   func showAccount(_ name: String) throws(AdminRequestError) -> Action {
-    let account = try fundsAccount(name)
+    let account = try context.fundsAccount(name)
     return .read(linearizable: true) { model in
       let catalog = model.catalog
-      guard let balances = try? model.balances(account.id) else { return Self.unreadable }
+      guard let balances = try? model.balances(account.id) else { return AdminResponse.unreadable }
       let info = catalog.directory.account(account.id) ?? account
       return AdminResponse.at(
         model.appliedIndex,
@@ -170,10 +143,10 @@ extension AdminContext {
 
   /// Lists the latest 1,000 deposits (positive) and withdrawals (negative), oldest first.
   func listTransfers(_ name: String) throws(AdminRequestError) -> Action {
-    let account = try fundsAccount(name)
+    let account = try context.fundsAccount(name)
     return .read(linearizable: true) { model in
       guard let transfers = try? model.transfers(account.id, limit: Self.transfersMax) else {
-        return Self.unreadable
+        return AdminResponse.unreadable
       }
       return AdminResponse.list("transfers", transfers, at: model.appliedIndex) {
         Self.write($0, model.catalog, to: &$1)
@@ -183,86 +156,11 @@ extension AdminContext {
 
   // MARK: Parsing
 
-  /// Reads an account name, or an account id given as a number or a string.
-  static func accountName(
-    _ name: String, _ fields: inout AdminFields
-  ) throws(AdminFailure) -> String {
-    guard let account = try optionalAccountName(name, &fields) else { throw fields.missing(name) }
-    return account
-  }
-
-  static func optionalAccountName(
-    _ name: String, _ fields: inout AdminFields
-  ) throws(AdminFailure) -> String? {
-    switch fields.value(name) {
-    case .string(let text): return text
-    case .number(let text): return text
-    case nil: return nil
-    default: throw fields.wrong(name, "must be a name or an id")
-    }
-  }
-
-  static func permissions(_ fields: inout AdminFields) throws(AdminFailure) -> Permissions? {
-    guard let names = try fields.optionalElements("permissions") else { return nil }
-    var permissions: Permissions = []
-    for name in names {
-      switch name {
-      case .string("trade"): permissions.insert(.trade)
-      case .string("withdraw"): permissions.insert(.withdraw)
-      case .string("transfer"): permissions.insert(.transfer)
-      default:
-        throw fields.wrong(
-          "permissions", "may hold \"trade\", \"withdraw\" and \"transfer\" only")
-      }
-    }
-    return permissions
-  }
-
   private static func limits(_ fields: inout AdminFields) throws(AdminFailure) -> OrderLimits {
     let range = 0...Int64(UInt32.max)
     return OrderLimits(
       per10Seconds: UInt32(try fields.integer("per10Seconds", in: range)),
       perDay: UInt32(try fields.integer("perDay", in: range)))
-  }
-
-  /// Returns an integer query parameter, or `nil` if it is absent.
-  func number(_ name: String, in range: ClosedRange<Int64>) throws(AdminRequestError) -> Int64? {
-    guard let text = text(name) else { return nil }
-    guard let value = Int64(text), range.contains(value) else {
-      let bounds = "\(range.lowerBound) to \(range.upperBound)"
-      throw .failure(AdminFailure(400, "\(name) must be an integer from \(bounds)"))
-    }
-    return value
-  }
-
-  /// Returns a percent-decoded query parameter, or `nil` if it is absent.
-  func text(_ name: String) -> String? {
-    let query = String(decoding: request.query, as: UTF8.self)
-    for part in query.split(separator: "&") where part.hasPrefix(name + "=") {
-      return Self.unescaped(part.dropFirst(name.count + 1))
-    }
-    return nil
-  }
-
-  static func unescaped(_ text: Substring) -> String {
-    var bytes: [UInt8] = []
-    var rest = text.utf8[...]
-    while let byte = rest.popFirst() {
-      let digits = rest.prefix(2)
-      if byte == UInt8(ascii: "%"), digits.count == 2,
-        let value = UInt8(String(decoding: digits, as: UTF8.self), radix: 16)
-      {
-        bytes.append(value)
-        rest = rest.dropFirst(2)
-      } else {
-        bytes.append(byte)
-      }
-    }
-    return String(decoding: bytes, as: UTF8.self)
-  }
-
-  static var unreadable: Response {
-    AdminResponse.error(AdminFailure(500, "stored rows could not be read"))
   }
 
   // MARK: Writing
@@ -299,7 +197,7 @@ extension AdminContext {
       write(key.permissions, to: &w)
       w.field("revoked", key.revoked)
       w.field("createdAt", key.createdAt)
-      write(key.terms, to: &w)
+      KeyHandlers.write(key.terms, to: &w)
     }
   }
 

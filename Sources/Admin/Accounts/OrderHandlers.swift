@@ -8,17 +8,21 @@ import Market
 import Schema
 import Support
 
-extension AdminContext {
+/// The routes for customers' open orders.
+struct OrderHandlers: AdminHandlers {
+  let context: AdminContext
+
   private static let ordersPerPageMax: Int64 = 1_000
 
   /// Lists open orders: `?account=A&symbol=S&after=ID&limit=N`. Each has its account and the format
   /// of `GET /api/v3/order`. `next` is the account id to pass as `after` for the next page.
   func listOrders() throws(AdminRequestError) -> Action {
-    let (accountName, symbolName) = (text("account"), text("symbol"))
-    let account = accountName == nil ? nil : try account(accountName ?? "")
-    let symbol = symbolName == nil ? nil : try symbol(symbolName ?? "")
-    let after = try number("after", in: 0...Int64.max).map { AccountID(UInt64($0)) }
-    let limit = Int(try number("limit", in: 1...Self.ordersPerPageMax) ?? Self.ordersPerPageMax)
+    let (accountName, symbolName) = (context.queryText("account"), context.queryText("symbol"))
+    let account = accountName == nil ? nil : try context.account(accountName ?? "")
+    let symbol = symbolName == nil ? nil : try context.symbol(symbolName ?? "")
+    let after = try context.queryInteger("after", in: 0...Int64.max).map { AccountID(UInt64($0)) }
+    let limit = Int(
+      try context.queryInteger("limit", in: 1...Self.ordersPerPageMax) ?? Self.ordersPerPageMax)
     return .read(linearizable: true) { model in
       do {
         let found: (orders: [OrderView], next: AccountID?)
@@ -40,7 +44,7 @@ extension AdminContext {
           OrderText.write(order, model.catalog, into: &w)
         }
       } catch {
-        return Self.unreadable
+        return AdminResponse.unreadable
       }
     }
   }
@@ -48,15 +52,15 @@ extension AdminContext {
   /// `{account, symbol?}`: cancels all open orders of an account, on one symbol or on all ->
   /// `{account, cancelled}`.
   func cancelOrders() throws(AdminRequestError) -> Action {
-    let (accountName, symbolName) = try reading { fields throws(AdminFailure) in
-      (try Self.accountName("account", &fields), try fields.optionalText("symbol"))
+    let (accountName, symbolName) = try context.readBody { fields throws(AdminFailure) in
+      (try fields.accountName("account"), try fields.optionalText("symbol"))
     }
-    let account = try account(accountName)
-    if let symbolName { return cancel(account, [try symbol(symbolName).id], count: 0) }
+    let account = try context.account(accountName)
+    if let symbolName { return cancel(account, [try context.symbol(symbolName).id], count: 0) }
     return .look(
       then: { model in
         guard let orders = try? model.openOrders(account.id, nil, limit: Int.max) else {
-          return .respond(Self.unreadable)
+          return .respond(AdminResponse.unreadable)
         }
         // The orders are sorted by symbol.
         var symbols: [SymbolID] = []
@@ -81,9 +85,9 @@ extension AdminContext {
     let cancel = CancelAllOrders(
       account: account.id, symbol: symbol,
       cancelClientOrderID: ShortText(Random.alphanumeric(22)) ?? .empty)
-    return submit(
+    return context.submit(
       .cancelAllOrders(cancel),
-      refused: { rejection in
+      rejected: { rejection in
         switch rejection {
         // The orders were filled or cancelled in the meantime.
         case .noOpenOrders: self.cancel(account, symbols.dropFirst(), count: count)
@@ -96,7 +100,9 @@ extension AdminContext {
         }
       },
       then: { reply, _ in
-        guard case .cancelledAll(let orders, _) = reply else { return .respond(Self.unreadable) }
+        guard case .cancelledAll(let orders, _) = reply else {
+          return .respond(AdminResponse.unreadable)
+        }
         return self.cancel(account, symbols.dropFirst(), count: count + orders.count)
       })
   }

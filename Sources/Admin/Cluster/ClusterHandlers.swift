@@ -1,14 +1,12 @@
-// ClusterHandlers: admin routes for leadership, membership, snapshots and state verification.
+// ClusterHandlers: admin routes for leadership, membership, log archiving and state verification.
 //
 //   POST leader/transfer   {"to": 2}             "to" is optional
-//   GET  members
 //   POST members/add       {"id": 4, "learner": false}
 //   POST members/promote   {"id": 4}
 //   POST members/remove    {"id": 2}
 //   POST members/replace   {"id": 2, "with": 4}
 //   POST nodes/ID/drain    {}
 //   POST nodes/ID/undrain  {}
-//   POST snapshots         {}
 //   POST verify            {}
 //   GET  log?from=INDEX    raw committed entries (Storage's LogPage)
 //
@@ -18,7 +16,10 @@ import Gateway
 import Raft
 import Replica
 
-extension AdminContext {
+/// The routes for leadership, membership and the log.
+struct ClusterHandlers: AdminHandlers {
+  let context: AdminContext
+
   private static let ids: ClosedRange<Int64> = 1...Int64.max
 
   func transferLeadership() throws(AdminRequestError) -> ControlRequest {
@@ -28,37 +29,65 @@ extension AdminContext {
     return .cluster(.transferLeadership(to: to))
   }
 
-  func changeMembers(_ verb: String) throws(AdminRequestError) -> ControlRequest {
-    let request = try reading { fields throws(AdminFailure) -> ClusterRequest in
-      let id = Self.node(try fields.integer("id", in: Self.ids))
-      switch verb {
-      case "add":
-        let isLearner = try fields.optionalFlag("learner") ?? false
-        return .addMember(id, asVoter: !isLearner)
-      case "promote": return .promoteMember(id)
-      case "remove": return .removeMember(id)
-      default: return .replaceMember(id, with: Self.node(try fields.integer("with", in: Self.ids)))
-      }
+  func addMember() throws(AdminRequestError) -> ControlRequest {
+    try changeMember { id, fields throws(AdminFailure) in
+      .addMember(id, asVoter: try fields.optionalFlag("learner") != true)
     }
-    return .cluster(request)
   }
+
+  func promoteMember() throws(AdminRequestError) -> ControlRequest {
+    try changeMember { id, _ throws(AdminFailure) in .promoteMember(id) }
+  }
+
+  func removeMember() throws(AdminRequestError) -> ControlRequest {
+    try changeMember { id, _ throws(AdminFailure) in .removeMember(id) }
+  }
+
+  func replaceMember() throws(AdminRequestError) -> ControlRequest {
+    try changeMember { id, fields throws(AdminFailure) in
+      .replaceMember(id, with: Self.node(try fields.integer("with", in: Self.ids)))
+    }
+  }
+
+  /// Reads the member's `id`. `build` reads the remaining fields.
+  private func changeMember(
+    _ build: (NodeID, inout AdminFields) throws(AdminFailure) -> ClusterRequest
+  ) throws(AdminRequestError) -> ControlRequest {
+    let change = try context.readBody { fields throws(AdminFailure) in
+      let id = Self.node(try fields.integer("id", in: Self.ids))
+      return try build(id, &fields)
+    }
+    return .cluster(change)
+  }
+
+  func verify() -> ControlRequest { .cluster(.verify) }
 
   /// Reads only entries that are both committed and durable on this node. Beyond that point, the
   /// log files may still hold entries that are about to be overwritten.
   func readLog() throws(AdminRequestError) -> ControlRequest {
-    guard let from = try number("from", in: Self.ids) else {
+    guard let from = try context.queryInteger("from", in: Self.ids) else {
       throw .failure(AdminFailure(400, "from is missing: the index of the first entry"))
     }
-    guard let exchange = UInt64(status.replica.exchangeID, radix: 16) else {
+    guard let exchange = UInt64(context.status.replica.exchangeID, radix: 16) else {
       throw .failure(AdminFailure(503, "this node has not joined an exchange yet"))
     }
-    let known = min(status.replica.commitIndex, status.replica.durableIndex)
+    let known = min(context.status.replica.commitIndex, context.status.replica.durableIndex)
     return .readLog(from: UInt64(from), upTo: known, exchange: exchange)
   }
 
-  func drain(_ node: String, _ isDrained: Bool) throws(AdminRequestError) -> ControlRequest {
+  func drain(_ node: String) throws(AdminRequestError) -> ControlRequest {
+    try setDrained(node, true)
+  }
+
+  func undrain(_ node: String) throws(AdminRequestError) -> ControlRequest {
+    try setDrained(node, false)
+  }
+
+  private func setDrained(_ node: String, _ isDrained: Bool) throws(AdminRequestError)
+    -> ControlRequest
+  {
     guard let id = UInt64(node),
-      status.replica.members.contains(where: { $0.member.id.value == id })
+      context.status.replica.members.contains(where: { $0.member.id.value == id })
     else { throw .failure(AdminFailure(404, "no such node: \(node.prefix(20))")) }
     return .cluster(.drain(NodeID(id), isDrained))
   }
@@ -69,7 +98,7 @@ extension AdminContext {
   private func optionalBody<T>(
     _ body: (inout AdminFields) throws(AdminFailure) -> T?
   ) throws(AdminRequestError) -> T? {
-    request.body.isEmpty ? nil : try reading(body)
+    context.request.body.isEmpty ? nil : try context.readBody(body)
   }
 }
 
@@ -97,9 +126,9 @@ extension AdminResponse {
   }
 
   private static func binary(_ bytes: [UInt8]) -> Response {
-    var answer = Response(body: bytes)
-    answer.type = "application/octet-stream"
-    return answer
+    var response = Response(body: bytes)
+    response.type = "application/octet-stream"
+    return response
   }
 
   private static func of(_ outcome: ClusterOutcome) -> Response {

@@ -9,7 +9,10 @@ import Market
 import Schema
 import Support
 
-extension AdminContext {
+/// The routes for the event log.
+struct EventHandlers: AdminHandlers {
+  let context: AdminContext
+
   private static let eventsPerPageMax: Int64 = 5_000
 
   /// Returns events from `?from=INDEX-ORDINAL`, after `?after=SEQUENCE`, or from the oldest
@@ -18,13 +21,13 @@ extension AdminContext {
   func listEvents() throws(AdminRequestError) -> Action {
     let from = try eventMark("from")
     let after = try eventMark("after")
-    let (mark, place) = (from ?? after, from?.number ?? after?.number.next)
-    let limit = try number("limit", in: 1...Self.eventsPerPageMax) ?? 1_000
+    let (mark, position) = (from ?? after, from?.number ?? after?.number.next)
+    let limit = try context.queryInteger("limit", in: 1...Self.eventsPerPageMax) ?? 1_000
     // The client may have received this position from a node that is further ahead.
-    let known = status.replica.storedIndex + (mark?.time == nil ? 1 : 0)
-    let isNewer = (place?.index ?? 0) > known
+    let known = context.status.replica.storedIndex + (mark?.time == nil ? 1 : 0)
+    let isNewer = (position?.index ?? 0) > known
     return .read(linearizable: isNewer) { model in
-      let start = place ?? EventNumber(index: model.oldestEvent, ordinal: 0)
+      let start = position ?? EventNumber(index: model.oldestEvent, ordinal: 0)
       guard start.index >= model.oldestEvent else { return Self.gone(oldest: model.oldestEvent) }
       guard start.index <= model.appliedIndex + 1 else {
         return Self.replaced("\(start) has not happened: the log ends at \(model.appliedIndex)")
@@ -35,21 +38,21 @@ extension AdminContext {
         }
         return try Self.page(from: start, limit: Int(limit), model)
       } catch {
-        return Self.unreadable
+        return AdminResponse.unreadable
       }
     }
   }
 
-  private static func replaced(_ what: String) -> Response {
+  private static func replaced(_ problem: String) -> Response {
     AdminResponse.error(
       AdminFailure(
         409,
-        "\(what). The exchange may have been restored to an older state; restart from the oldest event"
+        "\(problem). The exchange may have been restored to an older state; restart from the oldest event"
       ))
   }
 
   private func eventMark(_ name: String) throws(AdminRequestError) -> EventMark? {
-    guard let text = text(name) else { return nil }
+    guard let text = context.queryText(name) else { return nil }
     if let mark = EventMark(text) { return mark }
     throw .failure(
       AdminFailure(
@@ -132,7 +135,7 @@ extension AdminContext {
       w.field("type", "balanceChanged")
       w.field("accountId", change.account.value)
       w.key("balance")
-      write(change, catalog, to: &w)
+      AccountHandlers.write(change, catalog, to: &w)
     default: write(rare: event, catalog, to: &w)
     }
   }
@@ -148,18 +151,18 @@ extension AdminContext {
       w.field("id", funds.id)
     case .withdrawalChanged(let withdrawal):
       w.field("type", "withdrawalChanged")
-      write(withdrawal, catalog, to: &w)
+      FundsHandlers.write(withdrawal, catalog, to: &w)
     case .commissionChanged(let terms):
       w.field("type", "commissionChanged")
       w.field("symbol", catalog.symbol(terms.symbol)?.name ?? "")
-      write(catalog.directory.account(terms.account)?.name, terms.commission, to: &w)
+      SymbolHandlers.write(catalog.directory.account(terms.account)?.name, terms.commission, to: &w)
     case .discountChanged(let discount):
       w.field("type", "discountChanged")
-      write(catalog.asset(discount.asset)?.name, discount.factor, to: &w)
+      SettingsHandlers.write(catalog.asset(discount.asset)?.name, discount.factor, to: &w)
     case .settingsChanged(let settings):
       w.field("type", "settingsChanged")
       w.field("level", settings.behaviour)
-      write(settings, catalog, to: &w)
+      SettingsHandlers.write(settings, catalog, to: &w)
     case .assetAdded(let asset):
       w.field("type", "assetAdded")
       w.field("asset", asset.name)
@@ -169,10 +172,10 @@ extension AdminContext {
       guard let base = catalog.asset(symbol.base), let quote = catalog.asset(symbol.quote) else {
         return
       }
-      write(symbol, base: base, quote: quote, to: &w)
+      MarketHandlers.write(symbol, base: base, quote: quote, to: &w)
     case .accountChanged(let account):
       w.field("type", "accountChanged")
-      write(account, to: &w)
+      AccountHandlers.write(account, to: &w)
     case .keyChanged(let key):
       w.field("type", "keyChanged")
       w.field("accountId", key.account.value)
@@ -183,7 +186,7 @@ extension AdminContext {
       // Only erasure changes a key's terms, and past events must not reveal the erased label and
       // addresses.
       shown.terms = catalog.directory.key(key.id)?.terms ?? key.terms
-      write(shown, to: &w)
+      AccountHandlers.write(shown, to: &w)
     default: return
     }
   }

@@ -1,5 +1,7 @@
 // NodeHandlers: admin routes for member health and the last 15 minutes of key metrics.
 //
+//   GET  status         this node's status
+//   GET  members        the members, as this node sees them
 //   GET  nodes          the latest status report of each member
 //   GET  figures        recent metrics
 //   GET  node/settings  this node's configuration
@@ -48,25 +50,38 @@ public struct Demo: Sendable {
   }
 }
 
-extension AdminContext {
+/// The routes for the status of nodes.
+struct NodeHandlers: AdminHandlers {
+  let context: AdminContext
+
   func showStatus() -> Action {
-    var status = status
-    status.trail = catalog.directory.trail
-    return .respond(Response(body: status.json()))
+    var current = context.status
+    current.trail = context.catalog.directory.trail
+    return .respond(Response(body: current.json()))
   }
 
+  func listMembers() -> Action { .respond(Response(body: context.status.membersJSON())) }
+
+  func listNodes() -> Action { .respond(context.status.nodesResponse) }
+
+  func showMetrics() -> Action { .respond(context.status.metricsResponse) }
+
+  func showSettings() -> Action { .respond(context.status.settingsResponse) }
+
+  func showLog() -> Action { .respond(context.status.logResponse) }
+
   func showDemo() throws(AdminRequestError) -> Action {
-    guard let demo = status.demo else { throw noPath }
+    guard let demo = context.status.demo else { throw context.pathNotFound }
     let count = demo.count()
     return .respond(Response(body: count.isEmpty ? Array("{}".utf8) : count))
   }
 
   func killDemoNode() throws(AdminRequestError) -> Action {
-    guard let demo = status.demo else { throw noPath }
-    let id = try reading { fields throws(AdminFailure) in
+    guard let demo = context.status.demo else { throw context.pathNotFound }
+    let id = try context.readBody { fields throws(AdminFailure) in
       UInt64(try fields.integer("id", in: 1...Int64.max))
     }
-    guard status.replica.members.contains(where: { $0.member.id == NodeID(id) }) else {
+    guard context.status.replica.members.contains(where: { $0.member.id == NodeID(id) }) else {
       throw .failure(AdminFailure(404, "no such node: \(id)"))
     }
     guard demo.kill(id) else {
@@ -77,7 +92,7 @@ extension AdminContext {
 }
 
 extension NodeStatus {
-  var nodes: Response {
+  fileprivate var nodesResponse: Response {
     let members = replica.members.sorted { $0.member.id < $1.member.id }
     return .json(capacity: 2048) { w in
       w.object { w in
@@ -122,13 +137,13 @@ extension NodeStatus {
     }
   }
 
-  var logAnswer: Response {
-    var answer = Response(body: Array(lines().map { $0 + "\n" }.joined().utf8))
-    answer.type = "text/plain; charset=utf-8"
-    return answer
+  fileprivate var logResponse: Response {
+    var response = Response(body: Array(lines().map { $0 + "\n" }.joined().utf8))
+    response.type = "text/plain; charset=utf-8"
+    return response
   }
 
-  var settingsAnswer: Response {
+  fileprivate var settingsResponse: Response {
     .json(capacity: 2048) { w in
       w.object { w in
         w.key("settings")
@@ -145,19 +160,19 @@ extension NodeStatus {
     }
   }
 
-  var figuresAnswer: Response {
+  fileprivate var metricsResponse: Response {
     .json(capacity: 16 << 10) { w in
       w.object { w in
         w.key("figures")
         w.array { w in
-          for one in figures {
+          for sample in figures {
             w.object { w in
-              w.field("time", one.time)
-              w.field("commands", one.commands)
-              w.field("commitTime", one.commitTime)
-              w.field("syncTime", one.syncTime)
-              w.field("slowestLag", one.slowestLag)
-              w.field("connections", one.connections)
+              w.field("time", sample.time)
+              w.field("commands", sample.commands)
+              w.field("commitTime", sample.commitTime)
+              w.field("syncTime", sample.syncTime)
+              w.field("slowestLag", sample.slowestLag)
+              w.field("connections", sample.connections)
             }
           }
         }

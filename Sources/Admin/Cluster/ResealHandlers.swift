@@ -13,36 +13,40 @@ import Market
 import Replica
 import Schema
 
-extension AdminContext {
+/// The routes for rotating the cluster secret.
+struct ResealHandlers: AdminHandlers {
+  let context: AdminContext
+
   /// The maximum age of a usable status report, in microseconds.
   private static let reportAgeMax: Int64 = 15_000_000
 
   func reseal() throws(AdminRequestError) -> Action {
-    guard let vault else {
+    guard let vault = context.vault else {
       throw .failure(AdminFailure(409, "this node has no cluster secret"))
     }
-    let (key, person) = try reading { fields throws(AdminFailure) in
+    let (key, person) = try context.readBody { fields throws(AdminFailure) in
       (
         UInt64(try fields.optionalInteger("key", in: 0...Int64.max) ?? 0),
         UInt64(try fields.optionalInteger("person", in: 0...Int64.max) ?? 0)
       )
     }
-    try requireFreshCatalog()
+    try context.requireFreshCatalog()
     let wanted = vault.secrets.wanted
     let isFirst = key == 0 && person == 0
-    if isFirst || catalog.directory.secret != wanted { try checkMembers(know: wanted) }
+    if isFirst || context.catalog.directory.secret != wanted { try checkMembers(know: wanted) }
     let part: @Sendable () -> Action = {
       move(after: KeyID(key), PersonID(person), to: wanted, vault)
     }
-    if catalog.directory.secret == wanted { return part() }
-    return submit(.people(.setSecret(wanted))) { _, _ in part() }
+    if context.catalog.directory.secret == wanted { return part() }
+    return context.submit(.people(.setSecret(wanted))) { _, _ in part() }
   }
 
   private func checkMembers(know secret: SecretName) throws(AdminRequestError) {
-    for seen in status.replica.members where seen.member.id != status.replica.id {
-      let id = seen.member.id
-      guard let (statusReport, heard) = status.statusReport[id],
-        status.time - heard < Self.reportAgeMax
+    for member in context.status.replica.members where member.member.id != context.status.replica.id
+    {
+      let id = member.member.id
+      guard let (statusReport, receivedAt) = context.status.statusReport[id],
+        context.status.time - receivedAt < Self.reportAgeMax
       else {
         throw .failure(
           AdminFailure(
@@ -64,25 +68,25 @@ extension AdminContext {
     after key: KeyID, _ person: PersonID, to secret: SecretName, _ vault: Vault
   ) -> Action {
     .look(
-      then: { [self] model in
+      then: { model in
         do {
           guard model.catalog.directory.secret == secret else {
             return .respond(
               AdminResponse.error(
                 AdminFailure(409, "another node is re-encrypting with a different secret")))
           }
-          let pass = try ResealPass(after: key, person, in: model, vault, secrets)
-          if pass.moved == Reseal() { return .respond(Self.answer(pass, secret)) }
-          return submit(.people(.reseal(pass.moved))) { _, _ in
-            .respond(Self.answer(pass, secret))
+          let pass = try ResealPass(after: key, person, in: model, vault, context.secrets)
+          if pass.moved == Reseal() { return .respond(Self.response(pass, secret)) }
+          return context.submit(.people(.reseal(pass.moved))) { _, _ in
+            .respond(Self.response(pass, secret))
           }
         } catch {
-          return .respond(Self.unreadable)
+          return .respond(AdminResponse.unreadable)
         }
       }, failure: AdminResponse.error(AdminFailure(503, "the state could not be read")))
   }
 
-  private static func answer(_ pass: ResealPass, _ secret: SecretName) -> Response {
+  private static func response(_ pass: ResealPass, _ secret: SecretName) -> Response {
     .json {
       $0.object { w in
         w.field("secret", secret.description)

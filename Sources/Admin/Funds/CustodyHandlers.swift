@@ -10,7 +10,10 @@ import Schema
 import Support
 import Wire
 
-extension AdminContext {
+/// The routes for the custody connector.
+struct CustodyHandlers: AdminHandlers {
+  let context: AdminContext
+
   /// The maximum number of addresses per request.
   private static let addressesMax = 1_000
 
@@ -28,14 +31,14 @@ extension AdminContext {
           Self.write(payment: $0, model.catalog, to: &$1)
         }
       } catch {
-        return Self.unreadable
+        return AdminResponse.unreadable
       }
     }
   }
 
   /// The identity under which this caller's claims are recorded.
   private var connector: PersonID {
-    switch caller {
+    switch context.caller {
     case .token: .nobody
     case .person(let login): login.person.id
     }
@@ -43,19 +46,21 @@ extension AdminContext {
 
   /// Claims the withdrawal `{id}`. Returns the payment as `listPayments` does, plus `repeated`.
   func claim() throws(AdminRequestError) -> Action {
-    let id = try reading { fields throws(AdminFailure) in try Self.movementID(&fields) }
-    return submit(.money(.claim(id: id))) { reply, _ in
-      guard case .withdrawal(let answer) = reply else { return .respond(Self.unreadable) }
+    let id = try context.readBody { fields throws(AdminFailure) in try fields.movementID() }
+    return context.submit(.money(.claim(id: id))) { reply, _ in
+      guard case .withdrawal(let result) = reply else { return .respond(AdminResponse.unreadable) }
       return .look(
         then: { model in
-          guard let payment = try? model.withdrawal(id) else { return .respond(Self.unreadable) }
+          guard let payment = try? model.withdrawal(id) else {
+            return .respond(AdminResponse.unreadable)
+          }
           return .respond(
             AdminResponse.at(
               model.appliedIndex,
               .json { w in
                 w.object { w in
                   Self.write(payment: payment, model.catalog, to: &w)
-                  w.field("repeated", answer.isRepeated)
+                  w.field("repeated", result.isRepeated)
                 }
               }))
         }, failure: AdminResponse.error(AdminFailure(503, "claimed, but it could not be read")))
@@ -79,9 +84,9 @@ extension AdminContext {
   // MARK: Addresses
 
   /// Returns the number of unassigned deposit addresses per network.
-  func listStock() throws(AdminRequestError) -> Action {
+  func listAddressPool() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
-      guard let stock = try? model.stock() else { return Self.unreadable }
+      guard let stock = try? model.stock() else { return AdminResponse.unreadable }
       return AdminResponse.list("stock", stock, at: model.appliedIndex) {
         $1.field("network", $0.network)
         $1.field("unused", $0.unused)
@@ -93,27 +98,27 @@ extension AdminContext {
   /// returns the unassigned count as `stock`. An operator may add only as many as fit in one
   /// command, because each command consumes an authenticator code.
   func addAddresses() throws(AdminRequestError) -> Action {
-    var most = Self.addressesMax
-    if case .person(let login) = caller, login.session.scope == .operator {
-      most = AddAddresses.countMax
+    var maximum = Self.addressesMax
+    if case .person(let login) = context.caller, login.session.scope == .operator {
+      maximum = AddAddresses.countMax
     }
-    let (network, addresses) = try reading { fields throws(AdminFailure) in
-      (try Self.networkName(&fields), try Self.texts(&fields, most: most))
+    let (network, addresses) = try context.readBody { fields throws(AdminFailure) in
+      (try fields.networkName(), try Self.texts(&fields, maximum: maximum))
     }
     return add(addresses[...], to: network)
   }
 
   private static func texts(
-    _ fields: inout AdminFields, most: Int
+    _ fields: inout AdminFields, maximum: Int
   ) throws(AdminFailure) -> [String] {
     let texts = (try fields.optionalElements("addresses") ?? []).map {
       PlainText.trimmed($0.text ?? "")
     }
-    guard (1...most).contains(texts.count),
+    guard (1...maximum).contains(texts.count),
       texts.allSatisfy({ isPrintable($0, 1...CommandCodec.Limit.address) })
     else {
-      throw fields.wrong(
-        "addresses", "must hold 1 to \(most) addresses of up to 128 characters")
+      throw fields.invalid(
+        "addresses", "must hold 1 to \(maximum) addresses of up to 128 characters")
     }
     return texts
   }
@@ -122,10 +127,10 @@ extension AdminContext {
   private func add(_ addresses: ArraySlice<String>, to network: String) -> Action {
     let count = AddAddresses.countMax
     let command = AddAddresses(network: network, addresses: Array(addresses.prefix(count)))
-    return submit(.money(.addAddresses(command))) { reply, index in
+    return context.submit(.money(.addAddresses(command))) { reply, index in
       let rest = addresses.dropFirst(count)
       guard rest.isEmpty else { return add(rest, to: network) }
-      guard case .stock(let unused) = reply else { return .respond(Self.unreadable) }
+      guard case .stock(let unused) = reply else { return .respond(AdminResponse.unreadable) }
       return .respond(
         AdminResponse.at(
           index,
@@ -144,24 +149,24 @@ extension AdminContext {
   /// confirmations}`. `gone: true` replaces `confirmations` if the chain dropped the transaction.
   /// Returns `{id, state, accountId, confirmations, needed}`.
   func reportDeposit() throws(AdminRequestError) -> Action {
-    try requireFreshCatalog()
-    let report = try reading { fields throws(AdminFailure) in
-      let asset = try tradedAsset(&fields)
+    try context.requireFreshCatalog()
+    let report = try context.readBody { fields throws(AdminFailure) in
+      let asset = try context.asset(in: &fields)
       let isGone = try fields.optionalFlag("gone") ?? false
       let range = 0...Int64(UInt32.max)
       let confirmations = try fields.optionalInteger("confirmations", in: range)
       guard isGone || confirmations != nil else { throw fields.missing("confirmations") }
       return ReportDeposit(
-        network: try Self.networkName(&fields),
+        network: try fields.networkName(),
         transaction: try Self.word("txId", &fields, 1...CommandCodec.Limit.address),
         output: UInt32(try fields.optionalInteger("output", in: range) ?? 0),
         address: try Self.word("address", &fields, 1...CommandCodec.Limit.address),
         tag: try Self.word("tag", &fields, 0...CommandCodec.Limit.address),
-        asset: asset.id, amount: try Self.amount(asset, &fields),
+        asset: asset.id, amount: try fields.amount(of: asset),
         confirmations: UInt32(confirmations ?? 0), isGone: isGone)
     }
-    return submit(
-      .money(.reportDeposit(report)), refused: { noteVanished(report, $0) },
+    return context.submit(
+      .money(.reportDeposit(report)), rejected: { noteVanished(report, $0) },
       then: { reply, index in
         guard case .deposit(let deposit) = reply else {
           // The engine recorded a reversal.
@@ -190,7 +195,7 @@ extension AdminContext {
     let note = AuditNote(
       subject: .nobody, action: "deposit.vanished",
       details: "network=\(report.network) transaction=\(report.transaction)")
-    return submit(.people(.note(note))) { _, _ in
+    return context.submit(.people(.note(note))) { _, _ in
       .respond(AdminResponse.error(AdminResponse.failure(of: rejection)))
     }
   }
@@ -202,7 +207,7 @@ extension AdminContext {
     let text = PlainText.trimmed(
       count.contains(0) ? try fields.optionalText(name) ?? "" : try fields.text(name))
     guard isPrintable(text, count) else {
-      throw fields.wrong(
+      throw fields.invalid(
         name,
         "must be \(count.lowerBound) to \(count.upperBound) printable ASCII characters without spaces"
       )
@@ -216,7 +221,7 @@ extension AdminContext {
   /// Without a wallet report, `held` and `toldAt` are 0.
   func listHoldings() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
-      guard let reserves = try? model.reserves() else { return Self.unreadable }
+      guard let reserves = try? model.reserves() else { return AdminResponse.unreadable }
       return AdminResponse.list("holdings", reserves, at: model.appliedIndex) { reserve, w in
         let asset = model.catalog.asset(reserve.asset)
         let scale = asset.map { Int($0.scale) } ?? 0
@@ -235,14 +240,14 @@ extension AdminContext {
 
   /// Records the wallets' current balance of an asset from `{asset, amount}`.
   func reportHolding() throws(AdminRequestError) -> Action {
-    try requireFreshCatalog()
-    let (asset, amount) = try reading { fields throws(AdminFailure) in
-      let asset = try tradedAsset(&fields)
+    try context.requireFreshCatalog()
+    let (asset, amount) = try context.readBody { fields throws(AdminFailure) in
+      let asset = try context.asset(in: &fields)
       let amount = try fields.amount("amount", scale: Int(asset.scale))
-      guard amount >= 0 else { throw fields.wrong("amount", "must not be below 0") }
+      guard amount >= 0 else { throw fields.invalid("amount", "must not be below 0") }
       return (asset, amount)
     }
-    return write(.money(.reportHolding(asset: asset.id, amount: amount))) { _, w in
+    return context.write(.money(.reportHolding(asset: asset.id, amount: amount))) { _, w in
       w.field("asset", asset.name)
       w.field("amount", decimal: amount, scale: Int(asset.scale))
     }

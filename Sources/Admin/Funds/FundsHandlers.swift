@@ -1,6 +1,7 @@
-// FundsHandlers: admin routes for transfers between accounts and for two-phase withdrawals.
+// FundsHandlers: admin routes for deposits, transfers between accounts, and immediate or
+// two-phase withdrawals.
 //
-// Not here: manually booked deposits and withdrawals (AccountHandlers), validation (Engine).
+// Not here: the custody connector's routes (CustodyHandlers), validation (Engine).
 
 import Gateway
 import Market
@@ -8,34 +9,73 @@ import Schema
 import Support
 import Wire
 
-extension AdminContext {
+/// The routes for deposits, withdrawals and transfers.
+struct FundsHandlers: AdminHandlers {
+  let context: AdminContext
+
   private static let withdrawalsPerPageMax: Int64 = 1_000
 
   // MARK: Writes
 
+  func bookDeposit() throws(AdminRequestError) -> Action { try moveFunds(deposit: true) }
+
+  func bookWithdrawal() throws(AdminRequestError) -> Action { try moveFunds(deposit: false) }
+
+  /// Books a deposit or withdrawal from `{account, asset, amount, id}`. The response adds the new
+  /// `free` balance and `repeated`, which is true if the id was already booked.
+  private func moveFunds(deposit: Bool) throws(AdminRequestError) -> Action {
+    let (name, assetName) = try fundsNames()
+    let account = try context.fundsAccount(name)
+    let asset = try context.asset(assetName)
+    let funds = try context.readBody { fields throws(AdminFailure) in
+      _ = (fields.value("account"), fields.value("asset"))
+      return Funds(
+        account: account.id, asset: asset.id, amount: try fields.amount(of: asset),
+        id: try fields.movementID())
+    }
+    return context.write(deposit ? .deposit(funds) : .withdraw(funds)) { reply, w in
+      w.field("accountId", funds.account.value)
+      w.field("asset", asset.name)
+      w.field("amount", decimal: funds.amount, scale: Int(asset.scale))
+      w.field("id", funds.id)
+      guard case .funds(let free, let repeated) = reply else { return }
+      w.field("free", decimal: free, scale: Int(asset.scale))
+      w.field("repeated", repeated)
+    }
+  }
+
+  /// Reads the names first, because parsing the amount requires the asset's scale.
+  private func fundsNames() throws(AdminRequestError) -> (account: String, asset: String) {
+    try context.readBody { fields throws(AdminFailure) in
+      let names = (try fields.accountName("account"), try fields.text("asset"))
+      _ = (fields.value("amount"), fields.value("id"))
+      return names
+    }
+  }
+
   /// Transfers funds from `{from, to, asset, amount, id}`. The response adds the payer's new `free`
   /// balance and `repeated`.
   func transfer() throws(AdminRequestError) -> Action {
-    let names = try reading { fields throws(AdminFailure) in
+    let names = try context.readBody { fields throws(AdminFailure) in
       let names = (
-        from: try Self.accountName("from", &fields), to: try Self.accountName("to", &fields),
+        from: try fields.accountName("from"), to: try fields.accountName("to"),
         asset: try fields.text("asset")
       )
       _ = (fields.value("amount"), fields.value("id"))
       return names
     }
-    let (from, to) = (try fundsAccount(names.from), try fundsAccount(names.to))
-    let asset = try asset(names.asset)
+    let (from, to) = (try context.fundsAccount(names.from), try context.fundsAccount(names.to))
+    let asset = try context.asset(names.asset)
     guard from.id != to.id else {
       throw .failure(AdminFailure(400, "from and to must be different accounts"))
     }
-    let (amount, id) = try reading { fields throws(AdminFailure) in
+    let (amount, id) = try context.readBody { fields throws(AdminFailure) in
       _ = (fields.value("from"), fields.value("to"), fields.value("asset"))
-      return (try Self.amount(asset, &fields), try Self.movementID(&fields))
+      return (try fields.amount(of: asset), try fields.movementID())
     }
     let command = InternalTransfer(
       from: from.id, to: to.id, asset: asset.id, amount: amount, id: id)
-    return write(.transfer(command)) { reply, w in
+    return context.write(.transfer(command)) { reply, w in
       w.field("from", from.name)
       w.field("to", to.name)
       Self.write(asset, amount, id, reply, to: &w)
@@ -45,55 +85,68 @@ extension AdminContext {
   /// Requests a withdrawal from `{account, asset, amount, fee?, network?, address, id}`, locking
   /// the amount and fee. The response includes the new `free` balance and `repeated`.
   func requestWithdrawal() throws(AdminRequestError) -> Action {
-    let names = try reading { fields throws(AdminFailure) in
+    let names = try context.readBody { fields throws(AdminFailure) in
       let names = (
-        account: try Self.accountName("account", &fields), asset: try fields.text("asset")
+        account: try fields.accountName("account"), asset: try fields.text("asset")
       )
       for name in ["amount", "fee", "network", "address", "id"] { _ = fields.value(name) }
       return names
     }
-    let account = try fundsAccount(names.account)
-    let asset = try asset(names.asset)
-    let request = try reading { fields throws(AdminFailure) in
+    let account = try context.fundsAccount(names.account)
+    let asset = try context.asset(names.asset)
+    let request = try context.readBody { fields throws(AdminFailure) in
       _ = (fields.value("account"), fields.value("asset"))
       let fee = try fields.optionalAmount("fee", scale: Int(asset.scale)) ?? 0
       let network = try fields.optionalText("network") ?? ""
-      guard Self.isPrintable(network, 0...CommandCodec.Limit.network) else {
-        throw fields.wrong("network", "must be up to 20 printable ASCII characters without spaces")
+      guard isPrintable(network, 0...CommandCodec.Limit.network) else {
+        throw fields.invalid(
+          "network", "must be up to 20 printable ASCII characters without spaces")
       }
       let address = try fields.text("address")
-      guard Self.isPrintable(address, 1...CommandCodec.Limit.address) else {
-        throw fields.wrong(
+      guard isPrintable(address, 1...CommandCodec.Limit.address) else {
+        throw fields.invalid(
           "address", "must be 1 to 128 printable ASCII characters without spaces")
       }
       return RequestWithdrawal(
-        account: account.id, asset: asset.id, amount: try Self.amount(asset, &fields), fee: fee,
-        network: network, address: address, id: try Self.movementID(&fields))
+        account: account.id, asset: asset.id, amount: try fields.amount(of: asset), fee: fee,
+        network: network, address: address, id: try fields.movementID())
     }
-    return write(.requestWithdrawal(request)) { reply, w in
+    return context.write(.requestWithdrawal(request)) { reply, w in
       w.field("account", account.name)
       w.field("fee", decimal: request.fee, scale: Int(asset.scale))
       Self.write(asset, request.amount, request.id, reply, to: &w)
     }
   }
 
+  func approve() throws(AdminRequestError) -> Action { try moveWithdrawal(to: .approved) }
+
+  func reject() throws(AdminRequestError) -> Action { try moveWithdrawal(to: .rejected) }
+
+  func cancel() throws(AdminRequestError) -> Action { try moveWithdrawal(to: .cancelled) }
+
+  func markSent() throws(AdminRequestError) -> Action { try moveWithdrawal(to: .sent) }
+
+  func confirm() throws(AdminRequestError) -> Action { try moveWithdrawal(to: .confirmed) }
+
+  func fail() throws(AdminRequestError) -> Action { try moveWithdrawal(to: .failed) }
+
   /// Moves the withdrawal `{id, note?}` to `state`; `sent` also accepts `txId`. If more approvals
   /// are required, the response's `state` stays `requested`, and `agreed` and `needed` give the
   /// counts.
-  func moveWithdrawal(to state: WithdrawalState) throws(AdminRequestError) -> Action {
-    let move = try reading { fields throws(AdminFailure) in
-      let id = try Self.movementID(&fields)
+  private func moveWithdrawal(to state: WithdrawalState) throws(AdminRequestError) -> Action {
+    let move = try context.readBody { fields throws(AdminFailure) in
+      let id = try fields.movementID()
       let transaction = state == .sent ? try fields.optionalText("txId") : nil
-      let note = try Self.reason(&fields)
+      let note = try fields.note()
       guard let transaction = transaction.map({ PlainText.trimmed($0) }) else {
         return MoveWithdrawal(account: .operator, id: id, state: state, note: note)
       }
-      guard Self.isPrintable(transaction, 0...CommandCodec.Limit.address) else {
-        throw fields.wrong("txId", "must be up to 128 printable ASCII characters without spaces")
+      guard isPrintable(transaction, 0...CommandCodec.Limit.address) else {
+        throw fields.invalid("txId", "must be up to 128 printable ASCII characters without spaces")
       }
       return MoveWithdrawal(account: .operator, id: id, state: state, note: transaction)
     }
-    return write(.moveWithdrawal(move)) { reply, w in
+    return context.write(.moveWithdrawal(move)) { reply, w in
       w.field("id", move.id)
       Self.write(reply, state, to: &w)
     }
@@ -101,10 +154,10 @@ extension AdminContext {
 
   /// Releases the claim on the unsent withdrawal `{id, note?}`, so that any connector can claim it.
   func release() throws(AdminRequestError) -> Action {
-    let (id, note) = try reading { fields throws(AdminFailure) in
-      (try Self.movementID(&fields), try Self.reason(&fields))
+    let (id, note) = try context.readBody { fields throws(AdminFailure) in
+      (try fields.movementID(), try fields.note())
     }
-    return write(.money(.release(id: id, note: note))) { reply, w in
+    return context.write(.money(.release(id: id, note: note))) { reply, w in
       w.field("id", id)
       Self.write(reply, .approved, to: &w)
     }
@@ -112,11 +165,11 @@ extension AdminContext {
 
   /// Writes the result of a request to move a withdrawal to `state`.
   private static func write(_ reply: Reply, _ state: WithdrawalState, to w: inout JSONWriter) {
-    guard case .withdrawal(let answer) = reply else { return w.field("state", state.text) }
-    w.field("state", answer.state.text)
-    w.field("agreed", answer.agreed)
-    w.field("needed", answer.needed)
-    w.field("repeated", answer.isRepeated)
+    guard case .withdrawal(let result) = reply else { return w.field("state", state.text) }
+    w.field("state", result.state.text)
+    w.field("agreed", result.agreed)
+    w.field("needed", result.needed)
+    w.field("repeated", result.isRepeated)
   }
 
   // MARK: Reads
@@ -124,17 +177,17 @@ extension AdminContext {
   /// Lists withdrawals in id order: `?state=requested&account=NAME&id=ID&after=ID&limit=N`. `next`
   /// is the `after` value for the next page, or null.
   func listWithdrawals() throws(AdminRequestError) -> Action {
-    let name = text("account")
-    let account = name == nil ? nil : try fundsAccount(name ?? "")
-    let stateName = text("state")
+    let name = context.queryText("account")
+    let account = name == nil ? nil : try context.fundsAccount(name ?? "")
+    let stateName = context.queryText("state")
     let state = WithdrawalState.allCases.first { $0.text == stateName }
     guard stateName == nil || state != nil else {
       let known = WithdrawalState.allCases.map(\.text).joined(separator: ", ")
       throw .failure(AdminFailure(400, "state must be one of \(known)"))
     }
-    let (id, after) = (text("id"), text("after"))
-    let most = try number("limit", in: 1...Self.withdrawalsPerPageMax)
-    let limit = Int(most ?? Self.withdrawalsPerPageMax)
+    let (id, after) = (context.queryText("id"), context.queryText("after"))
+    let maximum = try context.queryInteger("limit", in: 1...Self.withdrawalsPerPageMax)
+    let limit = Int(maximum ?? Self.withdrawalsPerPageMax)
     return .read(linearizable: true) { model in
       let wanted = { (withdrawal: Withdrawal) in
         (state == nil || withdrawal.state == state)
@@ -151,7 +204,7 @@ extension AdminContext {
           found = try model.withdrawals(after: after, limit: limit, where: wanted)
         }
       } catch {
-        return Self.unreadable
+        return AdminResponse.unreadable
       }
       return AdminResponse.list(
         "withdrawals", found.withdrawals, at: model.appliedIndex,
@@ -169,16 +222,16 @@ extension AdminContext {
   /// Lists pending deposits, newest first. With `?account=NAME`, lists that account's deposits in
   /// any state. Also accepts `state` and `limit`.
   func listDeposits() throws(AdminRequestError) -> Action {
-    let name = text("account")
-    let account = name == nil ? nil : try account(name ?? "")
-    let stateName = text("state")
+    let name = context.queryText("account")
+    let account = name == nil ? nil : try context.account(name ?? "")
+    let stateName = context.queryText("state")
     let state = DepositState.allCases.first { $0.text == stateName }
     guard stateName == nil || state != nil, account != nil || state ?? .pending == .pending else {
       throw .failure(
         AdminFailure(400, "state must be pending, or, with an account, credited, gone or small"))
     }
-    let most = try number("limit", in: 1...Self.withdrawalsPerPageMax)
-    let limit = Int(most ?? Self.withdrawalsPerPageMax)
+    let maximum = try context.queryInteger("limit", in: 1...Self.withdrawalsPerPageMax)
+    let limit = Int(maximum ?? Self.withdrawalsPerPageMax)
     return .read(linearizable: true) { model in
       do {
         let found =
@@ -192,44 +245,12 @@ extension AdminContext {
           Self.write($0, model.catalog, to: &$1)
         }
       } catch {
-        return Self.unreadable
+        return AdminResponse.unreadable
       }
     }
   }
 
-  // MARK: Parsing and rendering
-
-  static func amount(
-    _ asset: AssetInfo, _ fields: inout AdminFields
-  ) throws(AdminFailure) -> Int64 {
-    let amount = try fields.amount("amount", scale: Int(asset.scale))
-    guard amount > 0 else { throw fields.wrong("amount", "must be above 0") }
-    return amount
-  }
-
-  /// Reads the optional `note`. Joins its words with `-`, because audit values cannot contain
-  /// spaces.
-  static func reason(_ fields: inout AdminFields) throws(AdminFailure) -> String {
-    let note = (try fields.optionalText("note") ?? "").split(whereSeparator: \.isWhitespace)
-      .joined(separator: "-")
-    guard isPrintable(note, 0...CommandCodec.Limit.address) else {
-      throw fields.wrong("note", "must be up to 128 characters of ASCII")
-    }
-    return note
-  }
-
-  /// Reads the `id` of a deposit, withdrawal or transfer.
-  static func movementID(_ fields: inout AdminFields) throws(AdminFailure) -> String {
-    let id = try fields.text("id")
-    guard isPrintable(id, 1...CommandCodec.Limit.evidence) else {
-      throw fields.wrong("id", "must be 1 to 64 printable ASCII characters without spaces")
-    }
-    return id
-  }
-
-  static func isPrintable(_ text: String, _ count: ClosedRange<Int>) -> Bool {
-    count.contains(text.utf8.count) && text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
-  }
+  // MARK: Rendering
 
   private static func write(
     _ asset: AssetInfo, _ amount: Int64, _ id: String, _ reply: Reply, to w: inout JSONWriter
@@ -266,9 +287,7 @@ extension AdminContext {
     w.field("requestedAt", withdrawal.requestedAt)
     w.field("updatedAt", withdrawal.updatedAt)
   }
-}
 
-extension AdminContext {
   private static func write(_ deposit: Deposit, _ catalog: Catalog, to w: inout JSONWriter) {
     let asset = catalog.asset(deposit.asset)
     w.field("id", deposit.id)

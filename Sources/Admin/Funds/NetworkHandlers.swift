@@ -8,7 +8,10 @@ import Schema
 import Support
 import Wire
 
-extension AdminContext {
+/// The routes for networks and daily withdrawal limits.
+struct NetworkHandlers: AdminHandlers {
+  let context: AdminContext
+
   // MARK: Networks
 
   /// Lists the networks, ordered by asset.
@@ -23,18 +26,18 @@ extension AdminContext {
   /// Creates or updates `{asset, network, ...}` and returns it. Omitted fields keep their values.
   func setNetwork() throws(AdminRequestError) -> Action {
     // Omitted fields must come from current state, and this node may be behind.
-    try requireFreshCatalog()
-    let network = try reading { fields throws(AdminFailure) in
-      let asset = try tradedAsset(&fields)
-      let name = try Self.networkName(&fields)
-      var network = catalog.network(asset.id, name) ?? Network(asset: asset.id, name: name)
+    try context.requireFreshCatalog()
+    let network = try context.readBody { fields throws(AdminFailure) in
+      let asset = try context.asset(in: &fields)
+      let name = try fields.networkName()
+      var network = context.catalog.network(asset.id, name) ?? Network(asset: asset.id, name: name)
       try Self.setSwitches(&network, &fields)
       try Self.setAmounts(&network, Int(asset.scale), &fields)
       try Self.setAddresses(&network, &fields)
       return network
     }
-    return write(.money(.setNetwork(network))) { [catalog] _, w in
-      Self.write(network, catalog, to: &w)
+    return context.write(.money(.setNetwork(network))) { _, w in
+      Self.write(network, context.catalog, to: &w)
     }
   }
 
@@ -56,7 +59,7 @@ extension AdminContext {
     func set(_ name: String, _ path: WritableKeyPath<Network, Int64>) throws(AdminFailure) {
       guard let amount = try fields.optionalAmount(name, scale: scale) else { return }
       guard (0...Amounts.amountMax).contains(amount) else {
-        throw fields.wrong(name, "must be from 0 to 2^61 units")
+        throw fields.invalid(name, "must be from 0 to 2^61 units")
       }
       network[keyPath: path] = amount
     }
@@ -73,7 +76,7 @@ extension AdminContext {
     // The amount must exceed the fee.
     network.withdrawalMin = max(network.withdrawalMin, network.fee + 1)
     guard network.withdrawalMin <= network.withdrawalMax else {
-      throw fields.wrong("max", "must be at least min and above the fee")
+      throw fields.invalid("max", "must be at least min and above the fee")
     }
   }
 
@@ -82,25 +85,25 @@ extension AdminContext {
   ) throws(AdminFailure) {
     if let address = try fields.optionalText("sharedAddress").map({ PlainText.trimmed($0) }) {
       guard isPrintable(address, 0...CommandCodec.Limit.address) else {
-        throw fields.wrong("sharedAddress", "must be one address, or empty")
+        throw fields.invalid("sharedAddress", "must be one address, or empty")
       }
       network.sharedAddress = address
     }
     func set(_ name: String, _ path: WritableKeyPath<Network, String>) throws(AdminFailure) {
       guard let text = try fields.optionalText(name) else { return }
       guard isPrintable(text, 0...Network.patternMax) else {
-        throw fields.wrong(
+        throw fields.invalid(
           name, "must be up to \(Network.patternMax) printable ASCII characters without spaces")
       }
       guard Network.isPattern(text) else {
-        throw fields.wrong(name, "is not a valid regular expression")
+        throw fields.invalid(name, "is not a valid regular expression")
       }
       network[keyPath: path] = text
     }
     try set("addressPattern", \.addressPattern)
     try set("tagPattern", \.tagPattern)
     guard !network.needsTag || !network.tagPattern.isEmpty else {
-      throw fields.wrong(
+      throw fields.invalid(
         "needsTag", "requires a tagPattern, such as ^[0-9]{1,10}$; set one, or turn needsTag off")
     }
   }
@@ -115,8 +118,8 @@ extension AdminContext {
     w.field("default", network.isDefault)
     w.field("fee", decimal: network.fee, scale: scale)
     w.field("min", decimal: network.withdrawalMin, scale: scale)
-    let most = network.withdrawalMax == Amounts.amountMax ? 0 : network.withdrawalMax
-    w.field("max", decimal: most, scale: scale)
+    let maximum = network.withdrawalMax == Amounts.amountMax ? 0 : network.withdrawalMax
+    w.field("max", decimal: maximum, scale: scale)
     w.field("step", decimal: network.step, scale: scale)
     w.field("aloneMax", decimal: network.aloneMax, scale: scale)
     w.field("oneMax", decimal: network.oneMax, scale: scale)
@@ -131,13 +134,13 @@ extension AdminContext {
   // MARK: Daily withdrawal limits
 
   /// Lists the non-zero 24-hour withdrawal limits as `{"allowances": [{asset, level, amount}]}`.
-  func listAllowances() throws(AdminRequestError) -> Action {
+  func listLimits() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       var found: [(AssetInfo, UInt8, Int64)] = []
       for asset in model.catalog.assets {
         for level in 0...Person.levelMax {
           guard let amount = try? model.allowance(asset.id, level: level) else {
-            return Self.unreadable
+            return AdminResponse.unreadable
           }
           if amount > 0 { found.append((asset, level, amount)) }
         }
@@ -152,25 +155,25 @@ extension AdminContext {
 
   /// Sets limits from `{asset, levels: [{level, amount}]}`, or `{asset, level, amount}` for a
   /// single verification level. Returns `{asset, levels}`.
-  func setAllowances() throws(AdminRequestError) -> Action {
-    try requireFreshCatalog()
-    let (asset, allowances) = try reading { fields throws(AdminFailure) in
-      let asset = try tradedAsset(&fields)
+  func setLimits() throws(AdminRequestError) -> Action {
+    try context.requireFreshCatalog()
+    let (asset, allowances) = try context.readBody { fields throws(AdminFailure) in
+      let asset = try context.asset(in: &fields)
       guard let levels = try fields.optionalElements("levels") else {
         return (asset, [try Self.allowance(of: asset, &fields)])
       }
       guard (1...Allowance.countMax).contains(levels.count) else {
-        throw fields.wrong("levels", "must hold 1 to \(Allowance.countMax) levels")
+        throw fields.invalid("levels", "must hold 1 to \(Allowance.countMax) levels")
       }
       var allowances: [Allowance] = []
-      for (place, level) in levels.enumerated() {
-        var fields = try AdminFields(level, place: "levels[\(place)].")
+      for (index, level) in levels.enumerated() {
+        var fields = try AdminFields(level, prefix: "levels[\(index)].")
         allowances.append(try Self.allowance(of: asset, &fields))
         try fields.finish()
       }
       return (asset, allowances)
     }
-    return write(.money(.setAllowances(allowances))) { _, w in
+    return context.write(.money(.setAllowances(allowances))) { _, w in
       w.field("asset", asset.name)
       w.key("levels")
       w.array { w in
@@ -190,32 +193,9 @@ extension AdminContext {
     let level = try fields.integer("level", in: 0...Int64(Person.levelMax))
     let amount = try fields.amount("amount", scale: Int(asset.scale))
     guard (0...Amounts.amountMax).contains(amount) else {
-      throw fields.wrong("amount", "must be from 0 to 2^61 units")
+      throw fields.invalid("amount", "must be from 0 to 2^61 units")
     }
     return Allowance(asset: asset.id, level: UInt8(level), amount: amount)
   }
 
-  // MARK: Names
-
-  /// Resolves the `asset` field, ignoring case. The catalog must be up to date.
-  func tradedAsset(_ fields: inout AdminFields) throws(AdminFailure) -> AssetInfo {
-    let name = PlainText.trimmed(try fields.text("asset"))
-    guard let asset = catalog.asset(named: name) ?? catalog.asset(named: PastedText.name(name))
-    else {
-      throw AdminFailure(404, "no such asset: \(name.prefix(64))")
-    }
-    return asset
-  }
-
-  /// Reads the `network` field and converts it to upper case.
-  static func networkName(_ fields: inout AdminFields) throws(AdminFailure) -> String {
-    let name = PlainText.trimmed(try fields.text("network")).uppercased()
-    let isPlain = name.utf8.allSatisfy {
-      (0x41...0x5A).contains($0) || (0x30...0x39).contains($0) || $0 == 0x2D
-    }
-    guard isPlain, (1...CommandCodec.Limit.network).contains(name.utf8.count) else {
-      throw fields.wrong("network", "must be 1 to 20 letters, digits and '-', such as BTC")
-    }
-    return name
-  }
 }

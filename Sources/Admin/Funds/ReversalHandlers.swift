@@ -6,12 +6,15 @@ import Gateway
 import Market
 import Schema
 
-extension AdminContext {
+/// The routes for reversed deposits.
+struct ReversalHandlers: AdminHandlers {
+  let context: AdminContext
+
   /// `{"reversals": [{id, status, accountId, account, asset, amount, network, txId, output,
   /// reportedAt}]}`: the open reversals, oldest first.
   func listReversals() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
-      guard let reversals = try? model.openReversals() else { return Self.unreadable }
+      guard let reversals = try? model.openReversals() else { return AdminResponse.unreadable }
       return AdminResponse.list("reversals", reversals, at: model.appliedIndex) { reversal, w in
         let asset = model.catalog.asset(reversal.asset)
         w.field("id", reversal.id)
@@ -30,8 +33,8 @@ extension AdminContext {
 
   /// `{id, note?}` -> `{id, cleared}`.
   func clearReversal() throws(AdminRequestError) -> Action {
-    let (id, note) = try reading { fields throws(AdminFailure) in
-      (try Self.movementID(&fields), try Self.reason(&fields))
+    let (id, note) = try context.readBody { fields throws(AdminFailure) in
+      (try fields.movementID(), try fields.note())
     }
     return .look(
       then: { model in
@@ -42,13 +45,13 @@ extension AdminContext {
             return .respond(AdminResponse.error(AdminResponse.failure(of: .reversalUnknown)))
           }
         } catch {
-          return .respond(Self.unreadable)
+          return .respond(AdminResponse.unreadable)
         }
-        return write(.money(.clearReversal(id: id, note: note))) { _, w in
+        return context.write(.money(.clearReversal(id: id, note: note))) { _, w in
           w.field("id", id)
           w.field("cleared", true)
         }
-      }, failure: Self.unreadable)
+      }, failure: AdminResponse.unreadable)
   }
 }
 

@@ -98,8 +98,8 @@ public enum Genesis {
     do throws(PlainText.Failure) {
       strict = RelaxedJSON.removed(from: try PlainText(file))
       let lines = strict.split(separator: 0x0A, omittingEmptySubsequences: false)
-      for (place, line) in lines.enumerated() {
-        try PlainText.check(String(decoding: line, as: UTF8.self), line: place + 1)
+      for (index, line) in lines.enumerated() {
+        try PlainText.check(String(decoding: line, as: UTF8.self), line: index + 1)
       }
     } catch {
       throw GenesisError(error.description)
@@ -128,7 +128,7 @@ public enum Genesis {
     var fields = try AdminFields(json)
     let clusterID = try fields.text("clusterId")
     guard isClusterID(clusterID) else {
-      throw fields.wrong("clusterId", "must be 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-'")
+      throw fields.invalid("clusterId", "must be 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-'")
     }
     let assetValues = try fields.optionalElements("assets") ?? []
     let symbolValues = try fields.optionalElements("symbols") ?? []
@@ -143,11 +143,11 @@ public enum Genesis {
     var scales: [String: Int] = [:]
     var assetIDs: [String: AssetID] = [:]
     for (i, value) in assetValues.enumerated() {
-      var item = try AdminFields(value, place: "assets[\(i)].")
+      var item = try AdminFields(value, prefix: "assets[\(i)].")
       let asset = try SymbolDefinition.asset(&item)
       try item.finish()
       guard scales.updateValue(Int(asset.scale), forKey: asset.name) == nil else {
-        throw item.wrong("name", "is duplicated: \(asset.name)")
+        throw item.invalid("name", "is duplicated: \(asset.name)")
       }
       assetIDs[asset.name] = AssetID(UInt32(i) + 1)
       commands.append(.addAsset(asset))
@@ -158,18 +158,18 @@ public enum Genesis {
     var names: Set<String> = []
     var offers: [Command] = []
     for (i, value) in symbolValues.enumerated() {
-      var item = try AdminFields(value, place: "symbols[\(i)].")
+      var item = try AdminFields(value, prefix: "symbols[\(i)].")
       let symbol = try SymbolDefinition.symbol(&item) { scales[$0] }
       if try item.optionalFlag("discount") ?? false {
         guard discount != nil else {
-          throw item.wrong("discount", "is true, but the genesis names no discount asset")
+          throw item.invalid("discount", "is true, but the genesis names no discount asset")
         }
         let offer = SetSymbolDiscount(symbol: SymbolID(UInt32(i) + 1), isOffered: true)
         offers.append(.setSymbolDiscount(offer))
       }
       try item.finish()
       guard names.insert(symbol.name).inserted else {
-        throw item.wrong("name", "is duplicated: \(symbol.name)")
+        throw item.invalid("name", "is duplicated: \(symbol.name)")
       }
       commands.append(.addSymbol(symbol))
     }
@@ -213,10 +213,10 @@ public enum Genesis {
   private static func discount(
     _ value: JSONValue, idOf: (String) -> AssetID?
   ) throws(AdminFailure) -> DiscountSettings {
-    var fields = try AdminFields(value, place: "discount.")
+    var fields = try AdminFields(value, prefix: "discount.")
     let name = try fields.text("asset")
     guard let asset = idOf(name) else {
-      throw fields.wrong("asset", "is not a known asset: \(name)")
+      throw fields.invalid("asset", "is not a known asset: \(name)")
     }
     let factor = try SymbolDefinition.factor(&fields)
     try fields.finish()

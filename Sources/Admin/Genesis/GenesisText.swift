@@ -65,9 +65,9 @@ struct GenesisText {
 
   /// Sorts the fields, dropping nulls and empty arrays.
   private static func ordered(_ fields: [JSONValue.Field]) -> [JSONValue.Field] {
-    func place(_ field: JSONValue.Field) -> Int { first.firstIndex(of: field.name) ?? first.count }
+    func rank(_ field: JSONValue.Field) -> Int { first.firstIndex(of: field.name) ?? first.count }
     return fields.filter { $0.value != .null && $0.value != .array([]) }
-      .sorted { (place($0), $0.name) < (place($1), $1.name) }
+      .sorted { (rank($0), $0.name) < (rank($1), $1.name) }
   }
 
   /// Normalises a number by removing a plus sign and redundant zeros.

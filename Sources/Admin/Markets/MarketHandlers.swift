@@ -7,13 +7,18 @@ import Market
 import Schema
 import Support
 
-extension AdminContext {
+/// The routes for adding and listing assets and symbols.
+struct MarketHandlers: AdminHandlers {
+  let context: AdminContext
+
   // MARK: Writes
 
   /// Adds the asset `{name, scale?}`. Succeeds if it already exists with the same scale.
   func addAsset() throws(AdminRequestError) -> Action {
-    let asset = try reading { fields throws(AdminFailure) in try SymbolDefinition.asset(&fields) }
-    return write(.addAsset(asset)) { _, w in
+    let asset = try context.readBody { fields throws(AdminFailure) in
+      try SymbolDefinition.asset(&fields)
+    }
+    return context.write(.addAsset(asset)) { _, w in
       w.field("name", asset.name)
       w.field("scale", asset.scale)
     }
@@ -22,16 +27,16 @@ extension AdminContext {
   /// Adds a symbol with filters, fees and `halted?`. Returns its definition, including defaults.
   func addSymbol() throws(AdminRequestError) -> Action {
     let (base, quote) = try symbolAssets()
-    let assets = (try asset(base), try asset(quote))
-    let symbol = try reading { fields throws(AdminFailure) in
+    let assets = (try context.asset(base), try context.asset(quote))
+    let symbol = try context.readBody { fields throws(AdminFailure) in
       var symbol = try SymbolDefinition.symbol(&fields) {
         Int(($0 == base ? assets.0 : assets.1).scale)
       }
       symbol.isHalted = try fields.optionalFlag("halted") ?? false
       return symbol
     }
-    if symbol.isHalted { try requireSymbolCorrections("a symbol cannot be added halted") }
-    return write(.addSymbol(symbol)) { reply, w in
+    if symbol.isHalted { try context.requireSymbolCorrections("a symbol cannot be added halted") }
+    return context.write(.addSymbol(symbol)) { reply, w in
       guard case .symbol(let id) = reply else { return }
       let info = SymbolInfo(
         id: id, name: symbol.name, base: assets.0.id, quote: assets.1.id,
@@ -43,16 +48,17 @@ extension AdminContext {
 
   /// `{status}` with TRADING, HALT, BREAK, CANCEL_ONLY or END_OF_DAY -> `{name, status}`.
   func setSymbolStatus(_ name: String) throws(AdminRequestError) -> Action {
-    let status = try reading { fields throws(AdminFailure) in
+    let status = try context.readBody { fields throws(AdminFailure) in
       let text = try fields.text("status")
       guard let status = Self.settable.first(where: { $0.text == text }) else {
         let names = Self.settable.map(\.text).joined(separator: ", ")
-        throw fields.wrong("status", "must be one of \(names)")
+        throw fields.invalid("status", "must be one of \(names)")
       }
       return status
     }
-    let symbol = try symbol(name)
-    return write(.setSymbolStatus(SetSymbolStatus(symbol: symbol.id, status: status))) { _, w in
+    let symbol = try context.symbol(name)
+    return context.write(.setSymbolStatus(SetSymbolStatus(symbol: symbol.id, status: status))) {
+      _, w in
       w.field("name", symbol.name)
       w.field("status", status.text)
     }
@@ -61,7 +67,7 @@ extension AdminContext {
   /// Reads the asset names first, because parsing the amounts requires their scales.
   private func symbolAssets() throws(AdminRequestError) -> (base: String, quote: String) {
     do throws(AdminFailure) {
-      var fields = try AdminFields(parsing: request.body)
+      var fields = try AdminFields(parsing: context.request.body)
       return (try fields.text("base"), try fields.text("quote"))
     } catch {
       throw .failure(error)
@@ -132,7 +138,7 @@ extension AdminContext {
     w.field("takerFee", decimal: symbol.takerRate, scale: 8)
     SymbolDefinition.write(filters.rules, baseScale: baseScale, to: &w)
     w.key("selfTrade")
-    w.object { write(symbol.selfTrade, to: &$0) }
+    w.object { SymbolHandlers.write(symbol.selfTrade, to: &$0) }
     w.field("offersDiscount", symbol.offersDiscount)
   }
 }

@@ -8,7 +8,10 @@ import Schema
 import Support
 import Wire
 
-extension AdminContext {
+/// The routes for the notice to customers.
+struct NoticeHandlers: AdminHandlers {
+  let context: AdminContext
+
   /// Returns `{notice}`, which is `{text, begins, ends, stops}` or null.
   func showNotice() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
@@ -21,45 +24,44 @@ extension AdminContext {
   /// Sets the notice from `{text, from?, until, stops?}`. `from` defaults to now, and a null `text`
   /// removes the notice. Responds like `showNotice`.
   func setNotice() throws(AdminRequestError) -> Action {
-    let notice = try reading { fields throws(AdminFailure) -> VenueNotice? in
+    let notice = try context.readBody { fields throws(AdminFailure) -> VenueNotice? in
       guard let text = try fields.optionalText("text").map({ PlainText.trimmed($0) }) else {
         return nil
       }
-      let begins = try Self.moment("from", &fields, isEnd: false) ?? time
+      let begins = try Self.moment("from", &fields, isEnd: false) ?? context.time
       guard let ends = try Self.moment("until", &fields, isEnd: true) else {
         throw fields.missing("until")
       }
-      guard ends > max(begins, time) else {
-        throw fields.wrong("until", "must be in the future and after from")
+      guard ends > max(begins, context.time) else {
+        throw fields.invalid("until", "must be in the future and after from")
       }
       let notice = VenueNotice(
         text: text, begins: begins, ends: ends, stops: try fields.optionalFlag("stops") ?? false)
       guard notice.isValid else {
-        throw fields.wrong(
+        throw fields.invalid(
           "text", "must have 1 to \(VenueNotice.textMax) bytes, and no line breaks")
       }
       return notice
     }
-    return write(.people(.setNotice(notice))) { _, w in Self.write(notice, to: &w) }
+    return context.write(.people(.setNotice(notice))) { _, w in Self.write(notice, to: &w) }
   }
 
   /// Reads a time. A bare date means the start of that day, or its end if `isEnd` is true.
   private static func moment(
     _ name: String, _ fields: inout AdminFields, isEnd: Bool
   ) throws(AdminFailure) -> Int64? {
-    let day: Int64 = 86_400_000_000
     let found: Int64?
     switch fields.value(name) {
     case nil: return nil
     case .string(let typed):
       let text = PlainText.trimmed(typed)
       let isDay = text.utf8.allSatisfy { (0x30...0x39).contains($0) || $0 == UInt8(ascii: "-") }
-      found = CivilTime.end(text).map { isDay && !isEnd ? $0 - day : $0 }
+      found = CivilTime.end(text).map { isDay && !isEnd ? $0 - microsecondsPerDay : $0 }
     case .number(let text): found = Int64(text)
     default: found = nil
     }
     guard let found, found >= 0 else {
-      throw fields.wrong(name, "must be a time (UTC) such as 2030-12-31 or 2030-12-31T18:00")
+      throw fields.invalid(name, "must be a time (UTC) such as 2030-12-31 or 2030-12-31T18:00")
     }
     return found
   }

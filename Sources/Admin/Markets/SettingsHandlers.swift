@@ -21,14 +21,17 @@ extension Features {
   var names: [String] { Self.named.filter { contains($0.feature) }.map(\.name) }
 }
 
-extension AdminContext {
+/// The routes for exchange-wide settings.
+struct SettingsHandlers: AdminHandlers {
+  let context: AdminContext
+
   // MARK: Reads
 
   /// `{level, newestLevel, refused, served, limits, discount}`.
   func showSettings() throws(AdminRequestError) -> Action {
-    let newestBehaviour = status.newestBehaviour
+    let newestBehaviour = context.status.newestBehaviour
     return .read(linearizable: true) { model in
-      guard let settings = try? model.settings() else { return Self.unreadable }
+      guard let settings = try? model.settings() else { return AdminResponse.unreadable }
       return AdminResponse.at(
         model.appliedIndex,
         .json { w in
@@ -45,10 +48,10 @@ extension AdminContext {
 
   /// Raises the behaviour version to `{level}`.
   func raiseBehaviour() throws(AdminRequestError) -> Action {
-    let level = try reading { fields throws(AdminFailure) in
+    let level = try context.readBody { fields throws(AdminFailure) in
       try fields.integer("level", in: 1...Int64(UInt32.max))
     }
-    return write(.setBehaviour(SetBehaviour(version: UInt32(level)))) { _, w in
+    return context.write(.setBehaviour(SetBehaviour(version: UInt32(level)))) { _, w in
       w.field("level", level)
     }
   }
@@ -56,7 +59,7 @@ extension AdminContext {
   /// Disables the features in `{refused: [names]}` and enables all others. Returns `{refused,
   /// served}`.
   func setFeatures() throws(AdminRequestError) -> Action {
-    let refused = try reading { fields throws(AdminFailure) in
+    let refused = try context.readBody { fields throws(AdminFailure) in
       guard let names = try fields.optionalElements("refused") else {
         throw fields.missing("refused")
       }
@@ -64,19 +67,19 @@ extension AdminContext {
       for name in names {
         guard let feature = Features.named.first(where: { .string($0.name) == name }) else {
           let known = Features.named.map(\.name).joined(separator: ", ")
-          throw fields.wrong("refused", "may contain only \(known)")
+          throw fields.invalid("refused", "may contain only \(known)")
         }
         refused.insert(feature.feature)
       }
       return refused
     }
-    return write(.setFeatures(refused)) { _, w in Self.write(refused: refused, to: &w) }
+    return context.write(.setFeatures(refused)) { _, w in Self.write(refused: refused, to: &w) }
   }
 
   /// Sets `{maxOrders?, maxAlgoOrders?, maxIcebergOrders?, maxOrderLists?}`. Omitted limits are
   /// disabled.
   func setExchangeLimits() throws(AdminRequestError) -> Action {
-    let limits = try reading { fields throws(AdminFailure) in
+    let limits = try context.readBody { fields throws(AdminFailure) in
       let range = 0...Int64(UInt32.max)
       func count(_ name: String) throws(AdminFailure) -> UInt32 {
         UInt32(try fields.optionalInteger(name, in: range) ?? 0)
@@ -86,12 +89,12 @@ extension AdminContext {
         maxIcebergOrders: try count("maxIcebergOrders"),
         maxOrderLists: try count("maxOrderLists"))
     }
-    return write(.setExchangeLimits(limits)) { _, w in Self.write(limits, to: &w) }
+    return context.write(.setExchangeLimits(limits)) { _, w in Self.write(limits, to: &w) }
   }
 
   /// Sets the commission discount from `{asset, factor}`. `{asset: null}` removes it.
   func setDiscount() throws(AdminRequestError) -> Action {
-    let (name, factor) = try reading { fields throws(AdminFailure) in
+    let (name, factor) = try context.readBody { fields throws(AdminFailure) in
       guard let name = try fields.optionalText("asset") else {
         _ = fields.value("factor")
         return (String?.none, Int64(0))
@@ -99,19 +102,20 @@ extension AdminContext {
       return (name, try SymbolDefinition.factor(&fields))
     }
     var discount = DiscountSettings.none
-    if let name { discount = DiscountSettings(asset: try asset(name).id, factor: factor) }
-    return write(.setDiscount(discount)) { _, w in Self.write(name, factor, to: &w) }
+    if let name { discount = DiscountSettings(asset: try context.asset(name).id, factor: factor) }
+    return context.write(.setDiscount(discount)) { _, w in Self.write(name, factor, to: &w) }
   }
 
   /// Sets the maximum amount of the asset per order from `{orderMax}`. "0" means no limit.
   func setAssetLimit(_ name: String) throws(AdminRequestError) -> Action {
-    let asset = try asset(name)
-    let most = try reading { fields throws(AdminFailure) in
+    let asset = try context.asset(name)
+    let maximum = try context.readBody { fields throws(AdminFailure) in
       try fields.amount("orderMax", scale: Int(asset.scale))
     }
-    return write(.setAssetLimit(SetAssetLimit(asset: asset.id, orderMax: most))) { _, w in
+    return context.write(.setAssetLimit(SetAssetLimit(asset: asset.id, orderMax: maximum))) {
+      _, w in
       w.field("name", asset.name)
-      w.field("orderMax", decimal: most, scale: Int(asset.scale))
+      w.field("orderMax", decimal: maximum, scale: Int(asset.scale))
     }
   }
 

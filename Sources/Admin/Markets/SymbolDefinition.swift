@@ -10,7 +10,7 @@ enum SymbolDefinition {
   /// Parses `{"name", "scale"}`. The scale defaults to 8.
   static func asset(_ fields: inout AdminFields) throws(AdminFailure) -> AddAsset {
     let name = try fields.text("name")
-    guard isName(name) else { throw fields.wrong("name", "must be 1 to 20 of A-Z and 0-9") }
+    guard isName(name) else { throw fields.invalid("name", "must be 1 to 20 of A-Z and 0-9") }
     let scale = try fields.optionalInteger("scale", in: 0...8) ?? 8
     return AddAsset(name: name, scale: UInt8(scale))
   }
@@ -22,19 +22,19 @@ enum SymbolDefinition {
   ) throws(AdminFailure) -> AddSymbol {
     let base = try fields.text("base")
     let quote = try fields.text("quote")
-    guard base != quote else { throw fields.wrong("quote", "must differ from base") }
+    guard base != quote else { throw fields.invalid("quote", "must differ from base") }
     guard let baseScale = scaleOf(base) else {
-      throw fields.wrong("base", "is not a known asset: \(base)")
+      throw fields.invalid("base", "is not a known asset: \(base)")
     }
     guard let quoteScale = scaleOf(quote) else {
-      throw fields.wrong("quote", "is not a known asset: \(quote)")
+      throw fields.invalid("quote", "is not a known asset: \(quote)")
     }
     let name = try fields.optionalText("name") ?? base + quote
-    guard isName(name) else { throw fields.wrong("name", "must be 1 to 20 of A-Z and 0-9") }
+    guard isName(name) else { throw fields.invalid("name", "must be 1 to 20 of A-Z and 0-9") }
     let filters = try filters(&fields, baseScale: baseScale, quoteScale: quoteScale)
     // Validate here: if the engine rejected a genesis symbol, it would be silently missing.
     guard filters.isValid else {
-      throw fields.wrong(
+      throw fields.invalid(
         "name",
         "has filters that contradict each other: a minimum above its maximum, or a market step that is not a multiple of "
           + "stepSize")
@@ -48,9 +48,9 @@ enum SymbolDefinition {
     _ fields: inout AdminFields, baseScale: Int, quoteScale: Int
   ) throws(AdminFailure) -> SymbolFilters {
     let tick = try fields.amount("tickSize", scale: quoteScale)
-    guard tick > 0 else { throw fields.wrong("tickSize", "must be above 0") }
+    guard tick > 0 else { throw fields.invalid("tickSize", "must be above 0") }
     let step = try fields.amount("stepSize", scale: baseScale)
-    guard step > 0 else { throw fields.wrong("stepSize", "must be above 0") }
+    guard step > 0 else { throw fields.invalid("stepSize", "must be above 0") }
     func price(_ name: String) throws(AdminFailure) -> Int64? {
       try fields.optionalAmount(name, scale: quoteScale)
     }
@@ -84,7 +84,7 @@ enum SymbolDefinition {
     _ old: SymbolFilters, _ fields: inout AdminFields, baseScale: Int, quoteScale: Int
   ) throws(AdminFailure) -> SymbolFilters {
     guard fields.value("averagePriceMinutes") == nil else {
-      throw fields.wrong("averagePriceMinutes", "cannot change after the symbol is added")
+      throw fields.invalid("averagePriceMinutes", "cannot change after the symbol is added")
     }
     var new = try resized(old, &fields, baseScale: baseScale, quoteScale: quoteScale)
     func amount(_ name: String, _ scale: Int, _ path: WritableKeyPath<SymbolFilters, Int64>)
@@ -123,7 +123,7 @@ enum SymbolDefinition {
   ) throws(AdminFailure) -> SymbolFilters {
     var new = old
     if let tick = try fields.optionalAmount("tickSize", scale: quoteScale) {
-      guard tick > 0 else { throw fields.wrong("tickSize", "must be above 0") }
+      guard tick > 0 else { throw fields.invalid("tickSize", "must be above 0") }
       new.tickSize = tick
       if old.minPrice == old.tickSize { new.minPrice = tick }
       if old.maxPrice == standardPriceMax(tick: old.tickSize, scale: quoteScale) {
@@ -131,7 +131,7 @@ enum SymbolDefinition {
       }
     }
     if let step = try fields.optionalAmount("stepSize", scale: baseScale) {
-      guard step > 0 else { throw fields.wrong("stepSize", "must be above 0") }
+      guard step > 0 else { throw fields.invalid("stepSize", "must be above 0") }
       new.stepSize = step
       if old.minQuantity == old.stepSize { new.minQuantity = step }
       if old.maxQuantity == standardQuantityMax(step: old.stepSize, scale: baseScale) {
@@ -147,7 +147,7 @@ enum SymbolDefinition {
     _ name: String, _ fields: inout AdminFields
   ) throws(AdminFailure) -> Int64 {
     let rate = try fields.optionalAmount(name, scale: 8) ?? 100_000
-    guard rate <= 10_000_000 else { throw fields.wrong(name, "must be at most 0.1") }
+    guard rate <= 10_000_000 else { throw fields.invalid(name, "must be at most 0.1") }
     return rate
   }
 
@@ -155,7 +155,7 @@ enum SymbolDefinition {
   static func factor(_ fields: inout AdminFields) throws(AdminFailure) -> Int64 {
     let factor = try fields.amount("factor", scale: 8)
     guard factor <= Amounts.rateUnit else {
-      throw fields.wrong(
+      throw fields.invalid(
         "factor", "must be 0 to 1: what the standard commission is multiplied by")
     }
     return factor

@@ -9,21 +9,24 @@ import Market
 import Schema
 import Support
 
-extension AdminContext {
+/// The routes for a symbol's settings.
+struct SymbolHandlers: AdminHandlers {
+  let context: AdminContext
+
   // MARK: Reads
 
   /// Returns a symbol's filters, rules, self-trade prevention modes and commission overrides.
   func showSymbol(_ name: String) throws(AdminRequestError) -> Action {
-    let id = try symbol(name).id
+    let id = try context.symbol(name).id
     return .read(linearizable: true) { model in
       guard let symbol = model.catalog.symbol(id), let base = model.catalog.asset(symbol.base),
         let quote = model.catalog.asset(symbol.quote)
-      else { return Self.unreadable }
+      else { return AdminResponse.unreadable }
       return AdminResponse.at(
         model.appliedIndex,
         .json(capacity: 2048) { w in
           w.object { w in
-            Self.write(symbol, base: base, quote: quote, to: &w)
+            MarketHandlers.write(symbol, base: base, quote: quote, to: &w)
             w.key("commissions")
             w.array { w in
               for entry in model.catalog.commissions(of: id) {
@@ -40,53 +43,43 @@ extension AdminContext {
 
   /// Updates the given filters and returns the symbol.
   func setFilters(_ name: String) throws(AdminRequestError) -> Action {
-    try requireFreshCatalog()
-    let old = try symbol(name)
-    guard let base = catalog.asset(old.base), let quote = catalog.asset(old.quote) else {
+    try context.requireFreshCatalog()
+    let old = try context.symbol(name)
+    guard let base = context.catalog.asset(old.base), let quote = context.catalog.asset(old.quote)
+    else {
       throw .failure(AdminFailure(500, "the symbol's assets are unknown"))
     }
-    let filters = try reading { fields throws(AdminFailure) in
+    let filters = try context.readBody { fields throws(AdminFailure) in
       try SymbolDefinition.change(
         old.filters, &fields, baseScale: Int(base.scale), quoteScale: Int(quote.scale))
     }
     let command = Command.setSymbolFilters(SetSymbolFilters(symbol: old.id, filters: filters))
-    let answer: @Sendable (inout JSONWriter) -> Void = { w in
+    let writeSymbol: @Sendable (inout JSONWriter) -> Void = { w in
       var new = old
       new.filters = filters
-      Self.write(new, base: base, quote: quote, to: &w)
+      MarketHandlers.write(new, base: base, quote: quote, to: &w)
     }
     let changesTick = filters.tickSize != old.filters.tickSize
     guard changesTick || filters.stepSize != old.filters.stepSize else {
-      return write(command) { _, w in answer(&w) }
+      return context.write(command) { _, w in writeSymbol(&w) }
     }
     let problem = "\(changesTick ? "tickSize" : "stepSize") cannot change"
-    try requireSymbolCorrections(problem)
+    try context.requireSymbolCorrections(problem)
     // The filters were validated above, so the engine rejects them only because of an order.
     let tooLate = AdminResponse.error(
       AdminFailure(400, "\(problem): \(old.name) has had orders; halt it and add a new symbol"))
-    return submit(
-      command, refused: { $0 == .invalidDefinition ? .respond(tooLate) : nil },
-      then: { _, index in .respond(AdminResponse.at(index, .json { w in w.object(answer) })) })
-  }
-
-  /// Rejects the request before it reaches the log, where a node of an older version could not
-  /// decode it.
-  func requireSymbolCorrections(_ problem: String) throws(AdminRequestError) {
-    let needed = Behaviour.symbolCorrections
-    guard status.replica.behaviour < needed else { return }
-    throw .failure(
-      AdminFailure(
-        400,
-        "\(problem) below behaviour version \(needed): run 'exctl settings behaviour \(needed)'"))
+    return context.submit(
+      command, rejected: { $0 == .invalidDefinition ? .respond(tooLate) : nil },
+      then: { _, index in .respond(AdminResponse.at(index, .json { w in w.object(writeSymbol) })) })
   }
 
   /// Sets the self-trade prevention modes from `{allowed: [modes], standard}`.
   func setSelfTrade(_ name: String) throws(AdminRequestError) -> Action {
-    let rules = try reading { fields throws(AdminFailure) in
+    let rules = try context.readBody { fields throws(AdminFailure) in
       func mode(_ text: String?, _ name: String) throws(AdminFailure) -> SelfTradePrevention {
         guard let mode = text.flatMap({ SelfTradePrevention(text: $0) }) else {
           let names = SelfTradePrevention.allCases.map(\.text).joined(separator: ", ")
-          throw fields.wrong(name, "must be one of \(names)")
+          throw fields.invalid(name, "must be one of \(names)")
         }
         return mode
       }
@@ -97,13 +90,13 @@ extension AdminContext {
       for element in elements { modes.append(try mode(element.text, "allowed")) }
       let standard = try mode(try fields.text("standard"), "standard")
       guard modes.contains(standard) else {
-        throw fields.wrong("standard", "must be one of the allowed modes")
+        throw fields.invalid("standard", "must be one of the allowed modes")
       }
       return SelfTradeRules(allowing: modes, standard: standard)
     }
-    let symbol = try symbol(name)
+    let symbol = try context.symbol(name)
     let command = SetSelfTradeRules(symbol: symbol.id, rules: rules)
-    return write(.setSelfTradeRules(command)) { _, w in
+    return context.write(.setSelfTradeRules(command)) { _, w in
       w.field("name", symbol.name)
       Self.write(rules, to: &w)
     }
@@ -113,8 +106,8 @@ extension AdminContext {
   /// taker?, buyer?, seller?}`, as fractions. Without `account`, the rates apply to every account
   /// that has no override. `{account?, none: true}` removes the rates.
   func setCommission(_ name: String) throws(AdminRequestError) -> Action {
-    let (accountName, commission) = try reading { fields throws(AdminFailure) in
-      let account = try Self.optionalAccountName("account", &fields)
+    let (accountName, commission) = try context.readBody { fields throws(AdminFailure) in
+      let account = try fields.optionalAccountName("account")
       if try fields.optionalFlag("none") ?? false { return (account, Commission.ended) }
       guard let standard = try Self.layer("standard", &fields) else {
         throw fields.missing("standard")
@@ -131,20 +124,22 @@ extension AdminContext {
         AdminFailure(400, "an order's total commission rate must not exceed 0.1"))
     }
     let account: AccountInfo? =
-      if let accountName { try account(accountName) } else { nil }
-    let symbol = try symbol(name)
+      if let accountName { try context.account(accountName) } else { nil }
+    let symbol = try context.symbol(name)
     let entry = AccountCommission(
       account: account?.id ?? .operator, symbol: symbol.id, commission: commission)
-    if commission == .ended { return end(entry, symbol.name, account?.name) }
-    return write(.setCommission(entry)) { _, w in
+    if commission == .ended { return removeOverride(entry, symbol.name, account?.name) }
+    return context.write(.setCommission(entry)) { _, w in
       w.field("symbol", symbol.name)
       Self.write(account?.name, commission, to: &w)
     }
   }
 
   /// Removes a commission override and returns `{symbol, account, none: true}`.
-  private func end(_ entry: AccountCommission, _ symbol: String, _ account: String?) -> Action {
-    let action = write(.setCommission(entry)) { _, w in
+  private func removeOverride(_ entry: AccountCommission, _ symbol: String, _ account: String?)
+    -> Action
+  {
+    let action = context.write(.setCommission(entry)) { _, w in
       w.field("symbol", symbol)
       w.key("account")
       if let account { w.string(account) } else { w.null() }
@@ -166,10 +161,11 @@ extension AdminContext {
 
   /// Sets from `{offered}` whether the symbol offers the commission discount.
   func setSymbolDiscount(_ name: String) throws(AdminRequestError) -> Action {
-    let isOffered = try reading { fields throws(AdminFailure) in try fields.flag("offered") }
-    let symbol = try symbol(name)
+    let isOffered = try context.readBody { fields throws(AdminFailure) in try fields.flag("offered")
+    }
+    let symbol = try context.symbol(name)
     let command = SetSymbolDiscount(symbol: symbol.id, isOffered: isOffered)
-    return write(.setSymbolDiscount(command)) { _, w in
+    return context.write(.setSymbolDiscount(command)) { _, w in
       w.field("name", symbol.name)
       w.field("offered", isOffered)
     }
@@ -181,7 +177,7 @@ extension AdminContext {
     _ name: String, _ fields: inout AdminFields
   ) throws(AdminFailure) -> CommissionRates? {
     guard let value = fields.value(name) else { return nil }
-    var inner = try AdminFields(value, place: name + ".")
+    var inner = try AdminFields(value, prefix: name + ".")
     let rates = CommissionRates(
       maker: try inner.optionalAmount("maker", scale: 8) ?? 0,
       taker: try inner.optionalAmount("taker", scale: 8) ?? 0,

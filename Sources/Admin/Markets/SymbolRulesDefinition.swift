@@ -34,11 +34,11 @@ extension SymbolDefinition {
   ) throws(AdminFailure) {
     for band in bands {
       guard let value = fields.value(band.name) else { continue }
-      var inner = try AdminFields(value, place: band.name + ".")
-      let most = Int64(PriceBand.multiplierMax)
+      var inner = try AdminFields(value, prefix: band.name + ".")
+      let maximum = Int64(PriceBand.multiplierMax)
       func multiplier(_ name: String) throws(AdminFailure) -> UInt32 {
         let multiplier = try inner.amount(name, scale: 4)
-        guard multiplier <= most else { throw inner.wrong(name, "must be 0 to 1000") }
+        guard multiplier <= maximum else { throw inner.invalid(name, "must be 0 to 1000") }
         return UInt32(multiplier)
       }
       rules[keyPath: band.path] = PriceBand(
@@ -54,7 +54,7 @@ extension SymbolDefinition {
       rules.maxPosition = value
     }
     guard let value = fields.value("trailingDelta") else { return }
-    var inner = try AdminFields(value, place: "trailingDelta.")
+    var inner = try AdminFields(value, prefix: "trailingDelta.")
     for bound in bounds {
       rules[keyPath: bound.path] = UInt32(try inner.integer(bound.name, in: range))
     }

@@ -56,12 +56,14 @@ public struct AdminAPI: Sendable {
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, status: NodeStatus, time: Int64,
     isRetry: Bool = false
   ) -> AdminAction {
-    if let door, let action = LoginHandlers.action(request, door, at: time) {
+    if let authenticator = door, let action = LoginHandlers.action(request, authenticator, at: time)
+    {
       return .exchange(action)
     }
     var caller = AdminCaller.token
     if !authorizes(request) {
-      guard let door, let token = Self.bearer(request).flatMap({ SessionToken($0) }) else {
+      guard let authenticator = door, let token = Self.bearer(request).flatMap({ SessionToken($0) })
+      else {
         return .exchange(.respond(Self.unauthorized("the admin token is missing or wrong")))
       }
       guard token.admits(request.address.ip) else {
@@ -69,10 +71,12 @@ public struct AdminAPI: Sendable {
           .respond(
             Self.unauthorized("this token is valid only from other addresses", code: "address")))
       }
-      let login = door.login(token, catalog.directory, at: time)
+      let login = authenticator.login(token, catalog.directory, at: time)
       // The status route must work without a quorum, so it skips the barrier.
       let isPlain = request.method == "GET" && request.path == Self.prefix + "status"
-      if !isRetry, login == nil || !isPlain { return .exchange(door.refresh(login, at: time)) }
+      if !isRetry, login == nil || !isPlain {
+        return .exchange(authenticator.refresh(login, at: time))
+      }
       guard let login else {
         return .exchange(
           .respond(
@@ -83,7 +87,7 @@ public struct AdminAPI: Sendable {
     }
     let context = AdminContext(
       request: request, catalog: catalog, secrets: secrets, status: status, time: time,
-      isFresh: isRetry, caller: caller, door: door, vault: vault)
+      isFresh: isRetry, caller: caller, authenticator: door, vault: vault)
     do throws(AdminRequestError) {
       return try context.route()
     } catch {
@@ -108,75 +112,4 @@ public struct AdminAPI: Sendable {
 
   /// Returns the HTTP response for the outcome of a control request.
   public static func response(_ outcome: ControlOutcome) -> Response { AdminResponse.of(outcome) }
-}
-
-/// The reason why a request produced no action.
-enum AdminRequestError: Error {
-  case failure(AdminFailure)
-  /// The name is unknown here, but may have just been added through another node.
-  case unknownName(AdminFailure)
-  /// The path does not support the request's method.
-  case wrongMethod(allowed: String)
-}
-
-/// A request and the state needed to handle it.
-struct AdminContext {
-  let request: HTTPRequest
-  let catalog: Catalog
-  let secrets: SecretBox
-  let status: NodeStatus
-  let time: Int64
-  /// Whether the catalog is at least as new as the request.
-  let isFresh: Bool
-  let caller: AdminCaller
-  let door: OperatorAuthenticator?
-  let vault: Vault?
-
-  // MARK: Names
-
-  /// Returns the account with this name or numeric id.
-  func account(_ text: String) throws(AdminRequestError) -> AccountInfo {
-    let byID = text.allSatisfy(\.isNumber) ? UInt64(text).map { AccountID($0) } : nil
-    if let account = byID.map({ catalog.directory.account($0) })
-      ?? catalog.directory.account(named: text)
-    {
-      return account
-    }
-    throw .unknownName(AdminFailure(404, "no such account: \(text.prefix(64))"))
-  }
-
-  func asset(_ name: String) throws(AdminRequestError) -> AssetInfo {
-    if let asset = catalog.asset(named: name) ?? catalog.asset(named: PastedText.name(name)) {
-      return asset
-    }
-    throw .unknownName(AdminFailure(404, "no such asset: \(name.prefix(64))"))
-  }
-
-  func symbol(_ name: String) throws(AdminRequestError) -> SymbolInfo {
-    if let symbol = catalog.symbol(named: name) ?? catalog.symbol(named: PastedText.name(name)) {
-      return symbol
-    }
-    throw .unknownName(AdminFailure(404, "no such symbol: \(name.prefix(64))"))
-  }
-
-  /// Throws if the catalog may be stale, so that the request is retried after a read barrier.
-  func requireFreshCatalog() throws(AdminRequestError) {
-    guard isFresh else { throw .unknownName(AdminFailure(503, "not known yet")) }
-  }
-
-  // MARK: Bodies and commands
-
-  /// Parses the JSON body with `body`, and rejects any field that it did not read.
-  func reading<T>(
-    _ body: (inout AdminFields) throws(AdminFailure) -> T
-  ) throws(AdminRequestError) -> T {
-    do throws(AdminFailure) {
-      var fields = try AdminFields(parsing: request.body)
-      let result = try body(&fields)
-      try fields.finish()
-      return result
-    } catch {
-      throw .failure(error)
-    }
-  }
 }

@@ -24,27 +24,27 @@ enum AdminCaller: Sendable {
 }
 
 extension AdminContext {
-  /// Writes additional members of the 202 response, given the proposal's number. Only the proposer
+  /// Writes additional fields of the 202 response, given the proposal's number. Only the proposer
   /// sees that response, so it delivers secrets that start to work once the proposal is approved.
-  typealias ProposalMembers = @Sendable (UInt64, inout JSONWriter) -> Void
+  typealias ProposalFields = @Sendable (UInt64, inout JSONWriter) -> Void
 
-  /// Submits a command. On success, `answer` writes the response's fields.
+  /// Submits a command. On success, `fields` writes the response's fields.
   func write(
-    _ command: Command, answer: @escaping @Sendable (Reply, inout JSONWriter) -> Void,
-    proposed: @escaping ProposalMembers = { _, _ in }
+    _ command: Command, fields: @escaping @Sendable (Reply, inout JSONWriter) -> Void,
+    proposed: @escaping ProposalFields = { _, _ in }
   ) -> Action {
     proving(command) { command in
       guard let request = self.request(command) else { return Self.tooLong }
-      return .write(request) { self.response($0, answer, proposed) }
+      return .write(request) { self.response($0, fields, proposed) }
     }
   }
 
   /// Submits a command and passes its reply and log index to `then`. A rejection becomes an error
-  /// response unless `refused` returns an action.
+  /// response unless `rejected` returns an action.
   func submit(
-    _ command: Command, refused: @escaping @Sendable (Rejection) -> Action? = { _ in nil },
+    _ command: Command, rejected: @escaping @Sendable (Rejection) -> Action? = { _ in nil },
     then: @escaping @Sendable (Reply, UInt64) -> Action,
-    proposed: @escaping ProposalMembers = { _, _ in }
+    proposed: @escaping ProposalFields = { _, _ in }
   ) -> Action {
     proving(command) { command in
       guard let request = self.request(command) else { return Self.tooLong }
@@ -52,7 +52,7 @@ extension AdminContext {
         if case .reply(let reply, let index, _) = outcome {
           switch reply {
           case .rejected(let rejection):
-            if let action = refused(rejection) { return action }
+            if let action = rejected(rejection) { return action }
           // The command awaits approval, so the follow-up must not run.
           case .proposed: break
           default: return then(reply, index)
@@ -67,15 +67,15 @@ extension AdminContext {
   private func proving(
     _ command: Command, _ submit: @escaping @Sendable (Command) -> Action
   ) -> Action {
-    guard case .person(let login) = caller, let door, let text = request.browser?.code,
-      !text.isEmpty, !command.isStep
+    guard case .person(let login) = caller, let authenticator, let text = request.browser?.code,
+      !text.isEmpty, !command.skipsProof
     else { return submit(command) }
     guard let code = LoginCode(text) else {
       return .respond(
         AdminResponse.error(
           AdminFailure(400, "the code must be a 6-digit authenticator code or a recovery code")))
     }
-    return door.prove(code, login, at: time) { proof in
+    return authenticator.prove(code, login, at: time) { proof in
       submit(.proven(ProvenCommand(proof: proof, command: command)))
     }
   }
@@ -97,8 +97,8 @@ extension AdminContext {
   }
 
   private func response(
-    _ outcome: WriteOutcome, _ answer: (Reply, inout JSONWriter) -> Void,
-    _ proposed: ProposalMembers
+    _ outcome: WriteOutcome, _ fields: (Reply, inout JSONWriter) -> Void,
+    _ proposed: ProposalFields
   ) -> Response {
     if case .overloaded = outcome, !status.ready {
       return AdminResponse.error(AdminFailure(503, "not executed: \(status.reason)"))
@@ -108,13 +108,13 @@ extension AdminContext {
     {
       return AdminResponse.at(index, AdminResponse.error(failure))
     }
-    return AdminResponse.of(outcome, answer, proposed: proposed)
+    return AdminResponse.of(outcome, fields, proposed: proposed)
   }
 
   /// Returns a more specific error for this caller or route, or `nil` to use the general one.
   private func failure(of rejection: Rejection) -> AdminFailure? {
     switch (rejection, caller) {
-    case (.roleMissing, .token): Self.personMissing
+    case (.roleMissing, .token): Self.operatorRequired
     case (.levelRefused, _)
     where !request.path.hasSuffix("/level") && !request.path.hasSuffix("/behaviour"):
       AdminFailure(409, "this needs a newer behaviour version: 'exctl settings behaviour'")
@@ -122,7 +122,7 @@ extension AdminContext {
     }
   }
 
-  static let personMissing = AdminFailure(
+  static let operatorRequired = AdminFailure(
     403, "this requires an operator: log in instead of using the admin token", code: "person")
 }
 
@@ -130,7 +130,7 @@ extension Command {
   /// Whether the command is sent without a second-factor proof. Either the request sends several
   /// commands and the first would consume the code, or the command sets the behaviour version,
   /// which nodes must see unwrapped.
-  fileprivate var isStep: Bool {
+  fileprivate var skipsProof: Bool {
     switch self {
     case .cancelAllOrders, .setBehaviour, .people(.note), .people(.setSecret), .people(.reseal):
       true

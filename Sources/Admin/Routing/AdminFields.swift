@@ -22,16 +22,16 @@ struct AdminFailure: Error, Equatable {
 
 /// The unread fields of a JSON object. Errors name the offending field.
 struct AdminFields {
-  private let place: String
+  private let prefix: String
   private var members: [JSONValue.Field]
 
-  /// `place` prefixes field names in errors, as in `symbols[0].`. It is empty at the top level.
-  init(_ value: JSONValue, place: String = "") throws(AdminFailure) {
+  /// `prefix` prefixes field names in errors, as in `symbols[0].`. It is empty at the top level.
+  init(_ value: JSONValue, prefix: String = "") throws(AdminFailure) {
     guard case .object(let members) = value else {
-      let name = place.isEmpty ? "the body" : String(place.dropLast())
+      let name = prefix.isEmpty ? "the body" : String(prefix.dropLast())
       throw AdminFailure(400, "\(name) must be a JSON object")
     }
-    self.place = place
+    self.prefix = prefix
     self.members = members
   }
 
@@ -63,7 +63,7 @@ struct AdminFields {
 
   mutating func optionalText(_ name: String) throws(AdminFailure) -> String? {
     guard let value = value(name) else { return nil }
-    guard let text = value.text else { throw wrong(name, "must be a string") }
+    guard let text = value.text else { throw invalid(name, "must be a string") }
     return text
   }
 
@@ -77,7 +77,7 @@ struct AdminFields {
   ) throws(AdminFailure) -> Int64? {
     guard let value = value(name) else { return nil }
     guard let integer = value.integer, range.contains(integer) else {
-      throw wrong(name, "must be an integer from \(range.lowerBound) to \(range.upperBound)")
+      throw invalid(name, "must be an integer from \(range.lowerBound) to \(range.upperBound)")
     }
     return integer
   }
@@ -90,7 +90,7 @@ struct AdminFields {
 
   mutating func optionalFlag(_ name: String) throws(AdminFailure) -> Bool? {
     guard let value = value(name) else { return nil }
-    guard case .bool(let flag) = value else { throw wrong(name, "must be true or false") }
+    guard case .bool(let flag) = value else { throw invalid(name, "must be true or false") }
     return flag
   }
 
@@ -101,7 +101,7 @@ struct AdminFields {
 
   mutating func optionalElements(_ name: String) throws(AdminFailure) -> [JSONValue]? {
     guard let value = value(name) else { return nil }
-    guard let elements = value.elements else { throw wrong(name, "must be an array") }
+    guard let elements = value.elements else { throw invalid(name, "must be an array") }
     return elements
   }
 
@@ -112,17 +112,17 @@ struct AdminFields {
     case nil: return nil
     case .string(let string): text = string
     case .number(let literal): text = literal
-    default: throw wrong(name, "must be a decimal string")
+    default: throw invalid(name, "must be a decimal string")
     }
     do throws(PastedText.Failure) {
       return try PastedText.units(text, scale: scale)
     } catch {
       switch error {
       case .ambiguous(let one, let other):
-        throw wrong(name, "is ambiguous: write \(one) or \(other)")
-      case .malformed: throw wrong(name, "is not a decimal number: \(text.prefix(40))")
-      case .tooPrecise: throw wrong(name, "has more than \(scale) decimals")
-      case .overflow: throw wrong(name, "is too large")
+        throw invalid(name, "is ambiguous: write \(one) or \(other)")
+      case .malformed: throw invalid(name, "is not a decimal number: \(text.prefix(40))")
+      case .tooPrecise: throw invalid(name, "has more than \(scale) decimals")
+      case .overflow: throw invalid(name, "is too large")
       }
     }
   }
@@ -134,11 +134,11 @@ struct AdminFields {
 
   // MARK: Messages
 
-  func wrong(_ name: String, _ reason: String) -> AdminFailure {
+  func invalid(_ name: String, _ reason: String) -> AdminFailure {
     AdminFailure(400, "\(label(name)) \(reason)")
   }
 
   func missing(_ name: String) -> AdminFailure { AdminFailure(400, "\(label(name)) is missing") }
 
-  private func label(_ name: String) -> String { "\(place)\(name.prefix(64))" }
+  private func label(_ name: String) -> String { "\(prefix)\(name.prefix(64))" }
 }

@@ -2,9 +2,10 @@
 //
 // Invariant: a response says "not executed" only if the command can never take effect; otherwise it
 // reports an unknown outcome (504).
-// Not here: each route's response fields (AccountHandlers, MarketHandlers).
+// Not here: each route's response fields (the handlers).
 
 import Gateway
+import Market
 import Schema
 import Support
 
@@ -20,10 +21,12 @@ enum AdminResponse {
     }
   }
 
-  /// Returns the response for a command's outcome. `answer` writes the fields of a successful
+  static var unreadable: Response { error(AdminFailure(500, "the stored state could not be read")) }
+
+  /// Returns the response for a command's outcome. `fields` writes the fields of a successful
   /// response. `proposed` writes additional fields if the command awaits approval.
   static func of(
-    _ outcome: WriteOutcome, _ answer: (Reply, inout JSONWriter) -> Void,
+    _ outcome: WriteOutcome, _ fields: (Reply, inout JSONWriter) -> Void,
     proposed: (UInt64, inout JSONWriter) -> Void = { _, _ in }
   ) -> Response {
     switch outcome {
@@ -38,7 +41,7 @@ enum AdminResponse {
       }
       return at(index, response)
     case .reply(let reply, let index, _):
-      return at(index, .json { w in w.object { answer(reply, &$0) } })
+      return at(index, .json { w in w.object { fields(reply, &$0) } })
     case .expired:
       return error(AdminFailure(503, "not executed: timed out before it was committed"))
     case .overloaded:
@@ -58,21 +61,21 @@ enum AdminResponse {
     _ name: StaticString, _ elements: [Element], at index: UInt64,
     rest: (inout JSONWriter) -> Void = { _ in }, _ write: (Element, inout JSONWriter) -> Void
   ) -> Response {
-    let answer = Response.json(capacity: 4096) { w in
+    let response = Response.json(capacity: 4096) { w in
       w.object { w in
         w.key(name)
         w.array { w in for element in elements { w.object { write(element, &$0) } } }
         rest(&w)
       }
     }
-    return at(index, answer)
+    return at(index, response)
   }
 
   /// Tags a response with the log index that it reflects.
-  static func at(_ index: UInt64, _ answer: Response) -> Response {
-    var answer = answer
-    answer.index = index
-    return answer
+  static func at(_ index: UInt64, _ response: Response) -> Response {
+    var response = response
+    response.index = index
+    return response
   }
 
   /// Returns the HTTP status and message for an engine rejection.
@@ -137,5 +140,14 @@ enum AdminResponse {
     case .engineFault: AdminFailure(500, "internal engine error; the command was rolled back")
     default: AdminFailure(400, "refused: \(rejection)")
     }
+  }
+}
+
+extension Action {
+  /// Continues with the current state, and responds with 500 if it cannot be read.
+  static func withState(_ then: @escaping @Sendable (ReadModel) throws -> Action) -> Action {
+    .look(
+      then: { (try? then($0)) ?? .respond(AdminResponse.unreadable) },
+      failure: AdminResponse.unreadable)
   }
 }

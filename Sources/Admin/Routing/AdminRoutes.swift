@@ -5,220 +5,160 @@
 // exist.
 // Not here: matching and enforcement (AdminRouting), who holds a privilege (Schema's Privilege).
 
-import Gateway
-import Replica
 import Schema
 
 extension AdminRoute {
   /// Every route. Paths are relative to `AdminAPI.prefix`.
-  static let all: [AdminRoute] = [cluster, markets, accounts, money, people].flatMap { $0 }
+  static let all: [AdminRoute] = [cluster, markets, accounts, funds, users].flatMap { $0 }
 
   private static let cluster: [AdminRoute] = [
-    get("status", .viewStatus) { api, _ in api.showStatus() },
-    get("members", .viewStatus) { api, _ in .respond(Response(body: api.status.membersJSON())) },
-    get("nodes", .viewStatus) { api, _ in .respond(api.status.nodes) },
-    get("figures", .viewStatus) { api, _ in .respond(api.status.figuresAnswer) },
-    get("demo", .viewStatus) { api, _ in try api.showDemo() },
-    post("demo/kill", .operateCluster) { api, _ in try api.killDemoNode() },
-    get("node/settings", .operateCluster) { api, _ in .respond(api.status.settingsAnswer) },
-    get("node/log", .operateCluster) { api, _ in .respond(api.status.logAnswer) },
-    control("POST", "leader/transfer", .operateCluster) { api, _ in try api.transferLeadership() },
-    control("POST", "members/add", .operateCluster) { api, _ in try api.changeMembers("add") },
-    control("POST", "members/promote", .operateCluster) { api, _ in try api.changeMembers("promote")
-    },
-    control("POST", "members/remove", .operateCluster) { api, _ in try api.changeMembers("remove")
-    },
-    control("POST", "members/replace", .operateCluster) { api, _ in try api.changeMembers("replace")
-    },
-    control("POST", "nodes/{id}/drain", .operateCluster) { api, path in try api.drain(path[0], true)
-    },
-    control("POST", "nodes/{id}/undrain", .operateCluster) { api, path in
-      try api.drain(path[0], false)
-    },
-    control("POST", "verify", .operateCluster) { _, _ in .cluster(.verify) },
-    control("GET", "log", .operateCluster) { api, _ in try api.readLog() },
-    control("POST", "snapshots", .operateCluster) { _, _ in .saveSnapshot },
-    AdminRoute(
-      method: "GET", path: "snapshots/{n}/manifest",
-      access: .privileged([.operateCluster], { api, path in try api.snapshotManifest(path[0]) })),
-    control("GET", "snapshots/{n}/files/{file}", .operateCluster) { api, path in
-      try api.snapshotChunk(path[0], file: path[1])
-    },
-    control("POST", "snapshots/{n}/copied", .operateCluster) { api, path in
-      try api.snapshotCopied(path[0])
-    },
-    post("behaviour", .operateCluster) { api, _ in try api.raiseBehaviour() },
-    post("level", .operateCluster) { api, _ in try api.raiseBehaviour() },
-    post("keys/reseal", .operateCluster) { api, _ in try api.reseal() },
-    post("mail/test", .operateCluster) { api, _ in try api.testMail() },
-    get("events", .viewEvents) { api, _ in try api.listEvents() },
-    get("audit", .viewAudit) { api, _ in try api.listRecords() },
+    route("GET", "status", [.viewStatus], NodeHandlers.showStatus),
+    route("GET", "members", [.viewStatus], NodeHandlers.listMembers),
+    route("GET", "nodes", [.viewStatus], NodeHandlers.listNodes),
+    route("GET", "figures", [.viewStatus], NodeHandlers.showMetrics),
+    route("GET", "demo", [.viewStatus], NodeHandlers.showDemo),
+    route("POST", "demo/kill", [.operateCluster], NodeHandlers.killDemoNode),
+    route("GET", "node/settings", [.operateCluster], NodeHandlers.showSettings),
+    route("GET", "node/log", [.operateCluster], NodeHandlers.showLog),
+    route("POST", "leader/transfer", [.operateCluster], ClusterHandlers.transferLeadership),
+    route("POST", "members/add", [.operateCluster], ClusterHandlers.addMember),
+    route("POST", "members/promote", [.operateCluster], ClusterHandlers.promoteMember),
+    route("POST", "members/remove", [.operateCluster], ClusterHandlers.removeMember),
+    route("POST", "members/replace", [.operateCluster], ClusterHandlers.replaceMember),
+    route("POST", "nodes/{id}/drain", [.operateCluster], ClusterHandlers.drain),
+    route("POST", "nodes/{id}/undrain", [.operateCluster], ClusterHandlers.undrain),
+    route("POST", "verify", [.operateCluster], ClusterHandlers.verify),
+    route("GET", "log", [.operateCluster], ClusterHandlers.readLog),
+    route("POST", "snapshots", [.operateCluster], SnapshotHandlers.save),
+    route("GET", "snapshots/{n}/manifest", [.operateCluster], SnapshotHandlers.manifest),
+    route("GET", "snapshots/{n}/files/{file}", [.operateCluster], SnapshotHandlers.chunk),
+    route("POST", "snapshots/{n}/copied", [.operateCluster], SnapshotHandlers.copied),
+    route("POST", "behaviour", [.operateCluster], SettingsHandlers.raiseBehaviour),
+    route("POST", "level", [.operateCluster], SettingsHandlers.raiseBehaviour),
+    route("POST", "keys/reseal", [.operateCluster], ResealHandlers.reseal),
+    route("POST", "mail/test", [.operateCluster], MailHandlers.testMail),
+    route("GET", "events", [.viewEvents], EventHandlers.listEvents),
+    route("GET", "audit", [.viewAudit], AuditHandlers.listRecords),
   ]
 
   private static let markets: [AdminRoute] = [
-    get("settings", .viewStatus) { api, _ in try api.showSettings() },
-    post("features", .haltMarkets) { api, _ in try api.setFeatures() },
-    post("limits", .configureMarkets) { api, _ in try api.setExchangeLimits() },
-    post("discount", .configureMarkets) { api, _ in try api.setDiscount() },
-    get("assets", .viewStatus) { api, _ in try api.listAssets() },
-    post("assets", .configureMarkets) { api, _ in try api.addAsset() },
-    post("assets/{asset}/limit", .configureMarkets) { api, path in try api.setAssetLimit(path[0]) },
-    get("symbols", .viewStatus) { api, _ in try api.listSymbols() },
-    post("symbols", .configureMarkets) { api, _ in try api.addSymbol() },
-    get("symbols/{symbol}", .viewStatus) { api, path in try api.showSymbol(path[0]) },
-    post("symbols/{symbol}/status", .haltMarkets) { api, path in try api.setSymbolStatus(path[0]) },
-    post("symbols/{symbol}/filters", .configureMarkets) { api, path in try api.setFilters(path[0])
-    },
-    post("symbols/{symbol}/self-trade", .configureMarkets) { api, path in
-      try api.setSelfTrade(path[0])
-    },
-    post("symbols/{symbol}/commission", .setCommission) { api, path in
-      try api.setCommission(path[0])
-    },
-    post("symbols/{symbol}/discount", .configureMarkets) { api, path in
-      try api.setSymbolDiscount(path[0])
-    },
-    get("notice", .viewStatus) { api, _ in try api.showNotice() },
-    post("notice", .setNotice) { api, _ in try api.setNotice() },
+    route("GET", "settings", [.viewStatus], SettingsHandlers.showSettings),
+    route("POST", "features", [.haltMarkets], SettingsHandlers.setFeatures),
+    route("POST", "limits", [.configureMarkets], SettingsHandlers.setExchangeLimits),
+    route("POST", "discount", [.configureMarkets], SettingsHandlers.setDiscount),
+    route("GET", "assets", [.viewStatus], MarketHandlers.listAssets),
+    route("POST", "assets", [.configureMarkets], MarketHandlers.addAsset),
+    route("POST", "assets/{asset}/limit", [.configureMarkets], SettingsHandlers.setAssetLimit),
+    route("GET", "symbols", [.viewStatus], MarketHandlers.listSymbols),
+    route("POST", "symbols", [.configureMarkets], MarketHandlers.addSymbol),
+    route("GET", "symbols/{symbol}", [.viewStatus], SymbolHandlers.showSymbol),
+    route("POST", "symbols/{symbol}/status", [.haltMarkets], MarketHandlers.setSymbolStatus),
+    route("POST", "symbols/{symbol}/filters", [.configureMarkets], SymbolHandlers.setFilters),
+    route("POST", "symbols/{symbol}/self-trade", [.configureMarkets], SymbolHandlers.setSelfTrade),
+    route("POST", "symbols/{symbol}/commission", [.setCommission], SymbolHandlers.setCommission),
+    route(
+      "POST", "symbols/{symbol}/discount", [.configureMarkets], SymbolHandlers.setSymbolDiscount),
+    route("GET", "notice", [.viewStatus], NoticeHandlers.showNotice),
+    route("POST", "notice", [.setNotice], NoticeHandlers.setNotice),
   ]
 
   private static let accounts: [AdminRoute] = [
-    get("accounts", .viewCustomers) { api, _ in try api.listAccounts() },
-    post("accounts", .createAccount, .createSubAccount) { api, _ in try api.createAccount() },
-    get("accounts/{account}", .viewCustomers) { api, path in try api.showAccount(path[0]) },
-    post("accounts/{account}/limits", .limitCustomer) { api, path in try api.setLimits(path[0]) },
-    post("accounts/{account}/discount", .setAccountDiscount) { api, path in
-      try api.setAccountDiscount(path[0])
-    },
-    post("accounts/{account}/trade-group", .limitCustomer) { api, path in
-      try api.setTradeGroup(path[0])
-    },
-    get("accounts/{account}/statement", .viewCustomers) { api, path in
-      try api.showStatement(path[0])
-    },
-    get("accounts/{account}/transfers", .viewCustomers) { api, path in
-      try api.listTransfers(path[0])
-    },
-    post("keys", .createKey) { api, _ in try api.createKey() },
-    post("keys/revoke", .revokeKey) { api, _ in try api.revokeKey() },
-    get("orders", .viewCustomers) { api, _ in try api.listOrders() },
-    post("orders/cancel", .cancelOrders) { api, _ in try api.cancelOrders() },
+    route("GET", "accounts", [.viewCustomers], AccountHandlers.listAccounts),
+    route("POST", "accounts", [.createAccount, .createSubAccount], AccountHandlers.createAccount),
+    route("GET", "accounts/{account}", [.viewCustomers], AccountHandlers.showAccount),
+    route("POST", "accounts/{account}/limits", [.limitCustomer], AccountHandlers.setLimits),
+    route(
+      "POST", "accounts/{account}/discount", [.setAccountDiscount],
+      AccountHandlers.setAccountDiscount),
+    route(
+      "POST", "accounts/{account}/trade-group", [.limitCustomer], AccountHandlers.setTradeGroup),
+    route("GET", "accounts/{account}/statement", [.viewCustomers], ReportHandlers.showStatement),
+    route("GET", "accounts/{account}/transfers", [.viewCustomers], AccountHandlers.listTransfers),
+    route("POST", "keys", [.createKey], KeyHandlers.createKey),
+    route("POST", "keys/revoke", [.revokeKey], KeyHandlers.revokeKey),
+    route("GET", "orders", [.viewCustomers], OrderHandlers.listOrders),
+    route("POST", "orders/cancel", [.cancelOrders], OrderHandlers.cancelOrders),
   ]
 
-  private static let money: [AdminRoute] = [
-    get("deposits", .viewFunds) { api, _ in try api.listDeposits() },
-    post("deposits", .bookFunds) { api, _ in try api.moveFunds(deposit: true) },
-    get("withdrawals", .viewFunds) { api, _ in try api.listWithdrawals() },
-    post("withdrawals", .bookFunds) { api, _ in try api.moveFunds(deposit: false) },
-    post("transfers", .transfer) { api, _ in try api.transfer() },
-    post("withdrawals/request", .requestWithdrawal) { api, _ in try api.requestWithdrawal() },
-    post("withdrawals/approve", .approveWithdrawal) { api, _ in
-      try api.moveWithdrawal(to: .approved)
-    },
-    post("withdrawals/reject", .rejectWithdrawal) { api, _ in try api.moveWithdrawal(to: .rejected)
-    },
-    post("withdrawals/cancel", .cancelWithdrawal) { api, _ in try api.moveWithdrawal(to: .cancelled)
-    },
-    post("withdrawals/sent", .settleWithdrawal) { api, _ in try api.moveWithdrawal(to: .sent) },
-    post("withdrawals/confirm", .settleWithdrawal) { api, _ in
-      try api.moveWithdrawal(to: .confirmed)
-    },
-    post("withdrawals/fail", .failWithdrawal) { api, _ in try api.moveWithdrawal(to: .failed) },
-    post("withdrawals/claim", .runConnector) { api, _ in try api.claim() },
-    post("withdrawals/release", .releaseWithdrawal) { api, _ in try api.release() },
-    get("networks", .viewStatus) { api, _ in try api.listNetworks() },
-    post("networks", .configureNetworks) { api, _ in try api.setNetwork() },
-    get("allowances", .viewStatus) { api, _ in try api.listAllowances() },
-    post("allowances", .configureNetworks) { api, _ in try api.setAllowances() },
-    get("custody/withdrawals", .viewFunds) { api, _ in try api.listPayments() },
-    get("custody/addresses", .viewFunds) { api, _ in try api.listStock() },
-    post("custody/addresses", .addAddresses) { api, _ in try api.addAddresses() },
-    post("custody/deposits", .runConnector) { api, _ in try api.reportDeposit() },
-    get("custody/holdings", .viewFunds) { api, _ in try api.listHoldings() },
-    post("custody/holdings", .runConnector) { api, _ in try api.reportHolding() },
-    get("custody/reversals", .viewFunds) { api, _ in try api.listReversals() },
-    post("custody/reversals/clear", .clearReversal) { api, _ in try api.clearReversal() },
-    get("reports/fees", .viewCustomers) { api, _ in try api.listFees() },
+  private static let funds: [AdminRoute] = [
+    route("GET", "deposits", [.viewFunds], FundsHandlers.listDeposits),
+    route("POST", "deposits", [.bookFunds], FundsHandlers.bookDeposit),
+    route("GET", "withdrawals", [.viewFunds], FundsHandlers.listWithdrawals),
+    route("POST", "withdrawals", [.bookFunds], FundsHandlers.bookWithdrawal),
+    route("POST", "transfers", [.transfer], FundsHandlers.transfer),
+    route("POST", "withdrawals/request", [.requestWithdrawal], FundsHandlers.requestWithdrawal),
+    route("POST", "withdrawals/approve", [.approveWithdrawal], FundsHandlers.approve),
+    route("POST", "withdrawals/reject", [.rejectWithdrawal], FundsHandlers.reject),
+    route("POST", "withdrawals/cancel", [.cancelWithdrawal], FundsHandlers.cancel),
+    route("POST", "withdrawals/sent", [.settleWithdrawal], FundsHandlers.markSent),
+    route("POST", "withdrawals/confirm", [.settleWithdrawal], FundsHandlers.confirm),
+    route("POST", "withdrawals/fail", [.failWithdrawal], FundsHandlers.fail),
+    route("POST", "withdrawals/claim", [.runConnector], CustodyHandlers.claim),
+    route("POST", "withdrawals/release", [.releaseWithdrawal], FundsHandlers.release),
+    route("GET", "networks", [.viewStatus], NetworkHandlers.listNetworks),
+    route("POST", "networks", [.configureNetworks], NetworkHandlers.setNetwork),
+    route("GET", "allowances", [.viewStatus], NetworkHandlers.listLimits),
+    route("POST", "allowances", [.configureNetworks], NetworkHandlers.setLimits),
+    route("GET", "custody/withdrawals", [.viewFunds], CustodyHandlers.listPayments),
+    route("GET", "custody/addresses", [.viewFunds], CustodyHandlers.listAddressPool),
+    route("POST", "custody/addresses", [.addAddresses], CustodyHandlers.addAddresses),
+    route("POST", "custody/deposits", [.runConnector], CustodyHandlers.reportDeposit),
+    route("GET", "custody/holdings", [.viewFunds], CustodyHandlers.listHoldings),
+    route("POST", "custody/holdings", [.runConnector], CustodyHandlers.reportHolding),
+    route("GET", "custody/reversals", [.viewFunds], ReversalHandlers.listReversals),
+    route("POST", "custody/reversals/clear", [.clearReversal], ReversalHandlers.clearReversal),
+    route("GET", "reports/fees", [.viewCustomers], ReportHandlers.listFees),
   ]
 
-  private static let people: [AdminRoute] = [
+  private static let users: [AdminRoute] = [
     AdminRoute(
       method: "POST", path: "login", access: .anonymous({ try LoginHandlers.login($0, $1, at: $2) })
     ),
     AdminRoute(
       method: "POST", path: "accept",
       access: .anonymous({ try LoginHandlers.accept($0, $1, at: $2) })),
-    get("whoami", .viewStatus) { api, _ in try api.showCaller() },
-    post("logout", .viewStatus) { api, _ in try api.logout() },
-    get("people", .viewCustomers) { api, _ in try api.listPeople() },
-    post("people", .inviteCustomer, .inviteWithLevel, .assignOwner, .manageOperators, .recoverAdmin)
-    { api, _ in try api.invite() },
-    get("people/{user}", .viewCustomers) { api, path in try api.showPerson(path[0]) },
-    post("people/{user}/profile", .openProfile) { api, path in
-      try api.openProfile(api.target(path[0]))
-    },
-    post("people/{user}/link", .sendLink, .sendAdminLink) { api, path in try api.sendLink(path[0])
-    },
-    post("people/{user}/password-link", .sendLink, .sendAdminLink) { api, path in
-      try api.sendLink(path[0])
-    },
-    post("people/{user}/lock", .lockCustomer, .lockOperator, .lockLastApprover) { api, path in
-      try api.change(path[0], .state(.locked))
-    },
-    post("people/{user}/unlock", .approveSignUp, .restoreAccess, .manageOperators) { api, path in
-      try api.change(path[0], .state(.active))
-    },
-    post(
-      "people/{user}/close", .closeCustomer, .cancelInvitation, .cancelOperatorInvitation,
-      .manageOperators
-    ) { api, path in try api.change(path[0], .state(.closed)) },
-    post("people/{user}/end-factors", .restoreAccess, .manageOperators) { api, path in
-      try api.change(path[0], .factorEnds(true))
-    },
-    post("people/{user}/keep-factors", .restoreAccess, .manageOperators) { api, path in
-      try api.change(path[0], .factorEnds(false))
-    },
-    post("people/{user}/lift-hold", .restoreAccess) { api, path in
-      try api.change(path[0], .heldUntil(0))
-    },
-    post("people/{user}/end-sessions", .endCustomerSessions, .lockOperator, .endOwnSessions) {
-      api, path in try api.endSessions(path[0])
-    },
-    post("people/{user}/roles", .manageOperators) { api, path in try api.setRoles(path[0]) },
-    post("people/{user}/level", .setLevel) { api, path in try api.setLevel(path[0]) },
-    post("people/{user}/watch", .limitCustomer) { api, path in try api.setWatched(path[0]) },
-    post("people/{user}/erase", .erase) { api, path in try api.erase(path[0]) },
-    post("services", .createService) { api, _ in try api.createService() },
-    get("policy", .viewStatus) { api, _ in try api.showPolicy() },
-    post("policy", .setPolicy) { api, _ in try api.setPolicy() },
-    get("proposals", .viewCustomers) { api, _ in try api.listProposals() },
-    post("proposals/{n}/approve", .decide) { api, path in try api.decide(path[0], agrees: true) },
-    post("proposals/{n}/refuse", .decide) { api, path in try api.decide(path[0], agrees: false) },
+    route("GET", "whoami", [.viewStatus], UserHandlers.showCaller),
+    route("POST", "logout", [.viewStatus], UserHandlers.logout),
+    route("GET", "people", [.viewCustomers], UserHandlers.listUsers),
+    route(
+      "POST", "people",
+      [.inviteCustomer, .inviteWithLevel, .assignOwner, .manageOperators, .recoverAdmin],
+      UserChangeHandlers.invite),
+    route("GET", "people/{user}", [.viewCustomers], UserHandlers.showUser),
+    route("POST", "people/{user}/profile", [.openProfile], UserHandlers.openProfile),
+    route("POST", "people/{user}/link", [.sendLink, .sendAdminLink], UserChangeHandlers.sendLink),
+    route(
+      "POST", "people/{user}/password-link", [.sendLink, .sendAdminLink],
+      UserChangeHandlers.sendLink),
+    route(
+      "POST", "people/{user}/lock", [.lockCustomer, .lockOperator, .lockLastApprover],
+      UserChangeHandlers.lock),
+    route(
+      "POST", "people/{user}/unlock", [.approveSignUp, .restoreAccess, .manageOperators],
+      UserChangeHandlers.unlock),
+    route(
+      "POST", "people/{user}/close",
+      [.closeCustomer, .cancelInvitation, .cancelOperatorInvitation, .manageOperators],
+      UserChangeHandlers.close),
+    route(
+      "POST", "people/{user}/end-factors", [.restoreAccess, .manageOperators],
+      UserChangeHandlers.endFactors),
+    route(
+      "POST", "people/{user}/keep-factors", [.restoreAccess, .manageOperators],
+      UserChangeHandlers.keepFactors),
+    route("POST", "people/{user}/lift-hold", [.restoreAccess], UserChangeHandlers.liftHold),
+    route(
+      "POST", "people/{user}/end-sessions", [.endCustomerSessions, .lockOperator, .endOwnSessions],
+      UserChangeHandlers.endSessions),
+    route("POST", "people/{user}/roles", [.manageOperators], UserChangeHandlers.setRoles),
+    route("POST", "people/{user}/level", [.setLevel], UserChangeHandlers.setLevel),
+    route("POST", "people/{user}/watch", [.limitCustomer], UserChangeHandlers.setWatched),
+    route("POST", "people/{user}/erase", [.erase], UserChangeHandlers.erase),
+    route("POST", "services", [.createService], PolicyHandlers.createService),
+    route("GET", "policy", [.viewStatus], PolicyHandlers.showPolicy),
+    route("POST", "policy", [.setPolicy], PolicyHandlers.setPolicy),
+    route("GET", "proposals", [.viewCustomers], ProposalHandlers.listProposals),
+    route("POST", "proposals/{n}/approve", [.decide], ProposalHandlers.approve),
+    route("POST", "proposals/{n}/refuse", [.decide], ProposalHandlers.reject),
   ]
-
-  private static func get(
-    _ path: String, _ privileges: Privilege..., handler: @escaping Handler<Action>
-  ) -> AdminRoute {
-    AdminRoute(
-      method: "GET", path: path, access: .privileged(privileges, { .exchange(try handler($0, $1)) })
-    )
-  }
-
-  private static func post(
-    _ path: String, _ privileges: Privilege..., handler: @escaping Handler<Action>
-  ) -> AdminRoute {
-    AdminRoute(
-      method: "POST", path: path,
-      access: .privileged(privileges, { .exchange(try handler($0, $1)) }))
-  }
-
-  /// Returns a route that controls the node or the cluster instead of the exchange.
-  private static func control(
-    _ method: String, _ path: String, _ privileges: Privilege...,
-    handler: @escaping Handler<ControlRequest>
-  ) -> AdminRoute {
-    AdminRoute(
-      method: method, path: path, access: .privileged(privileges, { .control(try handler($0, $1)) })
-    )
-  }
 }

@@ -6,15 +6,18 @@ import Gateway
 import Market
 import Schema
 
-extension AdminContext {
+/// The routes for the audit log.
+struct AuditHandlers: AdminHandlers {
+  let context: AdminContext
+
   private static let recordsPerPageMax: Int64 = 5_000
 
   /// Returns audit records as JSON lines, oldest first. Use `?after=NUMBER&limit=N`, or `last=N`
   /// for the latest N. `X-Castle-Next` holds the last record's number. An empty page marks the end.
   func listRecords() throws(AdminRequestError) -> Action {
-    let after = try number("after", in: 0...Int64.max).map { UInt64($0) }
-    let last = try number("last", in: 1...Self.recordsPerPageMax).map { UInt64($0) }
-    let limit = Int(try number("limit", in: 1...Self.recordsPerPageMax) ?? 1_000)
+    let after = try context.queryInteger("after", in: 0...Int64.max).map { UInt64($0) }
+    let last = try context.queryInteger("last", in: 1...Self.recordsPerPageMax).map { UInt64($0) }
+    let limit = Int(try context.queryInteger("limit", in: 1...Self.recordsPerPageMax) ?? 1_000)
     return .read(linearizable: true) { model in
       let head = model.catalog.directory.trail?.number ?? 0
       let cut = model.catalog.directory.trailCut
@@ -26,11 +29,11 @@ extension AdminContext {
           lines += AuditLine.text(record, previous: previous ?? AuditRecord.none)
           (previous, next) = (record.hash, record.number)
         }
-        var answer = Response(body: lines)
-        answer.headers.append(("X-Castle-Next", String(next)))
-        return AdminResponse.at(model.appliedIndex, answer)
+        var response = Response(body: lines)
+        response.headers.append(("X-Castle-Next", String(next)))
+        return AdminResponse.at(model.appliedIndex, response)
       } catch {
-        return Self.unreadable
+        return AdminResponse.unreadable
       }
     }
   }

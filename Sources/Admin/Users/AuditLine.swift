@@ -67,27 +67,27 @@ public struct AuditCheck {
 
   /// Verifies the next line, given without its line break.
   public mutating func take(_ line: [UInt8]) throws(Fault) {
-    let place = "line \(count + 1)"
+    let location = "line \(count + 1)"
     guard let json = try? JSONValue.parse(line),
       let body = json["record"]?.text.flatMap({ Base64.decode($0.utf8) }),
       let previous = json["previous"]?.text.flatMap({ Hex.decode($0.utf8) }),
       let hash = json["hash"]?.text.flatMap({ Hex.decode($0.utf8) }),
       let record = try? AuditCodec.decode(body + hash)
-    else { throw Fault(description: "\(place) is not an audit record") }
+    else { throw Fault(description: "\(location) is not an audit record") }
     if let last {
       guard record.number == last.number + 1 else {
         throw Fault(
           description:
-            "\(place) is record \(record.number), and the one before it is \(last.number): "
+            "\(location) is record \(record.number), and the one before it is \(last.number): "
             + "the records between them are missing")
       }
       guard Hex.encode(previous) == last.hash else {
         throw Fault(
-          description: "\(place) (record \(record.number)) does not follow the one before")
+          description: "\(location) (record \(record.number)) does not follow the one before")
       }
     } else {
       if record.number == 1, previous != AuditRecord.none {
-        throw Fault(description: "\(place) is the first record but refers to a previous one")
+        throw Fault(description: "\(location) is the first record but refers to a previous one")
       }
       start = TrailHead(number: record.number &- 1, hash: previous)
     }
@@ -95,7 +95,7 @@ public struct AuditCheck {
     sum.update(previous)
     sum.update(body)
     guard sum.finish() == hash, AuditLine.text(record, previous: previous).dropLast() == line[...]
-    else { throw Fault(description: "\(place) (record \(record.number)) was changed") }
+    else { throw Fault(description: "\(location) (record \(record.number)) was changed") }
     try checkCut(record)
     count += 1
     last = (record.number, Hex.encode(hash))

@@ -8,7 +8,7 @@ import Schema
 
 enum LoginHandlers {
   /// Returns the action for an unauthenticated route, or `nil` for any other request.
-  static func action(_ request: HTTPRequest, _ door: OperatorAuthenticator, at time: Int64)
+  static func action(_ request: HTTPRequest, _ authenticator: OperatorAuthenticator, at time: Int64)
     -> Action?
   {
     guard request.path.hasPrefix(AdminAPI.prefix),
@@ -17,7 +17,7 @@ enum LoginHandlers {
       case .anonymous(let handler) = route.access
     else { return nil }
     do {
-      return try handler(request, door, time)
+      return try handler(request, authenticator, time)
     } catch {
       let failure = error as? AdminFailure ?? AdminFailure(500, "internal error: \(error)")
       return .respond(AdminResponse.error(failure))
@@ -27,7 +27,7 @@ enum LoginHandlers {
   /// `{name, password, code}` -> `{token, ends, person, roles}`. The client sends the session token
   /// instead of the admin token.
   static func login(
-    _ request: HTTPRequest, _ door: OperatorAuthenticator, at time: Int64
+    _ request: HTTPRequest, _ authenticator: OperatorAuthenticator, at time: Int64
   ) throws(AdminFailure) -> Action {
     var fields = try AdminFields(parsing: request.body)
     let (typed, password) = (try fields.text("name"), try fields.text("password"))
@@ -40,13 +40,13 @@ enum LoginHandlers {
       address: request.address.ip?.description ?? "", program: request.browser?.program ?? "")
     let entry = LoginFlow.Entry(
       name: name, password: password, code: code, scope: .operator, device: device)
-    return door.flow.login(entry, at: time) { opened in
+    return authenticator.flow.login(entry, at: time) { opened in
       .json {
         $0.object {
           $0.field("token", opened.token.text)
           $0.field("ends", opened.end)
           $0.field("person", opened.person.id.value)
-          AdminContext.write(opened.person.roles, to: &$0)
+          UserHandlers.write(opened.person.roles, to: &$0)
         }
       }
     }
@@ -55,21 +55,21 @@ enum LoginHandlers {
   /// Accepts a link with `{token, password}`. A second call adds `{setup, code}` to set up the
   /// second factor.
   static func accept(
-    _ request: HTTPRequest, _ door: OperatorAuthenticator, at time: Int64
+    _ request: HTTPRequest, _ authenticator: OperatorAuthenticator, at time: Int64
   ) throws(AdminFailure) -> Action {
     var fields = try AdminFields(parsing: request.body)
     let sent = OperatorAuthenticator.Acceptance(
       token: try fields.text("token"), password: try fields.text("password"),
       code: try code(&fields), setup: try fields.optionalText("setup"))
     try fields.finish()
-    return door.accept(sent, at: time)
+    return authenticator.accept(sent, at: time)
   }
 
   /// Reads an authenticator code or a recovery code. An empty string counts as absent.
   private static func code(_ fields: inout AdminFields) throws(AdminFailure) -> LoginCode? {
     guard let text = try fields.optionalText("code"), !text.isEmpty else { return nil }
     guard let code = LoginCode(text) else {
-      throw fields.wrong("code", "must be a 6-digit authenticator code or a recovery code")
+      throw fields.invalid("code", "must be a 6-digit authenticator code or a recovery code")
     }
     return code
   }

@@ -5,19 +5,22 @@
 import Gateway
 import Schema
 
-extension AdminContext {
+/// The routes for testing email delivery.
+struct MailHandlers: AdminHandlers {
+  let context: AdminContext
+
   /// Sends a test email to `{address}`. Returns `{address, warning?}` once the mail server accepts
   /// it.
   func testMail() throws(AdminRequestError) -> Action {
-    let letters = try requireAuthenticator().letters
-    let address = try reading { fields throws(AdminFailure) in try fields.text("address") }
+    let letters = try context.requireAuthenticator().letters
+    let address = try context.readBody { fields throws(AdminFailure) in try fields.text("address") }
     guard let letters else {
       throw .failure(AdminFailure(409, "this node has no mail server: start it with --mail-url"))
     }
     guard let name = LoginName(address), name.isMailAddress else {
       throw .failure(AdminFailure(400, "address must be an e-mail address"))
     }
-    return .mail(letters.test(name, at: time), isAwaited: true) { receipt in
+    return .mail(letters.test(name, at: context.time), isAwaited: true) { receipt in
       if let reason = receipt.failure {
         return .respond(
           AdminResponse.error(AdminFailure(502, "the email was not accepted: \(reason)")))

@@ -8,7 +8,10 @@ import Market
 import Schema
 import Support
 
-extension AdminContext {
+/// The routes for the user policy and service logins.
+struct PolicyHandlers: AdminHandlers {
+  let context: AdminContext
+
   private static let signUps: [(name: String, value: PeoplePolicy.SignUp)] = [
     ("off", .off), ("approval", .approval), ("open", .open),
   ]
@@ -28,12 +31,12 @@ extension AdminContext {
   /// Updates the given policy fields and returns the whole policy.
   func setPolicy() throws(AdminRequestError) -> Action {
     // Omitted fields must come from current state, and this node may be behind.
-    try requireFreshCatalog()
-    var policy = catalog.directory.policy
-    policy = try reading { fields throws(AdminFailure) in
+    try context.requireFreshCatalog()
+    var policy = context.catalog.directory.policy
+    policy = try context.readBody { fields throws(AdminFailure) in
       if let name = try fields.optionalText("signUp") {
         guard let found = Self.signUps.first(where: { $0.name == name }) else {
-          throw fields.wrong("signUp", "must be off, approval or open")
+          throw fields.invalid("signUp", "must be off, approval or open")
         }
         policy.signUp = found.value
       }
@@ -49,18 +52,19 @@ extension AdminContext {
         policy.keepDays = UInt16(days)
       }
       if let days = try fields.optionalInteger("auditDays", in: 0...Self.keepDaysMax) {
-        let least = PeoplePolicy.auditDaysMin
-        guard days == 0 || days >= least else {
-          throw fields.wrong("auditDays", "must be 0 (keep forever) or at least \(least)")
+        let minimum = PeoplePolicy.auditDaysMin
+        guard days == 0 || days >= minimum else {
+          throw fields.invalid("auditDays", "must be 0 (keep forever) or at least \(minimum)")
         }
         policy.auditDays = UInt16(days)
       }
-      if let most = try fields.optionalInteger("movementsMax", in: PeoplePolicy.movementsRange) {
-        policy.movementsMax = UInt32(most)
+      if let maximum = try fields.optionalInteger("movementsMax", in: PeoplePolicy.movementsRange) {
+        policy.movementsMax = UInt32(maximum)
       }
       return policy
     }
-    return write(.people(.setPolicy(policy))) { [policy] _, w in Self.write(policy, to: &w) }
+    return context.write(.people(.setPolicy(policy))) { [policy] _, w in Self.write(policy, to: &w)
+    }
   }
 
   private static func write(_ policy: PeoplePolicy, to w: inout JSONWriter) {
@@ -80,9 +84,9 @@ extension AdminContext {
   /// service authenticates with the token, from those addresses, until its sessions are ended. The
   /// token is shown only once: here, or in the 202 response if the command needs approval.
   func createService() throws(AdminRequestError) -> Action {
-    let door = try requireAuthenticator()
-    let (typed, role, addresses) = try reading { fields throws(AdminFailure) in
-      (try fields.text("name"), try fields.text("role"), try Self.addresses(&fields))
+    let authenticator = try context.requireAuthenticator()
+    let (typed, role, addresses) = try context.readBody { fields throws(AdminFailure) in
+      (try fields.text("name"), try fields.text("role"), try fields.ipAllowlist())
     }
     guard let name = LoginName(typed), !name.text.allSatisfy(\.isNumber) else {
       throw .failure(AdminFailure(400, "name must be a short name"))
@@ -90,24 +94,24 @@ extension AdminContext {
     guard let roles = ["custody": Roles.custody, "identity": .identity][role] else {
       throw .failure(AdminFailure(400, "role must be custody or identity"))
     }
-    try checkFree(name, door)
-    let (add, seal) = AddPerson.draw(name, .none, .active, roles, level: 0, door.vault)
+    try context.requireUnusedName(name, authenticator)
+    let (add, seal) = AddPerson.draw(name, .none, .active, roles, level: 0, authenticator.vault)
     let credentials = ServiceCredentials(addresses, seal)
     let service = AddService(
       person: add, token: credentials.hash, addresses: addresses, device: credentials.device)
-    return Self.look { model in
+    return Action.withState { model in
       guard try model.settings().behaviour >= Behaviour.strictApprovals else {
-        return submit(.people(.addPerson(add))) { reply, _ in
-          guard case .person(let id, _) = reply else { return .respond(Self.unreadable) }
-          return door.open(service: id, credentials, at: time) {
+        return context.submit(.people(.addPerson(add))) { reply, _ in
+          guard case .person(let id, _) = reply else { return .respond(AdminResponse.unreadable) }
+          return authenticator.open(service: id, credentials, at: context.time) {
             Self.showService(name, session: $0, credentials)
           }
         }
       }
-      return submit(
+      return context.submit(
         .people(.addService(service)),
         then: { reply, _ in
-          guard case .key(let session) = reply else { return .respond(Self.unreadable) }
+          guard case .key(let session) = reply else { return .respond(AdminResponse.unreadable) }
           return Self.showService(name, session: session, credentials)
         },
         proposed: { number, w in
@@ -120,9 +124,9 @@ extension AdminContext {
   private static func showService(
     _ name: LoginName, session: KeyID, _ credentials: ServiceCredentials
   ) -> Action {
-    look { model in
+    Action.withState { model in
       guard let id = model.catalog.directory.session(session)?.person else {
-        return .respond(unreadable)
+        return .respond(AdminResponse.unreadable)
       }
       return .respond(
         .json { w in

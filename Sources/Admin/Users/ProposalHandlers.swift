@@ -9,31 +9,42 @@ import Market
 import Schema
 import Support
 
-extension AdminContext {
+/// The routes for two-person approval.
+struct ProposalHandlers: AdminHandlers {
+  let context: AdminContext
+
   /// `{"proposals": [{number, person, action, details, command, fields, agreed, ends}]}`, oldest
   /// first. `fields` holds `{name, value}`, and `current` where the command replaces a different
   /// value. `details` is the same as one line.
   func listProposals() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       do {
-        let found = try model.proposals().filter { $0.end > time }.map {
+        let found = try model.proposals().filter { $0.end > context.time }.map {
           ($0, try model.record($0.number)?.note, try fields(of: $0.command, model))
         }
         return AdminResponse.list("proposals", found, at: model.appliedIndex) { item, w in
           Self.write(item.0, item.1, item.2, model.catalog, to: &w)
         }
       } catch {
-        return Self.unreadable
+        return AdminResponse.unreadable
       }
     }
   }
 
-  /// `POST proposals/N/approve`, `.../refuse` -> `{number}`.
-  func decide(_ text: String, agrees: Bool) throws(AdminRequestError) -> Action {
+  func approve(_ number: String) throws(AdminRequestError) -> Action {
+    try decide(number, agrees: true)
+  }
+
+  func reject(_ number: String) throws(AdminRequestError) -> Action {
+    try decide(number, agrees: false)
+  }
+
+  /// Records the decision on a proposal and returns `{number}`.
+  private func decide(_ text: String, agrees: Bool) throws(AdminRequestError) -> Action {
     guard let number = UInt64(text) else {
       throw .failure(AdminFailure(404, "no such proposal: \(text.prefix(20)); give its number"))
     }
-    return write(.people(.decide(Decide(proposal: number, agrees: agrees)))) { _, w in
+    return context.write(.people(.decide(Decide(proposal: number, agrees: agrees)))) { _, w in
       w.field("number", number)
     }
   }
@@ -51,8 +62,10 @@ extension AdminContext {
       guard let id = UInt64(value) else { continue }
       if ["account", "to", "parent"].contains(name) {
         fields.add(name + "Name", catalog.accountName(AccountID(id)))
-      } else if name == "person", let door, let person = catalog.directory.person(PersonID(id)) {
-        fields.add("login", try Self.shownName(of: person, model, door))
+      } else if name == "person", let authenticator = context.authenticator,
+        let person = catalog.directory.person(PersonID(id))
+      {
+        fields.add("login", try UserHandlers.displayName(of: person, model, authenticator))
       }
     }
     switch command {
@@ -71,9 +84,11 @@ extension AdminContext {
   /// approve.
   private func login(of add: AddPerson) -> String {
     let name =
-      door.flatMap { PersonalDataCipher(add.secrets, $0.vault) }?.profile(add.profile).login ?? ""
-    guard add.roles.isEmpty, (try? require(anyOf: [.decide])) == nil else { return name }
-    return Self.masked(name)
+      context.authenticator.flatMap { PersonalDataCipher(add.secrets, $0.vault) }?.profile(
+        add.profile
+      ).login ?? ""
+    guard add.roles.isEmpty, (try? context.require(anyOf: [.decide])) == nil else { return name }
+    return UserHandlers.masked(name)
   }
 
   /// Returns a command that would restore the values that `command` replaces, where these matter to

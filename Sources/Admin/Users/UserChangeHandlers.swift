@@ -9,15 +9,19 @@ import Market
 import Schema
 import Wire
 
-extension AdminContext {
+/// The routes for inviting and changing users.
+struct UserChangeHandlers: AdminHandlers {
+  let context: AdminContext
+
   // MARK: Invitations
 
   /// Invites an operator (`{name, roles}`) or a customer (`{name, account, mail?}`). `account` is
   /// `"new"` or the name of an unowned account. Returns `{person, name, account, link, starts,
   /// ends}`. With `mail`, the link is emailed to the customer and left out of the response.
   func invite() throws(AdminRequestError) -> Action {
-    let door = try requireAuthenticator()
-    let (typed, roles, accountName, level, byMail) = try reading { fields throws(AdminFailure) in
+    let authenticator = try context.requireAuthenticator()
+    let (typed, roles, accountName, level, byMail) = try context.readBody {
+      fields throws(AdminFailure) in
       (
         try fields.text("name"), try Self.roles(&fields) ?? [], try fields.optionalText("account"),
         try fields.optionalInteger("level", in: 0...Int64(Person.levelMax)),
@@ -34,40 +38,32 @@ extension AdminContext {
     guard roles.isDisjoint(with: [.custody, .identity]) else {
       throw .failure(AdminFailure(400, "the custody and identity roles are for services only"))
     }
-    if byMail { try checkMail(to: name, isOperator: !roles.isEmpty, door) }
+    if byMail { try checkMail(to: name, isOperator: !roles.isEmpty, authenticator) }
     let owner: AddPerson.Owner =
       switch accountName {
       case nil: .none
       case "new": .newAccount
-      case let text?: .account(try account(text).id)
+      case let text?: .account(try context.account(text).id)
       }
     var (add, _) = AddPerson.draw(
-      name, owner, .invited, roles, level: UInt8(level ?? 0), door.vault)
-    if (try? require(anyOf: [.viewCustomers])) != nil {
-      try checkFree(name, door)
-    } else if let holder = door.vault.person(named: name, in: catalog.directory) {
+      name, owner, .invited, roles, level: UInt8(level ?? 0), authenticator.vault)
+    if (try? context.require(anyOf: [.viewCustomers])) != nil {
+      try context.requireUnusedName(name, authenticator)
+    } else if let holder = authenticator.vault.person(named: name, in: context.catalog.directory) {
       // The token must not learn who is a customer. The engine checks the permission before the
       // name.
       add.name = holder.name
     }
-    return submit(.people(.addPerson(add))) { reply, _ in
-      guard case .person(let id, _) = reply else { return .respond(Self.unreadable) }
-      return link(.invitation, for: id, door, byMail: byMail)
-    }
-  }
-
-  /// Rejects a name that is in use. The engine alone could miss it during secret rotation, when the
-  /// name may be hashed with the other secret.
-  func checkFree(_ name: LoginName, _ door: OperatorAuthenticator) throws(AdminRequestError) {
-    guard door.vault.person(named: name, in: catalog.directory) == nil else {
-      throw .failure(AdminResponse.failure(of: .personExists))
+    return context.submit(.people(.addPerson(add))) { reply, _ in
+      guard case .person(let id, _) = reply else { return .respond(AdminResponse.unreadable) }
+      return link(.invitation, for: id, authenticator, byMail: byMail)
     }
   }
 
   private func checkMail(
-    to name: LoginName, isOperator: Bool, _ door: OperatorAuthenticator
+    to name: LoginName, isOperator: Bool, _ authenticator: OperatorAuthenticator
   ) throws(AdminRequestError) {
-    guard door.letters != nil else {
+    guard authenticator.letters != nil else {
       throw .failure(AdminFailure(409, "this node has no mail server: start it with --mail-url"))
     }
     guard !isOperator, name.isMailAddress else {
@@ -78,40 +74,41 @@ extension AdminContext {
 
   /// Creates a link from the user's current state, and returns or emails it.
   private func link(
-    _ purpose: Link.Purpose, for id: PersonID, _ door: OperatorAuthenticator, byMail: Bool
+    _ purpose: Link.Purpose, for id: PersonID, _ authenticator: OperatorAuthenticator, byMail: Bool
   ) -> Action {
     .look(
-      then: { [time] model in
+      then: { model in
         guard let person = model.catalog.directory.person(id),
-          let profile = try? Self.profile(of: person, model, door)
-        else { return .respond(Self.unreadable) }
+          let profile = try? UserHandlers.profile(of: person, model, authenticator)
+        else { return .respond(AdminResponse.unreadable) }
         let name = profile.login
-        let link = Link(purpose, for: person, at: time)
-        let token = link.token(door.vault)
-        let answer = AdminResponse.at(
+        let link = Link(purpose, for: person, at: context.time)
+        let token = link.token(authenticator.vault)
+        let response = AdminResponse.at(
           model.appliedIndex,
           .json { w in
             w.object { w in
               w.field("person", id.value)
-              w.field("name", person.isOperator ? name : Self.masked(name))
+              w.field("name", person.isOperator ? name : UserHandlers.masked(name))
               w.key("account")
               let account = model.catalog.directory.account(person.account)
               if let account, !person.isOperator { w.string(account.name) } else { w.null() }
               // Operators accept links on an admin port, so they get a bare token instead of a URL.
               w.key("link")
-              let address = person.isOperator ? token : "\(door.site)/#\(purpose.word)=\(token)"
+              let address =
+                person.isOperator ? token : "\(authenticator.site)/#\(purpose.word)=\(token)"
               if byMail { w.null() } else { w.string(address) }
               w.field("starts", person.isOperator ? max(link.start, person.heldUntil) : link.start)
               w.field("ends", link.end)
             }
           })
-        guard byMail, let letters = door.letters else { return .respond(answer) }
+        guard byMail, let letters = authenticator.letters else { return .respond(response) }
         let mail =
           purpose == .invitation
-          ? letters.invitation(profile, person, at: time)
-          : letters.password(profile, person, at: time)
+          ? letters.invitation(profile, person, at: context.time)
+          : letters.password(profile, person, at: context.time)
         return .mail(mail, isAwaited: true) { receipt in
-          guard let reason = receipt.redactedFailure else { return .respond(answer) }
+          guard let reason = receipt.redactedFailure else { return .respond(response) }
           return .respond(
             AdminResponse.error(
               AdminFailure(502, "the link was created, but the email was not accepted: \(reason)")))
@@ -121,57 +118,84 @@ extension AdminContext {
 
   // MARK: Changes
 
+  func lock(_ name: String) throws(AdminRequestError) -> Action {
+    try change(name, .state(.locked))
+  }
+
+  func unlock(_ name: String) throws(AdminRequestError) -> Action {
+    try change(name, .state(.active))
+  }
+
+  func close(_ name: String) throws(AdminRequestError) -> Action {
+    try change(name, .state(.closed))
+  }
+
+  func endFactors(_ name: String) throws(AdminRequestError) -> Action {
+    try change(name, .factorEnds(true))
+  }
+
+  func keepFactors(_ name: String) throws(AdminRequestError) -> Action {
+    try change(name, .factorEnds(false))
+  }
+
+  func liftHold(_ name: String) throws(AdminRequestError) -> Action {
+    try change(name, .heldUntil(0))
+  }
+
   /// `{note?}`: applies a change that has no parameters. The note gives the reason.
-  func change(_ name: String, _ change: SetPerson.Change) throws(AdminRequestError) -> Action {
-    try set(name, change, try reading(Self.reason))
+  private func change(_ name: String, _ change: SetPerson.Change) throws(AdminRequestError)
+    -> Action
+  {
+    try set(name, change, try context.readBody { fields throws(AdminFailure) in try fields.note() })
   }
 
   /// `{roles, note?}`.
   func setRoles(_ name: String) throws(AdminRequestError) -> Action {
-    let (roles, note) = try reading { fields throws(AdminFailure) in
+    let (roles, note) = try context.readBody { fields throws(AdminFailure) in
       guard let roles = try Self.roles(&fields) else { throw fields.missing("roles") }
-      return (roles, try Self.reason(&fields))
+      return (roles, try fields.note())
     }
     return try set(name, .roles(roles), note)
   }
 
   /// `{level, days?, until?, note?}`.
   func setLevel(_ name: String) throws(AdminRequestError) -> Action {
-    let (level, until, note) = try reading { fields throws(AdminFailure) in
+    let (level, until, note) = try context.readBody { fields throws(AdminFailure) in
       (
-        try fields.integer("level", in: 0...Int64(Person.levelMax)), try end(&fields),
-        try Self.reason(&fields)
+        try fields.integer("level", in: 0...Int64(Person.levelMax)),
+        try fields.expiry(now: context.time),
+        try fields.note()
       )
     }
-    // Whole days, with the one on which it ends.
+    // Round up to whole days.
     let ends = until == 0 ? 0 : UInt16(clamping: (until - 1) / Person.day + 1)
     return try set(name, .level(UInt8(level), ends: ends), note)
   }
 
   /// `{watched, note?}`.
   func setWatched(_ name: String) throws(AdminRequestError) -> Action {
-    let (isWatched, note) = try reading { fields throws(AdminFailure) in
-      (try fields.flag("watched"), try Self.reason(&fields))
+    let (isWatched, note) = try context.readBody { fields throws(AdminFailure) in
+      (try fields.flag("watched"), try fields.note())
     }
     return try set(name, .isWatched(isWatched), note)
   }
 
   func erase(_ name: String) throws(AdminRequestError) -> Action {
     let id = try target(name).id
-    return write(.people(.erasePerson(id))) { _, w in w.field("person", id.value) }
+    return context.write(.people(.erasePerson(id))) { _, w in w.field("person", id.value) }
   }
 
   func endSessions(_ name: String) throws(AdminRequestError) -> Action {
     let id = try target(name).id
-    return write(.people(.endSessions(EndSessions(person: id, which: .all)))) { _, w in
+    return context.write(.people(.endSessions(EndSessions(person: id, which: .all)))) { _, w in
       w.field("person", id.value)
     }
   }
 
   /// Returns the user named by a request whose body must be an empty object.
-  func target(_ name: String) throws(AdminRequestError) -> Person {
-    try reading { _ throws(AdminFailure) in }
-    return try person(name)
+  private func target(_ name: String) throws(AdminRequestError) -> Person {
+    try context.readBody { _ throws(AdminFailure) in }
+    return try context.person(name)
   }
 
   /// Resolves the name after the body was validated, so that an invalid body cannot probe for names
@@ -179,8 +203,9 @@ extension AdminContext {
   private func set(
     _ name: String, _ change: SetPerson.Change, _ note: String
   ) throws(AdminRequestError) -> Action {
-    let id = try person(name).id
-    return write(.people(.setPerson(SetPerson(person: id, change: change, note: note)))) { _, w in
+    let id = try context.person(name).id
+    return context.write(.people(.setPerson(SetPerson(person: id, change: change, note: note)))) {
+      _, w in
       w.field("person", id.value)
     }
   }
@@ -189,36 +214,36 @@ extension AdminContext {
 
   /// `{mail?}`: issues a new invitation to an invited user, and a password link to anybody else.
   func sendLink(_ name: String) throws(AdminRequestError) -> Action {
-    let byMail = try reading { fields throws(AdminFailure) in
+    let byMail = try context.readBody { fields throws(AdminFailure) in
       try fields.optionalFlag("mail") ?? false
     }
-    let person = try person(name)
-    let door = try requireAuthenticator()
+    let person = try context.person(name)
+    let authenticator = try context.requireAuthenticator()
     // These links need a stronger privilege. Only the second factor stops the sender of an
     // operator's link from taking over the login, and an invitation to an existing account grants
     // its funds.
-    let account = catalog.directory.account(person.account)
-    let hasPast =
+    let account = context.catalog.directory.account(person.account)
+    let hasExistingAccount =
       person.state == .invited && account.map { $0.createdAt < person.createdAt } ?? false
-    if person.isOperator || hasPast { try require(anyOf: [.sendAdminLink]) }
+    if person.isOperator || hasExistingAccount { try context.require(anyOf: [.sendAdminLink]) }
     guard [.invited, .active, .pending].contains(person.state) else {
       throw .failure(AdminFailure(409, "this person is \(person.state.text)"))
     }
-    if byMail, door.letters == nil || person.isOperator {
+    if byMail, authenticator.letters == nil || person.isOperator {
       throw .failure(
         AdminFailure(409, "links are mailed to customers only, by a node with --mail-url"))
     }
     // A single operator must not gain access to an account protected only by a password. The second
     // factor counts only if it outlasts the link.
-    let needsCode = person.needsCode(at: time + Link.Purpose.password.life)
+    let needsCode = person.needsCode(at: context.time + Link.Purpose.password.life)
     let isGuarded = byMail || person.isOperator || needsCode
     let purpose: Link.Purpose =
       person.state == .invited ? .invitation : isGuarded ? .password : .laterPassword
-    let from = purpose.wait > 0 ? " from=\(time + purpose.wait)" : ""
+    let from = purpose.wait > 0 ? " from=\(context.time + purpose.wait)" : ""
     let note = AuditNote(
       subject: person.id, action: "person.link", details: "for=\(purpose.word)\(from)")
-    let issue = submit(.people(.note(note))) { _, _ in
-      link(purpose, for: person.id, door, byMail: byMail)
+    let issue = context.submit(.people(.note(note))) { _, _ in
+      link(purpose, for: person.id, authenticator, byMail: byMail)
     }
     guard !byMail, !needsCode, purpose.wait == 0 else { return issue }
     return restrictToRequester(issue, of: person)
@@ -228,11 +253,12 @@ extension AdminContext {
   /// who requested the invitation or the removal of the second factor. Otherwise any admin could
   /// take over a colleague's pending invitation and approve their own proposals.
   private func restrictToRequester(_ issue: Action, of person: Person) -> Action {
-    guard catalog.directory.policy.others > 0, case .person(let login) = caller else {
+    guard context.catalog.directory.policy.others > 0, case .person(let login) = context.caller
+    else {
       return issue
     }
     let action = person.state == .invited ? "person.add" : "person.factorEnds"
-    return Self.look { model in
+    return Action.withState { model in
       guard try model.settings().behaviour >= Behaviour.strictApprovals,
         try Self.lastActor(of: action, on: person.id, model) != login.person.id
       else { return issue }
@@ -262,7 +288,7 @@ extension AdminContext {
     for element in elements {
       guard let role = Roles.names.first(where: { .string($0.1) == element }) else {
         let known = Roles.names.map(\.1).joined(separator: ", ")
-        throw fields.wrong("roles", "may contain only \(known)")
+        throw fields.invalid("roles", "may contain only \(known)")
       }
       roles.insert(role.0)
     }

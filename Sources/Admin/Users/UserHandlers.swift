@@ -11,38 +11,22 @@ import Schema
 import Support
 
 extension AdminContext {
-  private static let personsPerPageMax: Int64 = 1_000
   /// The maximum number of profiles that an operator may open in 24 hours.
   static let profilesPerDay = 200
+}
 
-  func requireAuthenticator() throws(AdminRequestError) -> OperatorAuthenticator {
-    guard let door else {
-      throw .failure(
-        AdminFailure(
-          503, "logins require a cluster secret, and an admin port on loopback or with TLS"))
-    }
-    return door
-  }
+/// The routes for viewing users, and the caller's own session.
+struct UserHandlers: AdminHandlers {
+  let context: AdminContext
 
-  /// Returns the user with this id or login name.
-  func person(_ text: String) throws(AdminRequestError) -> Person {
-    let text = Self.unescaped(text[...])
-    let byNumber = text.allSatisfy(\.isNumber) ? UInt64(text).map { PersonID($0) } : nil
-    if let person = byNumber.flatMap({ catalog.directory.person($0) }) { return person }
-    if let name = LoginName(text), let door,
-      let person = door.vault.person(named: name, in: catalog.directory)
-    {
-      return person
-    }
-    throw .unknownName(AdminFailure(404, "no such person: \(text.prefix(64))"))
-  }
+  private static let usersPerPageMax: Int64 = 1_000
 
   // MARK: Reads
 
   /// Returns the caller as `{person, name, roles, ends}`, or `{"person": null}` for the admin
   /// token.
   func showCaller() throws(AdminRequestError) -> Action {
-    guard case .person(let login) = caller else {
+    guard case .person(let login) = context.caller else {
       return .respond(
         .json { w in
           w.object { w in
@@ -51,9 +35,9 @@ extension AdminContext {
           }
         })
     }
-    let door = try requireAuthenticator()
+    let authenticator = try context.requireAuthenticator()
     return .read(linearizable: true) { model in
-      let name = (try? Self.profile(of: login.person, model, door))?.login
+      let name = (try? Self.profile(of: login.person, model, authenticator))?.login
       return AdminResponse.at(
         model.appliedIndex,
         .json { w in
@@ -69,19 +53,22 @@ extension AdminContext {
 
   /// Ends the session, on every node.
   func logout() throws(AdminRequestError) -> Action {
-    guard case .person(let login) = caller else {
+    guard case .person(let login) = context.caller else {
       throw .failure(AdminFailure(400, "cannot log out: the admin token has no session"))
     }
     let end = EndSessions(person: login.person.id, which: .one(login.session.id))
-    return write(.people(.endSessions(end))) { _, w in w.field("person", login.person.id.value) }
+    return context.write(.people(.endSessions(end))) { _, w in
+      w.field("person", login.person.id.value)
+    }
   }
 
   /// Lists users in id order: `?after=N&limit=N`. `roles=yes` selects operators and services.
-  func listPeople() throws(AdminRequestError) -> Action {
-    let after = try number("after", in: 0...Int64.max).map { PersonID(UInt64($0)) }
-    let limit = Int(try number("limit", in: 1...Self.personsPerPageMax) ?? Self.personsPerPageMax)
-    let onlyOperators = text("roles") == "yes"
-    let door = try requireAuthenticator()
+  func listUsers() throws(AdminRequestError) -> Action {
+    let after = try context.queryInteger("after", in: 0...Int64.max).map { PersonID(UInt64($0)) }
+    let limit = Int(
+      try context.queryInteger("limit", in: 1...Self.usersPerPageMax) ?? Self.usersPerPageMax)
+    let onlyOperators = context.queryText("roles") == "yes"
+    let authenticator = try context.requireAuthenticator()
     return .read(linearizable: true) { model in
       var (found, next): ([(Person, String)], PersonID?) = ([], after)
       do {
@@ -90,13 +77,13 @@ extension AdminContext {
           let wanted = limit - found.count
           let page = model.catalog.directory.persons(after: next, limit: wanted)
           for person in page where person.isOperator || !onlyOperators {
-            found.append((person, try Self.shownName(of: person, model, door)))
+            found.append((person, try Self.displayName(of: person, model, authenticator)))
           }
           next = page.count < wanted ? nil : page.last?.id
           if next == nil || found.count >= limit { break }
         }
       } catch {
-        return Self.unreadable
+        return AdminResponse.unreadable
       }
       return AdminResponse.list(
         "people", found, at: model.appliedIndex,
@@ -109,13 +96,13 @@ extension AdminContext {
   }
 
   /// Returns a user's list entry together with their sessions.
-  func showPerson(_ name: String) throws(AdminRequestError) -> Action {
-    let id = try person(name).id
-    let door = try requireAuthenticator()
+  func showUser(_ name: String) throws(AdminRequestError) -> Action {
+    let id = try context.person(name).id
+    let authenticator = try context.requireAuthenticator()
     return .read(linearizable: true) { model in
       guard let person = model.catalog.directory.person(id),
-        let name = try? Self.shownName(of: person, model, door)
-      else { return Self.unreadable }
+        let name = try? Self.displayName(of: person, model, authenticator)
+      else { return AdminResponse.unreadable }
       return AdminResponse.at(
         model.appliedIndex,
         .json(capacity: 1024) { w in
@@ -129,25 +116,30 @@ extension AdminContext {
 
   /// Writes an audit record, then returns the decrypted profile `{person, name, calledName,
   /// sessions}`, including each session's IP address and user agent.
-  func openProfile(_ person: Person) throws(AdminRequestError) -> Action {
-    let door = try requireAuthenticator()
+  func openProfile(_ name: String) throws(AdminRequestError) -> Action {
+    try context.readBody { _ throws(AdminFailure) in }
+    let person = try context.person(name)
+    let authenticator = try context.requireAuthenticator()
     let note = AuditNote(subject: person.id, action: "profile.open", details: "")
-    let open = submit(.people(.note(note))) { _, _ in
+    let open = context.submit(.people(.note(note))) { _, _ in
       .look(
         then: { model in
-          .respond((try? Self.profileAnswer(person, model, door)) ?? Self.unreadable)
+          .respond(
+            (try? Self.profileResponse(person, model, authenticator)) ?? AdminResponse.unreadable)
         }, failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")))
     }
-    guard case .person(let login) = caller else { return open }
+    guard case .person(let login) = context.caller else { return open }
     return .look(
-      then: { [time] model in
+      then: { model in
         guard
-          let count = try? Self.profilesOpened(by: login.person.id, since: time - Self.day, model)
-        else { return .respond(Self.unreadable) }
-        guard count < Self.profilesPerDay else {
+          let count = try? Self.profilesOpened(
+            by: login.person.id, since: context.time - microsecondsPerDay, model)
+        else { return .respond(AdminResponse.unreadable) }
+        guard count < AdminContext.profilesPerDay else {
           return .respond(
             AdminResponse.error(
-              AdminFailure(429, "you have opened \(Self.profilesPerDay) profiles within a day")))
+              AdminFailure(
+                429, "you have opened \(AdminContext.profilesPerDay) profiles within a day")))
         }
         return open
       }, failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")))
@@ -157,7 +149,7 @@ extension AdminContext {
     by reader: PersonID, since start: Int64, _ model: ReadModel
   ) throws -> Int {
     var (count, before): (Int, UInt64?) = (0, nil)
-    while count < profilesPerDay {
+    while count < AdminContext.profilesPerDay {
       let page = try model.records(of: reader, before: before, limit: 500)
       let recent = page.filter { $0.stamp >= start }
       count += recent.count { $0.person == reader && $0.note.action == "profile.open" }
@@ -167,11 +159,11 @@ extension AdminContext {
     return count
   }
 
-  private static func profileAnswer(
-    _ person: Person, _ model: ReadModel, _ door: OperatorAuthenticator
+  private static func profileResponse(
+    _ person: Person, _ model: ReadModel, _ authenticator: OperatorAuthenticator
   ) throws -> Response {
     guard let secrets = try model.secrets(of: person.id),
-      let seal = PersonalDataCipher(secrets, door.vault)
+      let seal = PersonalDataCipher(secrets, authenticator.vault)
     else { return AdminResponse.error(AdminFailure(409, "this person is erased")) }
     let profile = seal.profile(try model.profile(of: person.id) ?? [])
     let sessions = try model.catalog.directory.sessions(of: person.id).map { session in
@@ -201,19 +193,19 @@ extension AdminContext {
   // MARK: Names
 
   static func profile(
-    of person: Person, _ model: ReadModel, _ door: OperatorAuthenticator
+    of person: Person, _ model: ReadModel, _ authenticator: OperatorAuthenticator
   ) throws -> Profile? {
-    guard let seal = PersonalDataCipher(try model.secrets(of: person.id), door.vault),
+    guard let seal = PersonalDataCipher(try model.secrets(of: person.id), authenticator.vault),
       let sealed = try model.profile(of: person.id)
     else { return nil }
     return seal.profile(sealed)
   }
 
   /// Returns an operator's full login name, or a customer's first character and email domain.
-  static func shownName(
-    of person: Person, _ model: ReadModel, _ door: OperatorAuthenticator
+  static func displayName(
+    of person: Person, _ model: ReadModel, _ authenticator: OperatorAuthenticator
   ) throws -> String {
-    let name = try profile(of: person, model, door)?.login ?? ""
+    let name = try profile(of: person, model, authenticator)?.login ?? ""
     return person.isOperator ? name : masked(name)
   }
 

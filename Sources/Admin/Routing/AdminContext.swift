@@ -1,0 +1,174 @@
+// AdminContext: one authenticated admin request. Gives handlers its query, its body and the objects
+// that it names.
+//
+// Not here: submitting commands (AdminContext+Commands), permissions (AdminRouting).
+
+import CustomerAPI
+import Gateway
+import Market
+import Schema
+import Support
+
+/// The reason why a request produced no action.
+enum AdminRequestError: Error {
+  case failure(AdminFailure)
+  /// The name is unknown here, but may have just been added through another node.
+  case unknownName(AdminFailure)
+  /// The path does not support the request's method.
+  case wrongMethod(allowed: String)
+}
+
+/// A request and the state needed to handle it.
+struct AdminContext {
+  let request: HTTPRequest
+  let catalog: Catalog
+  let secrets: SecretBox
+  let status: NodeStatus
+  let time: Int64
+  /// Whether the catalog is at least as new as the request.
+  let isFresh: Bool
+  let caller: AdminCaller
+  let authenticator: OperatorAuthenticator?
+  let vault: Vault?
+
+  // MARK: Names
+
+  /// Returns the account with this name or numeric id.
+  func account(_ text: String) throws(AdminRequestError) -> AccountInfo {
+    let byID = text.allSatisfy(\.isNumber) ? UInt64(text).map { AccountID($0) } : nil
+    if let account = byID.map({ catalog.directory.account($0) })
+      ?? catalog.directory.account(named: text)
+    {
+      return account
+    }
+    throw .unknownName(AdminFailure(404, "no such account: \(text.prefix(64))"))
+  }
+
+  func asset(_ name: String) throws(AdminRequestError) -> AssetInfo {
+    if let asset = catalog.asset(named: name) ?? catalog.asset(named: PastedText.name(name)) {
+      return asset
+    }
+    throw .unknownName(AdminFailure(404, "no such asset: \(name.prefix(64))"))
+  }
+
+  func symbol(_ name: String) throws(AdminRequestError) -> SymbolInfo {
+    if let symbol = catalog.symbol(named: name) ?? catalog.symbol(named: PastedText.name(name)) {
+      return symbol
+    }
+    throw .unknownName(AdminFailure(404, "no such symbol: \(name.prefix(64))"))
+  }
+
+  /// Resolves the `asset` field, ignoring case. The catalog must be up to date.
+  func asset(in fields: inout AdminFields) throws(AdminFailure) -> AssetInfo {
+    let name = PlainText.trimmed(try fields.text("asset"))
+    guard let asset = catalog.asset(named: name) ?? catalog.asset(named: PastedText.name(name))
+    else {
+      throw AdminFailure(404, "no such asset: \(name.prefix(64))")
+    }
+    return asset
+  }
+
+  /// Returns the user with this id or login name.
+  func person(_ text: String) throws(AdminRequestError) -> Person {
+    let text = Self.unescaped(text[...])
+    let byNumber = text.allSatisfy(\.isNumber) ? UInt64(text).map { PersonID($0) } : nil
+    if let person = byNumber.flatMap({ catalog.directory.person($0) }) { return person }
+    if let name = LoginName(text), let authenticator,
+      let person = authenticator.vault.person(named: name, in: catalog.directory)
+    {
+      return person
+    }
+    throw .unknownName(AdminFailure(404, "no such person: \(text.prefix(64))"))
+  }
+
+  // MARK: Preconditions
+
+  func requireAuthenticator() throws(AdminRequestError) -> OperatorAuthenticator {
+    guard let authenticator else {
+      throw .failure(
+        AdminFailure(
+          503, "logins require a cluster secret, and an admin port on loopback or with TLS"))
+    }
+    return authenticator
+  }
+
+  /// Rejects a name that is in use. The engine alone could miss it during secret rotation, when the
+  /// name may be hashed with the other secret.
+  func requireUnusedName(_ name: LoginName, _ authenticator: OperatorAuthenticator)
+    throws(AdminRequestError)
+  {
+    guard authenticator.vault.person(named: name, in: catalog.directory) == nil else {
+      throw .failure(AdminResponse.failure(of: .personExists))
+    }
+  }
+
+  /// Rejects the request before it reaches the log, where a node of an older version could not
+  /// decode it.
+  func requireSymbolCorrections(_ problem: String) throws(AdminRequestError) {
+    let needed = Behaviour.symbolCorrections
+    guard status.replica.behaviour < needed else { return }
+    throw .failure(
+      AdminFailure(
+        400,
+        "\(problem) below behaviour version \(needed): run 'exctl settings behaviour \(needed)'"))
+  }
+
+  /// Throws if the catalog may be stale, so that the request is retried after a read barrier.
+  func requireFreshCatalog() throws(AdminRequestError) {
+    guard isFresh else { throw .unknownName(AdminFailure(503, "not known yet")) }
+  }
+
+  // MARK: Query and body
+
+  /// Returns an integer query parameter, or `nil` if it is absent.
+  func queryInteger(_ name: String, in range: ClosedRange<Int64>) throws(AdminRequestError)
+    -> Int64?
+  {
+    guard let text = queryText(name) else { return nil }
+    guard let value = Int64(text), range.contains(value) else {
+      let bounds = "\(range.lowerBound) to \(range.upperBound)"
+      throw .failure(AdminFailure(400, "\(name) must be an integer from \(bounds)"))
+    }
+    return value
+  }
+
+  /// Returns a percent-decoded query parameter, or `nil` if it is absent.
+  func queryText(_ name: String) -> String? {
+    let query = String(decoding: request.query, as: UTF8.self)
+    for part in query.split(separator: "&") where part.hasPrefix(name + "=") {
+      return Self.unescaped(part.dropFirst(name.count + 1))
+    }
+    return nil
+  }
+
+  private static func unescaped(_ text: Substring) -> String {
+    var bytes: [UInt8] = []
+    var rest = text.utf8[...]
+    while let byte = rest.popFirst() {
+      let digits = rest.prefix(2)
+      if byte == UInt8(ascii: "%"), digits.count == 2,
+        let value = UInt8(String(decoding: digits, as: UTF8.self), radix: 16)
+      {
+        bytes.append(value)
+        rest = rest.dropFirst(2)
+      } else {
+        bytes.append(byte)
+      }
+    }
+    return String(decoding: bytes, as: UTF8.self)
+  }
+
+  /// Parses the JSON body with `body`, and rejects any field that it did not read.
+  func readBody<T>(
+    _ body: (inout AdminFields) throws(AdminFailure) -> T
+  ) throws(AdminRequestError) -> T {
+    do throws(AdminFailure) {
+      var fields = try AdminFields(parsing: request.body)
+      let result = try body(&fields)
+      try fields.finish()
+      return result
+    } catch {
+      throw .failure(error)
+    }
+  }
+}

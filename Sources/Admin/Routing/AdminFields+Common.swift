@@ -1,0 +1,130 @@
+// AdminFields+Common: reads the fields that the requests of several resources share.
+
+import Gateway
+import Schema
+import Support
+import Wire
+
+let microsecondsPerDay: Int64 = 86_400_000_000
+
+extension AdminFields {
+  /// Reads an account name, or an account id given as a number or a string.
+  mutating func accountName(
+    _ name: String
+  ) throws(AdminFailure) -> String {
+    guard let account = try optionalAccountName(name) else { throw missing(name) }
+    return account
+  }
+
+  mutating func optionalAccountName(
+    _ name: String
+  ) throws(AdminFailure) -> String? {
+    switch value(name) {
+    case .string(let text): return text
+    case .number(let text): return text
+    case nil: return nil
+    default: throw invalid(name, "must be a name or an id")
+    }
+  }
+
+  mutating func permissions() throws(AdminFailure) -> Permissions? {
+    guard let names = try optionalElements("permissions") else { return nil }
+    var permissions: Permissions = []
+    for name in names {
+      switch name {
+      case .string("trade"): permissions.insert(.trade)
+      case .string("withdraw"): permissions.insert(.withdraw)
+      case .string("transfer"): permissions.insert(.transfer)
+      default:
+        throw invalid(
+          "permissions", "may hold \"trade\", \"withdraw\" and \"transfer\" only")
+      }
+    }
+    return permissions
+  }
+
+  /// Reads the positive `amount` of an asset.
+  mutating func amount(
+    of asset: AssetInfo
+  ) throws(AdminFailure) -> Int64 {
+    let amount = try self.amount("amount", scale: Int(asset.scale))
+    guard amount > 0 else { throw invalid("amount", "must be above 0") }
+    return amount
+  }
+
+  /// Reads the optional `note`. Joins its words with `-`, because audit values cannot contain
+  /// spaces.
+  mutating func note() throws(AdminFailure) -> String {
+    let note = (try optionalText("note") ?? "").split(whereSeparator: \.isWhitespace)
+      .joined(separator: "-")
+    guard isPrintable(note, 0...CommandCodec.Limit.address) else {
+      throw invalid("note", "must be up to 128 characters of ASCII")
+    }
+    return note
+  }
+
+  /// Reads the `id` of a deposit, withdrawal or transfer.
+  mutating func movementID() throws(AdminFailure) -> String {
+    let id = try text("id")
+    guard isPrintable(id, 1...CommandCodec.Limit.evidence) else {
+      throw invalid("id", "must be 1 to 64 printable ASCII characters without spaces")
+    }
+    return id
+  }
+
+  /// Reads the `network` field and converts it to upper case.
+  mutating func networkName() throws(AdminFailure) -> String {
+    let name = PlainText.trimmed(try text("network")).uppercased()
+    let isPlain = name.utf8.allSatisfy {
+      (0x41...0x5A).contains($0) || (0x30...0x39).contains($0) || $0 == 0x2D
+    }
+    guard isPlain, (1...CommandCodec.Limit.network).contains(name.utf8.count) else {
+      throw invalid("network", "must be 1 to 20 letters, digits and '-', such as BTC")
+    }
+    return name
+  }
+
+  /// Reads the IP allowlist in `addresses`. An empty list allows any address.
+  mutating func ipAllowlist() throws(AdminFailure) -> [AddressRange] {
+    var ranges: [AddressRange] = []
+    for value in try optionalElements("addresses") ?? [] {
+      let text = PlainText.trimmed(value.text ?? "")
+      guard let range = AddressRange(text) else {
+        throw invalid(
+          "addresses",
+          "contains '\(text.prefix(50))', which is not an IP address or a range such as 10.0.0.0/8")
+      }
+      if !ranges.contains(range) { ranges.append(range) }
+    }
+    guard ranges.count <= KeyTerms.rangesMax else {
+      throw invalid("addresses", "can have at most \(KeyTerms.rangesMax) ranges")
+    }
+    return ranges
+  }
+
+  /// Reads the expiry time from `days` (relative) or `until` (a date). Returns 0 if neither is
+  /// given.
+  mutating func expiry(now time: Int64) throws(AdminFailure) -> Int64 {
+    let days = try optionalInteger("days", in: 1...36_500)
+    let until: Int64?
+    switch value("until") {
+    case nil: return days.map { time + $0 * microsecondsPerDay } ?? 0
+    case .string(let text): until = CivilTime.end(PlainText.trimmed(text))
+    // Microseconds, as in responses.
+    case .number(let text): until = Int64(text)
+    default: until = nil
+    }
+    guard days == nil else { throw invalid("until", "and days cannot be used together") }
+    guard let end = until else {
+      throw invalid("until", "must be a date (UTC) such as 2030-12-31 or 2030-12-31T18:00")
+    }
+    guard end > time else { throw invalid("until", "is in the past") }
+    return end
+  }
+
+}
+
+/// Returns whether `text` is printable ASCII without spaces, with a length in `count`.
+func isPrintable(_ text: String, _ count: ClosedRange<Int>) -> Bool {
+  count.contains(text.utf8.count) && text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
+}
