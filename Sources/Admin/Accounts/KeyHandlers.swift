@@ -1,4 +1,4 @@
-// KeyHandlers: admin routes for API keys.
+// KeyHandlers: admin routes for API keys, with their permissions, IP allowlists and expiry.
 //
 // Invariants: a secret is returned once, on creation, and is stored only in encrypted form. Input
 // that may be a private key is never stored or echoed.
@@ -77,7 +77,7 @@ struct KeyHandlers: AdminHandlers {
     terms.end = try fields.expiry(now: context.time)
     let maximum = CommandCodec.Limit.label
     guard terms.isValid else {
-      throw fields.invalid("label", "must have at most \(maximum) bytes, and no line breaks")
+      throw fields.invalid("label", "must be a single line of at most \(maximum) bytes")
     }
     return terms
   }

@@ -66,7 +66,9 @@ struct OrderHandlers: AdminHandlers {
         var symbols: [SymbolID] = []
         for order in orders where symbols.last != order.symbol { symbols.append(order.symbol) }
         return cancel(account, symbols[...], count: 0)
-      }, failure: AdminResponse.error(AdminFailure(503, "not executed: the orders were not read")))
+      },
+      failure: AdminResponse.error(
+        AdminFailure(503, "not executed: the open orders could not be read")))
   }
 
   /// Cancels the account's orders one symbol at a time.
@@ -95,7 +97,10 @@ struct OrderHandlers: AdminHandlers {
         case .keyUnknown:
           .respond(
             AdminResponse.error(
-              AdminFailure(409, "this needs behaviour version \(Behaviour.people)")))
+              AdminFailure(
+                409,
+                "cancelling orders requires behaviour version \(Behaviour.people); see 'exctl settings behaviour'"
+              )))
         default: nil
         }
       },

@@ -66,7 +66,7 @@ struct ClusterHandlers: AdminHandlers {
   /// log files may still hold entries that are about to be overwritten.
   func readLog() throws(AdminRequestError) -> ControlRequest {
     guard let from = try context.queryInteger("from", in: Self.ids) else {
-      throw .failure(AdminFailure(400, "from is missing: the index of the first entry"))
+      throw .failure(AdminFailure(400, "from is missing; pass the index of the first entry"))
     }
     guard let exchange = UInt64(context.status.replica.exchangeID, radix: 16) else {
       throw .failure(AdminFailure(503, "this node has not joined an exchange yet"))
@@ -140,8 +140,8 @@ extension AdminResponse {
       error(
         AdminFailure(
           503,
-          leader.map { "not done: only the leader does this; ask node \($0)" }
-            ?? "not done: the cluster has no leader",
+          leader.map { "not executed: this node is not the leader; send the request to node \($0)" }
+            ?? "not executed: the cluster has no leader",
           code: MembershipError(.notLeader(leader: leader)).code))
     case .unknown:
       error(AdminFailure(504, "outcome unknown: check the cluster's status before retrying"))

@@ -30,7 +30,8 @@ struct EventHandlers: AdminHandlers {
       let start = position ?? EventNumber(index: model.oldestEvent, ordinal: 0)
       guard start.index >= model.oldestEvent else { return Self.gone(oldest: model.oldestEvent) }
       guard start.index <= model.appliedIndex + 1 else {
-        return Self.replaced("\(start) has not happened: the log ends at \(model.appliedIndex)")
+        return Self.replaced(
+          "event \(start) does not exist yet: the log ends at index \(model.appliedIndex)")
       }
       do {
         guard try mark.map(model.knows) ?? true else {

@@ -85,7 +85,7 @@ struct NodeHandlers: AdminHandlers {
       throw .failure(AdminFailure(404, "no such node: \(id)"))
     }
     guard demo.kill(id) else {
-      throw .failure(AdminFailure(503, "the demo's folder cannot be written"))
+      throw .failure(AdminFailure(503, "cannot write to the demo's data directory"))
     }
     return .respond(.json(status: 202) { $0.object { $0.field("id", id) } })
   }

@@ -1,4 +1,4 @@
-// ResealHandlers: re-encrypts all stored secrets with the next cluster secret.
+// ResealHandlers: key rotation. Re-encrypts all stored secrets with the next cluster secret.
 //
 //   POST keys/reseal  {"key", "person"}
 //     -> {"secret", "moved", "key", "person", "done", "lostKeys", "lostPersons"}
@@ -33,20 +33,19 @@ struct ResealHandlers: AdminHandlers {
     try context.requireFreshCatalog()
     let wanted = vault.secrets.wanted
     let isFirst = key == 0 && person == 0
-    if isFirst || context.catalog.directory.secret != wanted { try checkMembers(know: wanted) }
-    let part: @Sendable () -> Action = {
-      move(after: KeyID(key), PersonID(person), to: wanted, vault)
+    if isFirst || context.catalog.directory.secret != wanted { try requireMembers(have: wanted) }
+    let nextBatch: @Sendable () -> Action = {
+      reencrypt(after: KeyID(key), PersonID(person), to: wanted, vault)
     }
-    if context.catalog.directory.secret == wanted { return part() }
-    return context.submit(.people(.setSecret(wanted))) { _, _ in part() }
+    if context.catalog.directory.secret == wanted { return nextBatch() }
+    return context.submit(.people(.setSecret(wanted))) { _, _ in nextBatch() }
   }
 
-  private func checkMembers(know secret: SecretName) throws(AdminRequestError) {
-    for member in context.status.replica.members where member.member.id != context.status.replica.id
-    {
-      let id = member.member.id
-      guard let (statusReport, receivedAt) = context.status.statusReport[id],
-        context.status.time - receivedAt < Self.reportAgeMax
+  private func requireMembers(have secret: SecretName) throws(AdminRequestError) {
+    let status = context.status
+    for id in status.replica.members.map(\.member.id) where id != status.replica.id {
+      guard let (statusReport, receivedAt) = status.statusReport[id],
+        status.time - receivedAt < Self.reportAgeMax
       else {
         throw .failure(
           AdminFailure(
@@ -58,13 +57,13 @@ struct ResealHandlers: AdminHandlers {
         throw .failure(
           AdminFailure(
             409,
-            "node \(id) does not know the new secret, according to its last report: start it with "
+            "node \(id) does not have the new secret, according to its last report: start it with "
               + "--next-secret-file, or retry if you just did", code: "secretMissing"))
       }
     }
   }
 
-  private func move(
+  private func reencrypt(
     after key: KeyID, _ person: PersonID, to secret: SecretName, _ vault: Vault
   ) -> Action {
     .look(

@@ -1,4 +1,5 @@
-// CustodyHandlers: routes for the custody connector: payments, addresses, deposits and holdings.
+// CustodyHandlers: routes for the custody connector: payments, addresses, deposits, and the
+// wallet holdings for reserve reconciliation.
 //
 // Invariants: every call is safe to repeat; a payment is returned exactly as it must be signed and,
 // once claimed, only to the connector that claimed it.
@@ -63,7 +64,9 @@ struct CustodyHandlers: AdminHandlers {
                   w.field("repeated", result.isRepeated)
                 }
               }))
-        }, failure: AdminResponse.error(AdminFailure(503, "claimed, but it could not be read")))
+        },
+        failure: AdminResponse.error(
+          AdminFailure(503, "the withdrawal was claimed but could not be read; repeat the claim")))
     }
   }
 
@@ -118,7 +121,7 @@ struct CustodyHandlers: AdminHandlers {
       texts.allSatisfy({ isPrintable($0, 1...CommandCodec.Limit.address) })
     else {
       throw fields.invalid(
-        "addresses", "must hold 1 to \(maximum) addresses of up to 128 characters")
+        "addresses", "must contain 1 to \(maximum) addresses of up to 128 characters")
     }
     return texts
   }
@@ -244,7 +247,7 @@ struct CustodyHandlers: AdminHandlers {
     let (asset, amount) = try context.readBody { fields throws(AdminFailure) in
       let asset = try context.asset(in: &fields)
       let amount = try fields.amount("amount", scale: Int(asset.scale))
-      guard amount >= 0 else { throw fields.invalid("amount", "must not be below 0") }
+      guard amount >= 0 else { throw fields.invalid("amount", "must not be negative") }
       return (asset, amount)
     }
     return context.write(.money(.reportHolding(asset: asset.id, amount: amount))) { _, w in

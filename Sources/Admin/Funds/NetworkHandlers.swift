@@ -163,7 +163,7 @@ struct NetworkHandlers: AdminHandlers {
         return (asset, [try Self.allowance(of: asset, &fields)])
       }
       guard (1...Allowance.countMax).contains(levels.count) else {
-        throw fields.invalid("levels", "must hold 1 to \(Allowance.countMax) levels")
+        throw fields.invalid("levels", "must contain 1 to \(Allowance.countMax) levels")
       }
       var allowances: [Allowance] = []
       for (index, level) in levels.enumerated() {

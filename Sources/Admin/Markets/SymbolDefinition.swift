@@ -156,7 +156,7 @@ enum SymbolDefinition {
     let factor = try fields.amount("factor", scale: 8)
     guard factor <= Amounts.rateUnit else {
       throw fields.invalid(
-        "factor", "must be 0 to 1: what the standard commission is multiplied by")
+        "factor", "must be 0 to 1; it multiplies the standard commission")
     }
     return factor
   }

@@ -64,12 +64,12 @@ public struct AdminAPI: Sendable {
     if !authorizes(request) {
       guard let authenticator = door, let token = Self.bearer(request).flatMap({ SessionToken($0) })
       else {
-        return .exchange(.respond(Self.unauthorized("the admin token is missing or wrong")))
+        return .exchange(.respond(Self.unauthorized("the admin token is missing or invalid")))
       }
       guard token.admits(request.address.ip) else {
         return .exchange(
           .respond(
-            Self.unauthorized("this token is valid only from other addresses", code: "address")))
+            Self.unauthorized("this address is not in the token's IP allowlist", code: "address")))
       }
       let login = authenticator.login(token, catalog.directory, at: time)
       // The status route must work without a quorum, so it skips the barrier.

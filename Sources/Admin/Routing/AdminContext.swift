@@ -78,7 +78,7 @@ struct AdminContext {
     {
       return person
     }
-    throw .unknownName(AdminFailure(404, "no such person: \(text.prefix(64))"))
+    throw .unknownName(AdminFailure(404, "no such user: \(text.prefix(64))"))
   }
 
   // MARK: Preconditions
@@ -115,7 +115,9 @@ struct AdminContext {
 
   /// Throws if the catalog may be stale, so that the request is retried after a read barrier.
   func requireFreshCatalog() throws(AdminRequestError) {
-    guard isFresh else { throw .unknownName(AdminFailure(503, "not known yet")) }
+    guard isFresh else {
+      throw .unknownName(AdminFailure(503, "this node's state may be out of date; retry"))
+    }
   }
 
   // MARK: Query and body

@@ -9,16 +9,12 @@ let microsecondsPerDay: Int64 = 86_400_000_000
 
 extension AdminFields {
   /// Reads an account name, or an account id given as a number or a string.
-  mutating func accountName(
-    _ name: String
-  ) throws(AdminFailure) -> String {
+  mutating func accountName(_ name: String) throws(AdminFailure) -> String {
     guard let account = try optionalAccountName(name) else { throw missing(name) }
     return account
   }
 
-  mutating func optionalAccountName(
-    _ name: String
-  ) throws(AdminFailure) -> String? {
+  mutating func optionalAccountName(_ name: String) throws(AdminFailure) -> String? {
     switch value(name) {
     case .string(let text): return text
     case .number(let text): return text
@@ -37,16 +33,14 @@ extension AdminFields {
       case .string("transfer"): permissions.insert(.transfer)
       default:
         throw invalid(
-          "permissions", "may hold \"trade\", \"withdraw\" and \"transfer\" only")
+          "permissions", "may contain only trade, withdraw, transfer")
       }
     }
     return permissions
   }
 
   /// Reads the positive `amount` of an asset.
-  mutating func amount(
-    of asset: AssetInfo
-  ) throws(AdminFailure) -> Int64 {
+  mutating func amount(of asset: AssetInfo) throws(AdminFailure) -> Int64 {
     let amount = try self.amount("amount", scale: Int(asset.scale))
     guard amount > 0 else { throw invalid("amount", "must be above 0") }
     return amount
@@ -58,7 +52,7 @@ extension AdminFields {
     let note = (try optionalText("note") ?? "").split(whereSeparator: \.isWhitespace)
       .joined(separator: "-")
     guard isPrintable(note, 0...CommandCodec.Limit.address) else {
-      throw invalid("note", "must be up to 128 characters of ASCII")
+      throw invalid("note", "must be up to 128 ASCII characters")
     }
     return note
   }

@@ -90,7 +90,7 @@ enum AdminResponse {
     case .assetExists: AdminFailure(409, "the asset already exists with a different scale")
     case .symbolExists: AdminFailure(409, "the symbol already exists")
     case .fundsIDReused:
-      AdminFailure(409, "the id was already used with other contents; use a new id")
+      AdminFailure(409, "the id was already used for a different request; use a new id")
     case .insufficientBalance: AdminFailure(409, "the account's free balance is insufficient")
     case .limitReached: AdminFailure(409, "an engine limit has been reached")
     case .invalidDefinition: AdminFailure(400, "the definition has an out-of-range value")
@@ -105,8 +105,9 @@ enum AdminResponse {
       AdminFailure(
         409, "the behaviour version can only be raised, up to the newest that this binary supports")
     case .featureRefused: AdminFailure(409, "this feature is disabled")
-    case .personUnknown: AdminFailure(404, "no such person")
-    case .personExists: AdminFailure(409, "this name is taken, or the account has an owner")
+    case .personUnknown: AdminFailure(404, "no such user")
+    case .personExists:
+      AdminFailure(409, "this name is already in use, or the account already has an owner")
     case .personStateRefused: AdminFailure(409, "the user's current state does not allow this")
     case .personKept:
       AdminFailure(
@@ -122,14 +123,19 @@ enum AdminResponse {
       AdminFailure(404, "no such proposal: it was already decided or has expired")
     case .proposalOutdated:
       AdminFailure(
-        409, "these terms or credentials changed after the proposal: refuse it and propose again")
+        409,
+        "the affected settings or credentials changed after the proposal; reject it and propose again"
+      )
     case .sessionUnknown:
       AdminFailure(401, "your session has expired or was ended: log in again", code: "login")
     case .networkClosed:
       AdminFailure(409, "the network is closed, or the daily limit is 0 at this verification level")
-    case .addressesOut: AdminFailure(409, "the network has no unused address left")
+    case .addressesOut:
+      AdminFailure(
+        409, "the network has no unused deposit addresses; add some with 'exctl address add'")
     case .addressUnknown: AdminFailure(404, "the address is not assigned to any account")
-    case .depositDiffers: AdminFailure(409, "this deposit was already reported with other contents")
+    case .depositDiffers:
+      AdminFailure(409, "this deposit was already reported with different details")
     case .depositCredited:
       AdminFailure(
         409, "this report contradicts a deposit that was credited before; review the deposit")
@@ -138,7 +144,7 @@ enum AdminResponse {
     case .claimedByOther: AdminFailure(409, "another connector has claimed the withdrawal")
     case .deadlinePassed: AdminFailure(503, "not executed: the request timed out")
     case .engineFault: AdminFailure(500, "internal engine error; the command was rolled back")
-    default: AdminFailure(400, "refused: \(rejection)")
+    default: AdminFailure(400, "rejected: \(rejection)")
     }
   }
 }

@@ -1,4 +1,4 @@
-// AuditLine: formats audit records as JSON lines that can be verified offline.
+// AuditLine: formats the tamper-evident audit log as JSON lines that can be verified offline.
 //
 // Each line holds readable fields, the record's bytes, the previous line's hash, and a hash of
 // those last two. Changing or removing a line within the chain would require a SHA-256 collision.
@@ -78,12 +78,13 @@ public struct AuditCheck {
       guard record.number == last.number + 1 else {
         throw Fault(
           description:
-            "\(location) is record \(record.number), and the one before it is \(last.number): "
+            "\(location) is record \(record.number), but the previous line is record \(last.number); "
             + "the records between them are missing")
       }
       guard Hex.encode(previous) == last.hash else {
         throw Fault(
-          description: "\(location) (record \(record.number)) does not follow the one before")
+          description:
+            "\(location) (record \(record.number)) does not match the hash of the previous record")
       }
     } else {
       if record.number == 1, previous != AuditRecord.none {
@@ -109,7 +110,8 @@ public struct AuditCheck {
     else { return }
     throw Fault(
       description:
-        "the first line does not follow record \(start.number) as record \(record.number) has it")
+        "the first line does not match the hash of record \(start.number) that record \(record.number) logged"
+    )
   }
 }
 

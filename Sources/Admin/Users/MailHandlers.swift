@@ -18,7 +18,7 @@ struct MailHandlers: AdminHandlers {
       throw .failure(AdminFailure(409, "this node has no mail server: start it with --mail-url"))
     }
     guard let name = LoginName(address), name.isMailAddress else {
-      throw .failure(AdminFailure(400, "address must be an e-mail address"))
+      throw .failure(AdminFailure(400, "address must be an email address"))
     }
     return .mail(letters.test(name, at: context.time), isAwaited: true) { receipt in
       if let reason = receipt.failure {

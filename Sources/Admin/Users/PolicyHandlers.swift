@@ -1,4 +1,5 @@
-// PolicyHandlers: admin routes for the user policy and for service logins.
+// PolicyHandlers: admin routes for service logins and for the user policy: sign-up, two-person
+// approval, and the retention of personal data and of the audit log.
 //
 // Not here: enforcing the policy (Engine).
 
@@ -89,7 +90,7 @@ struct PolicyHandlers: AdminHandlers {
       (try fields.text("name"), try fields.text("role"), try fields.ipAllowlist())
     }
     guard let name = LoginName(typed), !name.text.allSatisfy(\.isNumber) else {
-      throw .failure(AdminFailure(400, "name must be a short name"))
+      throw .failure(AdminFailure(400, "name must be a valid login name and not only digits"))
     }
     guard let roles = ["custody": Roles.custody, "identity": .identity][role] else {
       throw .failure(AdminFailure(400, "role must be custody or identity"))

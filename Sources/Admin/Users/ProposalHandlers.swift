@@ -1,4 +1,5 @@
-// ProposalHandlers: lists the commands that wait for approval, and approves or rejects them.
+// ProposalHandlers: two-person approval (the four-eyes principle). Lists pending proposals, and
+// approves or rejects them.
 //
 // Invariant: a proposal is rendered from its stored command, so the approver sees exactly what will
 // run.
@@ -42,7 +43,8 @@ struct ProposalHandlers: AdminHandlers {
   /// Records the decision on a proposal and returns `{number}`.
   private func decide(_ text: String, agrees: Bool) throws(AdminRequestError) -> Action {
     guard let number = UInt64(text) else {
-      throw .failure(AdminFailure(404, "no such proposal: \(text.prefix(20)); give its number"))
+      throw .failure(
+        AdminFailure(404, "no such proposal: \(text.prefix(20)); expected a proposal number"))
     }
     return context.write(.people(.decide(Decide(proposal: number, agrees: agrees)))) { _, w in
       w.field("number", number)

@@ -29,7 +29,8 @@ struct UserChangeHandlers: AdminHandlers {
       )
     }
     guard let name = LoginName(typed), !name.text.allSatisfy(\.isNumber) else {
-      throw .failure(AdminFailure(400, "name must be an e-mail address or a short name"))
+      throw .failure(
+        AdminFailure(400, "name must be an email address or a login name that is not only digits"))
     }
     guard roles.isEmpty != (accountName == nil) else {
       throw .failure(
@@ -113,7 +114,12 @@ struct UserChangeHandlers: AdminHandlers {
             AdminResponse.error(
               AdminFailure(502, "the link was created, but the email was not accepted: \(reason)")))
         }
-      }, failure: AdminResponse.error(AdminFailure(503, "done, but the link could not be created")))
+      },
+      failure: AdminResponse.error(
+        AdminFailure(
+          503,
+          "the change was made, but the link could not be created; run 'exctl person password-link'"
+        )))
   }
 
   // MARK: Changes
@@ -227,11 +233,12 @@ struct UserChangeHandlers: AdminHandlers {
       person.state == .invited && account.map { $0.createdAt < person.createdAt } ?? false
     if person.isOperator || hasExistingAccount { try context.require(anyOf: [.sendAdminLink]) }
     guard [.invited, .active, .pending].contains(person.state) else {
-      throw .failure(AdminFailure(409, "this person is \(person.state.text)"))
+      throw .failure(AdminFailure(409, "cannot create a link: the user is \(person.state.text)"))
     }
     if byMail, authenticator.letters == nil || person.isOperator {
       throw .failure(
-        AdminFailure(409, "links are mailed to customers only, by a node with --mail-url"))
+        AdminFailure(
+          409, "links can be emailed only to customers, and only by a node with --mail-url"))
     }
     // A single operator must not gain access to an account protected only by a password. The second
     // factor counts only if it outlasts the link.

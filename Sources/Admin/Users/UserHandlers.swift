@@ -139,7 +139,9 @@ struct UserHandlers: AdminHandlers {
           return .respond(
             AdminResponse.error(
               AdminFailure(
-                429, "you have opened \(AdminContext.profilesPerDay) profiles within a day")))
+                429,
+                "you have reached the limit of \(AdminContext.profilesPerDay) profile views in 24 hours"
+              )))
         }
         return open
       }, failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")))
@@ -164,7 +166,9 @@ struct UserHandlers: AdminHandlers {
   ) throws -> Response {
     guard let secrets = try model.secrets(of: person.id),
       let seal = PersonalDataCipher(secrets, authenticator.vault)
-    else { return AdminResponse.error(AdminFailure(409, "this person is erased")) }
+    else {
+      return AdminResponse.error(AdminFailure(409, "this user's personal data has been erased"))
+    }
     let profile = seal.profile(try model.profile(of: person.id) ?? [])
     let sessions = try model.catalog.directory.sessions(of: person.id).map { session in
       (session, seal.device(try model.device(of: session.id) ?? []))
