@@ -40,13 +40,14 @@ func writeAll(_ bytes: [UInt8], to descriptor: Int32, _ name: String) throws(Ctl
 enum Lines {
   private static let lineMax = 1 << 20
 
-  static func each(of path: String, _ body: ([UInt8]) throws -> Void) throws {
+  /// Passes each non-empty line to `body`, with its line number.
+  static func each(of path: String, _ body: ([UInt8], Int) throws -> Void) throws {
     guard let file = fopen(path, "r") else {
       throw CtlFailure(errnoAt: path)
     }
     defer { fclose(file) }
     var line: UnsafeMutablePointer<CChar>?
-    var size = 0
+    var (size, number) = (0, 0)
     defer { free(line) }
     while case let count = getline(&line, &size, file), count > 0 {
       guard count <= lineMax, let line else {
@@ -54,7 +55,8 @@ enum Lines {
       }
       var bytes = UnsafeBufferPointer(start: line, count: count).map { UInt8(bitPattern: $0) }
       while let last = bytes.last, last == 0x0A || last == 0x0D { bytes.removeLast() }
-      if !bytes.isEmpty { try body(bytes) }
+      number += 1
+      if !bytes.isEmpty { try body(bytes, number) }
     }
     guard ferror(file) == 0 else { throw CtlFailure(errnoAt: path) }
   }

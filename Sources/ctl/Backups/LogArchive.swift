@@ -73,8 +73,8 @@ struct LogArchive {
   ///
   /// - Parameters:
   ///   - snapshot: the index of the newest snapshot.
-  ///   - others: the indexes of the snapshots in the destination. A new archive begins, and an interrupted one resumes, after
-  ///     the oldest snapshot whose log a node still has, so that it leaves no avoidable gap.
+  ///   - others: the indexes of the snapshots in the destination. A new archive begins, and an interrupted one resumes,
+  ///     after the oldest snapshot whose log a node still has, so that it leaves no avoidable gap.
   mutating func follow(
     _ client: AdminClient, snapshot: UInt64, others: [UInt64]
   ) throws(CtlFailure) -> Outcome {

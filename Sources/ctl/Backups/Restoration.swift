@@ -149,19 +149,18 @@ struct Restoration {
 
   /// Reads the users to erase from a file of audit records or user numbers.
   static func users(in file: String) throws -> [PersonID] {
-    var (users, count) = ([PersonID](), 0)
-    try Lines.each(of: file) { line in
-      count += 1
+    var users: [PersonID] = []
+    try Lines.each(of: file) { line, lineNumber in
       let text = PlainText.trimmed(String(decoding: line, as: UTF8.self))
       if text.isEmpty { return }
       if let number = UInt64(text) { return users.append(PersonID(number)) }
       guard let record = try? JSONValue.parse(line), let action = record["action"]?.text else {
         throw CtlFailure(
-          "\(file), line \(count): expected an audit record or a user number")
+          "\(file), line \(lineNumber): expected an audit record or a user number")
       }
       guard action == "person.erase" else { return }
       guard let user = record["about"]?.integer.flatMap({ UInt64(exactly: $0) }) else {
-        throw CtlFailure("\(file), line \(count): expected a user number in the field 'about'")
+        throw CtlFailure("\(file), line \(lineNumber): expected a user number in the field 'about'")
       }
       users.append(PersonID(user))
     }

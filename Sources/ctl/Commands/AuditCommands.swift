@@ -89,7 +89,7 @@ struct AuditCommand: ParsableCommand {
       }
       var (check, isFound) = (AuditCheck(), wanted == nil)
       do {
-        try Lines.each(of: file) { line in
+        try Lines.each(of: file) { line, _ in
           try check.take(line)
           if let wanted, check.last?.hash.hasPrefix(wanted) == true { isFound = true }
         }
