@@ -1,0 +1,57 @@
+// InputFileTests: the token file, the session file and the list of erased users.
+
+import Schema
+import TestSupport
+import Testing
+
+@testable import exctl
+
+@Suite struct InputFileTests {
+  private let directory = TemporaryDirectory()
+
+  private func token(_ name: String, _ text: String) throws -> String {
+    let path = try directory.write(name, text.utf8)
+    let options = try ClusterOptions.parse([
+      "--admin-urls", "node.invalid:1", "--admin-token-file", path,
+    ])
+    return try options.client().token
+  }
+
+  @Test func `a token file may come from any editor`() throws {
+    #expect(try token("windows", "\u{FEFF}\r\n secret \r\n") == "secret")
+    #expect(message { try token("empty", "\n") }.contains(directory.file("empty")))
+    #expect(message { try token("spaces", "two words") }.contains("printable ASCII"))
+    #expect(
+      message { try token("large", String(repeating: "a", count: 4097)) }.contains(
+        "longer than 4096"))
+  }
+
+  @Test func `logging in never overwrites the admin token`() throws {
+    let path = try directory.write("admin.token", "0123456789abcdef\n".utf8)
+    #expect(message { try SessionFile(path) }.contains("choose another file"))
+    #expect(message { try SessionFile(directory.file("new")) } == "")
+  }
+
+  private func erased(_ name: String, _ text: String) throws -> [UInt64] {
+    try Restoration.users(in: directory.write(name, text.utf8)).map(\.value)
+  }
+
+  @Test func `erased users are numbers or audit records`() throws {
+    let records =
+      #"{"action":"person.erase","about":5}"# + "\n" + #"{"action":"person.add","about":6}"#
+    #expect(try erased("mixed", " 3 \r\n\r\n" + records) == [3, 5])
+    #expect(try erased("empty", "").isEmpty)
+  }
+
+  @Test(arguments: ["ada", "-1", #"{"about":5}"#, #"{"action":"person.erase","about":-1}"#])
+  func `an invalid erased user is reported with its line number`(line: String) {
+    #expect(message { try erased("invalid", "3\n\n" + line) }.contains("line 3: expected"))
+  }
+
+  @Test func `an unreadable list of erased users is not an empty list`() {
+    #expect(
+      message { try Restoration.users(in: directory.path) } == "\(directory.path): Is a directory")
+    #expect(
+      message { try Restoration.users(in: directory.file("missing")) }.contains("No such file"))
+  }
+}

@@ -1,0 +1,92 @@
+// LogArchiveTests: archiving the log, and reading it back despite gaps, overlaps and corrupt files.
+
+import Storage
+import Testing
+
+@testable import Remote
+@testable import exctl
+
+@Suite struct LogArchiveTests {
+  private let backup = MemoryDestination()
+
+  /// Archives from a node that has the entries in `log` and returns them one at a time.
+  private func archive(
+    log: ClosedRange<UInt64>, snapshot: UInt64, others: [UInt64] = []
+  ) throws -> LogArchive.Outcome {
+    let cluster = FakeCluster(nodes: 1) { _, path in
+      guard let from = UInt64(path.dropFirst("log?from=".count)) else {
+        return .status(200, #"{"ready":true,"commitIndex":\#(log.upperBound)}"#)
+      }
+      guard from >= log.lowerBound else { return .status(410, #"{"error":"gone","code":"cut"}"#) }
+      return .success(HTTPClientResponse(status: 200, body: logPage(from...from).encoded))
+    }
+    var archive = backup.archive
+    return try archive.follow(cluster.client, snapshot: snapshot, others: others)
+  }
+
+  @Test func `archiving starts after the oldest snapshot and resumes where it stopped`() throws {
+    #expect(try archive(log: 1...7, snapshot: 6, others: [4, 6]) == .upTo(7))
+    #expect(try archive(log: 8...9, snapshot: 6, others: [4, 6]) == .upTo(9))
+    #expect(try backup.replayed(after: 4) == [5, 6, 7, 8, 9])
+  }
+
+  @Test func `entries that the nodes no longer have require a new snapshot`() throws {
+    backup.addLog(1...3)
+    #expect(try archive(log: 8...10, snapshot: 2) == .needsSnapshot)
+    #expect(try archive(log: 8...10, snapshot: 8, others: [2]) == .upTo(10))
+    #expect(try backup.replayed(after: 8) == [9, 10])
+    #expect(try archive(log: 8...10, snapshot: 2) == .needsSnapshot)
+  }
+
+  @Test func `merging small files loses no entry`() throws {
+    #expect(try archive(log: 1...258, snapshot: 0) == .upTo(258))
+    #expect(backup.files.count == 3)
+    #expect(try backup.replayed(after: 0) == Array(1...258))
+  }
+
+  @Test func `overlapping files yield each entry once`() throws {
+    backup.addLog(1...4, 3...6)
+    #expect(try backup.replayed(after: 1) == [2, 3, 4, 5, 6])
+    #expect(try backup.replayed(after: 1, upTo: 3) == [2, 3])
+  }
+
+  @Test func `a gap names the missing entries and the last restorable index`() throws {
+    backup.addLog(1...3, 7...9)
+    #expect(
+      message { try backup.replayed(after: 0) }
+        == "memory: entries 4 to 6 are missing; the last restorable index is 3 (--to-index 3)")
+    #expect(try backup.replayed(after: 0, upTo: 3) == [1, 2, 3])
+    #expect(try backup.replayed(after: 6) == [7, 8, 9])
+  }
+
+  @Test func `a corrupt file stops only the restores that need it`() throws {
+    backup.addLog(1...3, 7...9)
+    let name = backup.add(logPage(4...6))
+    backup.files[name]?.removeLast(9)
+    #expect(message { try backup.replayed(after: 0) }.contains("\(name) is corrupt"))
+    #expect(try backup.replayed(after: 0, upTo: 3) == [1, 2, 3])
+    #expect(try backup.replayed(after: 6) == [7, 8, 9])
+  }
+
+  @Test func `a file from another exchange or another history is rejected`() {
+    backup.addLog(1...3)
+    backup.add(logPage(4...6, lineage: 0xbb))
+    #expect(
+      message { try backup.replayed(after: 0) }.contains("belongs to exchange 00000000000000bb"))
+    backup.add(logPage(4...6, term: 2))
+    #expect(
+      message { try backup.replayed(after: 0) }.contains("does not continue the preceding log"))
+  }
+
+  @Test func `a time selects the last entry at or before it`() throws {
+    #expect(try backup.archive.index(at: 0) == nil)
+    backup.addLog(3...5, 6...8, 12...14)
+    let cases: [Int: UInt64] = [0: 2, 3: 3, 5: 5, 6: 6, 12: 12, 99: 14]
+    for (second, index) in cases {
+      #expect(try backup.archive.index(at: microseconds(second)) == index)
+    }
+    #expect(try backup.archive.index(at: microseconds(6) - 1) == 5)
+    #expect(
+      message { try backup.archive.index(at: microseconds(10)) }.contains("9 to 11 are missing"))
+  }
+}
