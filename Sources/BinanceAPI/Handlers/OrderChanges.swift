@@ -3,7 +3,7 @@
 // A cancel-replace has two halves, and its status reports how many succeeded. A failed half
 // contains the error it would have returned alone. Castle's own ALL_OR_NOTHING mode returns a plain
 // error.
-// Not here: execution (Engine), parsing the new order (OrderParser).
+// Not here: execution (Engine), building the commands (CommandBuilder).
 
 import Gateway
 import Market
@@ -15,28 +15,14 @@ enum OrderChanges {
   static func replace(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
-    let parser = OrderParser(parameters: parameters, catalog: catalog, account: caller.account.id)
-    let order = try parser.parse()
-    let name = try OrderName(parser, id: "cancelOrderId", text: "cancelOrigClientOrderId")
-    let cancel = CancelOrder(
-      account: caller.account.id, symbol: order.symbol.id, orderID: name.id,
-      originalClientOrderID: name.clientID ?? .empty,
-      cancelClientOrderID: try parser.newClientOrderID("cancelNewClientOrderId"),
-      restriction: try Orders.restriction(parameters))
-    let command = CancelReplace(
-      cancel: cancel, order: order.command, mode: try mode(parameters),
-      overLimit: try overLimit(parameters))
-    if command.mode == .allOrNothing {
-      guard command.overLimit == .doNothing else { throw .combination }
-      // Until the version is raised, the cluster may have nodes that cannot decode this mode.
-      guard catalog.behaviour >= Behaviour.atomicReplace else { throw .allOrNothingUnavailable }
-    }
+    let replace = try CommandBuilder(parameters, catalog, account: caller.account.id)
+      .cancelReplace()
+    let new = replace.newOrder
     let answer = ReplaceResponse(
-      orders: OrderJSON(order.symbol, catalog, parameters.timeUnit), response: order.response,
-      group: caller.account.tradeGroup, assets: CommissionAssets(catalog),
-      placing: .order(order.command.type, order.command.conditional), mode: command.mode,
-      limits: caller.account.limits, now: parameters.now)
-    return .write(.cancelReplace(command), asked: .cancelReplace) { reply in
+      orders: OrderJSON(new.symbol, catalog, parameters.timeUnit), response: new.responseType,
+      group: caller.account.tradeGroup, assets: CommissionAssets(catalog), placing: new.kind,
+      mode: replace.mode, limits: caller.account.limits, now: parameters.now)
+    return .write(replace.command, asked: .cancelReplace) { reply in
       guard case .replaced(let replaced) = reply else { return nil }
       return answer.render(replaced)
     }
@@ -45,17 +31,10 @@ enum OrderChanges {
   static func amend(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
-    let symbol = try parameters.symbol(catalog)
-    let parser = OrderParser(parameters: parameters, catalog: catalog, account: caller.account.id)
-    let name = try OrderName(parser)
-    let amend = AmendOrder(
-      account: caller.account.id, symbol: symbol.id, orderID: name.id,
-      originalClientOrderID: name.clientID ?? .empty,
-      quantity: try parser.quantity("newQty", symbol),
-      clientOrderID: try parser.newClientOrderID("newClientOrderId"))
-    let orders = OrderJSON(symbol, catalog, parameters.timeUnit)
+    let amend = try CommandBuilder(parameters, catalog, account: caller.account.id).amendOrder()
     let unit = parameters.timeUnit
-    return .write(.amendOrder(amend), asked: .amendment) { reply in
+    let orders = OrderJSON(amend.symbol, catalog, unit)
+    return .write(amend.command, asked: .amendment) { reply in
       guard case .amended(let amended) = reply else { return nil }
       let amendment = amended.amendment
       var response = Response.json(capacity: 1024) {
@@ -74,33 +53,6 @@ enum OrderChanges {
       return response
     }
   }
-
-  // MARK: Parameters
-
-  private static func mode(_ parameters: Parameters) throws(APIError) -> ReplaceMode {
-    switch try parameters.word("cancelReplaceMode") {
-    case nil: throw .missing("cancelReplaceMode")
-    case "STOP_ON_FAILURE": .stopOnFailure
-    case "ALLOW_FAILURE": .allowFailure
-    case "ALL_OR_NOTHING": .allOrNothing
-    default: throw .invalid("cancelReplaceMode")
-    }
-  }
-
-  private static func overLimit(_ parameters: Parameters) throws(APIError) -> ReplaceOverLimit {
-    switch try parameters.word("orderRateLimitExceededMode") {
-    case nil, "DO_NOTHING": .doNothing
-    case "CANCEL_ONLY": .cancelOnly
-    default: throw .invalid("orderRateLimitExceededMode")
-    }
-  }
-}
-
-extension APIError {
-  fileprivate static let allOrNothingUnavailable = APIError(
-    400, -1020,
-    "cancelReplaceMode ALL_OR_NOTHING requires behaviour version \(Behaviour.atomicReplace). "
-      + "Use STOP_ON_FAILURE until the exchange has been upgraded.")
 }
 
 /// Renders the response to a cancel-replace.

@@ -13,8 +13,7 @@ enum OrderListQueries {
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
     let account = caller.account.id
-    let parser = OrderParser(parameters: parameters, catalog: catalog, account: account)
-    let name = try OrderListName(parser, text: "origClientOrderId")
+    let name = try OrderListReference(parameters, clientID: "origClientOrderId")
     let unit = parameters.timeUnit
     return .read(linearizable: true) { model in
       var found: OrderListView?

@@ -18,8 +18,7 @@ enum OrderQueries {
   ) throws(APIError) -> Draft {
     let symbol = try parameters.symbol(catalog)
     let account = caller.account.id
-    let parser = OrderParser(parameters: parameters, catalog: catalog, account: account)
-    let name = try OrderName(parser)
+    let name = try OrderReference(parameters)
     let json = OrderJSON(symbol, catalog, parameters.timeUnit)
     return .read(linearizable: true) { model in
       var found: OrderView?

@@ -1,6 +1,6 @@
 // Orders: the endpoints that place, test and cancel orders.
 //
-// Not here: parsing (OrderParser), responses (OrderJSON), error handling (CallFrame).
+// Not here: building the commands (CommandBuilder), responses (OrderJSON), error handling (CallFrame).
 
 import Gateway
 import Market
@@ -12,17 +12,16 @@ enum Orders {
   static func place(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
-    let parser = OrderParser(parameters: parameters, catalog: catalog, account: caller.account.id)
-    let order = try parser.parse()
-    let json = OrderJSON(order.symbol, catalog, parameters.timeUnit)
+    let new = try CommandBuilder(parameters, catalog, account: caller.account.id).placeOrder()
+    let json = OrderJSON(new.symbol, catalog, parameters.timeUnit)
     let assets = CommissionAssets(catalog)
     let group = caller.account.tradeGroup
-    let asked = Asked.order(order.command.type, order.command.conditional)
-    return .write(.placeOrder(order.command), asked: asked) { reply in
+    let responseType = new.responseType
+    return .write(new.command, asked: new.kind) { reply in
       guard case .placed(let placed) = reply else { return nil }
       var writer = JSONWriter(capacity: 512 + 160 * placed.fills.count)
       json.placed(
-        placed, order.response, group: group, commissionAsset: assets.find, into: &writer)
+        placed, responseType, group: group, commissionAsset: assets.find, into: &writer)
       var response = Response(body: writer.bytes)
       response.counts = placed.counts
       return response
@@ -32,18 +31,17 @@ enum Orders {
   static func test(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
-    let parser = OrderParser(parameters: parameters, catalog: catalog, account: caller.account.id)
-    let order = try parser.parse()
+    let new = try CommandBuilder(parameters, catalog, account: caller.account.id).placeOrder()
     do throws(Rejection) {
       try OrderFilters.check(
-        order.command, order.symbol, baseScale: catalog.baseScale(order.symbol))
+        new.order, new.symbol, baseScale: catalog.baseScale(new.symbol))
     } catch {
-      throw ErrorCode.error(error, asked: .order(order.command.type, order.command.conditional))
+      throw ErrorCode.error(error, asked: new.kind)
     }
     guard try parameters.flag("computeCommissionRates") == true else { return .constant("{}") }
-    let terms = catalog.commission(caller.account.id, order.symbol)
-    let discount = DiscountJSON(caller.account, order.symbol, catalog)
-    let side = order.command.side
+    let terms = catalog.commission(caller.account.id, new.symbol)
+    let discount = DiscountJSON(caller.account, new.symbol, catalog)
+    let side = new.order.side
     return .respond(
       .json {
         $0.object {
@@ -58,16 +56,9 @@ enum Orders {
   static func cancel(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
-    let symbol = try parameters.symbol(catalog)
-    let parser = OrderParser(parameters: parameters, catalog: catalog, account: caller.account.id)
-    let order = try OrderName(parser)
-    let cancel = CancelOrder(
-      account: caller.account.id, symbol: symbol.id, orderID: order.id,
-      originalClientOrderID: order.clientID ?? .empty,
-      cancelClientOrderID: try parser.newClientOrderID("newClientOrderId"),
-      restriction: try restriction(parameters))
-    let json = OrderJSON(symbol, catalog, parameters.timeUnit)
-    return .write(.cancelOrder(cancel), asked: .cancel) { reply in
+    let cancel = try CommandBuilder(parameters, catalog, account: caller.account.id).cancelOrder()
+    let json = OrderJSON(cancel.symbol, catalog, parameters.timeUnit)
+    return .write(cancel.command, asked: .cancel) { reply in
       switch reply {
       case .cancelled(let cancelled): return .json { json.cancelled(cancelled, into: &$0) }
       case .cancelledList(let cancelled):
@@ -82,12 +73,10 @@ enum Orders {
   static func cancelAll(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
-    let symbol = try parameters.symbol(catalog)
-    let cancel = CancelAllOrders(
-      account: caller.account.id, symbol: symbol.id,
-      cancelClientOrderID: OrderParser.drawClientOrderID())
-    let json = OrderJSON(symbol, catalog, parameters.timeUnit)
-    return .write(.cancelAllOrders(cancel), asked: .cancel) { reply in
+    let cancel = try CommandBuilder(parameters, catalog, account: caller.account.id)
+      .cancelAllOrders()
+    let json = OrderJSON(cancel.symbol, catalog, parameters.timeUnit)
+    return .write(cancel.command, asked: .cancel) { reply in
       guard case .cancelledAll(let all, let lists) = reply else { return nil }
       return .json(capacity: 16 + 512 * all.count) {
         $0.array { write(all, lists, json, into: &$0) }
@@ -99,19 +88,13 @@ enum Orders {
   static func countDown(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
-    let symbol = parameters.has("symbol") ? try parameters.symbol(catalog) : nil
-    let most = SetCountdown.durationMax / 1000
-    guard let time = try parameters.integer("countdownTime", in: 0...most) else {
-      throw .missing("countdownTime")
-    }
-    let command = SetCountdown(
-      account: caller.account.id, symbol: symbol?.id, duration: time * 1000)
-    return .write(.setCountdown(command), asked: .setting) { reply in
+    let change = try CommandBuilder(parameters, catalog, account: caller.account.id).setCountdown()
+    return .write(change.command, asked: .setting) { reply in
       guard case .done = reply else { return nil }
       return .json {
         $0.object {
-          if let symbol { $0.field("symbol", symbol.name) }
-          $0.field("countdownTime", "\(time)")
+          if let symbol = change.symbol { $0.field("symbol", symbol.name) }
+          $0.field("countdownTime", "\(change.milliseconds)")
         }
       }
     }
@@ -134,30 +117,6 @@ enum Orders {
       guard written.insert(id).inserted else { continue }
       OrderListJSON(json).cancelled(list, reports[id] ?? [], into: &writer)
     }
-  }
-
-  static func restriction(_ parameters: Parameters) throws(APIError) -> CancelRestriction {
-    switch try parameters.word("cancelRestrictions") {
-    case nil: .none
-    case "ONLY_NEW": .onlyNew
-    case "ONLY_PARTIALLY_FILLED": .onlyPartiallyFilled
-    default: throw .cancelRestrictions
-    }
-  }
-}
-
-/// Identifies an order by id, client order id or both.
-struct OrderName: Sendable {
-  var id: OrderID?
-  var clientID: ShortText?
-
-  init(
-    _ parser: OrderParser, id idName: StaticString = "orderId",
-    text: StaticString = "origClientOrderId"
-  ) throws(APIError) {
-    id = try parser.parameters.integer(idName).map { OrderID($0) }
-    clientID = try parser.clientOrderID(text)
-    if id == nil, clientID == nil { throw .missing(text, or: idName) }
   }
 }
 

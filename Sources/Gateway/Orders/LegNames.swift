@@ -4,9 +4,9 @@
 // Not here: parsing (OrderParser), each route's parameters (RouteTable).
 
 /// The parameter names of one order.
-struct LegNames: Sendable {
+package struct LegNames: Sendable {
   let type: StaticString
-  let clientOrderID: StaticString
+  package let clientOrderID: StaticString
   let iceberg: StaticString
   let price: StaticString
   let stopPrice: StaticString
@@ -19,7 +19,7 @@ struct LegNames: Sendable {
   let pegOffsetValue: StaticString
 
   /// The parameters of an order without a stop, for the route table.
-  var plain: [StaticString] {
+  package var plain: [StaticString] {
     [
       type, clientOrderID, iceberg, price, timeInForce, strategyID, strategyType, pegPrice,
       pegOffsetType, pegOffsetValue,
@@ -27,19 +27,19 @@ struct LegNames: Sendable {
   }
 
   /// All parameters, for the route table.
-  var all: [StaticString] {
+  package var all: [StaticString] {
     plain + [stopPrice, trailingDelta]
   }
 
   /// A single order.
-  static let order = LegNames(
+  package static let order = LegNames(
     type: "type", clientOrderID: "newClientOrderId", iceberg: "icebergQty", price: "price",
     stopPrice: "stopPrice", trailingDelta: "trailingDelta", timeInForce: "timeInForce",
     strategyID: "strategyId", strategyType: "strategyType", pegPrice: "pegPriceType",
     pegOffsetType: "pegOffsetType", pegOffsetValue: "pegOffsetValue")
 
   /// The upper order of an OCO.
-  static let above = LegNames(
+  package static let above = LegNames(
     type: "aboveType", clientOrderID: "aboveClientOrderId", iceberg: "aboveIcebergQty",
     price: "abovePrice", stopPrice: "aboveStopPrice", trailingDelta: "aboveTrailingDelta",
     timeInForce: "aboveTimeInForce", strategyID: "aboveStrategyId",
@@ -47,7 +47,7 @@ struct LegNames: Sendable {
     pegOffsetType: "abovePegOffsetType", pegOffsetValue: "abovePegOffsetValue")
 
   /// The lower order of an OCO.
-  static let below = LegNames(
+  package static let below = LegNames(
     type: "belowType", clientOrderID: "belowClientOrderId", iceberg: "belowIcebergQty",
     price: "belowPrice", stopPrice: "belowStopPrice", trailingDelta: "belowTrailingDelta",
     timeInForce: "belowTimeInForce", strategyID: "belowStrategyId",
@@ -55,7 +55,7 @@ struct LegNames: Sendable {
     pegOffsetType: "belowPegOffsetType", pegOffsetValue: "belowPegOffsetValue")
 
   /// The working order of an OTO, OTOCO, OPO or OPOCO. It has no stop price.
-  static let working = LegNames(
+  package static let working = LegNames(
     type: "workingType", clientOrderID: "workingClientOrderId", iceberg: "workingIcebergQty",
     price: "workingPrice", stopPrice: "workingStopPrice", trailingDelta: "workingTrailingDelta",
     timeInForce: "workingTimeInForce", strategyID: "workingStrategyId",
@@ -63,7 +63,7 @@ struct LegNames: Sendable {
     pegOffsetType: "workingPegOffsetType", pegOffsetValue: "workingPegOffsetValue")
 
   /// The second order of an OTO or OPO.
-  static let pending = LegNames(
+  package static let pending = LegNames(
     type: "pendingType", clientOrderID: "pendingClientOrderId", iceberg: "pendingIcebergQty",
     price: "pendingPrice", stopPrice: "pendingStopPrice", trailingDelta: "pendingTrailingDelta",
     timeInForce: "pendingTimeInForce", strategyID: "pendingStrategyId",
@@ -71,7 +71,7 @@ struct LegNames: Sendable {
     pegOffsetType: "pendingPegOffsetType", pegOffsetValue: "pendingPegOffsetValue")
 
   /// The upper of the pending orders of an OTOCO or OPOCO.
-  static let pendingAbove = LegNames(
+  package static let pendingAbove = LegNames(
     type: "pendingAboveType", clientOrderID: "pendingAboveClientOrderId",
     iceberg: "pendingAboveIcebergQty", price: "pendingAbovePrice",
     stopPrice: "pendingAboveStopPrice", trailingDelta: "pendingAboveTrailingDelta",
@@ -80,7 +80,7 @@ struct LegNames: Sendable {
     pegOffsetType: "pendingAbovePegOffsetType", pegOffsetValue: "pendingAbovePegOffsetValue")
 
   /// The lower of the pending orders of an OTOCO or OPOCO.
-  static let pendingBelow = LegNames(
+  package static let pendingBelow = LegNames(
     type: "pendingBelowType", clientOrderID: "pendingBelowClientOrderId",
     iceberg: "pendingBelowIcebergQty", price: "pendingBelowPrice",
     stopPrice: "pendingBelowStopPrice", trailingDelta: "pendingBelowTrailingDelta",
@@ -89,7 +89,7 @@ struct LegNames: Sendable {
     pegOffsetType: "pendingBelowPegOffsetType", pegOffsetValue: "pendingBelowPegOffsetValue")
 
   /// The limit order of the old OCO form (`POST /api/v3/order/oco`).
-  static let oldLimit = LegNames(
+  package static let oldLimit = LegNames(
     type: "limitType", clientOrderID: "limitClientOrderId", iceberg: "limitIcebergQty",
     price: "price", stopPrice: "limitStopPrice", trailingDelta: "limitTrailingDelta",
     timeInForce: "limitTimeInForce", strategyID: "limitStrategyId",
@@ -97,7 +97,7 @@ struct LegNames: Sendable {
     pegOffsetType: "limitPegOffsetType", pegOffsetValue: "limitPegOffsetValue")
 
   /// The stop order of the old OCO form.
-  static let oldStop = LegNames(
+  package static let oldStop = LegNames(
     type: "stopType", clientOrderID: "stopClientOrderId", iceberg: "stopIcebergQty",
     price: "stopLimitPrice", stopPrice: "stopPrice", trailingDelta: "trailingDelta",
     timeInForce: "stopLimitTimeInForce", strategyID: "stopStrategyId",

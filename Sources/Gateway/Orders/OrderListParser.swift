@@ -4,15 +4,16 @@
 // each violation. The engine checks prices and market state.
 // Not here: individual legs (OrderParser), the response (OrderListJSON).
 
-import Gateway
 import Market
 import Schema
 
-/// A parsed new list.
-struct NewOrderList: Sendable {
-  var command: PlaceOrderList
-  var symbol: SymbolInfo
-  var response: ResponseType
+/// A parsed new order list.
+package struct NewOrderList: Sendable {
+  package let list: PlaceOrderList
+  package let symbol: SymbolInfo
+  package let responseType: ResponseType
+
+  package var command: Command { .placeOrderList(list) }
 }
 
 /// Reads the parameters of a new list.
@@ -67,10 +68,10 @@ struct OrderListParser {
     _ kind: OrderListKind, _ symbol: SymbolInfo, _ legs: [PlaceOrder]
   ) throws(APIError) -> NewOrderList {
     NewOrderList(
-      command: PlaceOrderList(
+      list: PlaceOrderList(
         account: order.account, symbol: symbol.id, kind: kind,
         clientListID: try order.newClientOrderID("listClientOrderId"), legs: legs),
-      symbol: symbol, response: try order.responseType() ?? .full)
+      symbol: symbol, responseType: try order.responseType() ?? .full)
   }
 
   private func working(

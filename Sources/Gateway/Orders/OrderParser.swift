@@ -4,16 +4,19 @@
 // filters, balances and the book.
 // Not here: lists (OrderListParser), the response (OrderJSON).
 
-import Gateway
 import Market
 import Schema
 import Support
 
 /// A parsed new order.
-struct NewOrder: Sendable {
-  var command: PlaceOrder
-  var symbol: SymbolInfo
-  var response: ResponseType
+package struct NewOrder: Sendable {
+  package let order: PlaceOrder
+  package let symbol: SymbolInfo
+  package let responseType: ResponseType
+
+  package var command: Command { .placeOrder(order) }
+  /// Selects the wording of errors for this order.
+  package var kind: Asked { .order(order.type, order.conditional) }
 }
 
 /// Reads the parameters of new orders.
@@ -42,7 +45,7 @@ struct OrderParser {
     try addStrategy(.order, to: &order)
     order.conditional = try special(.order, order, symbol, inList: false)
     order.selfTradePrevention = try selfTradePrevention()
-    return NewOrder(command: order, symbol: symbol, response: response)
+    return NewOrder(order: order, symbol: symbol, responseType: response)
   }
 
   /// Parses one leg of a list. A `quantity` of 0 sells the proceeds of another leg.
@@ -68,18 +71,9 @@ struct OrderParser {
 
   // MARK: Single parameters
 
-  /// Parses a client order id, or returns `nil` if absent.
-  func clientOrderID(_ name: StaticString) throws(APIError) -> ShortText? {
-    guard let bytes = try parameters.bytes(name) else { return nil }
-    guard bytes.allSatisfy(Self.isClientOrderIDByte), let id = ShortText(bytes) else {
-      throw .illegal(name, range: "^[a-zA-Z0-9-_]{1,36}$")
-    }
-    return id
-  }
-
   /// Returns the client's id, or generates one.
   func newClientOrderID(_ name: StaticString) throws(APIError) -> ShortText {
-    try clientOrderID(name) ?? Self.drawClientOrderID()
+    try parameters.clientOrderID(name) ?? Self.drawClientOrderID()
   }
 
   /// Generates a client order id of 22 alphanumeric characters.
@@ -255,14 +249,5 @@ struct OrderParser {
       throw .tooGreat(names.pegOffsetValue, most: Self.pegOffsetMax)
     }
     terms.pegLevels = UInt8(offset)
-  }
-
-  private static func isClientOrderIDByte(_ byte: UInt8) -> Bool {
-    switch byte {
-    case UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(ascii: "A")...UInt8(ascii: "Z"),
-      UInt8(ascii: "0")...UInt8(ascii: "9"), UInt8(ascii: "-"), UInt8(ascii: "_"):
-      true
-    default: false
-    }
   }
 }

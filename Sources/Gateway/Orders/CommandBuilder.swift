@@ -1,0 +1,163 @@
+// CommandBuilder: converts the parameters of each trading operation into a command.
+//
+// Invariant: it depends on no transport and writes no JSON, so every protocol validates orders in
+// the same way and in the same order.
+// Not here: authentication and responses (BinanceAPI), errors for rejected commands (ErrorCode).
+
+import Market
+import Schema
+
+/// A command that cancels or amends orders on one symbol.
+package struct SymbolCommand: Sendable {
+  package let command: Command
+  package let symbol: SymbolInfo
+}
+
+/// A parsed cancel-replace.
+package struct Replacement: Sendable {
+  package let command: Command
+  package let newOrder: NewOrder
+  package let mode: ReplaceMode
+}
+
+/// A parsed change to the dead man's switch.
+package struct CountdownChange: Sendable {
+  package let command: Command
+  /// `nil` if the countdown covers all symbols.
+  package let symbol: SymbolInfo?
+  /// 0 stops the countdown.
+  package let milliseconds: Int64
+}
+
+/// Builds an account's trading commands from parameters with Binance's names.
+///
+/// Each method throws Binance's error for the first invalid parameter.
+package struct CommandBuilder {
+  private let parser: OrderParser
+  private var parameters: Parameters { parser.parameters }
+  private var catalog: Catalog { parser.catalog }
+  private var account: AccountID { parser.account }
+
+  package init(_ parameters: Parameters, _ catalog: Catalog, account: AccountID) {
+    parser = OrderParser(parameters: parameters, catalog: catalog, account: account)
+  }
+
+  // MARK: Orders
+
+  package func placeOrder() throws(APIError) -> NewOrder { try parser.parse() }
+
+  package func cancelOrder() throws(APIError) -> SymbolCommand {
+    let symbol = try parameters.symbol(catalog)
+    let cancel = try cancel(OrderReference(parameters), on: symbol, newID: "newClientOrderId")
+    return SymbolCommand(command: .cancelOrder(cancel), symbol: symbol)
+  }
+
+  package func cancelAllOrders() throws(APIError) -> SymbolCommand {
+    let symbol = try parameters.symbol(catalog)
+    let cancel = CancelAllOrders(
+      account: account, symbol: symbol.id, cancelClientOrderID: OrderParser.drawClientOrderID())
+    return SymbolCommand(command: .cancelAllOrders(cancel), symbol: symbol)
+  }
+
+  package func amendOrder() throws(APIError) -> SymbolCommand {
+    let symbol = try parameters.symbol(catalog)
+    let order = try OrderReference(parameters)
+    let amend = AmendOrder(
+      account: account, symbol: symbol.id, orderID: order.id,
+      originalClientOrderID: order.clientID ?? .empty,
+      quantity: try parser.quantity("newQty", symbol),
+      clientOrderID: try parser.newClientOrderID("newClientOrderId"))
+    return SymbolCommand(command: .amendOrder(amend), symbol: symbol)
+  }
+
+  package func cancelReplace() throws(APIError) -> Replacement {
+    let new = try parser.parse()
+    let old = try OrderReference(
+      parameters, id: "cancelOrderId", clientID: "cancelOrigClientOrderId")
+    let replace = CancelReplace(
+      cancel: try cancel(old, on: new.symbol, newID: "cancelNewClientOrderId"), order: new.order,
+      mode: try mode(), overLimit: try overLimit())
+    if replace.mode == .allOrNothing {
+      guard replace.overLimit == .doNothing else { throw .combination }
+      // Until the version is raised, the cluster may have nodes that cannot decode this mode.
+      guard catalog.behaviour >= Behaviour.atomicReplace else { throw .allOrNothingUnavailable }
+    }
+    return Replacement(command: .cancelReplace(replace), newOrder: new, mode: replace.mode)
+  }
+
+  package func setCountdown() throws(APIError) -> CountdownChange {
+    let symbol = parameters.has("symbol") ? try parameters.symbol(catalog) : nil
+    let longest = SetCountdown.durationMax / 1000
+    guard let time = try parameters.integer("countdownTime", in: 0...longest) else {
+      throw .missing("countdownTime")
+    }
+    let countdown = SetCountdown(account: account, symbol: symbol?.id, duration: time * 1000)
+    return CountdownChange(command: .setCountdown(countdown), symbol: symbol, milliseconds: time)
+  }
+
+  // MARK: Order lists
+
+  package func placeOrderList(_ kind: OrderListKind) throws(APIError) -> NewOrderList {
+    try OrderListParser(order: parser).parse(kind)
+  }
+
+  /// Builds an OCO from the parameters of the deprecated `POST /api/v3/order/oco`.
+  package func placeLegacyOCO() throws(APIError) -> NewOrderList {
+    try OrderListParser(order: parser).parseOld()
+  }
+
+  package func cancelOrderList() throws(APIError) -> SymbolCommand {
+    let symbol = try parameters.symbol(catalog)
+    let list = try OrderListReference(parameters, clientID: "listClientOrderId")
+    let cancel = CancelOrderList(
+      account: account, symbol: symbol.id, list: list.id, clientListID: list.clientID ?? .empty,
+      cancelClientOrderID: try parser.newClientOrderID("newClientOrderId"))
+    return SymbolCommand(command: .cancelOrderList(cancel), symbol: symbol)
+  }
+
+  // MARK: Parameters
+
+  /// `newID` names the parameter with the client order id of the cancellation itself.
+  private func cancel(
+    _ order: OrderReference, on symbol: SymbolInfo, newID: StaticString
+  ) throws(APIError) -> CancelOrder {
+    CancelOrder(
+      account: account, symbol: symbol.id, orderID: order.id,
+      originalClientOrderID: order.clientID ?? .empty,
+      cancelClientOrderID: try parser.newClientOrderID(newID), restriction: try restriction())
+  }
+
+  private func restriction() throws(APIError) -> CancelRestriction {
+    switch try parameters.word("cancelRestrictions") {
+    case nil: .none
+    case "ONLY_NEW": .onlyNew
+    case "ONLY_PARTIALLY_FILLED": .onlyPartiallyFilled
+    default: throw .cancelRestrictions
+    }
+  }
+
+  private func mode() throws(APIError) -> ReplaceMode {
+    switch try parameters.word("cancelReplaceMode") {
+    case nil: throw .missing("cancelReplaceMode")
+    case "STOP_ON_FAILURE": .stopOnFailure
+    case "ALLOW_FAILURE": .allowFailure
+    case "ALL_OR_NOTHING": .allOrNothing
+    default: throw .invalid("cancelReplaceMode")
+    }
+  }
+
+  private func overLimit() throws(APIError) -> ReplaceOverLimit {
+    switch try parameters.word("orderRateLimitExceededMode") {
+    case nil, "DO_NOTHING": .doNothing
+    case "CANCEL_ONLY": .cancelOnly
+    default: throw .invalid("orderRateLimitExceededMode")
+    }
+  }
+}
+
+extension APIError {
+  fileprivate static let allOrNothingUnavailable = APIError(
+    400, -1020,
+    "cancelReplaceMode ALL_OR_NOTHING requires behaviour version \(Behaviour.atomicReplace). "
+      + "Use STOP_ON_FAILURE until the exchange has been upgraded.")
+}
