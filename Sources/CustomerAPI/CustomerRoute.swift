@@ -1,91 +1,104 @@
-// CustomerRoute: the routes under `/castle/v1/`.
+// CustomerRoute: the table of the customer API: method, path, access, weight and handler of every
+// route.
 //
-// Not here: the handlers (CustomerService, CustomerCall).
+// A method and path that are not listed here get 404, even if the path exists for another method.
+// Not here: enforcement (CustomerService), the handlers (CustomerCall).
 
-/// The operation selected by a method and path.
-enum CustomerRoute: Equatable {
-  case venue, login, signUp, confirmInvitation, recover, confirmRecovery, confirmAddress, freeze
-  case logout, me, setProfile, close, setPassword, setAddress
-  case beginFactor, confirmFactor, endFactor, drawCodes
-  case listSessions, endSessions
-  case endSession(String)
-  case listKeys, createKey
-  case revokeKey(String)
-  case activity, wallet, statement
-  case listNetworks, listPayees, addPayee
-  case removePayee(String)
-  case listDeposits, depositAddress, listWithdrawals, withdraw
-  case cancelWithdrawal(String)
+import Gateway
 
-  /// `path` without the prefix.
-  init?(_ method: String, _ path: some StringProtocol) {
-    let parts = String(path).split(separator: "/", omittingEmptySubsequences: false)
-      .map { String($0) }
-    let second = parts.count > 1 ? parts[1] : nil
-    switch (method, parts[0], second) {
-    case _ where parts.count > 2: return nil
-    case ("GET", "venue", nil): self = .venue
-    case ("POST", "login", nil): self = .login
-    case ("POST", "signup", nil): self = .signUp
-    case ("POST", "signup", "confirm"): self = .confirmInvitation
-    case ("POST", "recover", nil): self = .recover
-    case ("POST", "recover", "confirm"): self = .confirmRecovery
-    case ("POST", "email", nil): self = .setAddress
-    case ("POST", "email", "confirm"): self = .confirmAddress
-    case ("POST", "freeze", nil): self = .freeze
-    case ("POST", "logout", nil): self = .logout
-    case ("GET", "me", nil): self = .me
-    case ("DELETE", "me", nil): self = .close
-    case ("PUT", "profile", nil): self = .setProfile
-    case ("POST", "password", nil): self = .setPassword
-    case ("POST", "factor", nil): self = .beginFactor
-    case ("POST", "factor", "confirm"): self = .confirmFactor
-    case ("POST", "factor", "codes"): self = .drawCodes
-    case ("DELETE", "factor", nil): self = .endFactor
-    case ("GET", "sessions", nil): self = .listSessions
-    case ("DELETE", "sessions", nil): self = .endSessions
-    case ("DELETE", "sessions", let number?): self = .endSession(number)
-    case ("GET", "keys", nil): self = .listKeys
-    case ("POST", "keys", nil): self = .createKey
-    case ("DELETE", "keys", let name?): self = .revokeKey(name)
-    case ("GET", "activity", nil): self = .activity
-    case ("GET", "wallet", nil): self = .wallet
-    case ("GET", "statement", nil): self = .statement
-    case ("GET", "networks", nil): self = .listNetworks
-    case ("GET", "payees", nil): self = .listPayees
-    case ("POST", "payees", nil): self = .addPayee
-    case ("DELETE", "payees", let number?): self = .removePayee(number)
-    case ("GET", "deposits", nil): self = .listDeposits
-    case ("GET", "deposits", "address"): self = .depositAddress
-    case ("GET", "withdrawals", nil): self = .listWithdrawals
-    case ("POST", "withdrawals", nil): self = .withdraw
-    case ("DELETE", "withdrawals", let id?): self = .cancelWithdrawal(id)
-    default: return nil
-    }
+/// A row of the customer API's route table.
+struct CustomerRoute: RouteRow {
+  typealias OpenHandler = @Sendable (CustomerCall) throws -> Action
+  /// Receives the logged-in user and the path's arguments.
+  typealias UserHandler = @Sendable (CustomerCall, AuthenticatedUser, [String]) throws -> Action
+
+  /// Who may call a route, and the code that serves it.
+  enum Access: Sendable {
+    /// Needs no login.
+    case open(OpenHandler)
+    /// Needs a customer's session cookie.
+    case user(UserHandler)
   }
 
-  /// Whether the route is available without a login.
-  var isOpen: Bool {
-    switch self {
-    case .venue, .login, .signUp, .confirmInvitation, .recover, .confirmRecovery, .confirmAddress,
-      .freeze:
-      true
-    default: false
-    }
-  }
+  /// The weight of most routes, and of unknown paths.
+  static let defaultWeight = 5
 
-  /// The request weight. Unknown paths cost `usualWeight`.
-  var weight: Int { self == .statement ? 100 : Self.usualWeight }
-  static let usualWeight = 5
-
+  let method: String
+  let path: String
+  let access: Access
+  let weight: Int
   /// Whether the route counts towards the limit on password, code and link attempts.
-  var isTry: Bool {
-    switch self {
-    case .venue: false
-    case .setPassword, .setAddress, .beginFactor, .confirmFactor, .endFactor, .drawCodes,
-      .createKey, .close, .addPayee, .withdraw:
-      true
-    default: isOpen
-    }
+  let isAttempt: Bool
+
+  static let router = Router(all)
+
+  /// Every route. Paths are relative to `HTTPRequest.castlePrefix`.
+  static let all: [CustomerRoute] = [anonymous, profile, security, wallet].flatMap { $0 }
+
+  private static let anonymous: [CustomerRoute] = [
+    open("GET", "venue", isAttempt: false) { $0.showVenue() },
+    open("POST", "login") { try $0.login() },
+    open("POST", "signup") { try $0.signUp() },
+    open("POST", "signup/confirm") { try $0.choosePassword() },
+    open("POST", "recover") { try $0.recover() },
+    open("POST", "recover/confirm") { try $0.choosePassword() },
+    open("POST", "email/confirm") { try $0.confirmAddress() },
+    open("POST", "freeze") { try $0.freeze() },
+  ]
+
+  private static let profile: [CustomerRoute] = [
+    user("POST", "logout") { call, user, _ in call.logout(user) },
+    user("GET", "me") { call, user, _ in call.showMe(user) },
+    user("DELETE", "me", isAttempt: true) { call, user, _ in try call.close(user) },
+    user("PUT", "profile") { call, user, _ in try call.setProfile(user) },
+    user("POST", "email", isAttempt: true) { call, user, _ in try call.setAddress(user) },
+    user("GET", "activity") { call, user, _ in try call.activity(user) },
+  ]
+
+  private static let security: [CustomerRoute] = [
+    user("POST", "password", isAttempt: true) { call, user, _ in try call.setPassword(user) },
+    user("POST", "factor", isAttempt: true) { call, user, _ in try call.beginFactor(user) },
+    user("POST", "factor/confirm", isAttempt: true) { call, user, _ in
+      try call.confirmFactor(user)
+    },
+    user("POST", "factor/codes", isAttempt: true) { call, user, _ in try call.drawCodes(user) },
+    user("DELETE", "factor", isAttempt: true) { call, user, _ in try call.endFactor(user) },
+    user("GET", "sessions") { call, user, _ in call.listSessions(user) },
+    user("DELETE", "sessions") { call, user, _ in call.endSessions(.allBut(user.session.id), user)
+    },
+    user("DELETE", "sessions/{id}") { call, user, path in try call.endSession(path[0], user) },
+    user("GET", "keys") { call, user, _ in call.listKeys(user) },
+    user("POST", "keys", isAttempt: true) { call, user, _ in try call.createKey(user) },
+    user("DELETE", "keys/{key}") { call, user, path in call.revokeKey(path[0], user) },
+  ]
+
+  private static let wallet: [CustomerRoute] = [
+    user("GET", "wallet") { call, user, _ in try call.wallet(user) },
+    user("GET", "statement", weight: 100) { call, user, _ in try call.statement(user) },
+    user("GET", "networks") { call, user, _ in call.listNetworks(user) },
+    user("GET", "payees") { call, user, _ in call.listPayees(user) },
+    user("POST", "payees", isAttempt: true) { call, user, _ in try call.addPayee(user) },
+    user("DELETE", "payees/{id}") { call, user, path in try call.removePayee(path[0], user) },
+    user("GET", "deposits") { call, user, _ in try call.listDeposits(user) },
+    user("GET", "deposits/address") { call, user, _ in try call.depositAddress(user) },
+    user("GET", "withdrawals") { call, user, _ in try call.listWithdrawals(user) },
+    user("POST", "withdrawals", isAttempt: true) { call, user, _ in try call.withdraw(user) },
+    user("DELETE", "withdrawals/{id}") { call, user, path in call.cancelWithdrawal(path[0], user) },
+  ]
+
+  private static func open(
+    _ method: String, _ path: String, isAttempt: Bool = true, _ handler: @escaping OpenHandler
+  ) -> CustomerRoute {
+    CustomerRoute(
+      method: method, path: path, access: .open(handler), weight: defaultWeight,
+      isAttempt: isAttempt)
+  }
+
+  private static func user(
+    _ method: String, _ path: String, weight: Int = defaultWeight, isAttempt: Bool = false,
+    _ handler: @escaping UserHandler
+  ) -> CustomerRoute {
+    CustomerRoute(
+      method: method, path: path, access: .user(handler), weight: weight, isAttempt: isAttempt)
   }
 }

@@ -52,29 +52,32 @@ public struct CustomerService: Sendable {
     limiter: inout RateLimiter, tries: inout RateLimiter, isRetry: Bool
   ) -> Action {
     let address = request.address.group
-    let route = CustomerRoute(
+    let match = CustomerRoute.router.match(
       request.method, request.path.dropFirst(HTTPRequest.castlePrefix.count))
+    let weight =
+      if case .found(let route, _) = match { route.weight } else { CustomerRoute.defaultWeight }
     do throws(APIError) {
       if !isRetry {
         try limiter.admit(address, at: time)
-        try limiter.use(route?.weight ?? CustomerRoute.usualWeight, address, at: time)
+        try limiter.use(weight, address, at: time)
       }
     } catch {
       return UserSteps.fail(.wait(error.retryAfter ?? 60))
     }
-    do throws(UserError) {
+    do {
       let call = CustomerCall(
         api: self, request: request, headers: request.browser ?? BrowserHeaders(),
         catalog: catalog, secrets: secrets, steps: UserSteps(time: time))
-      guard let route else { throw .unknown("path") }
-      if route.isTry, !isRetry {
+      guard case .found(let route, let arguments) = match else { throw UserError.unknown("path") }
+      if route.isAttempt, !isRetry {
         do throws(APIError) { try tries.use(1, address, at: time) } catch {
-          throw .wait(error.retryAfter ?? 60)
+          throw UserError.wait(error.retryAfter ?? 60)
         }
       }
-      return try call.action(route, isRetry: isRetry)
+      return try call.action(route, arguments, isRetry: isRetry)
     } catch {
-      return UserSteps.fail(error)
+      // Closures do not infer typed throws, so the table's handlers are declared untyped.
+      return UserSteps.fail(error as? UserError ?? .busy)
     }
   }
 }
@@ -98,21 +101,24 @@ struct CustomerCall: Sendable {
   var vault: Vault { api.flow.vault }
   var time: Int64 { steps.time }
 
-  func action(_ route: CustomerRoute, isRetry: Bool) throws(UserError) -> Action {
-    guard !route.isOpen else {
+  /// Enforces the route's access rule and runs its handler.
+  func action(_ route: CustomerRoute, _ arguments: [String], isRetry: Bool) throws -> Action {
+    switch route.access {
+    case .open(let handler):
       try api.site.check(request.method, headers, nil)
-      return try open(route)
+      return try handler(self)
+    case .user(let handler):
+      guard let token = api.cookies.token(headers) else { throw UserError.login }
+      guard let visitor = visitor(token) else {
+        // Another node may have just opened the session.
+        if !isRetry, catalog.directory.session(token.session) == nil { return .barrier }
+        throw UserError.login
+      }
+      try api.site.check(request.method, headers, token)
+      let action = try handler(self, visitor, arguments)
+      guard visitor.session.isStale(at: time) else { return action }
+      return .submit(visitor.use(at: time)) { _ in action }
     }
-    guard let token = api.cookies.token(headers) else { throw .login }
-    guard let visitor = visitor(token) else {
-      // Another node may have just opened the session.
-      if !isRetry, catalog.directory.session(token.session) == nil { return .barrier }
-      throw .login
-    }
-    try api.site.check(request.method, headers, token)
-    let action = try own(route, visitor)
-    guard visitor.session.isStale(at: time) else { return action }
-    return .submit(visitor.use(at: time)) { _ in action }
   }
 
   /// Returns the token's user, or `nil` if its session is not valid.
@@ -122,65 +128,6 @@ struct CustomerCall: Sendable {
       let person = catalog.directory.person(session.person)
     else { return nil }
     return AuthenticatedUser(session: session, person: person, token: token)
-  }
-
-  /// Handles the routes that need no login.
-  private func open(_ route: CustomerRoute) throws(UserError) -> Action {
-    switch route {
-    case .venue: showVenue()
-    case .login: try login()
-    case .confirmInvitation, .confirmRecovery: try choosePassword()
-    case .recover: try recover()
-    case .confirmAddress: try confirmAddress()
-    case .freeze: try freeze()
-    case .signUp: try signUp()
-    default: throw .unknown("path")
-    }
-  }
-
-  /// Handles the routes that need a login.
-  private func own(_ route: CustomerRoute, _ visitor: AuthenticatedUser) throws(UserError) -> Action
-  {
-    switch route {
-    case .logout: logout(visitor)
-    case .me: showMe(visitor)
-    case .setProfile: try setProfile(visitor)
-    case .close: try close(visitor)
-    case .setPassword: try setPassword(visitor)
-    case .setAddress: try setAddress(visitor)
-    case .beginFactor: try beginFactor(visitor)
-    case .confirmFactor: try confirmFactor(visitor)
-    case .endFactor: try endFactor(visitor)
-    case .drawCodes: try drawCodes(visitor)
-    case .listSessions: listSessions(visitor)
-    case .endSessions: endSessions(.allBut(visitor.session.id), visitor)
-    case .endSession(let number):
-      try endSession(number, visitor)
-    case .listKeys: listKeys(visitor)
-    case .createKey: try createKey(visitor)
-    case .revokeKey(let name): revokeKey(name, visitor)
-    case .activity: try activity(visitor)
-    case .wallet: try wallet(visitor)
-    case .statement: try statement(visitor)
-    default: try money(route, visitor)
-    }
-  }
-
-  private func money(_ route: CustomerRoute, _ visitor: AuthenticatedUser) throws(UserError)
-    -> Action
-  {
-    switch route {
-    case .listNetworks: listNetworks(visitor)
-    case .listPayees: listPayees(visitor)
-    case .addPayee: try addPayee(visitor)
-    case .removePayee(let number): try removePayee(number, visitor)
-    case .listDeposits: try listDeposits(visitor)
-    case .depositAddress: try depositAddress(visitor)
-    case .listWithdrawals: try listWithdrawals(visitor)
-    case .withdraw: try withdraw(visitor)
-    case .cancelWithdrawal(let id): cancelWithdrawal(id, visitor)
-    default: throw .unknown("path")
-    }
   }
 
   // MARK: Steps

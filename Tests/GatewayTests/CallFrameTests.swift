@@ -37,9 +37,9 @@ import Testing
     var edge = Edge()
     let time: Int64 = 1_645_423_376_540_000
     let texts = try texts(Self.order)
-    let place = try #require(RouteTable.standard.place("/api/v3/order"))
-    let operation = try place.route("POST").operation
-    return CallFrame(general: General(settings: GatewaySettings())).action(
+    let operation = try #require(RouteTable.all.first { $0.operation.endpoint == .newOrder })
+      .operation
+    return CallFrame(settings: GatewaySettings()).action(
       from: ClientAddress("1.2.3.4"), at: time, catalog: edge.catalog, secrets: edge.secrets,
       limiter: &edge.limiter, isRetry: false
     ) { () throws(APIError) in

@@ -37,7 +37,7 @@ import Testing
   @Test func `the page lists every route`() throws {
     let page = try table("REST")
     var served: [String: Bool] = [:]
-    for route in RouteTable.standard.all where route.method != "*" {
+    for route in RouteTable.all where route.method != "*" {
       served["\(route.method) \(route.path)"] = route.operation.endpoint != .unsupported
     }
     let unlisted = Set(served.keys).subtracting(page.keys).sorted()

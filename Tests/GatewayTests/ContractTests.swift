@@ -40,7 +40,7 @@ import Testing
   }
 
   @Test func `every released route and WebSocket API method accepts its parameters`() throws {
-    try check("route", RouteTable.standard.all.map { ("\($0.method) \($0.path)", $0.operation) })
+    try check("route", RouteTable.all.map { ("\($0.method) \($0.path)", $0.operation) })
     let served = MethodTable.standard.operations.filter { $0.value.endpoint != .unsupported }
     try check("method", served.map { ($0.key, $0.value) })
   }

@@ -49,7 +49,7 @@ import Wire
     var edge = Edge(
       settings: GatewaySettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
     let model = try edge.model(QueryTests.history)
-    let routes = RouteTable.standard.all.sorted { $0.method + $0.path < $1.method + $1.path }
+    let routes = RouteTable.all.sorted { $0.method + $0.path < $1.method + $1.path }
     for _ in 0..<3000 {
       guard let route = routes.randomElement(using: &generator) else { return }
       let request = HTTPRequest(
@@ -72,7 +72,7 @@ import Wire
     var edge = Edge(
       settings: GatewaySettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
     let model = try edge.model(QueryTests.history)
-    let routes = RouteTable.standard.all.sorted { $0.method + $0.path < $1.method + $1.path }
+    let routes = RouteTable.all.sorted { $0.method + $0.path < $1.method + $1.path }
     let signer = HMACKey(secret: Array(Edge.secret.utf8))
     var accepted = 0
     for _ in 0..<3000 {

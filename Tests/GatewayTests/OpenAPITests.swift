@@ -10,7 +10,7 @@ import Testing
 
 @Suite struct OpenAPITests {
   private let document: JSONValue
-  private let routes = RouteTable.standard.all.filter { $0.method != "*" }
+  private let routes = RouteTable.all.filter { $0.method != "*" }
 
   init() throws { document = try JSONValue.parse(OpenAPIDocument.standard) }
 

@@ -254,7 +254,7 @@ private enum FuzzVenue {
   static let rest = RESTAPI()
   static let socket = WebSocketAPI()
   static let proxies = TrustedProxies("127.0.0.0/8") ?? TrustedProxies()
-  static let routes = RouteTable.standard.all.sorted { $0.method + $0.path < $1.method + $1.path }
+  static let routes = RouteTable.all.sorted { $0.method + $0.path < $1.method + $1.path }
 
   static let catalog: Catalog = {
     let assets = [("BTC", 8 as UInt8), ("USDT", 6)].enumerated().map {

@@ -16,8 +16,11 @@ import Wire
 
   @Test func `what programs sign under the same prefix is not a person's`() {
     let api = RESTAPI()
-    #expect(!api.hasRoute("/castle/v1/me") && !api.hasRoute("/castle/v1/nothing"))
-    for route in RouteTable.standard.all where route.path.hasPrefix(HTTPRequest.castlePrefix) {
+    #expect(!api.hasRoute("/castle/v1/nothing"))
+    for route in CustomerRoute.all {
+      #expect(!api.hasRoute(HTTPRequest.castlePrefix + route.path), "\(route.path)")
+    }
+    for route in RouteTable.all where route.path.hasPrefix(HTTPRequest.castlePrefix) {
       #expect(api.hasRoute(route.path))
     }
   }

@@ -84,7 +84,7 @@ import Testing
   // Withdrawals need a customer with a login, so CapitalTests covers their repeats.
   @Test func `no signed write is left out`() {
     let known = Set(Self.cases.map { $0.method + $0.path })
-    let writes = RouteTable.standard.all.filter {
+    let writes = RouteTable.all.filter {
       ![.none, .key].contains($0.operation.security) && $0.method != "GET"
         && ![.testOrder, .userAssets, .fundingAssets, .withdraw].contains($0.operation.endpoint)
     }

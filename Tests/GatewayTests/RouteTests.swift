@@ -38,7 +38,7 @@ import Testing
   }
 
   @Test func `every route names its parameters once, and every endpoint has a route`() {
-    let routes = RouteTable.standard.all
+    let routes = RouteTable.all
     for route in routes {
       let names = route.operation.parameters.map { "\($0)" }
       #expect(Set(names).count == names.count, "\(route.path)")
@@ -54,7 +54,7 @@ import Testing
 
   @Test
   func `every signed route refuses a request without a key, and every open one works without`() {
-    for route in RouteTable.standard.all where route.method != "*" {
+    for route in RouteTable.all where route.method != "*" {
       var edge = Edge()
       let action = edge.handle(HTTPRequest(method: route.method, path: route.path))
       switch route.operation.security {
@@ -65,7 +65,7 @@ import Testing
   }
 
   @Test func `pages of other origins read open data and nothing else`() {
-    for route in RouteTable.standard.all where route.method != "*" {
+    for route in RouteTable.all where route.method != "*" {
       var edge = Edge()
       let asked = edge.handle(HTTPRequest(method: "OPTIONS", path: route.path)).response
       #expect((asked?.status == 200) == route.operation.endpoint.isOpenData, "\(route.path)")

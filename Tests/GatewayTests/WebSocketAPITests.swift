@@ -193,7 +193,7 @@ struct APIConnection {
 
   @Test func `every method answers as its twin of REST, and weighs the same`() throws {
     let model = try Edge().model(MarketScene.history)
-    let routes = RouteTable.standard.all
+    let routes = RouteTable.all
     let methods = MethodTable.standard.operations.sorted { $0.key < $1.key }
     var compared = 0
     let own: [Endpoint] = [.session, .userStream, .unsupported]

@@ -24,7 +24,7 @@ struct Call {
 
 /// Checks calls and dispatches them to handlers. Stateless and safe to share.
 struct CallFrame: Sendable {
-  let general: General
+  let settings: GatewaySettings
 
   /// Returns the action for the request that `read` parses. Parse errors are charged too.
   ///
@@ -75,14 +75,31 @@ struct CallFrame: Sendable {
   private func checked(
     _ call: Call, _ address: ClientAddress, _ catalog: Catalog, _ secrets: SecretBox, owed: Int
   ) throws(APIError) -> Action? {
-    if call.operation.security == .none { return try unsigned(call, catalog) }
-    guard let caller = try caller(call, address, catalog) else { return nil }
-    if call.operation.security == .key {
-      try call.parameters.checkNames(call.operation)
-      return try ListenKeyRoutes.action(
-        call.operation.endpoint, call.parameters, caller, secrets)
+    let (operation, parameters) = (call.operation, call.parameters)
+    switch operation.access {
+    case .unsupported: throw .notSupported
+    case .retired: throw .retired
+    case .open(let handler):
+      if operation.isStrict { try parameters.checkNames(operation) }
+      return try Self.unsigned(try handler(parameters, catalog, settings))
+    case .market(let handler):
+      if operation.isStrict { try parameters.checkNames(operation) }
+      return Self.indexed(try handler(parameters, catalog))
+    case .key(let handler):
+      guard let caller = try caller(call, address, catalog) else { return nil }
+      try parameters.checkNames(operation)
+      return try handler(parameters, caller, secrets)
+    case .userData(let handler), .trade(let handler):
+      guard let caller = try caller(call, address, catalog) else { return nil }
+      let action = try signed(call, handler, catalog, caller, secrets, owed: owed)
+      return Self.refreshingSession(before: action, call, catalog)
     }
-    let action = try signed(call, catalog, caller, secrets, owed: owed)
+  }
+
+  /// Updates the last-used time of a browser's session first, if that is due.
+  private static func refreshingSession(before action: Action, _ call: Call, _ catalog: Catalog)
+    -> Action
+  {
     guard case .person(let token, _) = call.credential,
       let session = catalog.directory.session(token.session),
       session.isStale(at: call.parameters.now)
@@ -128,7 +145,8 @@ struct CallFrame: Sendable {
   }
 
   private func signed(
-    _ call: Call, _ catalog: Catalog, _ caller: Caller, _ secrets: SecretBox, owed: Int
+    _ call: Call, _ handler: Operation.SignedHandler, _ catalog: Catalog, _ caller: Caller,
+    _ secrets: SecretBox, owed: Int
   ) throws(APIError) -> Action {
     let (operation, parameters) = (call.operation, call.parameters)
     let window =
@@ -139,7 +157,7 @@ struct CallFrame: Sendable {
     var late: APIError?
     var draft: Draft?
     do throws(APIError) {
-      draft = try self.draft(operation.endpoint, parameters, catalog, caller)
+      draft = try handler(parameters, catalog, caller)
     } catch {
       if error.isAboutParameters { throw error }
       late = error
@@ -179,19 +197,9 @@ struct CallFrame: Sendable {
     }
   }
 
-  private func unsigned(_ call: Call, _ catalog: Catalog) throws(APIError) -> Action {
-    let (operation, parameters) = (call.operation, call.parameters)
-    switch operation.endpoint {
-    case .unsupported: throw .notSupported
-    case .retired: throw .retired
-    default: break
-    }
-    if operation.isStrict { try parameters.checkNames(operation) }
-    if operation.endpoint.isMarketData {
-      return Self.indexed(
-        try MarketRoutes.handle(operation.endpoint, parameters, catalog: catalog))
-    }
-    switch try draft(operation.endpoint, parameters, catalog, nil) {
+  /// Returns the action for a public handler's result, which cannot be a write.
+  private static func unsigned(_ draft: Draft) throws(APIError) -> Action {
+    switch draft {
     case .respond(let answer): return .respond(answer)
     case .read(let linearizable, let answer):
       return Self.indexed(.read(linearizable: linearizable, answer: Self.shielded(answer)))

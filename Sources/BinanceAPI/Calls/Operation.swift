@@ -4,8 +4,9 @@
 // Not here: paths (REST/RouteTable), responses (the handlers).
 
 import Gateway
+import Market
 
-/// Identifies the handler of an operation.
+/// Identifies an operation, for the rules and documentation that depend on it.
 public enum Endpoint: Sendable, Hashable, CaseIterable {
   // General
   case ping, time, exchangeInfo, openAPI
@@ -52,14 +53,49 @@ public struct Operation: Sendable {
     case trade
   }
 
+  /// A handler for public operations.
+  typealias OpenHandler = @Sendable (Parameters, Catalog, GatewaySettings) throws(APIError) -> Draft
+  /// A handler for signed operations.
+  typealias SignedHandler = @Sendable (Parameters, Catalog, Caller) throws(APIError) -> Draft
+
+  /// Who may call an operation, and the code that serves it.
+  enum Access: Sendable {
+    /// Public.
+    case open(OpenHandler)
+    /// Public market data.
+    case market(@Sendable (Parameters, Catalog) throws(APIError) -> Action)
+    /// Needs a valid key, but no signature.
+    case key(@Sendable (Parameters, Caller, SecretBox) throws(APIError) -> Action)
+    /// Needs a valid key and a signature.
+    case userData(SignedHandler)
+    /// Needs a valid key with trade permission, and a signature.
+    case trade(SignedHandler)
+    /// Offered by Binance but not by Castle.
+    case unsupported
+    /// Removed by Binance.
+    case retired
+
+    /// A public operation with a fixed JSON response.
+    static func constant(_ json: StaticString) -> Access { .open { _, _, _ in .constant(json) } }
+  }
+
   public let endpoint: Endpoint
-  public let security: Security
+  let access: Access
   /// Request weight; endpoints whose weight depends on parameters start from this one (see Weight).
   public let weight: Int
   /// Every parameter that Binance lists, without timestamp, recvWindow and signature.
   public let parameters: [StaticString]
   /// Whether unknown parameters are rejected. As at Binance, only the trading API does so.
   let isStrict: Bool
+
+  public var security: Security {
+    switch access {
+    case .open, .market, .unsupported, .retired: .none
+    case .key: .key
+    case .userData: .userData
+    case .trade: .trade
+    }
+  }
 }
 
 extension Endpoint {
@@ -96,16 +132,9 @@ extension Endpoint {
   /// Whether the endpoint returns only public data, such as market data.
   var isOpenData: Bool {
     switch self {
-    case .ping, .time, .exchangeInfo, .openAPI: true
-    default: isMarketData
-    }
-  }
-
-  /// Whether `MarketRoutes` handles the endpoint.
-  public var isMarketData: Bool {
-    switch self {
-    case .depth, .trades, .historicalTrades, .aggTrades, .klines, .uiKlines, .avgPrice, .ticker24h,
-      .tickerPrice, .bookTicker, .tickerWindow, .tradingDay:
+    case .ping, .time, .exchangeInfo, .openAPI, .depth, .trades, .historicalTrades, .aggTrades,
+      .klines, .uiKlines, .avgPrice, .ticker24h, .tickerPrice, .bookTicker, .tickerWindow,
+      .tradingDay:
       true
     default: false
     }

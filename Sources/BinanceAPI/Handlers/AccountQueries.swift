@@ -8,7 +8,9 @@ import Support
 
 /// Handlers for account queries.
 enum AccountQueries {
-  static func account(_ parameters: Parameters, _ caller: Caller) throws(APIError) -> Draft {
+  static func account(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
+    -> Draft
+  {
     let omitZero = try parameters.flag("omitZeroBalances") ?? false
     let account = caller.account
     let unit = parameters.timeUnit
@@ -60,7 +62,7 @@ enum AccountQueries {
     }
   }
 
-  static func orderCounts(_ parameters: Parameters, _ caller: Caller) -> Draft {
+  static func orderCounts(_ parameters: Parameters, _: Catalog, _ caller: Caller) -> Draft {
     let account = caller.account
     let now = parameters.now
     return .read(linearizable: true) { model in
@@ -76,7 +78,9 @@ enum AccountQueries {
   }
 
   /// Returns all filters that apply to a symbol's orders, including those of its assets.
-  static func filters(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Draft {
+  static func filters(_ parameters: Parameters, _ catalog: Catalog, _: Caller) throws(APIError)
+    -> Draft
+  {
     let known = try parameters.symbol(catalog)
     return .read(linearizable: false) { model in
       let symbol = model.catalog.symbol(known.id) ?? known

@@ -39,7 +39,8 @@ enum Capital {
   }
 
   /// `withdraw/address/list`: the address book. Labels are not exposed to API clients.
-  static func payees(_ catalog: Catalog, _ caller: Caller) throws(APIError) -> Draft {
+  static func payees(_: Parameters, _ catalog: Catalog, _ caller: Caller) throws(APIError) -> Draft
+  {
     try checkOwner(caller, catalog)
     return .read(linearizable: true) { model in
       let payees = try model.payees(caller.account.id)
@@ -64,7 +65,7 @@ enum Capital {
 
   /// `withdraw/quota`: the daily withdrawal limit and the amount used, in the first market's quote
   /// asset.
-  static func quota(_ catalog: Catalog, _ caller: Caller) throws(APIError) -> Draft {
+  static func quota(_: Parameters, _ catalog: Catalog, _ caller: Caller) throws(APIError) -> Draft {
     try checkOwner(caller, catalog)
     return .read(linearizable: true) { model in
       let unit = model.catalog.symbols.first.flatMap { model.catalog.asset($0.quote) }

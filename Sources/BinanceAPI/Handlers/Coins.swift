@@ -10,7 +10,7 @@ import Support
 
 /// `GET /sapi/v1/capital/config/getall`.
 enum Coins {
-  static func all(_ caller: Caller) -> Draft {
+  static func all(_: Parameters, _: Catalog, _ caller: Caller) -> Draft {
     let account = caller.account.id
     return .read(linearizable: true) { model in
       let holdings = try Holdings(of: account, model)

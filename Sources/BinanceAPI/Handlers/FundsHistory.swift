@@ -42,7 +42,13 @@ struct FundsHistory: Sendable {
     includesSource = parameters.filter("includeSource")?.lowercased() == "true"
   }
 
-  func deposits() -> Draft {
+  static func deposits(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
+    -> Draft
+  {
+    try FundsHistory(parameters, caller).deposits()
+  }
+
+  private func deposits() -> Draft {
     answer(deposits: true) { entry in
       (status == nil || entry.depositStatus == status)
         && (transaction == nil || TransactionID.normalised(entry.transaction) == transaction)
@@ -51,7 +57,13 @@ struct FundsHistory: Sendable {
     }
   }
 
-  func withdrawals() -> Draft {
+  static func withdrawals(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
+    -> Draft
+  {
+    try FundsHistory(parameters, caller).withdrawals()
+  }
+
+  private func withdrawals() -> Draft {
     answer(deposits: false) { entry in
       (status == nil || entry.withdrawalStatus == status) && (ids.isEmpty || ids.contains(entry.id))
     } write: { entry, json in

@@ -8,10 +8,12 @@ import Schema
 import Support
 
 /// Endpoints about the exchange as a whole.
-struct General {
-  let settings: GatewaySettings
+enum General {
+  static func openAPI(_: Parameters, _: Catalog, _: GatewaySettings) -> Draft {
+    .respond(Response(body: OpenAPIDocument.standard))
+  }
 
-  func time(_ parameters: Parameters) -> Draft {
+  static func time(_ parameters: Parameters, _: Catalog, _: GatewaySettings) -> Draft {
     .respond(
       .json(capacity: 40) {
         $0.object { $0.time("serverTime", parameters.now, parameters.timeUnit) }
@@ -19,7 +21,9 @@ struct General {
   }
 
   /// Returns status 1 during a maintenance notice that announces downtime.
-  func systemStatus(_ parameters: Parameters, _ catalog: Catalog) -> Draft {
+  static func systemStatus(_ parameters: Parameters, _ catalog: Catalog, _: GatewaySettings)
+    -> Draft
+  {
     let notice = catalog.directory.notice
     let isStopped =
       notice.map { $0.stops && ($0.begins..<$0.ends).contains(parameters.now) } ?? false
@@ -38,7 +42,9 @@ struct General {
     case none
   }
 
-  func exchangeInfo(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Draft {
+  static func exchangeInfo(_ parameters: Parameters, _ catalog: Catalog, _ gateway: GatewaySettings)
+    throws(APIError) -> Draft
+  {
     let selection = try selection(parameters, catalog)
     let withSets = try parameters.flag("showPermissionSets") ?? true
     let unit = parameters.timeUnit
@@ -57,7 +63,7 @@ struct General {
         $0.object {
           $0.field("timezone", "UTC")
           $0.time("serverTime", now, unit)
-          writeLimits(into: &$0)
+          writeLimits(gateway, into: &$0)
           $0.key("exchangeFilters")
           $0.array { SymbolFiltersJSON.write(settings.limits, into: &$0) }
           $0.key("symbols")
@@ -72,7 +78,8 @@ struct General {
     }
   }
 
-  private func selection(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Selection
+  private static func selection(_ parameters: Parameters, _ catalog: Catalog) throws(APIError)
+    -> Selection
   {
     let one = try parameters.symbolIfSent(catalog)
     let list = try parameters.symbolList(catalog)
@@ -89,7 +96,7 @@ struct General {
   }
 
   /// `permissions`: a name or a JSON array of names.
-  private func permissions(_ parameters: Parameters) throws(APIError) -> [String]? {
+  private static func permissions(_ parameters: Parameters) throws(APIError) -> [String]? {
     guard let text = try parameters.word("permissions") else { return nil }
     if text.hasPrefix("[") {
       return try parameters.nameList("permissions")?.map { $0.uppercased() }
@@ -102,7 +109,7 @@ struct General {
     return [text]
   }
 
-  private func writeLimits(into json: inout JSONWriter) {
+  private static func writeLimits(_ settings: GatewaySettings, into json: inout JSONWriter) {
     func limit(
       _ type: String, _ interval: String, _ count: Int, _ limit: Int, into json: inout JSONWriter
     ) {

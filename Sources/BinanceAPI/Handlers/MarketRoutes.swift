@@ -2,38 +2,15 @@
 //
 // Invariant: all validation happens before the read is queued, so the read fails only on a storage
 // error.
-// Not here: tickers (MarketTickers), other endpoints (Endpoints).
+// Not here: tickers (MarketTickers), paths (RouteTable).
 
 import Gateway
 import Market
 import Schema
 
-/// Market data over REST.
+/// The market data handlers. Their reads are not linearizable; `X-Castle-Index` reports how fresh
+/// they are.
 enum MarketRoutes {
-  /// Returns the action for a market data request. These reads are not linearizable;
-  /// `X-Castle-Index` reports how fresh they are.
-  ///
-  /// - Throws: an error for invalid parameters.
-  static func handle(
-    _ endpoint: Endpoint, _ parameters: Parameters, catalog: Catalog
-  ) throws(APIError) -> Action {
-    switch endpoint {
-    case .depth: try depth(parameters, catalog)
-    case .trades: try trades(parameters, catalog, fromID: nil)
-    case .historicalTrades:
-      try trades(parameters, catalog, fromID: try parameters.integer("fromId"))
-    case .aggTrades: try aggregateTrades(parameters, catalog)
-    case .klines, .uiKlines: try candles(parameters, catalog)
-    case .avgPrice: try averagePrice(parameters, catalog)
-    case .ticker24h: try MarketTickers.day(parameters, catalog)
-    case .tickerPrice: try MarketTickers.prices(parameters, catalog)
-    case .bookTicker: try MarketTickers.books(parameters, catalog)
-    case .tickerWindow: try MarketTickers.window(parameters, catalog)
-    case .tradingDay: try MarketTickers.tradingDay(parameters, catalog)
-    default: throw .notFound
-    }
-  }
-
   /// Returns a read that converts failures into an error response.
   static func read(
     _ answer: @escaping @Sendable (ReadModel) throws -> Response
@@ -45,7 +22,7 @@ enum MarketRoutes {
 
   // MARK: Book and trades
 
-  private static func depth(
+  static func depth(
     _ parameters: Parameters, _ catalog: Catalog
   ) throws(APIError) -> Action {
     let symbol = try parameters.symbol(catalog)
@@ -60,6 +37,17 @@ enum MarketRoutes {
         $0.object { $0.depth(depth, base: base, quote: quote) }
       }
     }
+  }
+
+  static func recentTrades(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action
+  {
+    try trades(parameters, catalog, fromID: nil)
+  }
+
+  static func historicalTrades(_ parameters: Parameters, _ catalog: Catalog) throws(APIError)
+    -> Action
+  {
+    try trades(parameters, catalog, fromID: try parameters.integer("fromId"))
   }
 
   private static func trades(
@@ -90,7 +78,7 @@ enum MarketRoutes {
     }
   }
 
-  private static func aggregateTrades(
+  static func aggregateTrades(
     _ parameters: Parameters, _ catalog: Catalog
   ) throws(APIError) -> Action {
     let symbol = try parameters.symbol(catalog)
@@ -123,7 +111,7 @@ enum MarketRoutes {
 
   // MARK: Candles
 
-  private static func candles(
+  static func candles(
     _ parameters: Parameters, _ catalog: Catalog
   ) throws(APIError) -> Action {
     let symbol = try parameters.symbol(catalog)
@@ -170,7 +158,7 @@ enum MarketRoutes {
     return offset * 60_000_000
   }
 
-  private static func averagePrice(
+  static func averagePrice(
     _ parameters: Parameters, _ catalog: Catalog
   ) throws(APIError) -> Action {
     let symbol = try parameters.symbol(catalog)

@@ -31,7 +31,7 @@ enum OrderListQueries {
     }
   }
 
-  static func open(_ parameters: Parameters, _ caller: Caller) -> Draft {
+  static func open(_ parameters: Parameters, _: Catalog, _ caller: Caller) -> Draft {
     let account = caller.account.id
     let unit = parameters.timeUnit
     return .read(linearizable: true) { model in
@@ -43,7 +43,8 @@ enum OrderListQueries {
     }
   }
 
-  static func all(_ parameters: Parameters, _ caller: Caller) throws(APIError) -> Draft {
+  static func all(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError) -> Draft
+  {
     let account = caller.account.id
     let fromID = try parameters.integer("fromId").map { OrderListID($0) }
     let window = try OrderQueries.window(parameters)

@@ -8,17 +8,24 @@ import Schema
 
 /// POST and DELETE of order lists.
 enum OrderLists {
-  /// Places a list of this kind, or a legacy OCO if `kind` is `nil`.
-  static func place(
-    _ kind: OrderListKind?, _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
+  /// Returns the handler that places a list of this kind.
+  static func place(_ kind: OrderListKind) -> Operation.SignedHandler {
+    { (parameters, catalog, caller) throws(APIError) in
+      let builder = CommandBuilder(parameters, catalog, account: caller.account.id)
+      return write(try builder.placeOrderList(kind), parameters, catalog)
+    }
+  }
+
+  static func placeLegacyOCO(
+    _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> Draft {
     let builder = CommandBuilder(parameters, catalog, account: caller.account.id)
-    let new: NewOrderList
-    if let kind {
-      new = try builder.placeOrderList(kind)
-    } else {
-      new = try builder.placeLegacyOCO()
-    }
+    return write(try builder.placeLegacyOCO(), parameters, catalog)
+  }
+
+  private static func write(_ new: NewOrderList, _ parameters: Parameters, _ catalog: Catalog)
+    -> Draft
+  {
     let json = OrderListJSON(new.symbol, catalog, parameters.timeUnit)
     let assets = CommissionAssets(catalog)
     let responseType = new.responseType

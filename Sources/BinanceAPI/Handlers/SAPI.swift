@@ -36,7 +36,7 @@ enum SAPI {
     }
   }
 
-  static func restrictions(_ caller: Caller) -> Draft {
+  static func restrictions(_: Parameters, _: Catalog, _ caller: Caller) -> Draft {
     let key = caller.key
     return .respond(
       .json {
@@ -62,7 +62,7 @@ enum SAPI {
   // MARK: The discount asset
 
   /// Whether the account pays in the discount asset where it can.
-  static func discount(_ caller: Caller) -> Draft {
+  static func discount(_: Parameters, _: Catalog, _ caller: Caller) -> Draft {
     let account = caller.account
     return .read(linearizable: true) { model in
       switches(model.catalog.directory.account(account.id)?.usesDiscount ?? account.usesDiscount)
@@ -71,13 +71,15 @@ enum SAPI {
 
   /// Sets Binance's "BNB burn" flag. Castle charges no interest, so `interestBNBBurn` must be
   /// false.
-  static func setDiscount(_ parameters: Parameters, _ caller: Caller) throws(APIError) -> Draft {
+  static func setDiscount(_ parameters: Parameters, _ catalog: Catalog, _ caller: Caller)
+    throws(APIError) -> Draft
+  {
     let isUsed = try parameters.flag("spotBNBBurn")
     let interest = try parameters.flag("interestBNBBurn")
     if interest == true { throw .notSupported }
     guard let isUsed else {
       guard interest != nil else { throw .missing("spotBNBBurn", or: "interestBNBBurn") }
-      return discount(caller)
+      return discount(parameters, catalog, caller)
     }
     let command = SetAccountDiscount(account: caller.account.id, isUsed: isUsed)
     return .write(.setAccountDiscount(command), asked: .setting) { reply in
@@ -95,13 +97,13 @@ enum SAPI {
     }
   }
 
-  static func accountStatus(_ caller: Caller, _ catalog: Catalog) -> Draft {
+  static func accountStatus(_: Parameters, _ catalog: Catalog, _ caller: Caller) -> Draft {
     let owner = catalog.directory.owner(of: caller.account.id)
     return owner.map { $0.state == .active } ?? true
       ? .constant("{\"data\":\"Normal\"}") : .constant("{\"data\":\"Locked\"}")
   }
 
-  static func tradingStatus(_ parameters: Parameters) -> Draft {
+  static func tradingStatus(_ parameters: Parameters, _: Catalog, _: Caller) -> Draft {
     .respond(
       .json {
         $0.object {
@@ -116,4 +118,7 @@ enum SAPI {
         }
       })
   }
+
+  /// Serves the lists that are always empty, such as the funding wallet.
+  static func emptyList(_: Parameters, _: Catalog, _: Caller) -> Draft { .constant("[]") }
 }

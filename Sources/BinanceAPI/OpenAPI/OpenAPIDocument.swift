@@ -8,11 +8,11 @@ import Support
 /// Writes the OpenAPI document.
 enum OpenAPIDocument {
   /// The document for the standard route table, generated once.
-  static let standard = json(of: .standard)
+  static let standard = json(of: RouteTable.all)
 
-  static func json(of table: RouteTable) -> [UInt8] {
+  static func json(of table: [Route]) -> [UInt8] {
     var json = JSONWriter(capacity: 128 << 10)
-    let routes = table.all.filter { $0.method != "*" }.sorted {
+    let routes = table.filter { $0.method != "*" }.sorted {
       ($0.path, $0.method) < ($1.path, $1.method)
     }
     json.object {

@@ -7,18 +7,20 @@ import Market
 
 /// The REST API. Stateless and safe to share.
 public struct RESTAPI: Sendable {
-  private let routes = RouteTable.standard
+  private let routes = RouteTable.router
   private let frame: CallFrame
   /// `nil` if logins are disabled.
   private let door: CookieAuthenticator?
 
   public init(settings: GatewaySettings = GatewaySettings()) {
-    frame = CallFrame(general: General(settings: settings))
+    frame = CallFrame(settings: settings)
     door = CookieAuthenticator(settings)
   }
 
   /// Returns whether the path has a route, for any method.
-  public func hasRoute(_ path: String) -> Bool { routes.place(path) != nil }
+  public func hasRoute(_ path: String) -> Bool {
+    if case .notFound = routes.match("GET", path[...]) { false } else { true }
+  }
 
   /// Returns the action for a request. Every resulting response must pass through `finish`.
   ///
@@ -29,8 +31,8 @@ public struct RESTAPI: Sendable {
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, time: Int64,
     limiter: inout RateLimiter, isRetry: Bool = false
   ) -> Action {
-    let place = routes.place(request.path)
-    let isOpen = place?.isOpenData ?? false
+    let match = routes.match(request.method, request.path[...])
+    let isOpen = isOpenData(match, request.path)
     if isOpen, request.method == "OPTIONS" {
       do throws(APIError) {
         try limiter.admit(request.address.group, at: time)
@@ -43,19 +45,35 @@ public struct RESTAPI: Sendable {
     var action = frame.action(
       from: request.address, at: time, catalog: catalog, secrets: secrets, limiter: &limiter,
       isRetry: isRetry
-    ) { () throws(APIError) in try call(request, place, time) }
-    if case .respond(var response) = action, response.status == 405 {
-      let methods = (place?.methods ?? []) + (isOpen ? ["OPTIONS"] : [])
+    ) { () throws(APIError) in try call(request, match, time) }
+    if case .wrongMethod(let allowed) = match, case .respond(var response) = action,
+      response.status == 405
+    {
+      let methods =
+        allowed.flatMap { $0 == "GET" ? ["GET", "HEAD"] : [$0] } + (isOpen ? ["OPTIONS"] : [])
       response.headers.append(("Allow", methods.joined(separator: ", ")))
       action = .respond(response)
     }
     return isOpen ? CrossOrigin.readable(action) : action
   }
 
+  /// Returns whether the path is public and readable from any origin. Such paths support only GET.
+  private func isOpenData(_ match: Router<Route>.Match, _ path: String) -> Bool {
+    switch match {
+    case .found(let route, _): route.operation.endpoint.isOpenData
+    case .wrongMethod(let allowed):
+      allowed == ["GET"] && isOpenData(routes.match("GET", path[...]), path)
+    case .notFound: false
+    }
+  }
+
   private func call(
-    _ request: HTTPRequest, _ place: RouteTable.Place?, _ time: Int64
+    _ request: HTTPRequest, _ match: Router<Route>.Match, _ time: Int64
   ) throws(APIError) -> Call {
-    guard let route = try place?.route(request.method) else { throw .notFound }
+    guard case .found(let route, _) = match else {
+      if case .wrongMethod = match { throw .wrongMethod }
+      throw .notFound
+    }
     var parameters = try Parameters(
       query: request.query, body: request.method == "GET" ? [] : request.body,
       timeUnit: try TimeUnit(named: request.timeUnit), now: time)

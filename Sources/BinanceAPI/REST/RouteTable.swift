@@ -1,4 +1,5 @@
-// RouteTable: all known paths, including unsupported ones, with their weights and parameters.
+// RouteTable: the table of the REST API: method, path, security, handler, weight and parameters
+// of every route, including unsupported ones.
 //
 // The parameters follow Binance's documentation, so real clients are not rejected for unknown
 // parameters.
@@ -6,80 +7,56 @@
 
 import Gateway
 
-/// Finds the route of a request.
-public struct RouteTable: Sendable {
-  /// The routes that share a path.
-  struct Place: Sendable {
-    let routes: [Route]
-    /// Whether the path is public and readable from any origin.
-    let isOpenData: Bool
+/// The routes of the REST API. Paths are absolute.
+enum RouteTable {
+  static let all = [general, market, trading, lists, account, listening, sapi, own, elsewhere]
+    .flatMap { $0 }
 
-    /// The methods for the `Allow` header.
-    var methods: [String] {
-      routes.flatMap { $0.method == "GET" ? ["GET", "HEAD"] : [$0.method] }
-    }
-
-    /// - Throws: 405 if the path does not support `method`.
-    func route(_ method: String) throws(APIError) -> Route {
-      guard let route = routes.first(where: { $0.method == method || $0.method == "*" }) else {
-        throw .wrongMethod
-      }
-      return route
-    }
-  }
-
-  private let places: [String: Place]
-
-  /// The table of all known routes.
-  public static let standard = RouteTable(
-    general + market + trading + lists + account + listening + sapi + own + elsewhere)
-
-  init(_ routes: [Route]) {
-    places = Dictionary(grouping: routes, by: \.path).mapValues { routes in
-      Place(
-        routes: routes, isOpenData: routes.contains { $0.operation.endpoint.isOpenData })
-    }
-  }
-
-  /// `nil` for an unknown path.
-  func place(_ path: String) -> Place? { places[path] }
-
-  /// All routes, in no particular order.
-  var all: [Route] { places.values.flatMap(\.routes) }
+  static let router = Router(all)
 }
 
 private let general: [Route] = [
-  Route("GET", "/api/v3/ping", .ping),
-  Route("GET", "/api/v3/time", .time),
+  Route("GET", "/api/v3/ping", .ping, .constant("{}")),
+  Route("GET", "/api/v3/time", .time, .open(General.time)),
   Route(
-    "GET", "/api/v3/exchangeInfo", .exchangeInfo, weight: 20,
+    "GET", "/api/v3/exchangeInfo", .exchangeInfo, .open(General.exchangeInfo), weight: 20,
     ["symbol", "symbols", "permissions", "showPermissionSets", "symbolStatus"]),
 ]
 
 private let market: [Route] = [
-  Route("GET", "/api/v3/depth", .depth, weight: 5, ["symbol", "limit", "symbolStatus"]),
-  Route("GET", "/api/v3/trades", .trades, weight: 25, ["symbol", "limit"]),
   Route(
-    "GET", "/api/v3/historicalTrades", .historicalTrades, weight: 25, ["symbol", "limit", "fromId"]),
+    "GET", "/api/v3/depth", .depth, .market(MarketRoutes.depth), weight: 5,
+    ["symbol", "limit", "symbolStatus"]),
   Route(
-    "GET", "/api/v3/aggTrades", .aggTrades, weight: 4,
+    "GET", "/api/v3/trades", .trades, .market(MarketRoutes.recentTrades), weight: 25,
+    ["symbol", "limit"]),
+  Route(
+    "GET", "/api/v3/historicalTrades", .historicalTrades, .market(MarketRoutes.historicalTrades),
+    weight: 25, ["symbol", "limit", "fromId"]),
+  Route(
+    "GET", "/api/v3/aggTrades", .aggTrades, .market(MarketRoutes.aggregateTrades), weight: 4,
     ["symbol", "fromId", "startTime", "endTime", "limit"]),
-  Route("GET", "/api/v3/klines", .klines, weight: 2, candleParameters),
-  Route("GET", "/api/v3/uiKlines", .uiKlines, weight: 2, candleParameters),
-  Route("GET", "/api/v3/avgPrice", .avgPrice, weight: 2, ["symbol"]),
   Route(
-    "GET", "/api/v3/ticker/24hr", .ticker24h, weight: 2,
+    "GET", "/api/v3/klines", .klines, .market(MarketRoutes.candles), weight: 2, candleParameters),
+  Route(
+    "GET", "/api/v3/uiKlines", .uiKlines, .market(MarketRoutes.candles), weight: 2, candleParameters
+  ),
+  Route(
+    "GET", "/api/v3/avgPrice", .avgPrice, .market(MarketRoutes.averagePrice), weight: 2, ["symbol"]),
+  Route(
+    "GET", "/api/v3/ticker/24hr", .ticker24h, .market(MarketTickers.day), weight: 2,
     ["symbol", "symbols", "type", "symbolStatus"]),
   Route(
-    "GET", "/api/v3/ticker/price", .tickerPrice, weight: 2, ["symbol", "symbols", "symbolStatus"]),
-  Route(
-    "GET", "/api/v3/ticker/bookTicker", .bookTicker, weight: 2,
+    "GET", "/api/v3/ticker/price", .tickerPrice, .market(MarketTickers.prices), weight: 2,
     ["symbol", "symbols", "symbolStatus"]),
   Route(
-    "GET", "/api/v3/ticker", .tickerWindow, weight: 4,
+    "GET", "/api/v3/ticker/bookTicker", .bookTicker, .market(MarketTickers.books), weight: 2,
+    ["symbol", "symbols", "symbolStatus"]),
+  Route(
+    "GET", "/api/v3/ticker", .tickerWindow, .market(MarketTickers.window), weight: 4,
     ["symbol", "symbols", "windowSize", "type", "symbolStatus"]),
   Route(
-    "GET", "/api/v3/ticker/tradingDay", .tradingDay, weight: 4,
+    "GET", "/api/v3/ticker/tradingDay", .tradingDay, .market(MarketTickers.tradingDay), weight: 4,
     ["symbol", "symbols", "timeZone", "type", "symbolStatus"]),
 ]
 
@@ -92,21 +69,23 @@ private let orderParameters: [StaticString] =
   + LegNames.order.all
 
 private let trading: [Route] = [
-  Route("POST", "/api/v3/order", .newOrder, .trade, orderParameters),
+  Route("POST", "/api/v3/order", .newOrder, .trade(Orders.place), orderParameters),
   Route(
-    "POST", "/api/v3/order/test", .testOrder, .trade, orderParameters + ["computeCommissionRates"]),
+    "POST", "/api/v3/order/test", .testOrder, .trade(Orders.test),
+    orderParameters + ["computeCommissionRates"]),
   Route(
-    "DELETE", "/api/v3/order", .cancelOrder, .trade,
+    "DELETE", "/api/v3/order", .cancelOrder, .trade(Orders.cancel),
     ["symbol", "orderId", "origClientOrderId", "newClientOrderId", "cancelRestrictions"]),
-  Route("DELETE", "/api/v3/openOrders", .cancelOpenOrders, .trade, ["symbol"]),
+  Route("DELETE", "/api/v3/openOrders", .cancelOpenOrders, .trade(Orders.cancelAll), ["symbol"]),
   Route(
-    "POST", "/api/v3/order/cancelReplace", .cancelReplace, .trade,
+    "POST", "/api/v3/order/cancelReplace", .cancelReplace, .trade(OrderChanges.replace),
     orderParameters + [
       "cancelReplaceMode", "cancelNewClientOrderId", "cancelOrigClientOrderId", "cancelOrderId",
       "cancelRestrictions", "orderRateLimitExceededMode",
     ]),
   Route(
-    "PUT", "/api/v3/order/amend/keepPriority", .amendOrder, .trade, weight: Weight.amendment,
+    "PUT", "/api/v3/order/amend/keepPriority", .amendOrder, .trade(OrderChanges.amend),
+    weight: Weight.amendment,
     ["symbol", "orderId", "origClientOrderId", "newClientOrderId", "newQty"]),
 ]
 
@@ -121,63 +100,81 @@ private let pendingPairParameters: [StaticString] =
 
 private let lists: [Route] = [
   Route(
-    "POST", "/api/v3/orderList/oco", .newOCO, .trade,
+    "POST", "/api/v3/orderList/oco", .newOCO, .trade(OrderLists.place(.oco)),
     listParameters + ["side", "quantity"] + LegNames.above.all + LegNames.below.all),
   Route(
-    "POST", "/api/v3/orderList/oto", .newOTO, .trade, workingParameters + LegNames.pending.all),
-  Route("POST", "/api/v3/orderList/otoco", .newOTOCO, .trade, pendingPairParameters),
+    "POST", "/api/v3/orderList/oto", .newOTO, .trade(OrderLists.place(.oto)),
+    workingParameters + LegNames.pending.all),
   Route(
-    "POST", "/api/v3/orderList/opo", .newOPO, .trade, workingParameters + LegNames.pending.all),
-  Route("POST", "/api/v3/orderList/opoco", .newOPOCO, .trade, pendingPairParameters),
+    "POST", "/api/v3/orderList/otoco", .newOTOCO, .trade(OrderLists.place(.otoco)),
+    pendingPairParameters),
   Route(
-    "POST", "/api/v3/order/oco", .oldOCO, .trade,
+    "POST", "/api/v3/orderList/opo", .newOPO, .trade(OrderLists.place(.opo)),
+    workingParameters + LegNames.pending.all),
+  Route(
+    "POST", "/api/v3/orderList/opoco", .newOPOCO, .trade(OrderLists.place(.opoco)),
+    pendingPairParameters),
+  Route(
+    "POST", "/api/v3/order/oco", .oldOCO, .trade(OrderLists.placeLegacyOCO),
     listParameters + [
       "side", "quantity", "price", "limitClientOrderId", "limitStrategyId", "limitStrategyType",
       "limitIcebergQty", "trailingDelta", "stopClientOrderId", "stopPrice", "stopStrategyId",
       "stopStrategyType", "stopLimitPrice", "stopIcebergQty", "stopLimitTimeInForce",
     ]),
   Route(
-    "DELETE", "/api/v3/orderList", .cancelOrderList, .trade,
+    "DELETE", "/api/v3/orderList", .cancelOrderList, .trade(OrderLists.cancel),
     ["symbol", "orderListId", "listClientOrderId", "newClientOrderId"]),
   Route(
-    "GET", "/api/v3/orderList", .queryOrderList, .userData, weight: 4,
+    "GET", "/api/v3/orderList", .queryOrderList, .userData(OrderListQueries.list), weight: 4,
     ["orderListId", "origClientOrderId"]),
   Route(
-    "GET", "/api/v3/allOrderList", .allOrderLists, .userData, weight: 20,
+    "GET", "/api/v3/allOrderList", .allOrderLists, .userData(OrderListQueries.all), weight: 20,
     ["fromId", "startTime", "endTime", "limit"]),
-  Route("GET", "/api/v3/openOrderList", .openOrderLists, .userData, weight: 6),
+  Route(
+    "GET", "/api/v3/openOrderList", .openOrderLists, .userData(OrderListQueries.open), weight: 6),
 ]
 
 private let account: [Route] = [
   Route(
-    "GET", "/api/v3/order", .queryOrder, .userData, weight: 4,
+    "GET", "/api/v3/order", .queryOrder, .userData(OrderQueries.order), weight: 4,
     ["symbol", "orderId", "origClientOrderId"]),
-  Route("GET", "/api/v3/openOrders", .openOrders, .userData, weight: 6, ["symbol"]),
   Route(
-    "GET", "/api/v3/allOrders", .allOrders, .userData, weight: 20,
+    "GET", "/api/v3/openOrders", .openOrders, .userData(OrderQueries.openOrders), weight: 6,
+    ["symbol"]),
+  Route(
+    "GET", "/api/v3/allOrders", .allOrders, .userData(OrderQueries.allOrders), weight: 20,
     ["symbol", "orderId", "startTime", "endTime", "limit"]),
   Route(
-    "GET", "/api/v3/myTrades", .myTrades, .userData, weight: 20,
+    "GET", "/api/v3/myTrades", .myTrades, .userData(OrderQueries.trades), weight: 20,
     ["symbol", "orderId", "startTime", "endTime", "fromId", "limit"]),
-  Route("GET", "/api/v3/account", .account, .userData, weight: 20, ["omitZeroBalances"]),
   Route(
-    "GET", "/api/v3/account/commission", .accountCommission, .userData, weight: 20, ["symbol"]),
-  Route("GET", "/api/v3/rateLimit/order", .rateLimitOrder, .userData, weight: 40),
+    "GET", "/api/v3/account", .account, .userData(AccountQueries.account), weight: 20,
+    ["omitZeroBalances"]),
   Route(
-    "GET", "/api/v3/myPreventedMatches", .preventedMatches, .userData, weight: 2,
+    "GET", "/api/v3/account/commission", .accountCommission, .userData(AccountQueries.commission),
+    weight: 20, ["symbol"]),
+  Route(
+    "GET", "/api/v3/rateLimit/order", .rateLimitOrder, .userData(AccountQueries.orderCounts),
+    weight: 40),
+  Route(
+    "GET", "/api/v3/myPreventedMatches", .preventedMatches,
+    .userData(OrderListQueries.preventedMatches), weight: 2,
     ["symbol", "preventedMatchId", "orderId", "fromPreventedMatchId", "limit"]),
   Route(
-    "GET", "/api/v3/order/amendments", .amendments, .userData, weight: 4,
+    "GET", "/api/v3/order/amendments", .amendments, .userData(OrderListQueries.amendments),
+    weight: 4,
     ["symbol", "orderId", "fromExecutionId", "limit"]),
-  Route("GET", "/api/v3/myFilters", .myFilters, .userData, weight: 40, ["symbol"]),
+  Route(
+    "GET", "/api/v3/myFilters", .myFilters, .userData(AccountQueries.filters), weight: 40,
+    ["symbol"]),
 ]
 
 /// Clients from before 2026 use either version of the path.
 private let listening: [Route] = ["/api/v3/userDataStream", "/api/v1/userDataStream"].flatMap {
   [
-    Route("POST", $0, .startListening, .key, weight: 2),
-    Route("PUT", $0, .extendListening, .key, weight: 2, ["listenKey"]),
-    Route("DELETE", $0, .endListening, .key, weight: 2, ["listenKey"]),
+    Route("POST", $0, .startListening, .key(ListenKeyRoutes.create), weight: 2),
+    Route("PUT", $0, .extendListening, .key(ListenKeyRoutes.keepAlive), weight: 2, ["listenKey"]),
+    Route("DELETE", $0, .endListening, .key(ListenKeyRoutes.close), weight: 2, ["listenKey"]),
   ]
 }
 
@@ -188,44 +185,53 @@ private let historyParameters: [StaticString] = [
 /// Routes outside the trading API. They ignore unknown parameters, because clients send many that
 /// do not apply to spot trading.
 private let sapi: [Route] = [
-  Route("GET", "/sapi/v1/system/status", .systemStatus),
-  Route("GET", "/sapi/v1/capital/config/getall", .allCoins, .userData, weight: 10),
-  Route("GET", "/sapi/v1/margin/allPairs", .marginPairs, .none, ["symbol"]),
-  Route("GET", "/sapi/v1/margin/isolated/allPairs", .marginPairs, .userData, ["symbol"]),
-  Route("GET", "/sapi/v1/asset/tradeFee", .tradeFee, .userData, ["symbol"]),
-  Route("GET", "/sapi/v1/account/apiRestrictions", .apiRestrictions, .userData),
-  Route("GET", "/sapi/v1/account/status", .accountStatus, .userData),
-  Route("GET", "/sapi/v1/account/apiTradingStatus", .apiTradingStatus, .userData),
-  Route("GET", "/sapi/v1/bnbBurn", .discountSwitch, .userData),
+  Route("GET", "/sapi/v1/system/status", .systemStatus, .open(General.systemStatus)),
+  Route("GET", "/sapi/v1/capital/config/getall", .allCoins, .userData(Coins.all), weight: 10),
+  Route("GET", "/sapi/v1/margin/allPairs", .marginPairs, .constant("[]"), ["symbol"]),
   Route(
-    "POST", "/sapi/v1/bnbBurn", .setDiscountSwitch, .trade, ["spotBNBBurn", "interestBNBBurn"]),
-  Route("GET", "/sapi/v1/spot/delist-schedule", .delistSchedule),
+    "GET", "/sapi/v1/margin/isolated/allPairs", .marginPairs, .userData(SAPI.emptyList), ["symbol"]),
+  Route("GET", "/sapi/v1/asset/tradeFee", .tradeFee, .userData(SAPI.tradeFees), ["symbol"]),
+  Route("GET", "/sapi/v1/account/apiRestrictions", .apiRestrictions, .userData(SAPI.restrictions)),
+  Route("GET", "/sapi/v1/account/status", .accountStatus, .userData(SAPI.accountStatus)),
   Route(
-    "GET", "/sapi/v1/capital/deposit/hisrec", .depositHistory, .userData,
+    "GET", "/sapi/v1/account/apiTradingStatus", .apiTradingStatus, .userData(SAPI.tradingStatus)),
+  Route("GET", "/sapi/v1/bnbBurn", .discountSwitch, .userData(SAPI.discount)),
+  Route(
+    "POST", "/sapi/v1/bnbBurn", .setDiscountSwitch, .trade(SAPI.setDiscount),
+    ["spotBNBBurn", "interestBNBBurn"]),
+  Route("GET", "/sapi/v1/spot/delist-schedule", .delistSchedule, .constant("[]")),
+  Route(
+    "GET", "/sapi/v1/capital/deposit/hisrec", .depositHistory, .userData(FundsHistory.deposits),
     historyParameters + ["txId", "includeSource"]),
   Route(
-    "GET", "/sapi/v1/capital/withdraw/history", .withdrawHistory, .userData,
+    "GET", "/sapi/v1/capital/withdraw/history", .withdrawHistory,
+    .userData(FundsHistory.withdrawals),
     historyParameters + ["withdrawOrderId", "idList"]),
   Route(
-    "GET", "/sapi/v1/capital/deposit/address", .depositAddress, .userData, weight: 10,
+    "GET", "/sapi/v1/capital/deposit/address", .depositAddress, .userData(Capital.depositAddress),
+    weight: 10,
     ["coin", "network", "amount"]),
   Route(
-    "POST", "/sapi/v1/capital/withdraw/apply", .withdraw, .userData, weight: 20,
+    "POST", "/sapi/v1/capital/withdraw/apply", .withdraw, .userData(Capital.withdraw), weight: 20,
     [
       "coin", "network", "address", "addressTag", "amount", "withdrawOrderId",
       "transactionFeeFlag", "walletType", "name",
     ]),
-  Route("GET", "/sapi/v1/capital/withdraw/address/list", .payees, .userData, weight: 10),
-  Route("GET", "/sapi/v1/capital/withdraw/quota", .withdrawalQuota, .userData, weight: 10),
   Route(
-    "POST", "/sapi/v3/asset/getUserAsset", .userAssets, .userData, weight: 5,
+    "GET", "/sapi/v1/capital/withdraw/address/list", .payees, .userData(Capital.payees), weight: 10),
+  Route(
+    "GET", "/sapi/v1/capital/withdraw/quota", .withdrawalQuota, .userData(Capital.quota), weight: 10
+  ),
+  Route(
+    "POST", "/sapi/v3/asset/getUserAsset", .userAssets, .userData(Wallet.assets), weight: 5,
     ["asset", "needBtcValuation"]),
   Route(
-    "POST", "/sapi/v1/asset/get-funding-asset", .fundingAssets, .userData,
+    "POST", "/sapi/v1/asset/get-funding-asset", .fundingAssets, .userData(SAPI.emptyList),
     ["asset", "needBtcValuation"]),
   Route(
-    "GET", "/sapi/v1/asset/wallet/balance", .walletBalance, .userData, weight: 60, ["quoteAsset"]),
-  Route("GET", "/sapi/v1/asset/assetDetail", .assetDetail, .userData, ["asset"]),
+    "GET", "/sapi/v1/asset/wallet/balance", .walletBalance, .userData(Wallet.worth), weight: 60,
+    ["quoteAsset"]),
+  Route("GET", "/sapi/v1/asset/assetDetail", .assetDetail, .userData(Wallet.details), ["asset"]),
 ]
 
 private let pastParameters: [StaticString] = [
@@ -235,24 +241,27 @@ private let pastParameters: [StaticString] = [
 /// Castle's extensions. The countdown uses the name from Binance Futures.
 private let own: [Route] = [
   Route(
-    "POST", "/castle/v1/countdownCancelAll", .countdownCancelAll, .trade,
+    "POST", "/castle/v1/countdownCancelAll", .countdownCancelAll, .trade(Orders.countDown),
     ["symbol", "countdownTime"]),
-  Route("GET", "/castle/v1/openapi.json", .openAPI),
+  Route("GET", "/castle/v1/openapi.json", .openAPI, .open(General.openAPI)),
   Route(
-    "GET", "/castle/v1/orders", .pastOrders, .userData, weight: 20, pastParameters + ["status"]),
-  Route("GET", "/castle/v1/trades", .pastTrades, .userData, weight: 20, pastParameters),
+    "GET", "/castle/v1/orders", .pastOrders, .userData(HistoryQueries.orders), weight: 20,
+    pastParameters + ["status"]),
+  Route(
+    "GET", "/castle/v1/trades", .pastTrades, .userData(HistoryQueries.trades), weight: 20,
+    pastParameters),
 ]
 
 private func unsupported(_ method: String, _ paths: [String]) -> [Route] {
-  paths.map { Route(method, $0, .unsupported) }
+  paths.map { Route(method, $0, .unsupported, .unsupported) }
 }
 
 private let elsewhere: [Route] =
   [
-    Route("GET", "/fapi/v1/exchangeInfo", .noSymbols),
-    Route("GET", "/dapi/v1/exchangeInfo", .noSymbols),
+    Route("GET", "/fapi/v1/exchangeInfo", .noSymbols, .constant(#"{"symbols":[]}"#)),
+    Route("GET", "/dapi/v1/exchangeInfo", .noSymbols, .constant(#"{"symbols":[]}"#)),
     // Matches all other methods.
-    Route("*", "/api/v3/userDataStream", .retired),
+    Route("*", "/api/v3/userDataStream", .retired, .retired),
   ]
   + unsupported(
     "POST",

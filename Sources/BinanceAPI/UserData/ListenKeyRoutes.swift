@@ -16,20 +16,34 @@ enum ListenKeyRoutes {
   /// The timeout for committing a revocation, in microseconds.
   private static let timeout: Int64 = 5_000_000
 
-  static func action(
-    _ endpoint: Endpoint, _ parameters: Parameters, _ caller: Caller, _ secrets: SecretBox
+  static func create(_ parameters: Parameters, _ caller: Caller, _ secrets: SecretBox) -> Action {
+    let key = ListenKey(key: caller.key.id, end: parameters.now + ListenKey.life)
+    return .respond(
+      .json(capacity: 120) { $0.object { $0.field("listenKey", key.text(secrets)) } })
+  }
+
+  static func keepAlive(
+    _ parameters: Parameters, _ caller: Caller, _ secrets: SecretBox
   ) throws(APIError) -> Action {
-    if endpoint == .startListening {
-      let key = ListenKey(key: caller.key.id, end: parameters.now + ListenKey.life)
-      return .respond(
-        .json(capacity: 120) { $0.object { $0.field("listenKey", key.text(secrets)) } })
-    }
+    _ = try listenKey(parameters, caller, secrets, validUntil: parameters.now + hour)
+    return .respond(done)
+  }
+
+  static func close(
+    _ parameters: Parameters, _ caller: Caller, _ secrets: SecretBox
+  ) throws(APIError) -> Action {
+    end(try listenKey(parameters, caller, secrets, validUntil: parameters.now), parameters.now)
+  }
+
+  /// Returns the request's listen key if it belongs to the caller and is valid at `until`.
+  private static func listenKey(
+    _ parameters: Parameters, _ caller: Caller, _ secrets: SecretBox, validUntil until: Int64
+  ) throws(APIError) -> ListenKey {
     guard let text = try parameters.text("listenKey") else { throw .missing("listenKey") }
-    let until = parameters.now + (endpoint == .extendListening ? hour : 0)
     guard let key = ListenKey(text, secrets), key.key == caller.key.id, until < key.end,
       key.made > caller.key.listensAfter
     else { throw .listenKeyUnknown }
-    return endpoint == .endListening ? end(key, parameters.now) : .respond(done)
+    return key
   }
 
   /// Revokes this listen key, and earlier ones of the same API key, on every node.

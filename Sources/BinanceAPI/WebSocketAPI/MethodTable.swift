@@ -5,24 +5,25 @@
 // Not here: parsing (WebSocketRequest), session methods (WebSocketAPISession).
 
 import Gateway
+import Market
 
 /// Finds the operation of a method.
 struct MethodTable: Sendable {
-  static let standard = MethodTable(RouteTable.standard)
+  static let standard = MethodTable(RouteTable.all)
 
   /// All methods by name.
   let operations: [String: Operation]
 
-  init(_ routes: RouteTable) {
+  init(_ routes: [Route]) {
     var operations = Self.ofTheSession
-    for route in routes.all {
+    for route in routes {
       for (name, endpoint) in Self.twins where endpoint == route.operation.endpoint {
         operations[name] = route.operation
       }
     }
     for name in Self.unsupported {
       operations[name] = Operation(
-        endpoint: .unsupported, security: .none, weight: 1, parameters: [], isStrict: false)
+        endpoint: .unsupported, access: .unsupported, weight: 1, parameters: [], isStrict: false)
     }
     self.operations = operations
   }
@@ -35,23 +36,29 @@ struct MethodTable: Sendable {
     return operation
   }
 
-  /// Methods about the connection itself.
+  /// Methods about the connection itself. The session replaces their empty responses.
   private static let ofTheSession: [String: Operation] = [
-    "session.logon": session(.session, .userData), "session.status": session(),
+    "session.logon": session(.session, .userData(logOn)), "session.status": session(),
     "session.logout": session(),
     "session.subscriptions": session(),
-    "userDataStream.subscribe.signature": session(.userStream, .userData, ["after"]),
+    "userDataStream.subscribe.signature": session(
+      .userStream, .userData({ _, _, _ in .constant("{}") }), ["after"]),
     // After a logon, no signature or timestamp is needed.
-    "userDataStream.subscribe": session(.userStream, .none, ["after"]),
-    "userDataStream.unsubscribe": session(.userStream, .none, ["subscriptionId"]),
+    "userDataStream.subscribe": session(.userStream, .constant("{}"), ["after"]),
+    "userDataStream.unsubscribe": session(.userStream, .constant("{}"), ["subscriptionId"]),
   ]
 
+  private static func logOn(_: Parameters, _: Catalog, _ caller: Caller) throws(APIError) -> Draft {
+    guard caller.key.terms.kind == .ed25519 else { throw .logonNeedsEd25519 }
+    return .constant("{}")
+  }
+
   private static func session(
-    _ endpoint: Endpoint = .session, _ security: Operation.Security = .none,
+    _ endpoint: Endpoint = .session, _ access: Operation.Access = .constant("{}"),
     _ parameters: [StaticString] = []
   ) -> Operation {
     Operation(
-      endpoint: endpoint, security: security, weight: 2, parameters: parameters, isStrict: true)
+      endpoint: endpoint, access: access, weight: 2, parameters: parameters, isStrict: true)
   }
 
   private static let twins: [(String, Endpoint)] = [

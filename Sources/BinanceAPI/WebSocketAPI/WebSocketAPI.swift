@@ -28,7 +28,7 @@ public struct WebSocketAPI: Sendable {
   private let door: CookieAuthenticator?
 
   public init(settings: GatewaySettings = GatewaySettings()) {
-    frame = CallFrame(general: General(settings: settings))
+    frame = CallFrame(settings: settings)
     door = CookieAuthenticator(settings)
   }
 
