@@ -37,4 +37,16 @@ import Wire
       #expect(try JSONValue.parse(writer.bytes).text == text)
     }
   }
+
+  @Test func `writes integers of every width in full`() {
+    var json = JSONWriter()
+    json.array {
+      for value in [0, 7, -10, Int64.min, Int64.max] { $0.int(value) }
+      $0.int(UInt64.max)
+      $0.int(UInt8.max)
+    }
+    #expect(
+      String(decoding: json.bytes, as: UTF8.self)
+        == "[0,7,-10,\(Int64.min),\(Int64.max),\(UInt64.max),255]")
+  }
 }

@@ -11,15 +11,17 @@ import Wire
 /// The parameters of one request. Reading an empty parameter throws -1105.
 public struct Parameters: Sendable {
   /// The maximum combined size of the query and body.
-  public static let bytesMax = 16_384
+  @inlinable public static var bytesMax: Int { 16_384 }
   /// The maximum number of parameters.
-  public static let pairsMax = 64
+  @inlinable public static var pairsMax: Int { 64 }
 
   /// The positions of one name and its value in the decoded text.
-  package struct Pair {
-    package var name: Range<Int>
-    package var value: Range<Int>
+  @usableFromInline
+  package struct Pair: Sendable {
+    @usableFromInline package var name: Range<Int>
+    @usableFromInline package var value: Range<Int>
 
+    @inlinable
     package init(name: Range<Int>, value: Range<Int>) {
       self.name = name
       self.value = value
@@ -227,6 +229,7 @@ public struct Parameters: Sendable {
     pairs.first { Self.equal(name, text[$0.name]) }
   }
 
+  @inlinable
   package static func equal(_ name: StaticString, _ bytes: ArraySlice<UInt8>) -> Bool {
     guard name.utf8CodeUnitCount == bytes.count else { return false }
     return name.withUTF8Buffer { $0.elementsEqual(bytes) }

@@ -32,6 +32,7 @@ public struct Response: Sendable {
   }
 
   /// Returns a response with the JSON body that `write` produces.
+  @inlinable
   public static func json(
     status: Int = 200, capacity: Int = 512, _ write: (inout JSONWriter) -> Void
   ) -> Response {

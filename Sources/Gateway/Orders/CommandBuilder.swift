@@ -32,12 +32,15 @@ package struct CountdownChange: Sendable {
 /// Builds an account's trading commands from parameters with Binance's names.
 ///
 /// Each method throws Binance's error for the first invalid parameter.
+@usableFromInline
 package struct CommandBuilder {
-  private let parser: OrderParser
+  @usableFromInline let parser: OrderParser
   private var parameters: Parameters { parser.parameters }
   private var catalog: Catalog { parser.catalog }
   private var account: AccountID { parser.account }
 
+  /// Inlinable, so that callers need not copy the catalog.
+  @inlinable
   package init(_ parameters: Parameters, _ catalog: Catalog, account: AccountID) {
     parser = OrderParser(parameters: parameters, catalog: catalog, account: account)
   }

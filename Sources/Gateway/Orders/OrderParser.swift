@@ -20,13 +20,21 @@ package struct NewOrder: Sendable {
 }
 
 /// Reads the parameters of new orders.
+@usableFromInline
 struct OrderParser {
   /// The deepest level that a pegged order may name.
   static let pegOffsetMax: Int64 = 100
 
-  let parameters: Parameters
-  let catalog: Catalog
-  let account: AccountID
+  @usableFromInline let parameters: Parameters
+  @usableFromInline let catalog: Catalog
+  @usableFromInline let account: AccountID
+
+  @inlinable
+  init(parameters: Parameters, catalog: Catalog, account: AccountID) {
+    self.parameters = parameters
+    self.catalog = catalog
+    self.account = account
+  }
 
   /// Parses a single order.
   ///

@@ -74,12 +74,14 @@ public indirect enum JSONValue: Hashable, Sendable {
 }
 
 /// A cursor over JSON text, for callers that parse a message into their own representation.
+@usableFromInline
 package struct JSONParser {
-  package let bytes: [UInt8]
-  package private(set) var offset = 0
+  @usableFromInline package let bytes: [UInt8]
+  @usableFromInline package private(set) var offset = 0
 
   package init(bytes: [UInt8]) { self.bytes = bytes }
 
+  @inlinable
   package var next: UInt8? { offset < bytes.count ? bytes[offset] : nil }
 
   package func failure(_ reason: String) -> JSONValue.Failure {

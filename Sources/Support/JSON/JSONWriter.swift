@@ -1,6 +1,8 @@
 // JSONWriter: writes JSON into a byte array, without reflection or intermediate values.
 //
 // Invariant: the writer inserts commas, and every opened container is closed.
+// Generic functions and those that take a closure are inlinable, so that other modules specialise
+// them.
 // Not here: parsing JSON (JSONValue), response schemas.
 
 /// A small JSON writer. Field order is the order of the calls.
@@ -17,6 +19,7 @@ public struct JSONWriter: Sendable {
   // MARK: Structure
 
   /// Writes `{`, what `body` writes, and `}`.
+  @inlinable
   @inline(__always)
   public mutating func object(_ body: (inout JSONWriter) -> Void) {
     open(UInt8(ascii: "{"))
@@ -25,6 +28,7 @@ public struct JSONWriter: Sendable {
   }
 
   /// Writes `[`, what `body` writes, and `]`.
+  @inlinable
   @inline(__always)
   public mutating func array(_ body: (inout JSONWriter) throws -> Void) rethrows {
     open(UInt8(ascii: "["))
@@ -55,10 +59,9 @@ public struct JSONWriter: Sendable {
   public mutating func null() { token("null") }
   public mutating func bool(_ value: Bool) { token(value ? "true" : "false") }
 
+  @inlinable
   public mutating func int(_ value: some FixedWidthInteger) {
-    comma()
-    bytes.append(contentsOf: String(value).utf8)
-    needsComma = true
+    if let value = Int64(exactly: value) { int64(value) } else { raw(Array(String(value).utf8)) }
   }
 
   public mutating func string(_ value: String) {
@@ -93,18 +96,25 @@ public struct JSONWriter: Sendable {
 
   // MARK: Key and value in one call
 
+  @inlinable
   public mutating func field(_ name: StaticString, _ value: String) {
     key(name)
     string(value)
   }
+
+  @inlinable
   public mutating func field(_ name: StaticString, _ value: Bool) {
     key(name)
     bool(value)
   }
+
+  @inlinable
   public mutating func field(_ name: StaticString, _ value: some FixedWidthInteger) {
     key(name)
     int(value)
   }
+
+  @inlinable
   public mutating func field(_ name: StaticString, decimal units: Int64, scale: Int) {
     key(name)
     decimal(units, scale: scale)
@@ -112,14 +122,23 @@ public struct JSONWriter: Sendable {
 
   // MARK: Bytes
 
-  private mutating func open(_ bracket: UInt8) {
+  @usableFromInline
+  mutating func open(_ bracket: UInt8) {
     comma()
     bytes.append(bracket)
     needsComma = false
   }
 
-  private mutating func close(_ bracket: UInt8) {
+  @usableFromInline
+  mutating func close(_ bracket: UInt8) {
     bytes.append(bracket)
+    needsComma = true
+  }
+
+  @usableFromInline
+  mutating func int64(_ value: Int64) {
+    comma()
+    Decimal.append(value, scale: 0, decimals: 0, to: &bytes)
     needsComma = true
   }
 

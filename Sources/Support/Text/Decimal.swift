@@ -16,6 +16,7 @@ public enum Decimal {
   }
 
   /// Parses `text` into units of 10^-scale. Trailing zeros beyond the scale are accepted.
+  @inlinable
   public static func parse(_ text: some Sequence<UInt8>, scale: Int) throws(Failure) -> Int64 {
     var units: Int64 = 0
     var whole = 0
