@@ -59,21 +59,21 @@ struct SettingsHandlers: AdminHandlers {
   /// Disables the features in `{refused: [names]}` and enables all others. Returns `{refused,
   /// served}`.
   func setFeatures() throws(AdminRequestError) -> Action {
-    let refused = try context.readBody { fields throws(AdminFailure) in
+    let disabled = try context.readBody { fields throws(AdminFailure) in
       guard let names = try fields.optionalElements("refused") else {
         throw fields.missing("refused")
       }
-      var refused: Features = []
+      var disabled: Features = []
       for name in names {
         guard let feature = Features.named.first(where: { .string($0.name) == name }) else {
           let known = Features.named.map(\.name).joined(separator: ", ")
           throw fields.invalid("refused", "may contain only \(known)")
         }
-        refused.insert(feature.feature)
+        disabled.insert(feature.feature)
       }
-      return refused
+      return disabled
     }
-    return context.write(.setFeatures(refused)) { _, w in Self.write(refused: refused, to: &w) }
+    return context.write(.setFeatures(disabled)) { _, w in Self.write(disabled: disabled, to: &w) }
   }
 
   /// Sets `{maxOrders?, maxAlgoOrders?, maxIcebergOrders?, maxOrderLists?}`. Omitted limits are
@@ -123,7 +123,7 @@ struct SettingsHandlers: AdminHandlers {
 
   /// Writes every setting except the behaviour version.
   static func write(_ settings: ExchangeSettings, _ catalog: Catalog, to w: inout JSONWriter) {
-    write(refused: settings.refused, to: &w)
+    write(disabled: settings.refused, to: &w)
     w.key("limits")
     w.object { write(settings.limits, to: &$0) }
     w.key("discount")
@@ -131,9 +131,9 @@ struct SettingsHandlers: AdminHandlers {
     w.object { write(asset, settings.discount.factor, to: &$0) }
   }
 
-  private static func write(refused: Features, to w: inout JSONWriter) {
+  private static func write(disabled: Features, to w: inout JSONWriter) {
     for (member, features) in [
-      ("refused" as StaticString, refused), ("served", Features.all.subtracting(refused)),
+      ("refused" as StaticString, disabled), ("served", Features.all.subtracting(disabled)),
     ] {
       w.key(member)
       w.array { w in for name in features.names { w.string(name) } }

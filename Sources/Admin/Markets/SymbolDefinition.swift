@@ -36,8 +36,8 @@ enum SymbolDefinition {
     guard filters.isValid else {
       throw fields.invalid(
         "name",
-        "has filters that contradict each other: a minimum above its maximum, or a market step that is not a multiple of "
-          + "stepSize")
+        "has filters that contradict each other: a minimum above its maximum, or a market step "
+          + "that is not a multiple of stepSize")
     }
     return AddSymbol(
       name: name, base: base, quote: quote, filters: filters,
@@ -110,8 +110,8 @@ enum SymbolDefinition {
     guard new.isValid else {
       throw AdminFailure(
         400,
-        "the filters contradict each other: a minimum above its maximum, or a market step that is not a multiple of "
-          + "stepSize")
+        "the filters contradict each other: a minimum above its maximum, or a market step "
+          + "that is not a multiple of stepSize")
     }
     return new
   }

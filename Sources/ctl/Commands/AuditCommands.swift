@@ -99,7 +99,8 @@ struct AuditCommand: ParsableCommand {
       guard let last = check.last else { throw CtlFailure("\(file) has no records") }
       guard isFound else {
         throw CtlFailure(
-          "\(file) ends with record \(last.number), and no record has the hash \(wanted ?? ""); the export is truncated, or the hash is wrong"
+          "\(file) ends with record \(last.number), and no record has the hash \(wanted ?? ""); "
+            + "the export is truncated, or the hash is wrong"
         )
       }
       let response = JSONValue.object([
