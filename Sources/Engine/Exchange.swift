@@ -19,8 +19,10 @@ public struct Exchange: ~Copyable {
   /// trade history.
   public static let fillsPerReplyMax = 10_000
 
-  var accounts: AccountTable
-  var ledger = Ledger()
+  /// Accounts, balances, settings, the audit log and pending rows.
+  var shared: SharedState
+  var users = UserState()
+  var funding = FundingState()
   var symbols = SymbolTable()
   var book = Book()
   var clientIDs: ClientIDs
@@ -33,32 +35,18 @@ public struct Exchange: ~Copyable {
   var preventions = List<Prevention>()
   var genesis: GenesisMark?
   /// The behaviour version, feature switches and exchange-wide limits.
-  public internal(set) var settings = ExchangeSettings()
+  @inline(__always)
+  public var settings: ExchangeSettings { shared.settings }
   /// The newest behaviour version that this instance applies. Set it below `Behaviour.newest` to
   /// emulate an older binary.
   public var newestBehaviour = Behaviour.newest
-  /// The ids of booked funds movements.
-  var funds = FundsIDs()
-  var withdrawals = OpenWithdrawals()
   var commissions = CommissionTable()
   var discount = DiscountTable()
   var countdowns = Countdowns()
-  var people = UserTable()
-  var money = MoneyTables()
-  var attempts = AttemptTable()
-  var trail = AuditLogState()
-  /// The start of each retained day of the audit log, oldest first.
-  var trailDays: [AuditLogDay] = []
-  var proposals = ProposalTable()
   /// The policy for sign-up, authentication, approvals and retention.
-  public internal(set) var policy = PeoplePolicy.standard
-  var policyHash: UInt128 = 0
+  public var policy: PeoplePolicy { users.policy }
   /// The current public notice, if any.
-  public internal(set) var notice: VenueNotice?
-  var noticeHash: UInt128 = 0
-  /// The cluster secret that nodes currently encrypt with.
-  var secret = SecretName.first
-  var secretHash: UInt128 = 0
+  public var notice: VenueNotice? { users.notice }
   /// Only tests lower this limit.
   package var countdownCancelsMax = Exchange.countdownCancelsPerEntryMax
   /// The number of activations run by the current command, and the limit, which only tests lower.
@@ -66,11 +54,9 @@ public struct Exchange: ~Copyable {
   package var activationsMax = Exchange.activationsPerCommandMax
   /// The bugs injected by a test. Empty in production.
   package var injector = BugInjector<EngineBug>() {
-    didSet { ledger.injector = injector }
+    didSet { shared.inject(injector) }
   }
   package var injectedSymbol = SymbolID(0)
-  /// Rows written or deleted directly by commands since the last `collectRows`.
-  var written = RowBatch()
   var countersHash: UInt128 = 0
   var countersWritten: UInt64 = 1
   var listsWritten: Int64 = 1
@@ -81,7 +67,7 @@ public struct Exchange: ~Copyable {
   var symbolHashes: [UInt128] = []
 
   /// The sum of the hashes of all logical rows, mod 2^128. Valid after `collectRows`.
-  public internal(set) var stateHash: UInt128 = 0
+  public var stateHash: UInt128 { shared.writer.stateHash }
 
   /// Creates an empty exchange.
   ///
@@ -89,9 +75,8 @@ public struct Exchange: ~Copyable {
   ///   - horizon: The retention of closed client order ids. It must be the same on every node.
   ///   - accounts: An empty register, which the exchange fills with accounts and keys.
   public init(horizon: ClientIDHorizon = .standard, accounts: AccountRegister = AccountRegister()) {
-    self.accounts = AccountTable(accounts)
+    shared = SharedState(accounts)
     clientIDs = ClientIDs(horizon: horizon)
-    for _ in 0..<AccountTable.firstCustomer { ledger.addAccount() }
   }
 
   /// Applies one request and appends the reply, encoded by `ReplyCodec` at `stamp`, to `reply`.
@@ -241,74 +226,14 @@ public struct Exchange: ~Copyable {
     }
   }
 
-  /// Runs a non-order command on behalf of `actor`.
-  mutating func carryOut(
-    _ command: Command, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
-  ) throws(Rejection) -> Reply {
-    let key = actor.acting
-    switch command {
-    case .transfer(let transfer): return try self.transfer(transfer, key, stamp, &events)
-    case .requestWithdrawal(let request):
-      return try requestWithdrawal(request, key, stamp, &events)
-    case .moveWithdrawal(let move): return try moveWithdrawal(move, actor, stamp, &events)
-    case .setAccountDiscount(let set): return try setAccountDiscount(set, key, stamp, &events)
-    case .people(let command):
-      guard isAt(Behaviour.people) else { throw .levelRefused }
-      return try apply(command, actor, stamp, &events)
-    case .money(let command):
-      guard isAt(Behaviour.people) else { throw .levelRefused }
-      return try apply(command, actor, stamp, &events)
-    case .proven: throw .levelRefused
-    case .createKey(let create) where key.isSession:
-      return try createOwnKey(create, actor, stamp, &events)
-    case .revokeKey(let revoke) where key.isSession:
-      return try revokeOwnKey(revoke, actor, &events)
-    default:
-      guard key == .admin else { throw .permissionMissing }
-      return try administer(command, stamp, &events)
-    }
-  }
-
-  private mutating func administer(
-    _ command: Command, _ stamp: Int64, _ events: inout EventBatch
-  ) throws(Rejection) -> Reply {
-    switch command {
-    case .placeOrder, .cancelOrder, .cancelAllOrders, .cancelReplace, .amendOrder,
-      .placeOrderList, .cancelOrderList, .transfer, .requestWithdrawal, .moveWithdrawal,
-      .setAccountDiscount, .setCountdown, .endListening, .people, .money,
-      .proven:
-      throw .permissionMissing
-    case .createAccount(let create): return try createAccount(create, stamp, &events)
-    case .createKey(let create): return try createKey(create, stamp, &events)
-    case .revokeKey(let revoke): return try revokeKey(revoke, &events)
-    case .setOrderLimits(let set): return try setOrderLimits(set, &events)
-    case .deposit(let funds): return try deposit(funds, stamp, &events)
-    case .withdraw(let funds): return try withdraw(funds, stamp, &events)
-    case .addAsset(let asset): return try addAsset(asset, &events)
-    case .addSymbol(let symbol): return try addSymbol(symbol, &events)
-    case .setSymbolStatus(let set): return try setSymbolStatus(set, stamp, &events)
-    case .setSymbolFilters(let set): return try setSymbolFilters(set, &events)
-    case .setAssetLimit(let set): return try setAssetLimit(set, &events)
-    case .setExchangeLimits(let limits): return setExchangeLimits(limits, &events)
-    case .setCommission(let set): return try setCommission(set, &events)
-    case .setDiscount(let set): return try setDiscount(set, &events)
-    case .setSymbolDiscount(let set): return try setSymbolDiscount(set, &events)
-    case .setBehaviour(let set): return try setBehaviour(set, &events)
-    case .setFeatures(let refused): return try setFeatures(refused, &events)
-    case .genesis(let mark): return try markGenesis(mark)
-    case .setTradeGroup(let set): return try setTradeGroup(set, &events)
-    case .setSelfTradeRules(let set): return try setSelfTradeRules(set, &events)
-    }
-  }
-
   // Checks that `key` may trade for `account` and returns the account's index. The admin key cannot
   // trade.
   func trader(
     _ key: KeyID, for account: AccountID, at stamp: Int64
   ) throws(Rejection) -> Int32 {
     guard key != .admin else { throw .permissionMissing }
-    let state = try activeKeyState(key, stamp)
-    guard accounts.id(state.account) == account, state.permissions.contains(.trade) else {
+    let state = try users.activeKeyState(key, stamp, shared)
+    guard shared.accounts.id(state.account) == account, state.permissions.contains(.trade) else {
       throw .permissionMissing
     }
     return state.account
@@ -320,7 +245,9 @@ public struct Exchange: ~Copyable {
     _ key: KeyID, for account: AccountID, at stamp: Int64
   ) throws(Rejection) -> Int32 {
     let index = try trader(key, for: account, at: stamp)
-    guard !accounts.isLocked(index) || injector.has(.lockIgnored) else { throw .personStateRefused }
+    guard !shared.accounts.isLocked(index) || injector.has(.lockIgnored) else {
+      throw .personStateRefused
+    }
     return index
   }
 
@@ -333,30 +260,16 @@ public struct Exchange: ~Copyable {
     return try canceller(person: key, for: account, at: stamp)
   }
 
-  /// Returns the state of a customer's key or session. An expired key is rejected as revoked.
-  @inline(__always)
-  func activeKeyState(_ key: KeyID, _ stamp: Int64) throws(Rejection) -> KeyState {
-    guard let state = accounts.keyState(key) else {
-      guard isAt(Behaviour.people) else { throw .keyUnknown }
-      return try keyState(session: key, stamp)
-    }
-    guard stamp < state.end || (state.end != .min && injector.has(.keyOutlivesEnd)) else {
-      throw .keyRevoked
-    }
-    return state
-  }
-
   /// Returns the key with this id, or `nil`. O(1).
-  public func key(_ id: KeyID) -> KeyInfo? { accounts.key(id) }
+  public func key(_ id: KeyID) -> KeyInfo? { shared.accounts.key(id) }
 
   /// The id that the next account will receive. All existing ids are lower.
-  public var nextAccount: AccountID { accounts.nextAccount }
+  public var nextAccount: AccountID { shared.accounts.nextAccount }
 
   /// Returns the account of a key or session, or `nil` if it is unknown. O(1).
   public func account(of key: KeyID) -> AccountID? {
-    if let state = accounts.keyState(key) { return accounts.id(state.account) }
-    return people.session(key).flatMap { people.index(of: people.sessions[$0].session.person) }
-      .map { people[$0].account }
+    if let state = shared.accounts.keyState(key) { return shared.accounts.id(state.account) }
+    return users.account(ofSession: key)
   }
 
   /// The number of open orders across all accounts.
@@ -364,6 +277,12 @@ public struct Exchange: ~Copyable {
 
   /// The identity of the cluster, or `nil` before the genesis command.
   public var genesisMark: GenesisMark? { genesis }
+
+  /// The number and hash of the newest audit record. Both are zero if the log is empty.
+  public var trailHead: (number: UInt64, hash: [UInt8]) { (shared.audit.number, shared.audit.hash) }
+
+  /// The total number of funds movements ever booked, limited by `policy.movementsMax`.
+  public var movementsCount: Int { funding.movements.count }
 
   /// Emits an event for each level and balance that the command changed, and clears both change
   /// lists.
@@ -380,13 +299,6 @@ public struct Exchange: ~Copyable {
           updateID: symbols.states[change.symbol].counters.depthUpdate))
     }
     book.endTouched()
-    for i in 0..<ledger.touched.count {
-      let change = ledger.untouch(i)
-      events.noteBalance(
-        BalanceChange(
-          account: accounts.id(change.account), asset: change.asset, free: change.free,
-          locked: change.locked))
-    }
-    ledger.endTouched()
+    shared.reportBalances(&events)
   }
 }

@@ -60,7 +60,8 @@ extension Exchange {
   ) throws(Rejection) -> Reply {
     guard symbols.index(of: set.symbol) != nil else { throw .symbolUnknown }
     if set.account != .operator {
-      guard set.account >= AccountID.firstCustomer, accounts.index(of: set.account) != nil else {
+      guard set.account >= AccountID.firstCustomer, shared.accounts.index(of: set.account) != nil
+      else {
         throw .accountUnknown
       }
     }
@@ -72,7 +73,7 @@ extension Exchange {
     guard set.commission.isValid else { throw .invalidDefinition }
     if old?.commission == set.commission { return .done }
     guard old != nil || commissions.count < CommissionTable.countMax else { throw .limitReached }
-    let hash = write(
+    let hash = shared.writer.write(
       EngineRows.commissionKey(set.account, set.symbol), RowValues.commission(set.commission),
       replacing: old?.hash ?? 0)
     commissions.set(set, hash: hash)
@@ -84,8 +85,7 @@ extension Exchange {
   private mutating func end(
     _ entry: AccountCommission, hash: UInt128, _ events: inout EventBatch
   ) {
-    stateHash = stateHash &- hash
-    written.delete(EngineRows.commissionKey(entry.account, entry.symbol))
+    shared.writer.delete(EngineRows.commissionKey(entry.account, entry.symbol), hash: hash)
     commissions.remove(entry.account, entry.symbol)
     events.append(.commissionChanged(entry))
   }

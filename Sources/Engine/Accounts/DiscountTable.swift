@@ -112,11 +112,11 @@ extension Exchange {
     _ set: SetAccountDiscount, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     if key != .admin { _ = try trader(key, for: set.account, at: stamp) }
-    guard let account = customer(set.account) else { throw .accountUnknown }
-    var info = accounts.info(account)
+    guard let account = shared.customer(set.account) else { throw .accountUnknown }
+    var info = shared.accounts.info(account)
     if info.usesDiscount == set.isUsed { return .done }
     info.usesDiscount = set.isUsed
-    rewrite(account, info, &events)
+    shared.rewrite(account, info, &events)
     return .done
   }
 
@@ -124,7 +124,7 @@ extension Exchange {
   @inline(__always)
   func frozenDiscount(_ account: AccountID, _ side: Side, _ symbol: Int32) -> DiscountTerms {
     guard discount.isOn, symbols.states[symbol].offersDiscount,
-      let index = accounts.index(of: account), accounts.states[index].usesDiscount
+      let index = shared.accounts.index(of: account), shared.accounts.states[index].usesDiscount
     else { return .none }
     var terms = commission(account, symbol)
     if injector.has(.discountOnTax) {

@@ -43,7 +43,7 @@ extension Exchange {
       let record = book.orders[slot]
       let asset = side == .buy ? state.base : state.quote
       guard record.remaining > 0, record.symbol == admission.symbol,
-        ledger.locked(record.account, asset) > 0
+        shared.ledger.locked(record.account, asset) > 0
       else { throw .engineFault }
     }
     if injector.has(.fault) || injector.has(.faultUnhalted), state.id == injectedSymbol {

@@ -34,7 +34,7 @@ extension Exchange {
     symbols.setOrderMax(set.asset, set.orderMax)
     let index = Int(set.asset.value) - 1
     let info = symbols.assets[index]
-    assetHashes[index] = write(
+    assetHashes[index] = shared.writer.write(
       EngineRows.assetKey(info.id), RowValues.asset(info), replacing: assetHashes[index])
     events.append(.assetAdded(info))
     return .done
@@ -47,7 +47,7 @@ extension Exchange {
       throw .levelRefused
     }
     if !isAt(Behaviour.accountRecovery), set.version >= Behaviour.accountRecovery {
-      eraseKeysOfErasedPersons(&events)
+      users.eraseKeysOfErasedPersons(&shared, &events)
     }
     var new = settings
     new.behaviour = set.version
@@ -71,8 +71,8 @@ extension Exchange {
 
   mutating func change(_ new: ExchangeSettings, _ events: inout EventBatch) -> Reply {
     if new == settings { return .done }
-    settings = new
-    settingsHash = write(
+    shared.settings = new
+    settingsHash = shared.writer.write(
       EngineRows.settingsKey, RowValues.settings(new), replacing: settingsHash)
     events.append(.settingsChanged(new))
     return .done
@@ -81,19 +81,19 @@ extension Exchange {
   /// Writes a symbol's row and emits `symbolChanged`.
   mutating func noteChanged(_ symbol: Int32, _ events: inout EventBatch) {
     let info = symbols.infos[Int(symbol)]
-    symbolHashes[Int(symbol)] = write(
+    symbolHashes[Int(symbol)] = shared.writer.write(
       EngineRows.symbolKey(info.id), RowValues.symbol(info), replacing: symbolHashes[Int(symbol)])
     events.append(.symbolChanged(info))
   }
 
   /// True if the behaviour version is at least `version`.
   @inline(__always)
-  func isAt(_ version: UInt32) -> Bool { settings.behaviour >= version }
+  func isAt(_ version: UInt32) -> Bool { shared.settings.behaviour >= version }
 
   /// Rejects an order that uses a disabled feature.
   @inline(__always)
   func checkFeatures(_ order: PlaceOrder) throws(Rejection) {
-    if settings.refused.isEmpty { return }
+    if shared.settings.refused.isEmpty { return }
     var needed: Features =
       switch order.type {
       case .limit, .limitMaker: .limitOrders
@@ -103,11 +103,6 @@ extension Exchange {
     if order.conditional.trailingDelta > 0 { needed.insert(.trailingStops) }
     if order.conditional.icebergQuantity > 0 { needed.insert(.icebergs) }
     if order.conditional.peg != .none { needed.insert(.peggedOrders) }
-    guard settings.refused.isDisjoint(with: needed) else { throw .featureRefused }
-  }
-
-  /// Rejects the command if the feature is disabled.
-  func checkFeature(_ feature: Features) throws(Rejection) {
-    guard settings.refused.isDisjoint(with: feature) else { throw .featureRefused }
+    guard shared.settings.refused.isDisjoint(with: needed) else { throw .featureRefused }
   }
 }

@@ -58,10 +58,10 @@ extension Exchange {
 
     if isAt(Behaviour.loweredCounts), !injector.has(.countsNotLowered) {
       if taker.executed == 0 {
-        accounts.countFirstFill(admission.account, isMaker: false, at: stamp)
+        shared.accounts.countFirstFill(admission.account, isMaker: false, at: stamp)
       }
       if book.orders.view(maker).executed == 0 {
-        accounts.countFirstFill(book.orders[maker].account, isMaker: true, at: stamp)
+        shared.accounts.countFirstFill(book.orders[maker].account, isMaker: true, at: stamp)
       }
     }
     taker.fill(quantity, quote, isDone: isDone, stamp)
@@ -109,10 +109,10 @@ extension Exchange {
     if taker.side == .buy {
       let takerFee = Amounts.commission(on: quantity, rate: taker.takerRate)
       let makerFee = Amounts.commission(on: quote, rate: makerRate)
-      ledger.settle(
+      shared.ledger.settle(
         money, from: admission.account, unlocking: 0, to: makerAccount, amount: quote,
         fee: makerFee, feesTo: AccountTable.fees)
-      ledger.settle(
+      shared.ledger.settle(
         base, from: makerAccount, unlocking: quantity, to: admission.account, amount: quantity,
         fee: takerFee, feesTo: AccountTable.fees)
       if admission.slot >= 0 {
@@ -127,10 +127,10 @@ extension Exchange {
       hold(.buy, price: price, left: left, symbol)
       - hold(.buy, price: price, left: left - quantity, symbol)
     if injector.has(.holdKept), unlocked > quote { unlocked -= 1 }
-    ledger.settle(
+    shared.ledger.settle(
       money, from: makerAccount, unlocking: unlocked, to: admission.account, amount: quote,
       fee: takerFee, feesTo: AccountTable.fees)
-    ledger.settle(
+    shared.ledger.settle(
       base, from: admission.account, unlocking: 0, to: makerAccount, amount: quantity,
       fee: makerFee, feesTo: AccountTable.fees)
     if book.orders[maker].conditional >= 0 {

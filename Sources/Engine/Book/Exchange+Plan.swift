@@ -43,7 +43,7 @@ extension Exchange {
     let needed =
       admission.needed >= 0
       ? admission.needed : hold(order.side, price: price, left: order.quantity, symbol)
-    guard needed <= ledger.free(admission.account, asset) else { throw .insufficientBalance }
+    guard needed <= shared.ledger.free(admission.account, asset) else { throw .insufficientBalance }
     if admission.rests, order.side == .buy {
       // The base supply bounds the total of a SELL level. Only this check bounds a BUY level.
       let tick = UInt64(price / symbols.states[symbol].filters.tickSize)
@@ -100,11 +100,11 @@ extension Exchange {
     if order.quoteOrderQuantity > 0 {
       try plan(quote: order, &admission)
     } else if order.side == .buy {
-      let free = ledger.free(admission.account, symbols.states[symbol].quote)
+      let free = shared.ledger.free(admission.account, symbols.states[symbol].quote)
       admission.needed = try checkCost(of: order.quantity, within: free, admission)
     }
     if order.side == .sell {
-      let free = ledger.free(admission.account, symbols.states[symbol].base)
+      let free = shared.ledger.free(admission.account, symbols.states[symbol].base)
       guard admission.quantity <= free else { throw .insufficientBalance }
     }
   }
@@ -142,7 +142,7 @@ extension Exchange {
   private func plan(quote order: PlaceOrder, _ admission: inout OrderAdmission) throws(Rejection) {
     let symbol = admission.symbol
     if order.side == .buy {
-      let free = ledger.free(admission.account, symbols.states[symbol].quote)
+      let free = shared.ledger.free(admission.account, symbols.states[symbol].quote)
       guard order.quoteOrderQuantity <= free else { throw .insufficientBalance }
     }
     let filters = symbols.states[symbol].filters

@@ -12,8 +12,8 @@ extension Exchange {
   func isSelf(_ admission: OrderAdmission, _ maker: Int32) -> Bool {
     let account = book.orders[maker].account
     if account == admission.account { return true }
-    let group = accounts.states[admission.account].tradeGroup
-    return group != .none && accounts.states[account].tradeGroup == group
+    let group = shared.accounts.states[admission.account].tradeGroup
+    return group != .none && shared.accounts.states[account].tradeGroup == group
   }
 
   /// Returns whether the prevented quantity is transferred between the two accounts (mode
@@ -47,7 +47,7 @@ extension Exchange {
     symbols.markCounters(symbol)
     let makerAccount = book.orders[maker].account
     var group = TradeGroupID.none
-    if makerAccount != admission.account { group = accounts.states[makerAccount].tradeGroup }
+    if makerAccount != admission.account { group = shared.accounts.states[makerAccount].tradeGroup }
     if loss.maker > 0 { unlock(maker, loss.maker, makerLeft, price, admission, taker.side) }
     Self.lose(&taker, loss.taker, id, isEnded: loss.taker > 0 && loss.taker == left, stamp)
     left -= loss.taker
@@ -101,7 +101,7 @@ extension Exchange {
       hold(side, price: own, left: makerLeft, symbol)
       - hold(side, price: own, left: makerLeft - loss, symbol)
     guard transfersFunds(admission, maker) else {
-      ledger.release(account, heldAsset(side, symbol), amount: freed)
+      shared.ledger.release(account, heldAsset(side, symbol), amount: freed)
       return
     }
     let unit = symbols.states[symbol].baseUnit
@@ -110,10 +110,10 @@ extension Exchange {
     }
     let makerGives = side == .sell ? loss : quote
     let takerGives = side == .sell ? quote : loss
-    ledger.settle(
+    shared.ledger.settle(
       heldAsset(side, symbol), from: account, unlocking: freed, to: admission.account,
       amount: makerGives, fee: 0, feesTo: AccountTable.fees)
-    ledger.settle(
+    shared.ledger.settle(
       heldAsset(takerSide, symbol), from: admission.account, unlocking: 0, to: account,
       amount: takerGives, fee: 0, feesTo: AccountTable.fees)
   }

@@ -56,7 +56,7 @@ extension Exchange {
     } else {
       need = admission.needed
     }
-    discount.budget = max(0, ledger.free(admission.account, asset) - need)
+    discount.budget = max(0, shared.ledger.free(admission.account, asset) - need)
   }
 
   /// Settles both legs of a trade, then charges the commissions, buyer first.
@@ -76,10 +76,10 @@ extension Exchange {
     }
     let asset = symbols.states[symbol].base
     let money = symbols.states[symbol].quote
-    ledger.settle(
+    shared.ledger.settle(
       isBuyer ? asset : money, from: resting, unlocking: unlocked, to: admission.account,
       amount: isBuyer ? quantity : quote, fee: 0, feesTo: AccountTable.fees)
-    ledger.settle(
+    shared.ledger.settle(
       isBuyer ? money : asset, from: admission.account, unlocking: 0, to: resting,
       amount: isBuyer ? quote : quantity, fee: 0, feesTo: AccountTable.fees)
     let makerView = book.orders[view: maker]
@@ -120,7 +120,7 @@ extension Exchange {
   ) -> (fee: Int64, asset: AssetID) {
     if let rate = side.discounted,
       let fee = converted(rate, side, symbol, quantity, quote, stamp),
-      fee <= ledger.free(side.account, discount.asset), fee <= side.budget
+      fee <= shared.ledger.free(side.account, discount.asset), fee <= side.budget
     {
       pay(fee, discount.asset, side.account)
       if side.budget != .max { discount.budget -= fee }
@@ -133,7 +133,7 @@ extension Exchange {
 
   private mutating func pay(_ fee: Int64, _ asset: AssetID, _ account: Int32) {
     if injector.has(.discountUntaken), asset == discount.asset { return }
-    if fee > 0 { ledger.transfer(asset, from: account, to: AccountTable.fees, amount: fee) }
+    if fee > 0 { shared.ledger.transfer(asset, from: account, to: AccountTable.fees, amount: fee) }
   }
 
   // Returns the commission in the discount asset, or `nil` if no usable price exists.

@@ -24,7 +24,7 @@ extension Exchange {
   private mutating func breakPair(
     _ list: Int32, _ slot: Int32, _ stamp: Int64, _ events: inout EventBatch
   ) {
-    let shared = pairHold(list)
+    let pairAmount = pairHold(list)
     lists[list].phase = .single
     for leg in 0..<3 where lists[list].slots[leg] >= 0 && lists[list].slots[leg] != slot {
       let other = lists[list].slots[leg]
@@ -33,8 +33,8 @@ extension Exchange {
     }
     let side = book.orders[view: slot].side
     let symbol = book.orders[slot].symbol
-    ledger.release(
-      book.orders[slot].account, heldAsset(side, symbol), amount: shared - held(slot))
+    shared.ledger.release(
+      book.orders[slot].account, heldAsset(side, symbol), amount: pairAmount - held(slot))
     save(list, stamp)
   }
 
@@ -108,15 +108,15 @@ extension Exchange {
     }
     releaseProceeds(list)
     let isPair = lists[list].isPair
-    let shared = isPair ? pairHold(list) : 0
+    let pairAmount = isPair ? pairHold(list) : 0
     var released = false
     var cancelled: [Cancelled] = []
     for leg in 0..<3 where lists[list].slots[leg] >= 0 {
       let slot = lists[list].slots[leg]
       let side = book.orders[view: slot].side
-      let amount = isPair ? (released ? 0 : shared) : held(slot)
+      let amount = isPair ? (released ? 0 : pairAmount) : held(slot)
       released = true
-      if amount > 0 { ledger.release(account, heldAsset(side, symbol), amount: amount) }
+      if amount > 0 { shared.ledger.release(account, heldAsset(side, symbol), amount: amount) }
       lists[list].slots[leg] = -1
       let view = end(pending: slot, .canceled, .none, cancelID, stamp, &events)
       cancelled.append(Cancelled(order: view, cancelClientOrderID: cancelID))
@@ -130,7 +130,8 @@ extension Exchange {
   ) -> OrderListView {
     lists[list].updatedAt = stamp
     let state = lists[list]
-    let view = state.view(accounts.id(state.account), symbols.states[state.symbol].id, .allDone)
+    let view = state.view(
+      shared.accounts.id(state.account), symbols.states[state.symbol].id, .allDone)
     events.append(.listChanged(view))
     dropRow(list)
     count(lists: -1, state.account, state.symbol)
@@ -139,14 +140,14 @@ extension Exchange {
   }
 
   mutating func count(lists change: Int32, _ account: Int32, _ symbol: Int32) {
-    let sheet = accounts.openSheet(account, symbol)
-    accounts.sheets[sheet].lists += change
-    accounts.states[account].openLists += change
+    let sheet = shared.accounts.openSheet(account, symbol)
+    shared.accounts.sheets[sheet].lists += change
+    shared.accounts.states[account].openLists += change
   }
 
   func fingerprint(list: OrderListState) -> UInt64 {
     ShortText.fingerprint(
-      accounts.id(list.account), symbols.states[list.symbol].id, list.text)
+      shared.accounts.id(list.account), symbols.states[list.symbol].id, list.text)
   }
 
   /// Locks the base bought by a list's first leg if the pending legs will sell it. The amount is
@@ -160,9 +161,10 @@ extension Exchange {
     let base = symbols.states[lists[list].symbol].base
     let account = lists[list].account
     let isWhole =
-      isAt(Behaviour.wholeProceeds) && seller != account && ledger.free(account, base) >= bought
+      isAt(Behaviour.wholeProceeds) && seller != account
+      && shared.ledger.free(account, base) >= bought
     let amount = isWhole ? bought : bought - fee
-    ledger.hold(account, base, amount: amount)
+    shared.ledger.hold(account, base, amount: amount)
     lists[list].proceeds += amount
     save(list, lists[list].updatedAt)
   }
@@ -171,7 +173,8 @@ extension Exchange {
     let amount = lists[list].proceeds
     guard amount > 0 else { return }
     lists[list].proceeds = 0
-    ledger.release(lists[list].account, symbols.states[lists[list].symbol].base, amount: amount)
+    shared.ledger.release(
+      lists[list].account, symbols.states[lists[list].symbol].base, amount: amount)
   }
 
   /// Places the pending legs after the first leg has filled.
@@ -241,7 +244,7 @@ extension Exchange {
     let symbol = lists[list].symbol
     for leg in 0..<3 where lists[list].slots[leg] >= 0 {
       let side = book.orders[view: lists[list].slots[leg]].side
-      ledger.hold(lists[list].account, heldAsset(side, symbol), amount: pairHold(list))
+      shared.ledger.hold(lists[list].account, heldAsset(side, symbol), amount: pairHold(list))
       return
     }
   }

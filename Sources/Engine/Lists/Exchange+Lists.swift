@@ -13,7 +13,7 @@ extension Exchange {
   ) throws(Rejection) -> ListPlaced {
     guard let symbol = symbols.index(of: list.symbol) else { throw .symbolUnknown }
     guard symbols.states[symbol].status == .trading else { throw .marketClosed }
-    try checkFeature(.orderLists)
+    try shared.checkFeature(.orderLists)
     guard list.legs.count == list.kind.legCount,
       list.legs.allSatisfy({ $0.account == list.account && $0.symbol == list.symbol })
     else { throw .combinationNotSupported }
@@ -106,7 +106,7 @@ extension Exchange {
     _ command: PlaceOrderList, _ account: Int32, _ symbol: Int32, _ first: OrderAdmission,
     _ second: OrderAdmission?, _ stamp: Int64, _ events: inout EventBatch
   ) -> ListPlaced {
-    for _ in command.legs { accounts.countOrder(account, at: stamp) }
+    for _ in command.legs { shared.accounts.countOrder(account, at: stamp) }
     let list = open(command, account, symbol, stamp)
     var views: [OrderView] = []
     for (i, leg) in command.legs.enumerated() {
@@ -128,7 +128,7 @@ extension Exchange {
     } else {
       views[0] = run(lists[list].slots[0], first, stamp, &events)
     }
-    let counts = accounts.states[account].windows.counts(at: stamp)
+    let counts = shared.accounts.states[account].windows.counts(at: stamp)
     let told = ListPlaced(
       list: view, orders: views, fills: fills.array, counts: counts,
       preventions: preventions.array)

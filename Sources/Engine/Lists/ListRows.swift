@@ -79,16 +79,16 @@ extension Exchange {
   mutating func save(_ list: Int32, _ stamp: Int64) {
     lists[list].updatedAt = stamp
     let state = lists[list]
-    let key = RowKeys.orderList(accounts.id(state.account), state.id)
+    let key = RowKeys.orderList(shared.accounts.id(state.account), state.id)
     let value = ListRows.value(state, symbols.states[state.symbol].id)
-    lists[list].hash = write(key, value, replacing: state.hash)
+    lists[list].hash = shared.writer.write(key, value, replacing: state.hash)
   }
 
   /// Deletes a list's row.
   mutating func dropRow(_ list: Int32) {
     let state = lists[list]
     guard state.hash != 0 else { return }
-    stateHash &-= state.hash
-    written.delete(RowKeys.orderList(accounts.id(state.account), state.id))
+    shared.writer.delete(
+      RowKeys.orderList(shared.accounts.id(state.account), state.id), hash: state.hash)
   }
 }

@@ -111,14 +111,14 @@ extension Exchange {
     let view = book.orders[view: slot]
     let symbol = book.orders[slot].symbol
     let account = book.orders[slot].account
-    let sheet = accounts.openSheet(account, symbol)
+    let sheet = shared.accounts.openSheet(account, symbol)
     if view.type.waitsForPrice {
-      accounts.sheets[sheet].algorithmic += change
-      accounts.states[account].openAlgorithmic += change
+      shared.accounts.sheets[sheet].algorithmic += change
+      shared.accounts.states[account].openAlgorithmic += change
     }
     if view.extras.terms.icebergQuantity > 0 {
-      accounts.sheets[sheet].icebergs += change
-      accounts.states[account].openIcebergs += change
+      shared.accounts.sheets[sheet].icebergs += change
+      shared.accounts.states[account].openIcebergs += change
     }
   }
 
@@ -128,8 +128,8 @@ extension Exchange {
     _ account: Int32, _ symbol: Int32, _ more: ConditionalCounts
   ) throws(Rejection) {
     let rules = symbols.states[symbol].filters.rules
-    let sheet = accounts.sheet(account, symbol)
-    let state = accounts.states[account]
+    let sheet = shared.accounts.sheet(account, symbol)
+    let state = shared.accounts.states[account]
     let all = settings.limits
     func fits(_ there: Int32, _ added: UInt32, _ bound: UInt32) -> Bool {
       added == 0 || bound == 0 || UInt32(there) + added <= bound

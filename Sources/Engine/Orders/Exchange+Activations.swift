@@ -54,7 +54,7 @@ extension Exchange {
 
   private mutating func work(fired slot: Int32, _ stamp: Int64, _ events: inout EventBatch) {
     let side = book.orders[view: slot].side
-    ledger.release(
+    shared.ledger.release(
       book.orders[slot].account, heldAsset(side, book.orders[slot].symbol), amount: held(slot))
     withConditional(slot) {
       $0.phase = .pending
@@ -176,7 +176,7 @@ extension Exchange {
 
   private mutating func lock(_ slot: Int32) {
     let symbol = book.orders[slot].symbol
-    ledger.hold(
+    shared.ledger.hold(
       book.orders[slot].account, heldAsset(book.orders[view: slot].side, symbol),
       amount: held(slot))
   }

@@ -30,7 +30,7 @@ extension Exchange {
     let view = book.orders[view: slot]
     let isDone = view.quantity <= view.executed + view.extras.prevented
     let after = isPair ? pairHold(list) : isDone ? 0 : held(slot)
-    ledger.release(account, heldAsset(side, symbol), amount: before - after)
+    shared.ledger.release(account, heldAsset(side, symbol), amount: before - after)
     var told: OrderListView?
     if list >= 0 {
       let leg = Int(conditional(slot)?.leg ?? 0)
@@ -60,7 +60,7 @@ extension Exchange {
     let symbol = book.orders[slot].symbol
     let status = symbols.states[symbol].status
     guard status == .trading || status == .cancelOnly else { throw .marketClosed }
-    try checkFeature(.amendments)
+    try shared.checkFeature(.amendments)
     let view = book.orders[view: slot]
     let filters = symbols.states[symbol].filters
     if let conditional = conditional(slot), conditional.list >= 0, conditional.leg > 0,
@@ -128,7 +128,7 @@ extension Exchange {
     if let name, name.text != old.clientOrderID {
       let freed = book.orders.rename(slot, name.text, fingerprint: name.fingerprint)
       clientIDs.close(
-        freed, account: book.orders[slot].account, at: stamp, accounts: &accounts.states)
+        freed, account: book.orders[slot].account, at: stamp, accounts: &shared.accounts.states)
     }
     if injector.has(.amendLosesPlace), phase(slot) == .working {
       book.dequeue(slot, side: old.side, &symbols.states[symbol])

@@ -42,32 +42,32 @@ extension Exchange {
     let first = book.orders[slots[0]]
     for slot in slots {
       let asset = heldAsset(book.orders[slot].side, first.symbol)
-      ledger.assumeReleased(first.account, asset, amount: sign * held(slot))
+      shared.ledger.assumeReleased(first.account, asset, amount: sign * held(slot))
     }
     guard let list = conditional(slots[0])?.list, list >= 0 else { return }
-    ledger.assumeReleased(
+    shared.ledger.assumeReleased(
       first.account, symbols.states[first.symbol].base, amount: sign * lists[list].proceeds)
     if lists[list].isPair {
-      ledger.assumeReleased(
+      shared.ledger.assumeReleased(
         first.account, heldAsset(first.side, first.symbol), amount: sign * pairHold(list))
     }
   }
 
   private mutating func restoreToSheet(_ slot: Int32) {
     let record = book.orders[slot]
-    let sheet = accounts.openSheet(record.account, record.symbol)
+    let sheet = shared.accounts.openSheet(record.account, record.symbol)
     if record.sheetOlder >= 0 {
       book.orders[record.sheetOlder].sheetNewer = slot
     } else {
-      accounts.sheets[sheet].head = slot
+      shared.accounts.sheets[sheet].head = slot
     }
     if record.sheetNewer >= 0 {
       book.orders[record.sheetNewer].sheetOlder = slot
     } else {
-      accounts.sheets[sheet].tail = slot
+      shared.accounts.sheets[sheet].tail = slot
     }
-    accounts.sheets[sheet].count += 1
-    accounts.states[record.account].openOrders += 1
+    shared.accounts.sheets[sheet].count += 1
+    shared.accounts.states[record.account].openOrders += 1
   }
 }
 

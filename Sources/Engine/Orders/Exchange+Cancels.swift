@@ -29,7 +29,7 @@ extension Exchange {
     _ cancel: CancelAllOrders, _ account: Int32, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard let symbol = symbols.index(of: cancel.symbol) else { throw .symbolUnknown }
-    let sheet = accounts.sheet(account, symbol)
+    let sheet = shared.accounts.sheet(account, symbol)
     guard sheet.count > 0 else { throw .noOpenOrders }
     var all: [Cancelled] = []
     var ended: [OrderListView] = []
@@ -45,7 +45,7 @@ extension Exchange {
         all.append(end(slot, cancel.cancelClientOrderID, stamp, &events))
       }
       // Cancelling a list can close several orders, so restart from the oldest remaining one.
-      slot = accounts.sheet(account, symbol).head
+      slot = shared.accounts.sheet(account, symbol).head
     }
     runActivations(symbol, stamp, &events)
     report(&events)
@@ -104,7 +104,7 @@ extension Exchange {
   ) {
     let record = book.orders[slot]
     if !injector.has(.cancelKeepsHold) {
-      ledger.release(record.account, heldAsset(view.side, record.symbol), amount: held(slot))
+      shared.ledger.release(record.account, heldAsset(view.side, record.symbol), amount: held(slot))
     }
     view.status = .canceled
     view.updatedAt = stamp

@@ -161,7 +161,7 @@ extension Exchange {
       most < Amounts.amountMax
     else { throw .quantityTooLarge }
     let needed = order.side == .sell ? order.quantity : most
-    guard needed <= ledger.free(admission.account, heldAsset(order.side, symbol)) else {
+    guard needed <= shared.ledger.free(admission.account, heldAsset(order.side, symbol)) else {
       throw .insufficientBalance
     }
   }

@@ -104,10 +104,10 @@ extension Exchange {
     let all = 0..<Int32(symbols.states.count)
     var isDone = true
     for symbol in due.symbol < 0 ? all : due.symbol..<due.symbol + 1 {
-      guard isDone, accounts.states[due.account].openOrders > 0 else { break }
+      guard isDone, shared.accounts.states[due.account].openOrders > 0 else { break }
       // Scanning 64 symbols costs about as much as one cancel.
       if symbol % 64 == 63 { left -= 1 }
-      var slot = accounts.sheet(due.account, symbol).head
+      var slot = shared.accounts.sheet(due.account, symbol).head
       guard slot >= 0 else { continue }
       // Orders are listed oldest first.
       while slot >= 0, book.orders[view: slot].createdAt < due.deadline {
@@ -121,7 +121,7 @@ extension Exchange {
         } else {
           _ = end(slot, Self.countdownName, stamp, &events)
         }
-        slot = accounts.sheet(due.account, symbol).head
+        slot = shared.accounts.sheet(due.account, symbol).head
       }
       runActivations(symbol, stamp, &events)
       if injector.has(.countdownSpares) { break }
@@ -151,15 +151,14 @@ extension Exchange {
     guard set.duration > 0 else { return .done }
     let new = Countdown(deadline: stamp + set.duration, account: account, symbol: symbol)
     countdowns.add(new)
-    _ = write(row(new), Self.countdownRow, replacing: 0)
+    shared.writer.write(row(new), Self.countdownRow, replacing: 0)
     return .done
   }
 
   private mutating func end(_ countdown: Countdown) {
     countdowns.remove(countdown)
     let key = row(countdown)
-    stateHash &-= RowHash.of(key: key, value: Self.countdownRow)
-    written.delete(key)
+    shared.writer.delete(key, hash: RowHash.of(key: key, value: Self.countdownRow))
   }
 
   // MARK: Rows
@@ -169,7 +168,7 @@ extension Exchange {
 
   private func row(_ countdown: Countdown) -> [UInt8] {
     let symbol = countdown.symbol < 0 ? 0 : SymbolTable.id(countdown.symbol).value
-    return RowKeys.countdown(countdown.deadline, accounts.id(countdown.account), symbol)
+    return RowKeys.countdown(countdown.deadline, shared.accounts.id(countdown.account), symbol)
   }
 
   mutating func loadCountdowns(_ rows: any RowReader) throws {
@@ -180,7 +179,7 @@ extension Exchange {
       let account = AccountID(try k.u64())
       let id = SymbolID(try k.u32())
       try k.finish()
-      guard value == Self.countdownRow, let index = exchange.accounts.index(of: account),
+      guard value == Self.countdownRow, let index = exchange.shared.accounts.index(of: account),
         let symbol = id.value == 0 ? -1 : exchange.symbols.index(of: id)
       else { throw .invalid("countdown row") }
       exchange.countdowns.add(Countdown(deadline: deadline, account: index, symbol: symbol))

@@ -202,14 +202,14 @@ extension Exchange {
   func checkCounts(
     _ account: Int32, _ symbol: Int32, rests: Bool, _ stamp: Int64, orders: UInt32 = 1
   ) throws(Rejection) {
-    let counts = accounts.states[account].windows.counts(at: stamp)
-    let limits = accounts.states[account].limits
+    let counts = shared.accounts.states[account].windows.counts(at: stamp)
+    let limits = shared.accounts.states[account].limits
     guard counts.in10Seconds + orders <= limits.per10Seconds else {
       throw .tooManyOrders10Seconds
     }
     guard counts.inDay + orders <= limits.perDay else { throw .tooManyOrdersDay }
     guard rests else { return }
-    let open = accounts.sheet(account, symbol).count
+    let open = shared.accounts.sheet(account, symbol).count
     let filter = symbols.states[symbol].filters.maxOpenOrders
     let limit = filter == 0 ? SymbolFilters.openOrdersMax : min(filter, SymbolFilters.openOrdersMax)
     guard UInt32(open) + orders <= limit else { throw .filterMaxOpenOrders }
@@ -223,7 +223,7 @@ extension Exchange {
     _ order: PlaceOrder, _ admission: OrderAdmission, _ stamp: Int64, _ events: inout EventBatch,
     into view: inout OrderView
   ) -> (counts: OrderCounts, isPlain: Bool) {
-    accounts.countOrder(admission.account, at: stamp)
+    shared.accounts.countOrder(admission.account, at: stamp)
     fills.removeAll()
     preventions.removeAll()
     make(&view, order, admission, admission.symbol, stamp)
@@ -231,7 +231,7 @@ extension Exchange {
     if admission.phase != .working {
       let slot = add(view, ConditionalState(), admission.symbol, admission.fingerprint)
       wait(slot, admission)
-      return (accounts.states[admission.account].windows.latest, false)
+      return (shared.accounts.states[admission.account].windows.latest, false)
     }
     var left = admission.quantity
     if !admission.killed { left = match(&view, admission, stamp, &events) }
@@ -244,9 +244,9 @@ extension Exchange {
         show(slot, admission, left: left)
       }
       if injector.has(.improvementKept), view.side == .buy, view.executed > 0,
-        ledger.free(admission.account, heldAsset(.buy, admission.symbol)) > 0
+        shared.ledger.free(admission.account, heldAsset(.buy, admission.symbol)) > 0
       {
-        ledger.hold(admission.account, heldAsset(.buy, admission.symbol), amount: 1)
+        shared.ledger.hold(admission.account, heldAsset(.buy, admission.symbol), amount: 1)
       }
     } else {
       conclude(&view, admission, left: left, stamp)
@@ -254,9 +254,10 @@ extension Exchange {
         events.noteClosed(&view, .empty)
       }
       clientIDs.close(
-        admission.fingerprint, account: admission.account, at: stamp, accounts: &accounts.states)
+        admission.fingerprint, account: admission.account, at: stamp,
+        accounts: &shared.accounts.states)
     }
-    return (accounts.states[admission.account].windows.latest, isPlain)
+    return (shared.accounts.states[admission.account].windows.latest, isPlain)
   }
 
   // Stores an unconditional order's remainder, locks its funds and adds it to the book. This is a
@@ -277,7 +278,7 @@ extension Exchange {
     let amount =
       isWhole && admission.needed >= 0
       ? admission.needed : hold(view.side, price: view.price, left: left, symbol)
-    ledger.hold(admission.account, heldAsset(view.side, symbol), amount: amount)
+    shared.ledger.hold(admission.account, heldAsset(view.side, symbol), amount: amount)
     book.enqueue(
       slot, &symbols.states[symbol], known: isWhole ? admission.level : -1)
   }
@@ -349,7 +350,7 @@ extension Exchange {
   mutating func add(
     _ view: OrderView, _ state: ConditionalState?, _ symbol: Int32, _ fingerprint: UInt64
   ) -> Int32 {
-    guard let account = accounts.index(of: view.account) else {
+    guard let account = shared.accounts.index(of: view.account) else {
       preconditionFailure("the order's account does not exist")
     }
     let slot = book.orders.add(
@@ -390,36 +391,36 @@ extension Exchange {
 
   // Appends to the account's open orders on the symbol.
   mutating func addToSheet(_ slot: Int32, _ account: Int32, _ symbol: Int32) {
-    let sheet = accounts.openSheet(account, symbol)
-    let tail = accounts.sheets[sheet].tail
+    let sheet = shared.accounts.openSheet(account, symbol)
+    let tail = shared.accounts.sheets[sheet].tail
     book.orders[slot].sheetOlder = tail
     book.orders[slot].sheetNewer = -1
     if tail >= 0 {
       book.orders[tail].sheetNewer = slot
     } else {
-      accounts.sheets[sheet].head = slot
+      shared.accounts.sheets[sheet].head = slot
     }
-    accounts.sheets[sheet].tail = slot
-    accounts.sheets[sheet].count += 1
-    accounts.states[account].openOrders += 1
+    shared.accounts.sheets[sheet].tail = slot
+    shared.accounts.sheets[sheet].count += 1
+    shared.accounts.states[account].openOrders += 1
   }
 
   // Removes an order from the account's open orders on the symbol. The order keeps its own links.
   @inline(__always)
   mutating func removeFromSheet(_ record: OrderRecord) {
-    let sheet = accounts.openSheet(record.account, record.symbol)
+    let sheet = shared.accounts.openSheet(record.account, record.symbol)
     if record.sheetOlder >= 0 {
       book.orders[record.sheetOlder].sheetNewer = record.sheetNewer
     } else {
-      accounts.sheets[sheet].head = record.sheetNewer
+      shared.accounts.sheets[sheet].head = record.sheetNewer
     }
     if record.sheetNewer >= 0 {
       book.orders[record.sheetNewer].sheetOlder = record.sheetOlder
     } else {
-      accounts.sheets[sheet].tail = record.sheetOlder
+      shared.accounts.sheets[sheet].tail = record.sheetOlder
     }
-    accounts.sheets[sheet].count -= 1
-    accounts.states[record.account].openOrders -= 1
+    shared.accounts.sheets[sheet].count -= 1
+    shared.accounts.states[record.account].openOrders -= 1
   }
 
   // Removes a closed order from its queue, its account and the indexes. Retains its client order id
@@ -438,6 +439,7 @@ extension Exchange {
     deleteRow(ofOrder: slot)
     let fingerprint = book.orders.remove(slot)
     if injector.has(.slotLeaked) { book.orders.forgetFree() }
-    clientIDs.close(fingerprint, account: record.account, at: stamp, accounts: &accounts.states)
+    clientIDs.close(
+      fingerprint, account: record.account, at: stamp, accounts: &shared.accounts.states)
   }
 }

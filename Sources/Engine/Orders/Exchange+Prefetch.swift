@@ -34,7 +34,7 @@ extension Exchange {
     var placed: Int64 = 0
     for position in positions {
       let index = Int(batch.items[position].index)
-      accounts.prefetch(key: batch.items[position].header.key)
+      shared.accounts.prefetch(key: batch.items[position].header.key)
       switch batch.items[position].column {
       case .place: prefetchRecords(batch.orders[index], batch.fingerprints[index], &placed)
       case .cancel: prefetchRecords(batch.cancels[index])
@@ -60,11 +60,12 @@ extension Exchange {
   /// First pass: prefetches the account's records. Returns the symbol's index if both exist.
   @inline(__always)
   private func prefetchRecords(_ symbol: SymbolID, _ account: AccountID) -> Int32? {
-    guard let symbol = symbols.index(of: symbol), let account = accounts.index(of: account) else {
+    guard let symbol = symbols.index(of: symbol), let account = shared.accounts.index(of: account)
+    else {
       return nil
     }
-    accounts.states.prefetch(account)
-    ledger.prefetch(account)
+    shared.accounts.states.prefetch(account)
+    shared.ledger.prefetch(account)
     return symbol
   }
 
@@ -88,12 +89,13 @@ extension Exchange {
   /// Second pass: prefetches the account's open orders on the symbol and both balances.
   @inline(__always)
   private func prefetchDetails(_ symbol: SymbolID, _ account: AccountID) -> Int32? {
-    guard let symbol = symbols.index(of: symbol), let account = accounts.index(of: account) else {
+    guard let symbol = symbols.index(of: symbol), let account = shared.accounts.index(of: account)
+    else {
       return nil
     }
-    accounts.prefetchSheet(account, symbol)
-    ledger.prefetch(account, symbols.states[symbol].base)
-    ledger.prefetch(account, symbols.states[symbol].quote)
+    shared.accounts.prefetchSheet(account, symbol)
+    shared.ledger.prefetch(account, symbols.states[symbol].base)
+    shared.ledger.prefetch(account, symbols.states[symbol].quote)
     return symbol
   }
 

@@ -18,7 +18,7 @@ extension Exchange {
     }
     guard let symbol = symbols.index(of: order.symbol) else { throw .symbolUnknown }
     guard symbols.states[symbol].status == .trading else { throw .marketClosed }
-    try checkFeature(.cancelReplace)
+    try shared.checkFeature(.cancelReplace)
     try checkFeatures(order)
     if replace.mode == .allOrNothing {
       let slot = try checkAllOrNothing(replace, account, symbol, stamp)
@@ -135,7 +135,7 @@ extension Exchange {
   ) -> Replaced {
     guard replace.mode == .allowFailure || injector.has(.replaceGoesOn) else {
       // Binance counts the new order even though it was not attempted.
-      if overLimit == nil { accounts.countOrder(account, at: stamp) }
+      if overLimit == nil { shared.accounts.countOrder(account, at: stamp) }
       let told = isAt(Behaviour.toldOrderLimits) ? overLimit : nil
       return Replaced(cancel: .failed(reason), order: told.map { .failed($0) } ?? .notAttempted)
     }

@@ -13,7 +13,7 @@ extension Exchange {
   ///
   /// - Complexity: O(changed rows).
   public mutating func collectRows(into batch: inout RowBatch) {
-    batch.take(&written)
+    batch.take(&shared.writer.batch)
     collectBalances(&batch)
     collectOrders(&batch)
     collectWindows(&batch)
@@ -29,32 +29,32 @@ extension Exchange {
   ) -> UInt128 {
     let hash = batch.put(
       atMost: RowKeys.bytesMax + RowValues.hotBytesMax, key: key, value: value)
-    stateHash = stateHash &- old &+ hash
+    shared.writer.stateHash = shared.writer.stateHash &- old &+ hash
     return hash
   }
 
   private mutating func collectBalances(_ batch: inout RowBatch) {
-    for i in 0..<ledger.dirty.count {
-      let name = ledger.dirty[i]
-      let balance = ledger.balance(name.account, name.asset)
+    for i in 0..<shared.ledger.dirty.count {
+      let name = shared.ledger.dirty[i]
+      let balance = shared.ledger.balance(name.account, name.asset)
       let old = balance.tag.hash
-      let account = accounts.id(name.account).value
+      let account = shared.accounts.id(name.account).value
       if balance.free != 0 || balance.locked != 0 {
         let hash = put(
           &batch, replacing: old, key: { $0.key(RowKind.balance, account, name.asset.value) },
           value: { RowValues.balance(free: balance.free, locked: balance.locked, into: &$0) })
-        ledger.clean(name, hash: hash)
+        shared.ledger.clean(name, hash: hash)
       } else {
         if old != 0 {
-          stateHash &-= old
+          shared.writer.stateHash &-= old
           batch.delete(atMost: RowKeys.bytesMax) {
             $0.key(RowKind.balance, account, name.asset.value)
           }
         }
-        ledger.clean(name, hash: 0)
+        shared.ledger.clean(name, hash: 0)
       }
     }
-    ledger.forgetDirty()
+    shared.ledger.forgetDirty()
   }
 
   private mutating func collectOrders(_ batch: inout RowBatch) {
@@ -67,7 +67,7 @@ extension Exchange {
       }
       let conditional = book.orders[slot].conditional
       let state = conditional < 0 ? nil : book.conditionals[conditional]
-      let account = accounts.id(book.orders[slot].account)
+      let account = shared.accounts.id(book.orders[slot].account)
       let symbol = SymbolTable.id(book.orders[slot].symbol)
       let id = book.orders[slot].id
       let hash = batch.put(
@@ -79,7 +79,7 @@ extension Exchange {
             &view, isPlain: book.orders.isPlain(slot, view),
             priority: book.orders[detail: slot].priority, conditional: state, into: &$0)
         })
-      stateHash = stateHash &- book.orders[detail: slot].hash &+ hash
+      shared.writer.stateHash = shared.writer.stateHash &- book.orders[detail: slot].hash &+ hash
       book.orders.clean(slot, hash: hash)
     }
     book.orders.forgetDirty()
@@ -89,26 +89,26 @@ extension Exchange {
   mutating func deleteRow(ofOrder slot: Int32) {
     let hash = book.orders[detail: slot].hash
     guard hash != 0 else { return }
-    stateHash &-= hash
-    let account = accounts.id(book.orders[slot].account)
+    shared.writer.stateHash &-= hash
+    let account = shared.accounts.id(book.orders[slot].account)
     let symbol = SymbolTable.id(book.orders[slot].symbol)
     let id = book.orders[slot].id
-    written.delete(atMost: RowKeys.bytesMax) { $0.openOrderKey(account, symbol, id) }
+    shared.writer.batch.delete(atMost: RowKeys.bytesMax) { $0.openOrderKey(account, symbol, id) }
   }
 
   private mutating func collectWindows(_ batch: inout RowBatch) {
-    for i in 0..<accounts.dirtyWindows.count {
-      let index = accounts.dirtyWindows[i]
-      let windows = accounts.states[index].windows
-      let id = accounts.id(index).value
+    for i in 0..<shared.accounts.dirtyWindows.count {
+      let index = shared.accounts.dirtyWindows[i]
+      let windows = shared.accounts.states[index].windows
+      let id = shared.accounts.id(index).value
       let hash = put(
-        &batch, replacing: accounts.states[index].windowsTag.hash,
+        &batch, replacing: shared.accounts.states[index].windowsTag.hash,
         key: { $0.key(RowKind.orderCounts, id) },
         value: { RowValues.orderCounts(windows, into: &$0) })
-      accounts.states[index].windowsTag.hash = hash
-      accounts.states[index].windowsTag.dirty = false
+      shared.accounts.states[index].windowsTag.hash = hash
+      shared.accounts.states[index].windowsTag.dirty = false
     }
-    accounts.dirtyWindows.removeAll()
+    shared.accounts.dirtyWindows.removeAll()
   }
 
   private mutating func collectSymbols(_ batch: inout RowBatch) {
@@ -140,7 +140,7 @@ extension Exchange {
   private mutating func collectClosedIDs(_ batch: inout RowBatch) {
     for i in 0..<clientIDs.evicted.count {
       let entry = clientIDs.evicted[i]
-      stateHash &-= hash(of: entry)
+      shared.writer.stateHash &-= hash(of: entry)
       batch.delete(atMost: RowKeys.bytesMax) { $0.key(RowKind.closedID, entry.sequence) }
     }
     for i in 0..<clientIDs.dirty.count {
@@ -170,7 +170,7 @@ extension Exchange {
 
   private func stored(_ entry: ClosedID) -> StoredClosedID {
     StoredClosedID(
-      account: accounts.id(entry.account), fingerprint: entry.fingerprint,
+      account: shared.accounts.id(entry.account), fingerprint: entry.fingerprint,
       closedAt: entry.closedAt)
   }
 

@@ -80,27 +80,28 @@ extension Exchange {
     for list in lists.open {
       sheets[name(lists[list].account, lists[list].symbol), default: Counts()].lists += 1
     }
-    for account in 0..<ledger.accountCount {
+    for account in 0..<shared.ledger.accountCount {
       var all = Counts()
       for symbol in 0..<symbols.states.count {
-        let sheet = accounts.sheet(account, symbol)
+        let sheet = shared.accounts.sheet(account, symbol)
         let told = Counts(
           orders: sheet.count, algorithmic: sheet.algorithmic, icebergs: sheet.icebergs,
           lists: sheet.lists)
         if told != sheets[name(account, symbol)] ?? Counts() {
-          broken.append("account \(accounts.id(account).value): wrong per-symbol counts \(told)")
+          broken.append(
+            "account \(shared.accounts.id(account).value): wrong per-symbol counts \(told)")
         }
         all.orders += told.orders
         all.algorithmic += told.algorithmic
         all.icebergs += told.icebergs
         all.lists += told.lists
       }
-      let state = accounts.states[account]
+      let state = shared.accounts.states[account]
       let told = Counts(
         orders: state.openOrders, algorithmic: state.openAlgorithmic,
         icebergs: state.openIcebergs, lists: state.openLists)
       if told != all {
-        broken.append("account \(accounts.id(account).value): wrong counts \(told)")
+        broken.append("account \(shared.accounts.id(account).value): wrong counts \(told)")
       }
     }
   }

@@ -10,8 +10,8 @@ extension Exchange {
   public func conservation() -> [(AssetID, Int128)] {
     symbols.assets.map { asset in
       var sum: Int128 = 0
-      for account in 0..<ledger.accountCount {
-        let balance = ledger.balance(account, asset.id)
+      for account in 0..<shared.ledger.accountCount {
+        let balance = shared.ledger.balance(account, asset.id)
         sum += Int128(balance.free) + Int128(balance.locked)
       }
       return (asset.id, sum)
@@ -21,7 +21,9 @@ extension Exchange {
   /// The numbers of order slots ever used and of open orders, for checking memory growth.
   package var orderSlots: (used: Int, open: Int) {
     var open = 0
-    for account in 0..<accounts.states.count { open += Int(accounts.states[account].openOrders) }
+    for account in 0..<shared.accounts.states.count {
+      open += Int(shared.accounts.states[account].openOrders)
+    }
     return (Int(book.orders.slotBound), open)
   }
 
@@ -38,8 +40,8 @@ extension Exchange {
     checkSheets(&broken)
     checkConditionals(&broken)
     checkCounts(&broken)
-    checkPeople(&broken)
-    if !book.touched.isEmpty || !ledger.touched.isEmpty {
+    users.checkInvariants(&broken, shared)
+    if !book.touched.isEmpty || !shared.ledger.touched.isEmpty {
       broken.append("a command did not clear its change lists")
     }
     return broken
@@ -65,15 +67,14 @@ extension Exchange {
       let asset = heldAsset(book.orders.view(state.slots[leg]).side, state.symbol)
       held[name(state.account, asset), default: 0] += pairHold(list)
     }
-    for withdrawal in withdrawals.all {
-      guard let account = accounts.index(of: withdrawal.account) else { continue }
-      held[UInt64(account) << 32 | UInt64(withdrawal.asset.value), default: 0] +=
-        withdrawal.amount + withdrawal.fee
+    for hold in funding.holds {
+      guard let account = shared.accounts.index(of: hold.account) else { continue }
+      held[name(account, hold.asset), default: 0] += hold.amount
     }
-    for account in 0..<ledger.accountCount {
+    for account in 0..<shared.ledger.accountCount {
       for asset in symbols.assets {
-        let balance = ledger.balance(account, asset.id)
-        let name = "account \(accounts.id(account).value) asset \(asset.name)"
+        let balance = shared.ledger.balance(account, asset.id)
+        let name = "account \(shared.accounts.id(account).value) asset \(asset.name)"
         let wanted = held[UInt64(account) << 32 | UInt64(asset.id.value)] ?? 0
         if balance.locked != wanted {
           broken.append(
@@ -168,9 +169,9 @@ extension Exchange {
 
   private func checkSheets(_ broken: inout [String]) {
     var listed = 0
-    for account in 0..<ledger.accountCount {
+    for account in 0..<shared.ledger.accountCount {
       for symbol in 0..<symbols.states.count {
-        var slot = accounts.sheet(account, symbol).head
+        var slot = shared.accounts.sheet(account, symbol).head
         var count: Int32 = 0
         while slot >= 0 {
           let record = book.orders[slot]
@@ -180,7 +181,7 @@ extension Exchange {
           count += 1
           slot = record.sheetNewer
         }
-        if count != accounts.sheet(account, symbol).count {
+        if count != shared.accounts.sheet(account, symbol).count {
           broken.append("an account's open order count is wrong")
         }
         listed += Int(count)

@@ -19,14 +19,15 @@ extension Exchange {
   ) throws {
     self.init(horizon: horizon, accounts: accounts)
     try loadDefinitions(rows)
-    try loadPeople(rows)
+    try users.load(rows, &shared)
+    try shared.audit.load(rows, &shared.writer)
     try loadBalances(rows)
     try loadCounters(rows)
     try loadOrders(rows)
     try loadLists(rows)
     try loadCountdowns(rows)
     try loadIDs(rows)
-    try loadMoney(rows)
+    try funding.load(rows, symbols, &shared)
   }
 
   /// Computes the state hash of `rows` without loading an exchange.
@@ -48,19 +49,10 @@ extension Exchange {
     _ rows: any RowReader, _ kind: UInt8,
     _ body: (inout Exchange, [UInt8], [UInt8], UInt128) throws(WireError) -> Void
   ) throws {
-    var fault: WireError?
-    try rows.scan(prefix: RowKeys.of(kind)) { key, value in
-      let hash = RowHash.of(key: key, value: value)
-      stateHash &+= hash
-      do throws(WireError) {
-        try body(&self, key, value, hash)
-        return true
-      } catch {
-        fault = error
-        return false
-      }
+    let sum = try rows.sumHashes(kind) { key, value, hash throws(WireError) in
+      try body(&self, key, value, hash)
     }
-    if let fault { throw fault }
+    shared.writer.stateHash &+= sum
   }
 
   private mutating func loadDefinitions(_ rows: any RowReader) throws {
@@ -73,7 +65,7 @@ extension Exchange {
       guard settings.behaviour >= Behaviour.first, settings.behaviour <= Behaviour.newest,
         Features.all.isSuperset(of: settings.refused), settings.discount.isValid
       else { throw .invalid("settings row") }
-      exchange.settings = settings
+      exchange.shared.settings = settings
       exchange.settingsHash = hash
     }
     try each(rows, RowKind.asset) { exchange, key, value, hash throws(WireError) in
@@ -97,18 +89,18 @@ extension Exchange {
     }
     try each(rows, RowKind.account) { exchange, key, value, _ throws(WireError) in
       let info = try EngineRows.decodeAccount(key: key, value: value)
-      guard info.id == exchange.accounts.nextAccount, info.parent < info.id else {
+      guard info.id == exchange.shared.accounts.nextAccount, info.parent < info.id else {
         throw .invalid("account row")
       }
-      exchange.accounts.add(info, row: value)
-      exchange.ledger.addAccount()
+      exchange.shared.accounts.add(info, row: value)
+      exchange.shared.ledger.addAccount()
     }
     try each(rows, RowKind.key) { exchange, key, value, _ throws(WireError) in
       let info = try EngineRows.decodeKey(key: key, value: value)
-      guard info.id == exchange.accounts.nextKey,
-        let index = exchange.accounts.index(of: info.account)
+      guard info.id == exchange.shared.accounts.nextKey,
+        let index = exchange.shared.accounts.index(of: info.account)
       else { throw .invalid("key row") }
-      exchange.accounts.add(info, account: index, row: value)
+      exchange.shared.accounts.add(info, account: index, row: value)
     }
     guard openDiscount() else { throw WireError.invalid("settings row") }
   }
@@ -116,13 +108,13 @@ extension Exchange {
   private mutating func loadBalances(_ rows: any RowReader) throws {
     try each(rows, RowKind.balance) { exchange, key, value, hash throws(WireError) in
       let balance = try EngineRows.decodeBalance(key: key, value: value)
-      guard let index = exchange.accounts.index(of: balance.account),
+      guard let index = exchange.shared.accounts.index(of: balance.account),
         exchange.symbols.asset(balance.asset) != nil, balance.locked >= 0,
         balance.free >= 0 || index == AccountTable.custody,
         balance.free >= -Amounts.amountMax, balance.free <= Amounts.amountMax,
         balance.locked <= Amounts.amountMax
       else { throw .invalid("balance row") }
-      exchange.ledger.load(
+      exchange.shared.ledger.load(
         BalanceName(account: index, asset: balance.asset), free: balance.free,
         locked: balance.locked, hash: hash)
     }
@@ -131,9 +123,11 @@ extension Exchange {
   private mutating func loadCounters(_ rows: any RowReader) throws {
     try each(rows, RowKind.orderCounts) { exchange, key, value, hash throws(WireError) in
       let account = AccountID(try RowKeys.id64(key, RowKind.orderCounts))
-      guard let index = exchange.accounts.index(of: account) else { throw .invalid("counts row") }
-      exchange.accounts.states[index].windows = try EngineRows.decodeOrderCounts(value)
-      exchange.accounts.states[index].windowsTag.hash = hash
+      guard let index = exchange.shared.accounts.index(of: account) else {
+        throw .invalid("counts row")
+      }
+      exchange.shared.accounts.states[index].windows = try EngineRows.decodeOrderCounts(value)
+      exchange.shared.accounts.states[index].windowsTag.hash = hash
     }
     try each(rows, RowKind.symbolCounters) { exchange, key, value, hash throws(WireError) in
       let id = SymbolID(try RowKeys.id32(key, RowKind.symbolCounters))
@@ -174,42 +168,20 @@ extension Exchange {
     try each(rows, RowKind.closedID) { exchange, key, value, _ throws(WireError) in
       let sequence = try RowKeys.id64(key, RowKind.closedID)
       let stored = try RowValues.closedID(value)
-      guard let index = exchange.accounts.index(of: stored.account) else {
+      guard let index = exchange.shared.accounts.index(of: stored.account) else {
         throw .invalid("closed id row")
       }
       exchange.clientIDs.load(
         ClosedID(
           fingerprint: stored.fingerprint, closedAt: stored.closedAt, sequence: sequence,
-          account: index, stored: true), accounts: &exchange.accounts.states)
-    }
-    try each(rows, RowKind.funds) { exchange, key, value, _ throws(WireError) in
-      var reader = ByteReader(key)
-      try reader.keyStart(RowKind.funds)
-      guard let kind = FundsKind(rawValue: try reader.u8()), kind != .request, kind != .small,
-        let id = String(validating: try reader.raw(reader.left), as: UTF8.self)
-      else { throw .invalid("funds row") }
-      exchange.funds.load(kind, id, try FundsRecord(row: value), row: value)
+          account: index, stored: true), accounts: &exchange.shared.accounts.states)
     }
     try each(rows, RowKind.commission) { exchange, key, value, hash throws(WireError) in
       let entry = try EngineRows.decodeCommission(key: key, value: value)
-      guard exchange.accounts.index(of: entry.account) != nil,
+      guard exchange.shared.accounts.index(of: entry.account) != nil,
         exchange.symbols.index(of: entry.symbol) != nil, entry.commission.isValid
       else { throw .invalid("commission row") }
       exchange.commissions.set(entry, hash: hash)
-    }
-    try each(rows, RowKind.withdrawal) { exchange, key, value, hash throws(WireError) in
-      let withdrawal = try EngineRows.decodeWithdrawal(key: key, value: value)
-      guard exchange.accounts.index(of: withdrawal.account) != nil,
-        exchange.symbols.asset(withdrawal.asset) != nil,
-        (1...Amounts.amountMax).contains(withdrawal.amount),
-        (0...Amounts.amountMax).contains(withdrawal.fee)
-      else { throw .invalid("withdrawal row") }
-      exchange.funds.add(.request, withdrawal.id, FundsRecord(withdrawal))
-      if withdrawal.state.isOpen {
-        exchange.withdrawals.add(withdrawal, hash: hash)
-      } else {
-        exchange.funds.close(withdrawal.id, withdrawal.state)
-      }
     }
   }
 }

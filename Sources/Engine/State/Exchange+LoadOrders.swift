@@ -42,7 +42,7 @@ extension Exchange {
     _ stored: StoredOrder, _ hash: UInt128
   ) throws(WireError) -> Int32 {
     let view = stored.view
-    guard let account = accounts.index(of: view.account),
+    guard let account = shared.accounts.index(of: view.account),
       let symbol = symbols.index(of: view.symbol),
       view.status.isOpen, view.executed >= 0, view.extras.prevented >= 0,
       view.quantity >= view.executed, view.quantity - view.executed >= view.extras.prevented,
@@ -116,7 +116,7 @@ extension Exchange {
   }
 
   private mutating func load(_ stored: StoredList, _ hash: UInt128) throws(WireError) {
-    guard let account = accounts.index(of: stored.account),
+    guard let account = shared.accounts.index(of: stored.account),
       let symbol = symbols.index(of: stored.symbol),
       stored.proceeds >= 0, stored.legs.count == stored.kind.legCount
     else { throw .invalid("order list row") }

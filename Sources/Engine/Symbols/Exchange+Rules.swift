@@ -56,13 +56,13 @@ extension Exchange {
   ) throws(Rejection) {
     let bound = symbols.states[symbol].filters.rules.maxPosition
     guard bound > 0, side == .buy else { return }
-    let balance = ledger.balance(account, symbols.states[symbol].base)
+    let balance = shared.ledger.balance(account, symbols.states[symbol].base)
     // This cannot overflow: both terms are at most `Amounts.amountMax`, and the loop stops before
     // the sum exceeds the bound.
     var position = balance.free + balance.locked
     guard position <= bound, quantity <= bound - position else { throw .filterMaxPosition }
     position += quantity
-    var slot = accounts.sheet(account, symbol).head
+    var slot = shared.accounts.sheet(account, symbol).head
     while slot >= 0 {
       if book.orders[slot].side == .buy, slot != own, !isCounted(byPartnerOf: slot, own) {
         let more = left(slot)
@@ -85,7 +85,7 @@ extension Exchange {
   func checkExchangeCount(_ account: Int32, adding: UInt32 = 1) throws(Rejection) {
     let bound = settings.limits.maxOrders
     guard bound > 0 else { return }
-    guard UInt32(accounts.states[account].openOrders) + adding <= bound else {
+    guard UInt32(shared.accounts.states[account].openOrders) + adding <= bound else {
       throw .filterExchangeMaxOrders
     }
   }

@@ -81,69 +81,71 @@ struct AttemptTable {
   }
 }
 
-extension Exchange {
+extension UserState {
   /// Counts an attempt if one is allowed now.
-  mutating func book(
-    _ book: BookAttempt, _ stamp: Int64, _ events: inout EventBatch
+  mutating func countAttempt(
+    _ book: BookAttempt, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     var attempt = attempts[book.subject] ?? Attempt(subject: book.subject)
     if attempt.expiresAt <= stamp { attempt = Attempt(subject: book.subject) }
     if book.session != .edge {
-      let slot = try login(book.session, stamp)
+      let slot = try validSession(book.session, stamp)
       // All five attempts failed, because a success would have reset the count.
       if attempt.count >= Attempt.triesPerWait {
-        end(session: slot, &events)
-        forget(book.subject)
+        end(session: slot, &shared, &events)
+        clearAttempts(book.subject, &shared)
         return .wait(until: .max)
       }
     }
-    guard attempt.until <= stamp || injector.has(.waitIgnored) else {
+    guard attempt.until <= stamp || shared.injector.has(.waitIgnored) else {
       return .wait(until: attempt.until)
     }
-    count(&attempt, stamp)
+    count(&attempt, stamp, &shared)
     return .wait(until: 0)
   }
 
   /// Counts an email if one may be sent now. The count resets after an hour without email, so no
   /// hour has more than `mailsPerHour`.
-  mutating func book(mail subject: ShortHash, _ stamp: Int64) -> Reply {
+  mutating func countMail(_ subject: ShortHash, _ stamp: Int64, _ shared: inout SharedState)
+    -> Reply
+  {
     var attempt = attempts[subject] ?? Attempt(subject: subject)
     let end = attempt.last + Attempt.hour
     if end <= stamp { attempt = Attempt(subject: subject) }
     guard attempt.count < Attempt.mailsPerHour else { return .wait(until: end) }
-    count(&attempt, stamp)
+    count(&attempt, stamp, &shared)
     return .wait(until: 0)
   }
 
   /// Records when a login name became free. Nodes reject sign-up links issued before that time; the entry is kept for a
   /// day, as long as such a link lasts.
-  mutating func release(name: ShortHash, _ stamp: Int64) {
-    guard isAt(Behaviour.accountRecovery) else { return }
+  mutating func release(name: ShortHash, _ stamp: Int64, _ shared: inout SharedState) {
+    guard shared.isAt(Behaviour.accountRecovery) else { return }
     var attempt = Attempt(subject: name.released)
-    count(&attempt, stamp)
+    count(&attempt, stamp, &shared)
   }
 
-  private mutating func count(_ attempt: inout Attempt, _ stamp: Int64) {
+  private mutating func count(_ attempt: inout Attempt, _ stamp: Int64, _ shared: inout SharedState)
+  {
     for _ in 0..<2 {
       guard let old = attempts.first,
         old.expiresAt <= stamp || attempts.count >= AttemptTable.countMax
       else { break }
-      forget(old.subject)
+      clearAttempts(old.subject, &shared)
     }
-    forget(attempt.subject)
+    clearAttempts(attempt.subject, &shared)
     attempt.count += 1
     attempt.last = stamp
     attempts.set(attempt)
-    _ = write(RowKeys.attempt(attempt.subject), Self.row(attempt), replacing: 0)
+    shared.writer.write(RowKeys.attempt(attempt.subject), Self.row(attempt), replacing: 0)
   }
 
   /// Clears a subject's attempts, for example after successful authentication.
-  mutating func forget(_ subject: ShortHash) {
+  mutating func clearAttempts(_ subject: ShortHash, _ shared: inout SharedState) {
     guard let old = attempts[subject] else { return }
     attempts.remove(subject)
     let key = RowKeys.attempt(subject)
-    stateHash &-= RowHash.of(key: key, value: Self.row(old))
-    written.delete(key)
+    shared.writer.delete(key, hash: RowHash.of(key: key, value: Self.row(old)))
   }
 
   private static func row(_ attempt: Attempt) -> [UInt8] {
@@ -154,8 +156,8 @@ extension Exchange {
     return w.bytes
   }
 
-  mutating func loadAttempts(_ rows: any RowReader) throws {
-    try each(rows, RowKind.attempt) { exchange, key, value, _ throws(WireError) in
+  mutating func loadAttempts(_ rows: any RowReader, _ shared: inout SharedState) throws {
+    try shared.each(rows, RowKind.attempt) { _, key, value, _ throws(WireError) in
       var k = ByteReader(key)
       try k.keyStart(RowKind.attempt)
       var attempt = Attempt(subject: ShortHash(bits: try k.u128()))
@@ -164,7 +166,7 @@ extension Exchange {
       guard attempt.count > 0, attempt.last >= 0, attempt.last < .max - 4 * Attempt.day else {
         throw .invalid("attempt row")
       }
-      exchange.attempts.set(attempt)
+      attempts.set(attempt)
     }
   }
 }

@@ -3,7 +3,7 @@
 // Invariants: users are numbered from 1 without gaps. Each login name and each account belongs to
 // at most one user. Only users who can log in have sessions, at most `sessionsPerPerson` each.
 // Not here: secrets (stored only in rows, with just their row hashes in memory), authorisation
-// (Permits).
+// (UserState+Authorisation).
 
 import Schema
 import Wire
@@ -57,6 +57,8 @@ struct UserTable: ~Copyable {
   func index(of id: PersonID) -> Int32? {
     id.value >= 1 && id.value <= UInt64(count) ? Int32(id.value - 1) : nil
   }
+
+  static func id(_ index: Int32) -> PersonID { PersonID(UInt64(index) + 1) }
 
   subscript(index: Int32) -> Person { entries[Int(index)].person }
 

@@ -1,7 +1,7 @@
 // WithdrawalPrecheck: predicts whether a withdrawal would be rejected, so that the user is not asked for a
 // code needlessly.
 //
-// Not here: the actual decision, which applies the same checks in the same order (Engine/Money).
+// Not here: the rules (Schema's WithdrawalRules), the actual decision (Engine).
 
 import Market
 import Schema
@@ -25,25 +25,22 @@ package struct WithdrawalPrecheck {
   }
 
   private func rejection() throws -> Rejection? {
-    let allowances = WithdrawalLimits(of: pay.account, model, at: time)
-    guard let network = model.catalog.network(pay.asset, pay.network), network.takesWithdrawals,
-      try allowances.whole(pay.asset) > 0
-    else { return .networkClosed }
+    let limits = WithdrawalLimits(of: pay.account, model, at: time)
     let directory = model.catalog.directory
-    guard let owner = directory.person(owning: pay.account), owner.state == .active,
-      directory.account(pay.account)?.permissions.contains(.withdraw) == true
-    else { return .personStateRefused }
-    if !owner.needsCode(at: time) { return .factorMissing }
-    if time < owner.heldUntil { return .withdrawalsHeld }
-    if time < payee.usableFrom { return .payeeTooNew }
-    guard pay.amount >= network.withdrawalMin, pay.amount <= network.withdrawalMax else {
-      return .withdrawalSize
+    let mayWithdraw = directory.account(pay.account)?.permissions.contains(.withdraw) == true
+    // Only a main account can have a payee.
+    let rules = WithdrawalRules(
+      network: model.catalog.network(pay.asset, pay.network),
+      owner: mayWithdraw ? directory.person(owning: pay.account) : nil, isMainAccount: true,
+      payeeUsableFrom: payee.usableFrom, dailyLimit: try limits.whole(pay.asset),
+      dailyTotal: try limits.used(pay.asset),
+      freeBalance: try model.balances(pay.account).first { $0.asset == pay.asset }?.free ?? 0,
+      openWithdrawals: try model.openWithdrawals(of: pay.account).count)
+    do {
+      try rules.check(amount: pay.amount, at: time)
+      return nil
+    } catch {
+      return error
     }
-    if pay.amount % network.step != 0 { return .withdrawalStep }
-    if pay.amount > (try allowances.left(pay.asset)) { return .allowanceExceeded }
-    let balance = try model.balances(pay.account).first { $0.asset == pay.asset }
-    if pay.amount > balance?.free ?? 0 { return .insufficientBalance }
-    let open = try model.openWithdrawals(of: pay.account).count
-    return open < Withdrawal.openMax ? nil : .withdrawalsOpen
   }
 }

@@ -1,9 +1,9 @@
-// Exchange+Reversals: records credited deposits that the chain no longer confirms.
+// FundingState+Reversals: records credited deposits that the chain no longer confirms.
 //
 // Invariants: a reversal never changes a balance. While one is open, every withdrawal of the main account and its
 // sub-accounts needs an operator's approval given after the reversal, unless a connector has already claimed it. Only
 // an operator clears a reversal, and repeating the same report does not reopen it.
-// Not here: crediting (Exchange+Deposits).
+// Not here: crediting (FundingState+Deposits).
 
 import Schema
 
@@ -26,69 +26,72 @@ struct ReversalTable {
   }
 }
 
-extension Exchange {
+extension FundingState {
   /// Returns whether the account, its main account or a sub-account of that has an open reversal.
-  func hasOpenReversal(_ account: AccountID) -> Bool {
-    money.reversals.isOpen(forMain: mainAccount(of: account))
+  func hasOpenReversal(_ account: AccountID, _ shared: borrowing SharedState) -> Bool {
+    reversals.isOpen(forMain: mainAccount(of: account, shared))
   }
 
   /// Returns the index of the account's parent, or its own if it has none.
-  func mainAccount(of account: AccountID) -> Int32 {
-    guard let index = accounts.index(of: account) else { return -1 }
-    let parent = accounts.links[Int(index)].parent
+  func mainAccount(of account: AccountID, _ shared: borrowing SharedState) -> Int32 {
+    guard let index = shared.accounts.index(of: account) else { return -1 }
+    let parent = shared.accounts.links[Int(index)].parent
     return parent >= 0 ? parent : index
   }
 
   /// Records the latest status of a credited deposit, and opens a reversal unless the deposit is confirmed.
   mutating func track(
-    _ reported: DepositReversal, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
+    _ reported: DepositReversal, _ actor: Actor, _ stamp: Int64, _ symbols: borrowing SymbolTable,
+    _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) {
-    let old = money.reversals.all[reported.id]
+    let old = reversals.all[reported.id]
     guard reported.status != (old?.status ?? .confirmed) else { return }
-    guard old != nil || money.reversals.all.count < ReversalTable.countMax else {
+    guard old != nil || reversals.all.count < ReversalTable.countMax else {
       throw .depositCredited
     }
     var reversal = old ?? reported
     (reversal.status, reversal.reportedAt) = (reported.status, stamp)
     if reported.status != .confirmed {
       reversal.isCleared = false
-      revokeApprovals(of: reversal.account, stamp, &events)
+      revokeApprovals(of: reversal.account, stamp, &shared, &events)
     }
-    store(reversal)
-    record(auditNote(reversal), actor, stamp, &events)
+    store(reversal, &shared)
+    shared.audit.record(auditNote(reversal, symbols), actor, stamp, &shared.writer, &events)
   }
 
-  mutating func clearReversal(_ id: String, note: String) throws(Rejection) -> Reply {
-    guard isAt(Behaviour.custodyChecks) else { throw .levelRefused }
-    guard Self.isPrintable(note, 0...CommandCodec.Limit.address) else { throw .invalidDefinition }
-    guard var reversal = money.reversals.all[id] else { throw .reversalUnknown }
+  mutating func clearReversal(_ id: String, note: String, _ shared: inout SharedState)
+    throws(Rejection) -> Reply
+  {
+    guard shared.isAt(Behaviour.custodyChecks) else { throw .levelRefused }
+    guard Names.isPrintable(note, 0...CommandCodec.Limit.address) else { throw .invalidDefinition }
+    guard var reversal = reversals.all[id] else { throw .reversalUnknown }
     reversal.isCleared = true
-    store(reversal)
+    store(reversal, &shared)
     return .done
   }
 
-  private mutating func store(_ reversal: DepositReversal) {
-    let old = money.reversals.all[reversal.id]
-    let main = mainAccount(of: reversal.account)
-    money.reversals.set(reversal, main: main)
-    write(
+  private mutating func store(_ reversal: DepositReversal, _ shared: inout SharedState) {
+    let old = reversals.all[reversal.id]
+    let main = mainAccount(of: reversal.account, shared)
+    reversals.set(reversal, main: main)
+    shared.writer.write(
       EngineRows.reversalKey(reversal.id), EngineRows.row(reversal),
       insteadOf: old.map { EngineRows.row($0) })
   }
 
   /// Returns unclaimed withdrawals to review, because their approvers did not know of the reversal.
   private mutating func revokeApprovals(
-    of account: AccountID, _ stamp: Int64, _ events: inout EventBatch
+    of account: AccountID, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
   ) {
-    let main = mainAccount(of: account)
+    let main = mainAccount(of: account, shared)
     let approved = withdrawals.all.filter {
       ($0.state == .approved || ($0.state == .requested && !$0.approvers.isEmpty))
-        && mainAccount(of: $0.account) == main
+        && mainAccount(of: $0.account, shared) == main
     }
     for var withdrawal in approved.sorted(by: { $0.id < $1.id }) {
       guard let index = withdrawals.index(of: withdrawal.id) else { continue }
       withdrawal.returnToReview()
-      change(index, withdrawal, stamp, &events)
+      change(index, withdrawal, stamp, &shared, &events)
     }
   }
 }

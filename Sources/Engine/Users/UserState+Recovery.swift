@@ -1,8 +1,8 @@
-// Exchange+Recovery: removes the access that a stolen login may have left behind, and the keys of
+// UserState+Recovery: removes the access that a stolen login may have left behind, and the keys of
 // erased users.
 //
 // Invariant: log entries below `Behaviour.accountRecovery` never change keys or payees here.
-// Not here: ending sessions (Exchange+Sessions), withdrawal holds (Exchange+Permits).
+// Not here: ending sessions (UserState+Sessions), withdrawal holds (UserState+Authorisation).
 
 import Schema
 
@@ -30,29 +30,33 @@ enum RecoveryCause: String {
   }
 }
 
-extension Exchange {
+extension UserState {
   /// A payee is recent until it has been usable for this long: the lifetime of the lock link in its notification email.
   private static let recentPayeeAge = 7 * Attempt.day
 
   /// Revokes the user's withdrawal keys. Except after an ordinary password change, also removes
   /// recent payees and cancels unclaimed withdrawals to them.
   mutating func secureAccount(
-    of person: Int32, after cause: RecoveryCause, _ stamp: Int64, _ events: inout EventBatch
+    of person: Int32, after cause: RecoveryCause, _ stamp: Int64, _ funding: inout FundingState,
+    _ shared: inout SharedState, _ events: inout EventBatch
   ) {
-    let (id, account) = (people[person].id, people[person].account)
-    guard isAt(Behaviour.accountRecovery), let index = customer(account) else { return }
+    let (id, account) = (table[person].id, table[person].account)
+    guard shared.isAt(Behaviour.accountRecovery), let index = shared.customer(account) else {
+      return
+    }
     var changes: [(action: String, details: String)] = []
-    for var key in accounts.keys(under: index)
+    for var key in shared.accounts.keys(under: index)
     where key.permissions.contains(.withdraw) && key.isLiving(at: stamp) {
       key.revoked = true
-      rewrite(key, &events)
+      shared.rewrite(key, &events)
       changes.append(("key.revoke", "key=\(key.apiKey.prefix(8))..."))
     }
     let payees =
-      cause == .password ? [] : removePayees(of: account, usableAfter: stamp - Self.recentPayeeAge)
+      cause == .password
+      ? [] : funding.removePayees(of: account, usableAfter: stamp - Self.recentPayeeAge, &shared)
     if !payees.isEmpty {
       changes += payees.map { ("payee.remove", "payee=\($0.number)") }
-      cancelWithdrawals(of: person, stamp, &events) { withdrawal in
+      funding.cancelWithdrawals(of: person, stamp, &shared, &events) { withdrawal in
         let mark = PayeeEntry.mark(withdrawal.network, withdrawal.address, withdrawal.tag)
         return payees.contains { $0.mark == mark }
       }
@@ -60,7 +64,7 @@ extension Exchange {
     for (action, details) in changes {
       let note = AuditNote(
         subject: id, action: action, details: "\(details) cause=\(cause.rawValue)")
-      record(note, Actor(key: .edge, acting: .edge), stamp, &events)
+      shared.audit.record(note, .node, stamp, &shared.writer, &events)
     }
   }
 
@@ -69,24 +73,26 @@ extension Exchange {
   ///
   /// - Returns: whether any key changed.
   @discardableResult
-  mutating func eraseKeys(of person: Int32, _ events: inout EventBatch) -> Bool {
-    guard let account = customer(people[person].account) else { return false }
-    let keys = accounts.keys(under: account).filter {
+  mutating func eraseKeys(of person: Int32, _ shared: inout SharedState, _ events: inout EventBatch)
+    -> Bool
+  {
+    guard let account = shared.customer(table[person].account) else { return false }
+    let keys = shared.accounts.keys(under: account).filter {
       !$0.revoked || $0.terms != .plain || !$0.sealedSecret.isEmpty
     }
     for var key in keys {
       key.revoked = true
       key.terms = .plain
       key.sealedSecret = []
-      rewrite(key, &events)
+      shared.rewrite(key, &events)
     }
     return !keys.isEmpty
   }
 
   /// Completes the erasures of earlier behaviour versions. O(users), once in a cluster's life.
-  mutating func eraseKeysOfErasedPersons(_ events: inout EventBatch) {
-    for index in 0..<Int32(people.count) where people[index].state == .erased {
-      eraseKeys(of: index, &events)
+  mutating func eraseKeysOfErasedPersons(_ shared: inout SharedState, _ events: inout EventBatch) {
+    for index in 0..<Int32(table.count) where table[index].state == .erased {
+      eraseKeys(of: index, &shared, &events)
     }
   }
 }

@@ -1,4 +1,4 @@
-// Exchange+Reseal: rotates stored values from one cluster secret to another.
+// UserState+SecretRotation: rotates stored values from one cluster secret to another.
 //
 // Invariants: rotation does not change any user's or key's permissions. Once a secret is current,
 // values encrypted with another are rejected, so a single pass re-encrypts everything.
@@ -7,49 +7,52 @@
 import Schema
 import Wire
 
-extension Exchange {
+extension UserState {
   /// Selects the secret that nodes encrypt with from now on.
   mutating func setSecret(
-    _ name: SecretName, _ events: inout EventBatch
+    _ name: SecretName, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard name != .first else { throw .invalidDefinition }
     if name == secret { return .done }
     secret = name
-    secretHash = write(EngineRows.secretKey, EngineRows.row(name), replacing: secretHash)
+    secretHash = shared.writer.write(
+      EngineRows.secretKey, EngineRows.row(name), replacing: secretHash)
     events.append(.people(.secretChanged(name)))
     return .done
   }
 
-  /// Rejects values that were not encrypted with the current secret. Before the first rotation, any
-  /// secret is accepted.
-  func check(_ name: SecretName) throws(Rejection) {
-    guard secret == .first || name == secret else { throw .secretOutdated }
-  }
-
   mutating func reseal(
-    _ reseal: Reseal, _ events: inout EventBatch
+    _ reseal: Reseal, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard
       reseal.keys.allSatisfy({ $0.sealedSecret.count <= CommandCodec.Limit.sealedSecret }),
       reseal.logins.allSatisfy({ $0.secrets.isValid && $0.name != .none })
     else { throw .invalidDefinition }
     for new in reseal.keys {
-      guard var key = accounts.key(new.id), !key.revoked, !key.sealedSecret.isEmpty else {
+      guard var key = shared.accounts.key(new.id), !key.revoked, !key.sealedSecret.isEmpty else {
         continue
       }
       key.sealedSecret = new.sealedSecret
-      rewrite(key, &events)
+      shared.rewrite(key, &events)
     }
     for new in reseal.logins {
-      guard let index = people.index(of: new.person), people[index].version == new.version,
-        people[index].state != .erased, people.find(new.name).map({ $0 == index }) ?? true
+      guard let index = table.index(of: new.person), table[index].version == new.version,
+        table[index].state != .erased, table.find(new.name).map({ $0 == index }) ?? true
       else { continue }
-      put(new.secrets, of: index)
-      var person = people[index]
+      put(new.secrets, of: index, &shared)
+      var person = table[index]
       guard person.name != new.name else { continue }
       person.name = new.name
-      change(index, person, &events)
+      change(index, person, &shared, &events)
     }
     return .done
+  }
+}
+
+extension SecretName {
+  /// Rejects a value that was encrypted with a secret other than this, the current one. Before the
+  /// first rotation, any secret is accepted.
+  func checkCurrent(_ name: SecretName) throws(Rejection) {
+    guard self == .first || name == self else { throw .secretOutdated }
   }
 }

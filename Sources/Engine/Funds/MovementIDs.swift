@@ -1,4 +1,4 @@
-// FundsIDs: detects duplicate funds movements using two 64-bit fingerprints, one of the kind and id
+// MovementIDs: detects duplicate funds movements using two 64-bit fingerprints, one of the kind and id
 // and one of the contents.
 //
 // The full records are rows, which this path never reads. Fingerprints stay in memory forever,
@@ -6,7 +6,7 @@
 // instead of evicting old ones. A fingerprint collision (probability 10^-6 at ten million ids)
 // rejects the id as reused and never books it.
 // Invariant: each id is added once.
-// Not here: rows (State), booking (Exchange+Funds).
+// Not here: rows (State), booking (FundingState+Movements).
 
 import Schema
 import Wire
@@ -19,7 +19,7 @@ enum FundsBooking {
   case other
 }
 
-struct FundsIDs: ~Copyable {
+struct MovementIDs: ~Copyable {
   // The low three bits of each content fingerprint hold a withdrawal's final state, or 0.
   private var contents = WordMap()
 

@@ -1,112 +1,120 @@
-// Exchange+Deposits: assigns deposit addresses and processes the connector's deposit reports.
+// FundingState+Deposits: assigns deposit addresses and processes the connector's deposit reports.
 //
 // Invariants: a deposit is credited once, and only with enough confirmations. From
 // `Behaviour.custodyChecks` on, this holds however its transaction id is spelled. A credit is never
 // taken back. Repeating a report changes nothing.
-// Not here: deposits booked manually (Exchange+Funds), reversals (Exchange+Reversals).
+// Not here: deposits booked manually (FundingState+Movements), reversals (FundingState+Reversals).
 
 import Schema
 
-extension Exchange {
+extension FundingState {
   // MARK: Addresses
 
-  mutating func addAddresses(_ add: AddAddresses) throws(Rejection) -> Reply {
-    guard money.networks.chain(add.network) != nil else { throw .networkClosed }
+  mutating func addAddresses(_ add: AddAddresses, _ shared: inout SharedState) throws(Rejection)
+    -> Reply
+  {
+    guard networks.chain(add.network) != nil else { throw .networkClosed }
     guard !add.addresses.isEmpty,
-      add.addresses.allSatisfy({ Self.isPrintable($0, 1...CommandCodec.Limit.address) })
+      add.addresses.allSatisfy({ Names.isPrintable($0, 1...CommandCodec.Limit.address) })
     else { throw .invalidDefinition }
-    let count = money.addresses.unused(add.network) + add.addresses.count
+    let count = addresses.unused(add.network) + add.addresses.count
     guard count <= AddAddresses.stockMax else { throw .limitReached }
-    for address in add.addresses where money.addresses.owner(add.network, address) == nil {
-      self.add(address: address, add.network, to: .operator)
+    for address in add.addresses where addresses.owner(add.network, address) == nil {
+      self.add(address: address, add.network, to: .operator, &shared)
     }
-    return .stock(UInt32(money.addresses.unused(add.network)))
+    return .stock(UInt32(addresses.unused(add.network)))
   }
 
-  mutating func add(address: String, _ network: String, to owner: AccountID) {
+  mutating func add(
+    address: String, _ network: String, to owner: AccountID, _ shared: inout SharedState
+  ) {
     let address = DepositAddress(account: owner, network: network, address: address, tag: "")
-    money.addresses.set(address)
+    addresses.set(address)
     let row = EngineRows.row(address)
-    write(row.key, row.value, replacing: 0)
+    shared.writer.write(row.key, row.value, replacing: 0)
   }
 
   mutating func takeAddress(
     _ account: AccountID, _ network: String, _ actor: Actor, _ stamp: Int64,
-    _ events: inout EventBatch
+    _ users: borrowing UserState, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     if actor.acting == .admin {
-      guard customer(account) != nil else { throw .accountUnknown }
+      guard shared.customer(account) != nil else { throw .accountUnknown }
     } else {
-      _ = try own(account, actor.acting, stamp)
+      _ = try own(account, actor.acting, stamp, users, shared)
     }
-    guard let chain = money.networks.chain(network) else { throw .networkClosed }
+    guard let chain = networks.chain(network) else { throw .networkClosed }
     if !chain.sharedAddress.isEmpty {
       return .address(
         DepositAddress(
           account: account, network: network, address: chain.sharedAddress,
           tag: DepositTag.of(account)))
     }
-    if let address = money.addresses.address(of: account, network) { return .address(address) }
-    guard money.networks.all.contains(where: { $0.name == network && $0.takesDeposits }) else {
+    if let address = addresses.address(of: account, network) { return .address(address) }
+    guard networks.all.contains(where: { $0.name == network && $0.takesDeposits }) else {
       throw .networkClosed
     }
-    guard let next = money.addresses.next(network) else { throw .addressesOut }
+    guard let next = addresses.next(network) else { throw .addressesOut }
     let unused = EngineRows.row(
       DepositAddress(account: .operator, network: network, address: next, tag: ""))
-    write(unused.key, nil, insteadOf: unused.value)
-    add(address: next, network, to: account)
+    shared.writer.write(unused.key, nil, insteadOf: unused.value)
+    add(address: next, network, to: account, &shared)
     let address = DepositAddress(account: account, network: network, address: next, tag: "")
     events.append(.money(.addressTaken(address)))
     return .address(address)
   }
 
   /// Returns the index of the account that a reported deposit belongs to.
-  private func owner(_ report: ReportDeposit) throws(Rejection) -> Int32 {
-    let owner = money.addresses.owner(report.network, report.address)
+  private func owner(_ report: ReportDeposit, _ shared: borrowing SharedState) throws(Rejection)
+    -> Int32
+  {
+    let owner = addresses.owner(report.network, report.address)
     let account = owner == .custody ? DepositTag.account(of: report.tag) : owner
-    guard let account, let index = customer(account) else { throw .addressUnknown }
+    guard let account, let index = shared.customer(account) else { throw .addressUnknown }
     return index
   }
 
   // MARK: Reports
 
   mutating func reportDeposit(
-    _ report: ReportDeposit, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
+    _ report: ReportDeposit, _ actor: Actor, _ stamp: Int64, _ users: borrowing UserState,
+    _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     let texts = [report.transaction, report.address]
-    guard texts.allSatisfy({ Self.isPrintable($0, 1...CommandCodec.Limit.address) }),
-      Self.isPrintable(report.tag, 0...CommandCodec.Limit.address)
+    guard texts.allSatisfy({ Names.isPrintable($0, 1...CommandCodec.Limit.address) }),
+      Names.isPrintable(report.tag, 0...CommandCodec.Limit.address)
     else { throw .invalidDefinition }
-    guard let network = money.networks[report.asset, report.network] else { throw .networkClosed }
-    let account = try owner(report)
+    guard let network = networks[report.asset, report.network] else { throw .networkClosed }
+    let account = try owner(report, shared)
     let id = report.id
-    _ = try checkFunds(accounts.id(account), report.asset, report.amount, id)
+    _ = try checkFunds(
+      shared.accounts.id(account), report.asset, report.amount, id, symbols, shared)
     var deposit = Deposit(
-      id: id, account: accounts.id(account), asset: report.asset, amount: report.amount,
+      id: id, account: shared.accounts.id(account), asset: report.asset, amount: report.amount,
       network: report.network, address: report.address, tag: report.tag,
       transaction: report.transaction, output: report.output, confirmations: report.confirmations,
       needed: UInt32(network.confirmations), state: .pending, seenAt: 0, updatedAt: 0)
-    guard isAt(Behaviour.custodyChecks) else {
-      return try advance(deposit, network, isGone: report.isGone, stamp, &events)
+    guard shared.isAt(Behaviour.custodyChecks) else {
+      return try advance(deposit, network, isGone: report.isGone, stamp, users, &shared, &events)
     }
     let key = DepositIndex.key(report.network, report.transaction, report.output)
-    let settled = money.depositIndex.settled(key)
-    let pending = money.depositIndex.pending(key)
+    let settled = depositIndex.settled(key)
+    let pending = depositIndex.pending(key)
     let reply: Reply
     if let credit = compareWithCredit(deposit, settled, isGone: report.isGone, stamp) {
-      try track(credit, actor, stamp, &events)
+      try track(credit, actor, stamp, symbols, &shared, &events)
       (deposit.id, deposit.state) = (credit.id, .credited)
       reply = credit.status == .gone || credit.status == .changed ? .done : .deposit(deposit)
     } else {
       deposit.id = settled?.id ?? pending.first { $0 == id } ?? pending.first ?? id
-      reply = try advance(deposit, network, isGone: report.isGone, stamp, &events)
+      reply = try advance(deposit, network, isGone: report.isGone, stamp, users, &shared, &events)
     }
     // Earlier behaviour versions kept a pending deposit for each spelling. The others can never be credited.
     for other in pending where other != deposit.id {
-      guard let old = money.deposits[other] else { continue }
+      guard let old = deposits[other] else { continue }
       var dropped = old
       (dropped.state, dropped.updatedAt) = (.gone, stamp)
-      finish(dropped, insteadOf: old, old.record, &events)
+      finish(dropped, insteadOf: old, old.record, &shared, &events)
     }
     return reply
   }
@@ -123,7 +131,7 @@ extension Exchange {
     let credited = settled.flatMap { $0.isCredited ? $0 : nil }
     // An operator may have booked a small deposit by hand, under its id.
     let booked = [deposit.id, settled?.id].compactMap { $0 }.first {
-      if case .same = funds.find(.deposit, $0, deposit.record) { true } else { false }
+      if case .same = movements.find(.deposit, $0, deposit.record) { true } else { false }
     }
     if let booked {
       credit.id = booked
@@ -143,10 +151,10 @@ extension Exchange {
   /// Creates the reported deposit, or moves the one with its id to the next state.
   private mutating func advance(
     _ reported: Deposit, _ network: Network, isGone: Bool, _ stamp: Int64,
-    _ events: inout EventBatch
+    _ users: borrowing UserState, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     var deposit = reported
-    let (old, record) = (money.deposits[deposit.id], deposit.record)
+    let (old, record) = (deposits[deposit.id], deposit.record)
     if let old {
       guard old.isSame(as: deposit) else { throw .depositDiffers }
       // The id is derived from the first spelling.
@@ -156,15 +164,15 @@ extension Exchange {
       deposit.state = state
       return .deposit(deposit)
     }
-    deposit.state = try state(of: deposit, network, isGone: isGone)
+    deposit.state = try state(of: deposit, network, isGone: isGone, shared)
     // Ignore an unchanged deposit, and a dropped one that was never recorded.
     if deposit == old || (old == nil && deposit.state == .gone) { return .deposit(deposit) }
-    if deposit.state == .credited { try checkCredit(deposit) }
-    guard old != nil || money.deposits.count < MoneyTables.depositsMax else { throw .limitReached }
-    try checkMovementRoom()
+    if deposit.state == .credited { try checkCredit(deposit, shared) }
+    guard old != nil || deposits.count < Self.depositsMax else { throw .limitReached }
+    try checkMovementRoom(users)
     deposit.seenAt = old?.seenAt ?? stamp
     deposit.updatedAt = stamp
-    finish(deposit, insteadOf: old, record, &events)
+    finish(deposit, insteadOf: old, record, &shared, &events)
     return .deposit(deposit)
   }
 
@@ -172,14 +180,14 @@ extension Exchange {
   private func ending(
     of id: String, _ record: FundsRecord, isGone: Bool
   ) throws(Rejection) -> DepositState? {
-    switch funds.find(.deposit, id, record) {
+    switch movements.find(.deposit, id, record) {
     case .same:
       guard !isGone else { throw .depositCredited }
       return .credited
     case .other: throw .depositCredited
     case .new: break
     }
-    switch funds.find(.small, id, record) {
+    switch movements.find(.small, id, record) {
     case .same: return .small
     case .other: throw .depositDiffers
     case .new: return nil
@@ -189,41 +197,43 @@ extension Exchange {
   /// Returns the state that a report implies. Deposits stay pending while they are disabled for the
   /// network or the exchange.
   private func state(
-    of deposit: Deposit, _ network: Network, isGone: Bool
+    of deposit: Deposit, _ network: Network, isGone: Bool, _ shared: borrowing SharedState
   ) throws(Rejection) -> DepositState {
     if isGone { return .gone }
     if deposit.amount < network.depositMin { return .small }
-    let isOpen = network.takesDeposits && settings.refused.isDisjoint(with: .deposits)
+    let isOpen = network.takesDeposits && shared.settings.refused.isDisjoint(with: .deposits)
     let isConfirmed = deposit.confirmations >= deposit.needed && isOpen
     return isConfirmed ? .credited : .pending
   }
 
-  private func checkCredit(_ deposit: Deposit) throws(Rejection) {
-    let issued = -ledger.free(AccountTable.custody, deposit.asset)
+  private func checkCredit(_ deposit: Deposit, _ shared: borrowing SharedState) throws(Rejection) {
+    let issued = -shared.ledger.free(AccountTable.custody, deposit.asset)
     guard deposit.amount <= Amounts.amountMax - issued else { throw .amountInvalid }
   }
 
   private mutating func finish(
-    _ deposit: Deposit, insteadOf old: Deposit?, _ record: FundsRecord, _ events: inout EventBatch
+    _ deposit: Deposit, insteadOf old: Deposit?, _ record: FundsRecord, _ shared: inout SharedState,
+    _ events: inout EventBatch
   ) {
-    money.note(deposit)
-    write(
+    updateIndexes(deposit)
+    shared.writer.write(
       EngineRows.depositKey(deposit.id), deposit.state == .gone ? nil : EngineRows.row(deposit),
       insteadOf: old.map { EngineRows.row($0) })
     events.append(.money(.depositChanged(deposit)))
-    if deposit.state == .small { funds.add(.small, deposit.id, record) }
-    guard deposit.state == .credited, let account = accounts.index(of: deposit.account) else {
+    if deposit.state == .small { movements.add(.small, deposit.id, record) }
+    guard deposit.state == .credited, let account = shared.accounts.index(of: deposit.account)
+    else {
       return
     }
-    if !injector.has(.creditTwice) { funds.add(.deposit, deposit.id, record) }
-    ledger.transfer(
+    if !shared.injector.has(.creditTwice) { movements.add(.deposit, deposit.id, record) }
+    shared.ledger.transfer(
       deposit.asset, from: AccountTable.custody, to: account, amount: deposit.amount)
     events.append(
       .fundsMoved(
         FundsMoved(
           account: deposit.account, asset: deposit.asset, amount: deposit.amount, id: deposit.id,
           stamp: deposit.updatedAt)))
-    report(&events)
+    shared.reportBalances(&events)
   }
 }
 

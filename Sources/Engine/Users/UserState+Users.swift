@@ -1,107 +1,83 @@
-// Exchange+People: adds, changes, locks, closes and erases users, and sets the user policy.
+// UserState+Users: adds, changes, locks, closes and erases users, and sets the user policy.
 //
 // Invariants: a command is fully validated before anything changes. An account's lock matches its
 // owner's state. A user who cannot log in has no sessions.
-// Not here: authorisation (Permits), logins (Exchange+Sessions).
+// Not here: authorisation (UserState+Authorisation), logins (UserState+Sessions).
 
 import Schema
 import Wire
 
-extension Exchange {
-  mutating func apply(
-    _ command: PeopleCommand, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
-  ) throws(Rejection) -> Reply {
-    switch command {
-    case .bookAttempt(let book): return try self.book(book, stamp, &events)
-    case .addPerson(let add): return try addPerson(add, actor, stamp, &events)
-    case .addService(let add): return try addService(add, actor, stamp, &events)
-    case .setCredentials(let set): return try setCredentials(set, actor, stamp, &events)
-    case .openSession(let open): return try openSession(open, stamp, &events)
-    case .useSession: return try useSession(actor.key, stamp, &events)
-    case .endSessions(let end): return try endSessions(end, actor, &events)
-    case .setPerson(let set): return try setPerson(set, actor, stamp, &events)
-    case .setProfile(let id, let profile): return try setProfile(id, profile, actor)
-    case .erasePerson(let id): return try erasePerson(id, stamp, &events)
-    case .setPolicy(let policy): return try setPolicy(policy, &events)
-    case .note(let note):
-      guard note.isValid else { throw .invalidDefinition }
-      return .done
-    case .decide(let decide): return try self.decide(decide, actor, stamp, &events)
-    case .bookMail(let subject): return book(mail: subject, stamp)
-    case .noteMailed(let number):
-      try noteMailed(number)
-      return .done
-    case .setNotice(let notice): return try setNotice(notice, &events)
-    case .setSecret(let name): return try setSecret(name, &events)
-    case .reseal(let reseal): return try self.reseal(reseal, &events)
-    }
-  }
-
+extension UserState {
   // MARK: Adding
 
-  private mutating func addPerson(
-    _ add: AddPerson, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
+  mutating func addPerson(
+    _ add: AddPerson, _ actor: Actor, _ stamp: Int64, _ shared: inout SharedState,
+    _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard add.name != .none, add.secrets.isValid, add.profile.count <= PersonSecrets.profileMax,
       add.level <= Person.levelMax, add.roles.isValid, add.roles.isEmpty != (add.owner == .none),
       add.state == .invited || add.state == .pending || add.state == .active
     else { throw .invalidDefinition }
-    try check(add.secret)
-    guard people.find(add.name) == nil else { throw .personExists }
-    guard people.count < UserTable.countMax else { throw .limitReached }
+    try secret.checkCurrent(add.secret)
+    guard table.find(add.name) == nil else { throw .personExists }
+    guard table.count < UserTable.countMax else { throw .limitReached }
     var person = Person(
-      id: people.nextPerson, name: add.name, state: add.state, roles: add.roles, level: add.level,
+      id: table.nextPerson, name: add.name, state: add.state, roles: add.roles, level: add.level,
       createdAt: stamp)
-    take(add.secrets, &person)
-    if recoveryDelay > 0, isRecovery(add, actor) { person.heldUntil = stamp + recoveryDelay }
+    copyFlags(add.secrets, &person)
+    if recoveryDelay(shared) > 0, isRecovery(add, actor, shared) {
+      person.heldUntil = stamp + recoveryDelay(shared)
+    }
     switch add.owner {
     case .none: break
     case .account(let account):
-      guard let index = customer(account), accounts.links[Int(index)].parent < 0 else {
+      guard let index = shared.customer(account), shared.accounts.links[Int(index)].parent < 0
+      else {
         throw .accountUnknown
       }
-      guard accounts.links[Int(index)].owner < 0 else { throw .personExists }
+      guard shared.accounts.links[Int(index)].owner < 0 else { throw .personExists }
       person.account = account
     case .newAccount:
-      guard accounts.count < AccountTable.countMax else { throw .limitReached }
-      person.account = openAccount(of: person.id, stamp, &events)
+      guard shared.accounts.count < AccountTable.countMax else { throw .limitReached }
+      person.account = openAccount(of: person.id, stamp, &shared, &events)
     }
-    people.add(person)
-    write(EngineRows.personKey(person.id), EngineRows.row(person), replacing: 0)
-    let index = Int32(people.count - 1)
-    put(add.secrets, of: index)
-    put(profile: add.profile, of: index)
-    if let account = accounts.index(of: person.account), person.account != .operator {
-      accounts.own(account, by: index, isLocked: person.state.isLocked)
+    table.add(person)
+    shared.writer.write(EngineRows.personKey(person.id), EngineRows.row(person), replacing: 0)
+    let index = Int32(table.count - 1)
+    put(add.secrets, of: index, &shared)
+    put(profile: add.profile, of: index, &shared)
+    if let account = shared.accounts.index(of: person.account), person.account != .operator {
+      shared.accounts.own(account, by: index, isLocked: person.state.isLocked)
     }
     events.append(.people(.personChanged(person)))
     return .person(person.id, person.account)
   }
 
-  private mutating func addService(
-    _ add: AddService, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
+  mutating func addService(
+    _ add: AddService, _ actor: Actor, _ stamp: Int64, _ shared: inout SharedState,
+    _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard isAt(Behaviour.strictApprovals) else { throw .levelRefused }
+    guard shared.isAt(Behaviour.strictApprovals) else { throw .levelRefused }
     guard add.person.state == .active, !add.person.roles.isDisjoint(with: .services) else {
       throw .invalidDefinition
     }
-    guard people.sessionCount < UserTable.sessionsMax else { throw .limitReached }
+    guard table.sessionCount < UserTable.sessionsMax else { throw .limitReached }
     let session = Session(
-      id: KeyID(openedIn: actor.proposal ?? trail.number + 1), person: people.nextPerson,
+      id: KeyID(openedIn: actor.proposal ?? shared.audit.number + 1), person: table.nextPerson,
       scope: .service, token: add.token, openedAt: stamp, usedAt: stamp)
-    _ = try addPerson(add.person, actor, stamp, &events)
-    return start(session, &events)
+    _ = try addPerson(add.person, actor, stamp, &shared, &events)
+    return start(session, &shared, &events)
   }
 
   private mutating func openAccount(
-    of person: PersonID, _ stamp: Int64, _ events: inout EventBatch
+    of person: PersonID, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
   ) -> AccountID {
     var name = "c\(person.value)"
-    while accounts.isNameTaken(name) { name += "-" }
+    while shared.accounts.isNameTaken(name) { name += "-" }
     let info = AccountInfo(
-      id: accounts.nextAccount, name: name, permissions: [.trade, .withdraw, .transfer],
+      id: shared.accounts.nextAccount, name: name, permissions: [.trade, .withdraw, .transfer],
       limits: .standard, createdAt: stamp)
-    add(info, &events)
+    shared.add(info, &events)
     return info.id
   }
 
@@ -112,22 +88,23 @@ extension Exchange {
     _ index: Int32, _ actor: Actor, orAnyOf roles: Roles = []
   ) throws(Rejection) {
     guard actor.person >= 0, actor.person != index else { return }
-    guard !people[actor.person].roles.isDisjoint(with: roles) else { throw .roleMissing }
+    guard !table[actor.person].roles.isDisjoint(with: roles) else { throw .roleMissing }
   }
 
-  private mutating func setCredentials(
-    _ set: SetCredentials, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
+  mutating func setCredentials(
+    _ set: SetCredentials, _ actor: Actor, _ stamp: Int64, _ funding: inout FundingState,
+    _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = people.index(of: set.person) else { throw .personUnknown }
+    guard let index = table.index(of: set.person) else { throw .personUnknown }
     try checkOwn(index, actor)
-    var person = people[index]
+    var person = table[index]
     guard person.state.mayLogIn || person.state == .invited else { throw .personStateRefused }
     guard set.version == person.version else { throw .proofOutdated }
     guard !person.isOperator || person.heldUntil <= stamp else { throw .invitationDelayed }
-    try check(set.secret)
+    try secret.checkCurrent(set.secret)
     let old = person
     person.version += 1
-    try use(confirmedStep: set.confirmedStep, &person, stamp)
+    try use(confirmedStep: set.confirmedStep, &person, stamp, shared)
     var new = set.change
     if case .password(let secrets) = new, person.hasFactor, !person.needsCode(at: stamp),
       !person.isOperator
@@ -144,7 +121,7 @@ extension Exchange {
         guard !secrets.factor.isEmpty else { throw .invalidDefinition }
         person.hasPassword = true
       } else {
-        take(secrets, &person)
+        copyFlags(secrets, &person)
         begin(factorOf: &person, stamp)
       }
       guard !person.isOperator || person.hasFactor else { throw .proofMissing }
@@ -157,64 +134,70 @@ extension Exchange {
     case .factor(let secrets):
       guard secrets.isValid else { throw .invalidDefinition }
       guard !secrets.factor.isEmpty || !person.isOperator else { throw .proofMissing }
-      take(secrets, &person)
+      copyFlags(secrets, &person)
       begin(factorOf: &person, stamp)
       if old.hasFactor || stamp - person.createdAt >= Attempt.day { hold(&person, for: 24, stamp) }
     case .codes(let secrets):
       guard secrets.isValid, person.hasFactor, !secrets.factor.isEmpty else {
         throw .invalidDefinition
       }
-      take(secrets, &person)
+      copyFlags(secrets, &person)
     case .name(let name, let profile, _):
       guard name != .none, profile.count <= PersonSecrets.profileMax else {
         throw .invalidDefinition
       }
-      guard people.find(name).map({ $0 == index }) ?? true else { throw .personExists }
+      guard table.find(name).map({ $0 == index }) ?? true else { throw .personExists }
       person.name = name
       hold(&person, for: 72, stamp)
     }
-    store(new, of: person, at: index, actor, stamp, &events)
+    store(new, of: person, at: index, actor, stamp, &funding, &shared, &events)
     return .done
   }
 
   /// Stores checked credentials, and revokes the access that the old ones gave.
   private mutating func store(
     _ new: SetCredentials.Change, of person: Person, at index: Int32, _ actor: Actor,
-    _ stamp: Int64, _ events: inout EventBatch
+    _ stamp: Int64, _ funding: inout FundingState, _ shared: inout SharedState,
+    _ events: inout EventBatch
   ) {
-    let old = people[index]
+    let old = table[index]
     switch new {
-    case .password(let secrets), .factor(let secrets), .codes(let secrets): put(secrets, of: index)
-    case .name(_, let profile, _): put(profile: profile, of: index)
+    case .password(let secrets), .factor(let secrets), .codes(let secrets):
+      put(secrets, of: index, &shared)
+    case .name(_, let profile, _): put(profile: profile, of: index, &shared)
     }
-    change(index, person, &events)
+    change(index, person, &shared, &events)
     if case .codes = new { return }
-    endSessions(of: index, but: actor.person == index ? actor.key : .edge, &events)
-    if old.name != person.name { release(name: old.name, stamp) }
+    endSessions(of: index, but: actor.person == index ? actor.key : .edge, &shared, &events)
+    if old.name != person.name { release(name: old.name, stamp, &shared) }
     if case .password = new, old.state != .invited {
-      secureAccount(of: index, after: actor.key == .edge ? .reset : .password, stamp, &events)
+      secureAccount(
+        of: index, after: actor.key == .edge ? .reset : .password, stamp, &funding, &shared, &events
+      )
     }
   }
 
   /// Marks the code that confirmed a new second factor as used.
   private func use(
-    confirmedStep step: Int64, _ person: inout Person, _ stamp: Int64
+    confirmedStep step: Int64, _ person: inout Person, _ stamp: Int64,
+    _ shared: borrowing SharedState
   ) throws(Rejection) {
     guard step != 0 else { return }
-    guard isAt(Behaviour.accountRecovery) else { throw .levelRefused }
+    guard shared.isAt(Behaviour.accountRecovery) else { throw .levelRefused }
     guard step <= stamp / Self.stepLength + 2 else { throw .proofUsed }
     person.lastStep = max(person.lastStep, step)
   }
 
-  private mutating func setPerson(
-    _ set: SetPerson, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
+  mutating func setPerson(
+    _ set: SetPerson, _ actor: Actor, _ stamp: Int64, _ funding: inout FundingState,
+    _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = people.index(of: set.person) else { throw .personUnknown }
-    var person = people[index]
+    guard let index = table.index(of: set.person) else { throw .personUnknown }
+    var person = table[index]
     let isOwn = actor.person == index
-    if !isOwn, actor.person >= 0, !people[actor.person].isOperator { throw .roleMissing }
+    if !isOwn, actor.person >= 0, !table[actor.person].isOperator { throw .roleMissing }
     guard person.state != .erased else { throw .personStateRefused }
-    guard Self.isPrintable(set.note, 0...CommandCodec.Limit.address) else {
+    guard Names.isPrintable(set.note, 0...CommandCodec.Limit.address) else {
       throw .invalidDefinition
     }
     switch set.change {
@@ -222,14 +205,14 @@ extension Exchange {
       // Only admins may change another operator's state. Otherwise any operator could lock out all
       // approvers.
       if !isOwn, actor.person >= 0, person.isOperator {
-        guard people[actor.person].roles.contains(.admin) else { throw .roleMissing }
+        guard table[actor.person].roles.contains(.admin) else { throw .roleMissing }
       }
       guard person.state.leads(to: state) else { throw .personStateRefused }
-      if isOwn, !person.isOperator, state == .closed { try checkEmpty(person) }
+      if isOwn, !person.isOperator, state == .closed { try checkEmpty(person, funding, shared) }
       // Users cannot reactivate themselves.
       guard !isOwn || state != .active else { throw .roleMissing }
       person.state = state
-      if state == .closed, people[index].state != .closed {
+      if state == .closed, table[index].state != .closed {
         person.closedOn = UInt16(clamping: stamp / Attempt.day)
       }
       // Closing an unaccepted invitation frees the account: its keys keep working, and it can get
@@ -254,64 +237,71 @@ extension Exchange {
       person.factorEnds = ends ? stamp + Attempt.day : 0
       if ends { hold(&person, for: 24 + 72, stamp) }
     }
-    let old = people[index]
+    let old = table[index]
     if person == old { return .done }
-    change(index, person, &events)
+    change(index, person, &shared, &events)
     // A change of roles requires a new login.
     if !person.state.mayLogIn || person.roles != old.roles {
-      endSessions(of: index, but: .edge, &events)
+      endSessions(of: index, but: .edge, &shared, &events)
     }
-    if person.state.isLocked, !old.state.isLocked { cancelWithdrawals(of: index, stamp, &events) }
+    if person.state.isLocked, !old.state.isLocked {
+      funding.cancelWithdrawals(of: index, stamp, &shared, &events)
+    }
     if let cause = RecoveryCause(from: old, to: person) {
-      secureAccount(of: index, after: cause, stamp, &events)
+      secureAccount(of: index, after: cause, stamp, &funding, &shared, &events)
     }
     return .done
   }
 
-  private mutating func setProfile(
-    _ id: PersonID, _ profile: [UInt8], _ actor: Actor
+  mutating func setProfile(
+    _ id: PersonID, _ profile: [UInt8], _ actor: Actor, _ shared: inout SharedState
   ) throws(Rejection) -> Reply {
-    guard let index = people.index(of: id) else { throw .personUnknown }
+    guard let index = table.index(of: id) else { throw .personUnknown }
     try checkOwn(index, actor)
-    guard people[index].state != .erased else { throw .personStateRefused }
+    guard table[index].state != .erased else { throw .personStateRefused }
     guard profile.count <= PersonSecrets.profileMax else { throw .invalidDefinition }
-    put(profile: profile, of: index)
+    put(profile: profile, of: index, &shared)
     return .done
   }
 
   /// Erases a user's personal data, keeping the account and its history. Rejects a user with more
   /// than `accountsMax` accounts.
   mutating func erasePerson(
-    _ id: PersonID, _ stamp: Int64, accountsMax: Int = .max, _ events: inout EventBatch
+    _ id: PersonID, _ stamp: Int64, accountsMax: Int = .max, _ funding: inout FundingState,
+    _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    guard let index = people.index(of: id) else { throw .personUnknown }
-    if people[index].state == .erased { return .done }
-    guard people[index].state == .closed else { throw .personStateRefused }
-    guard !isKept(people[index], stamp) else { throw .personKept }
-    try checkEmpty(people[index], accountsMax)
-    release(name: people[index].name, stamp)
-    erase(index, &events)
-    if isAt(Behaviour.accountRecovery) { eraseKeys(of: index, &events) }
+    guard let index = table.index(of: id) else { throw .personUnknown }
+    if table[index].state == .erased { return .done }
+    guard table[index].state == .closed else { throw .personStateRefused }
+    guard !isRetained(table[index], stamp) else { throw .personKept }
+    try checkEmpty(table[index], accountsMax: accountsMax, funding, shared)
+    release(name: table[index].name, stamp, &shared)
+    erase(index, &funding, &shared, &events)
+    if shared.isAt(Behaviour.accountRecovery) { eraseKeys(of: index, &shared, &events) }
     return .done
   }
 
   /// Reapplies an erasure after restoring a state from before it. Orders and balances in the
   /// restored account remain, but the user cannot access them.
-  package mutating func erase(
-    again id: PersonID, stamp: Int64, _ events: inout EventBatch
+  mutating func reapplyErasure(
+    _ id: PersonID, _ stamp: Int64, _ funding: inout FundingState, _ shared: inout SharedState,
+    _ events: inout EventBatch
   ) -> Bool {
-    guard let index = people.index(of: id) else { return false }
+    guard let index = table.index(of: id) else { return false }
     // At every behaviour version: a restore replays no entry here, and all versions read the resulting rows.
-    let hadKeys = eraseKeys(of: index, &events)
-    guard people[index].state != .erased else { return hadKeys }
-    erase(index, &events)
-    endSessions(of: index, but: .edge, &events)
-    cancelWithdrawals(of: index, stamp, &events)
+    let hadKeys = eraseKeys(of: index, &shared, &events)
+    guard table[index].state != .erased else { return hadKeys }
+    erase(index, &funding, &shared, &events)
+    endSessions(of: index, but: .edge, &shared, &events)
+    funding.cancelWithdrawals(of: index, stamp, &shared, &events)
     return true
   }
 
-  private mutating func erase(_ index: Int32, _ events: inout EventBatch) {
-    var person = people[index]
+  private mutating func erase(
+    _ index: Int32, _ funding: inout FundingState, _ shared: inout SharedState,
+    _ events: inout EventBatch
+  ) {
+    var person = table[index]
     let id = person.id
     person.state = .erased
     person.name = .none
@@ -320,38 +310,45 @@ extension Exchange {
     person.codesLeft = 0
     person.lastStep = 0
     person.version += 1
-    delete(EngineRows.secretsKey(id), hash: people.secretsHashes[Int(index)])
-    people.secretsHashes[Int(index)] = 0
-    delete(EngineRows.profileKey(id), hash: people.profileHashes[Int(index)])
-    people.profileHashes[Int(index)] = 0
-    removePayees(of: person.account)
-    change(index, person, &events)
+    shared.writer.delete(EngineRows.secretsKey(id), hash: table.secretsHashes[Int(index)])
+    table.secretsHashes[Int(index)] = 0
+    shared.writer.delete(EngineRows.profileKey(id), hash: table.profileHashes[Int(index)])
+    table.profileHashes[Int(index)] = 0
+    funding.removePayees(of: person.account, &shared)
+    change(index, person, &shared, &events)
   }
 
   /// Checks that the user's account and sub-accounts have no balances or pending deposits.
-  private func checkEmpty(_ person: Person, _ accountsMax: Int = .max) throws(Rejection) {
-    guard person.account != .operator, let own = accounts.index(of: person.account) else { return }
-    var (account, looks) = (own, 0)
+  private func checkEmpty(
+    _ person: Person, accountsMax: Int = .max, _ funding: borrowing FundingState,
+    _ shared: borrowing SharedState
+  ) throws(Rejection) {
+    guard person.account != .operator, let own = shared.accounts.index(of: person.account) else {
+      return
+    }
+    var (account, visited) = (own, 0)
     while account >= 0 {
-      looks += 1
-      guard looks <= accountsMax else { throw .limitReached }
-      guard ledger.isEmpty(account), !money.expectsDeposit(accounts.id(account)) else {
+      visited += 1
+      guard visited <= accountsMax else { throw .limitReached }
+      guard shared.ledger.isEmpty(account), !funding.expectsDeposit(shared.accounts.id(account))
+      else {
         throw .personStateRefused
       }
       account =
-        account == own ? accounts.links[Int(own)].newestChild : accounts.links[Int(account)].sibling
+        account == own
+        ? shared.accounts.links[Int(own)].newestChild : shared.accounts.links[Int(account)].sibling
     }
   }
 
   /// The active operators who hold an approving role and have logged in.
   var activeApprovers: [Person] {
-    people.operators.map { people[$0] }.filter {
+    table.operators.map { table[$0] }.filter {
       $0.state == .active && $0.lastStep > 0 && !$0.roles.isDisjoint(with: .deciding)
     }
   }
 
-  private mutating func setPolicy(
-    _ policy: PeoplePolicy, _ events: inout EventBatch
+  mutating func setPolicy(
+    _ policy: PeoplePolicy, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard policy.isValid else { throw .invalidDefinition }
     if policy == self.policy { return .done }
@@ -362,22 +359,23 @@ extension Exchange {
       else { throw .personStateRefused }
     }
     self.policy = policy
-    policyHash = write(EngineRows.policyKey, EngineRows.row(policy), replacing: policyHash)
+    policyHash = shared.writer.write(
+      EngineRows.policyKey, EngineRows.row(policy), replacing: policyHash)
     events.append(.people(.policyChanged(policy)))
     return .done
   }
 
-  private mutating func setNotice(
-    _ notice: VenueNotice?, _ events: inout EventBatch
+  mutating func setNotice(
+    _ notice: VenueNotice?, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard notice?.isValid ?? true else { throw .invalidDefinition }
     if notice == self.notice { return .done }
-    stateHash &-= noticeHash
-    noticeHash = 0
     if let notice {
-      noticeHash = write(EngineRows.noticeKey, EngineRows.row(notice), replacing: 0)
+      noticeHash = shared.writer.write(
+        EngineRows.noticeKey, EngineRows.row(notice), replacing: noticeHash)
     } else {
-      written.delete(EngineRows.noticeKey)
+      shared.writer.delete(EngineRows.noticeKey, hash: noticeHash)
+      noticeHash = 0
     }
     self.notice = notice
     events.append(.people(.noticeChanged(notice)))
@@ -391,44 +389,55 @@ extension Exchange {
     if person.hasFactor { person.lastStep = max(person.lastStep, stamp / Self.stepLength) }
   }
 
+  /// Records that the account's owner has completed a withdrawal, which ends mandatory review.
+  mutating func markWithdrawn(
+    _ account: AccountID, _ shared: inout SharedState, _ events: inout EventBatch
+  ) {
+    guard let index = shared.accounts.index(of: account), shared.accounts.owner(index) >= 0 else {
+      return
+    }
+    let owner = shared.accounts.owner(index)
+    var person = table[owner]
+    if person.hasWithdrawn { return }
+    person.hasWithdrawn = true
+    change(owner, person, &shared, &events)
+  }
+
   // MARK: Rows
 
   /// Copies the flags that describe `secrets` into the user's in-memory state.
-  private func take(_ secrets: PersonSecrets, _ person: inout Person) {
+  private func copyFlags(_ secrets: PersonSecrets, _ person: inout Person) {
     person.hasPassword = !secrets.verifier.isEmpty
     person.hasFactor = !secrets.factor.isEmpty
     person.codesLeft = UInt8(truncatingIfNeeded: (1 << secrets.codes.count) - 1)
   }
 
-  mutating func change(_ index: Int32, _ person: Person, _ events: inout EventBatch) {
+  mutating func change(
+    _ index: Int32, _ person: Person, _ shared: inout SharedState, _ events: inout EventBatch
+  ) {
     let key = EngineRows.personKey(person.id)
-    let old = RowHash.of(key: key, value: EngineRows.row(people[index]))
-    if person.account == .operator, let account = customer(people[index].account) {
-      accounts.own(account, by: -1, isLocked: false)
+    let old = RowHash.of(key: key, value: EngineRows.row(table[index]))
+    if person.account == .operator, let account = shared.customer(table[index].account) {
+      shared.accounts.own(account, by: -1, isLocked: false)
     }
-    people.change(index, person)
-    write(key, EngineRows.row(person), replacing: old)
-    if person.account != .operator, let account = accounts.index(of: person.account) {
-      accounts.own(account, by: index, isLocked: person.state.isLocked)
+    table.change(index, person)
+    shared.writer.write(key, EngineRows.row(person), replacing: old)
+    if person.account != .operator, let account = shared.accounts.index(of: person.account) {
+      shared.accounts.own(account, by: index, isLocked: person.state.isLocked)
     }
     events.append(.people(.personChanged(person)))
   }
 
-  mutating func put(_ secrets: PersonSecrets, of index: Int32) {
-    people.secretsHashes[Int(index)] = write(
-      EngineRows.secretsKey(people[index].id), EngineRows.row(secrets),
-      replacing: people.secretsHashes[Int(index)])
+  mutating func put(_ secrets: PersonSecrets, of index: Int32, _ shared: inout SharedState) {
+    table.secretsHashes[Int(index)] = shared.writer.write(
+      EngineRows.secretsKey(table[index].id), EngineRows.row(secrets),
+      replacing: table.secretsHashes[Int(index)])
   }
 
-  private mutating func put(profile: [UInt8], of index: Int32) {
-    people.profileHashes[Int(index)] = write(
-      EngineRows.profileKey(people[index].id), EngineRows.row(profile: profile),
-      replacing: people.profileHashes[Int(index)])
-  }
-
-  private mutating func delete(_ key: [UInt8], hash: UInt128) {
-    stateHash &-= hash
-    written.delete(key)
+  private mutating func put(profile: [UInt8], of index: Int32, _ shared: inout SharedState) {
+    table.profileHashes[Int(index)] = shared.writer.write(
+      EngineRows.profileKey(table[index].id), EngineRows.row(profile: profile),
+      replacing: table.profileHashes[Int(index)])
   }
 }
 

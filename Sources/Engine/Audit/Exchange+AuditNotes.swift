@@ -1,0 +1,74 @@
+// Exchange+AuditNotes: completes the audit note of an accepted or proposed command.
+//
+// Customers' orders and routine events, such as login attempts and session use, are not audited.
+// Invariant: details are `name=value` pairs in printable ASCII, without secrets or personal data.
+// From `Behaviour.strictApprovals` on, the command's remaining fields follow its own text.
+// Not here: each command's text (the +Commands files), its fields (CommandFields), numbering and
+// hashing (AuditLog).
+
+import Schema
+
+extension Exchange {
+  /// Returns the command's fields for its audit record, or `nil` below version 7. Call it before the command runs,
+  /// because a withdrawal that ends leaves memory.
+  func auditFields(of command: Command) -> CommandFields? {
+    guard isAt(Behaviour.strictApprovals) else { return nil }
+    let index = command.withdrawalID.flatMap { funding.withdrawals.index(of: $0) }
+    return CommandFields(
+      command, assets: symbols.assets, symbols: symbols.infos,
+      withdrawal: index.map { funding.withdrawals.all[$0] },
+      reversal: command.reversalID.flatMap { funding.reversals.all[$0] })
+  }
+
+  /// Returns the audit note of an accepted command, or `nil` if the command is not recorded.
+  func note(
+    of command: Command, _ reply: Reply, subject: PersonID, _ fields: CommandFields?
+  ) -> AuditNote? {
+    var found: AuditNote?
+    if case .people(let command) = command {
+      found = users.auditNote(of: command, reply, subject)
+    } else if let (action, details) = auditText(command, reply) {
+      found = AuditNote(subject: subject, action: action, details: truncated(details))
+    }
+    guard let fields, var complete = found else { return found }
+    complete.details = truncated(fields.appended(to: complete.details))
+    return complete
+  }
+
+  /// Returns the audit note of a command that waits for approval.
+  func note(
+    proposing command: Command, _ number: UInt64, subject: PersonID, _ fields: CommandFields?
+  ) -> AuditNote {
+    let inner = note(of: command, .done, subject: subject, nil)
+    let start = "proposal=\(number) action=\(inner?.action ?? "")"
+    guard let fields else {
+      let details = truncated("\(start) \(inner?.details ?? "")")
+      return AuditNote(subject: subject, action: "proposal.make", details: details)
+    }
+    // A proposed user has no id yet, and the next id may go to a different user.
+    return AuditNote(
+      subject: users.table.index(of: subject) == nil ? .nobody : subject, action: "proposal.make",
+      details: truncated(fields.appended(to: start)), sealed: inner?.sealed ?? [])
+  }
+
+  private func truncated(_ details: String) -> String {
+    let isComplete = isAt(Behaviour.strictApprovals)
+    return String(details.prefix(isComplete ? AuditNote.recordedDetailsMax : AuditNote.detailsMax))
+  }
+}
+
+extension AuditNote {
+  /// Formats an optional reason for the details.
+  static func reason(_ note: String) -> String { note.isEmpty ? "" : " note=\(note)" }
+}
+
+extension SymbolTable {
+  func name(of asset: AssetID) -> String { self.asset(asset)?.name ?? "" }
+
+  func name(of symbol: SymbolID) -> String { index(of: symbol).map { infos[Int($0)].name } ?? "" }
+
+  /// Formats an amount as a decimal without trailing zeros.
+  func decimal(_ units: Int64, _ asset: AssetID) -> String {
+    CommandFields.decimal(units, scale: Int(self.asset(asset)?.scale ?? 0))
+  }
+}

@@ -1,0 +1,142 @@
+// Exchange+Perform: the entry point for all commands except orders, countdowns and listen keys. It
+// authorises the sender, checks the proof of authentication, runs or proposes the command, consumes
+// the proof and writes the audit record.
+//
+// Invariants: a command is rejected before anything changes. Only an accepted command consumes a
+// code. None of these steps apply below `Behaviour.people`.
+// Not here: the individual checks (UserState+Authorisation), the commands (Exchange+Commands).
+
+import Schema
+
+extension Exchange {
+  /// Authorises, runs and audits a non-order command.
+  mutating func perform(
+    _ command: Command, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard isAt(Behaviour.people) else {
+      return try execute(command, Actor(key: key, acting: key), stamp, &events)
+    }
+    var (command, proof, device) = (command, Proof?.none, [UInt8]())
+    if case .proven(let proven) = command {
+      (command, proof, device) = (proven.command, proven.proof, proven.device)
+    }
+    let actor = try users.permit(command, key, isProven: proof != nil, stamp, shared)
+    let prover = users.prover(of: command, actor)
+    if let proof {
+      guard prover >= 0 else { throw .proofMissing }
+      if !command.completesFactorSetup(proof) {
+        try users.check(proof, of: users.table[prover], stamp, shared)
+      }
+      // Using a recovery code starts a withdrawal hold, so it cannot authorise a withdrawal.
+      if case .money(.withdraw) = command, case .recovery = proof.factor { throw .withdrawalsHeld }
+    }
+    let subject = subject(of: command)
+    let fields = auditFields(of: command)
+    let isProposal = users.needsApproval(
+      users.privilege(for: command, actor, shared).permit, actor, shared)
+    let reply =
+      isProposal
+      ? try users.propose(command, actor, stamp, funding, &shared)
+      : try execute(command, actor, stamp, &events)
+    if let proof, !injector.has(.proofKept) {
+      users.use(
+        proof, of: prover, renewed: command.renewsCodes && !isProposal, stamp, &shared, &events)
+      users.clearAttempts(BookAttempt.subject(of: key), &shared)
+    }
+    if case .proposed(let number) = reply, isProposal {
+      shared.audit.record(
+        note(proposing: command, number, subject: subject, fields), actor, stamp, &shared.writer,
+        &events)
+    } else if var note = note(of: command, reply, subject: subject, fields) {
+      // Only the key of the user who gave the proof decrypts the device details, so keep them only
+      // if that user is the record's subject.
+      if note.sealed.isEmpty, prover >= 0, users.table[prover].id == subject {
+        note.sealed = device
+      }
+      shared.audit.record(note, actor, stamp, &shared.writer, &events)
+    } else {
+      return reply
+    }
+    switch command {
+    case .people(.setPerson), .people(.decide): users.dropOrphanedProposals(stamp, &shared, &events)
+    default: break
+    }
+    users.eraseNextExpired(stamp, &funding, &shared, &events)
+    shared.audit.truncate(
+      retentionDays: UInt32(users.policy.auditDays), stamp, &shared.writer, &events)
+    return reply
+  }
+
+  /// Applies a decision on a proposal, and runs the proposed command after its last approval.
+  mutating func decide(
+    _ decision: Decide, _ actor: Actor, _ stamp: Int64, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    guard let (index, proposal, sender) = try users.decide(decision, actor, stamp, funding, &shared)
+    else { return .done }
+    let subject = subject(of: proposal.command)
+    var fields = auditFields(of: proposal.command)
+    fields?.add("proposal", String(proposal.number))
+    let reply = try execute(proposal.command, sender, stamp, &events)
+    users.end(proposal: index, &shared)
+    if let note = note(of: proposal.command, reply, subject: subject, fields) {
+      shared.audit.record(note, sender, stamp, &shared.writer, &events)
+    }
+    return reply
+  }
+
+  /// Reapplies an erasure after restoring a state from before it. Returns whether anything changed.
+  package mutating func erase(
+    again id: PersonID, stamp: Int64, _ events: inout EventBatch
+  ) -> Bool {
+    users.reapplyErasure(id, stamp, &funding, &shared, &events)
+  }
+
+  // MARK: Cancels
+
+  /// Returns the index of the account whose orders a session or the admin token cancels.
+  func canceller(
+    person key: KeyID, for account: AccountID, at stamp: Int64
+  ) throws(Rejection) -> Int32 {
+    guard isAt(Behaviour.people), try users.cancellingOperator(key, stamp, shared) != nil else {
+      return try trader(key, for: account, at: stamp)
+    }
+    guard let index = shared.customer(account) else { throw .accountUnknown }
+    return index
+  }
+
+  /// Writes an audit record for a cancel by an operator.
+  mutating func recordCancel(
+    _ command: Command, _ key: KeyID, _ stamp: Int64, _ events: inout EventBatch
+  ) {
+    guard isAt(Behaviour.people), let actor = try? users.cancellingOperator(key, stamp, shared),
+      let note = note(of: command, .done, subject: subject(of: command), auditFields(of: command))
+    else { return }
+    shared.audit.record(note, actor, stamp, &shared.writer, &events)
+  }
+}
+
+extension KeyID {
+  /// Whether this is an API key rather than a session, a node or the admin token.
+  @inline(__always)
+  var isPlain: Bool { value &- 1 < UInt64(Int64.max) - 1 }
+}
+
+extension Command {
+  /// Whether this confirms a second factor whose setup has already consumed the old factor's code. `setCredentials`
+  /// checks the version itself.
+  fileprivate func completesFactorSetup(_ proof: Proof) -> Bool {
+    guard case .people(.setCredentials(let set)) = self, case .factor = set.change else {
+      return false
+    }
+    return set.confirmedStep != 0 && proof == Proof(version: set.version, factor: .password)
+  }
+
+  /// Whether the command replaces the recovery codes.
+  fileprivate var renewsCodes: Bool {
+    guard case .people(.setCredentials(let set)) = self else { return false }
+    return switch set.change {
+    case .factor, .codes: true
+    case .password, .name: false
+    }
+  }
+}

@@ -1,0 +1,174 @@
+// FundingState+CustomerWithdrawals: customer withdrawals, from the request to the connector's claim.
+//
+// Invariants: funds go only to a payee whose waiting period has passed, within the daily limit, and
+// never during a withdrawal hold. The limit and the approval thresholds apply to the 24-hour total.
+// Only one connector sends a withdrawal.
+// Not here: approval and later states (FundingState+Withdrawals).
+
+import Schema
+
+extension FundingState {
+  mutating func withdraw(
+    _ pay: PayOut, _ actor: Actor, _ stamp: Int64, _ users: borrowing UserState,
+    _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    let (account, permissions) = try own(pay.account, actor.acting, stamp, users, shared)
+    guard permissions.contains(.withdraw), mayWithdraw(actor.acting, shared) else {
+      throw .permissionMissing
+    }
+    _ = try checkFunds(pay.account, pay.asset, pay.amount, pay.id, symbols, shared)
+    let record = FundsRecord(pay)
+    switch movements.find(.request, pay.id, record) {
+    case .new: break
+    case .same(let ending): return statusReply(pay.id, ending, isRepeated: true)
+    case .other: throw .fundsIDReused
+    }
+    try shared.checkFeature(.withdrawals)
+    let owner = shared.accounts.owner(account)
+    guard owner >= 0 else { throw .personUnknown }
+    let person = users.table[owner]
+    let name = WithdrawnTable.Name(account: pay.account, asset: pay.asset)
+    let total = withdrawn[name].total(at: stamp)
+    let network = try checkRules(pay, account, person, dailyTotal: total, stamp, shared)
+    let sum = total + pay.amount
+    guard withdrawals.all.count < OpenWithdrawals.countMax else { throw .limitReached }
+    try checkMovementRoom(users)
+
+    shared.ledger.hold(account, pay.asset, amount: pay.amount)
+    var withdrawal = Withdrawal(
+      id: pay.id, account: pay.account, asset: pay.asset, amount: pay.amount - network.fee,
+      fee: network.fee, network: pay.network, address: pay.address, state: .requested, note: "",
+      requestedAt: stamp, updatedAt: stamp)
+    withdrawal.tag = pay.tag
+    withdrawal.isCounted = true
+    withdrawal.needed = approvalsNeeded(for: sum, network, person)
+    if withdrawal.needed == 0 { withdrawal.state = .approved }
+    if hasOpenReversal(pay.account, shared) { withdrawal.returnToReview() }
+    movements.add(.request, pay.id, record)
+    add(withdrawal, &shared, &events)
+    for old in withdrawn.forgettable(at: stamp) {
+      addToDailyTotal(0, of: old, at: stamp, now: stamp, &shared)
+    }
+    addToDailyTotal(pay.amount, of: name, at: stamp, now: stamp, &shared)
+    shared.reportBalances(&events)
+    return statusReply(pay.id, nil, isRepeated: false)
+  }
+
+  /// Returns whether the key is a session or an IP-restricted API key. Other keys cannot withdraw.
+  private func mayWithdraw(_ key: KeyID, _ shared: borrowing SharedState) -> Bool {
+    key.isSession || shared.accounts.key(key)?.terms.addresses.isEmpty == false
+  }
+
+  /// Checks that the user may make this withdrawal now, and returns its network.
+  private func checkRules(
+    _ pay: PayOut, _ account: Int32, _ person: Person, dailyTotal: Int64, _ stamp: Int64,
+    _ shared: borrowing SharedState
+  ) throws(Rejection) -> Network {
+    let mark = PayeeEntry.mark(pay.network, pay.address, pay.tag)
+    var rules = WithdrawalRules(
+      network: networks[pay.asset, pay.network], owner: person,
+      isMainAccount: shared.accounts.links[Int(account)].parent < 0,
+      payeeUsableFrom: payees.find(pay.account, mark)?.usableFrom,
+      dailyLimit: networks.allowance(pay.asset, level: person.level(at: stamp)),
+      dailyTotal: dailyTotal, freeBalance: shared.ledger.free(account, pay.asset),
+      openWithdrawals: withdrawals.count(pay.account))
+    if person.heldUntil > stamp, shared.injector.has(.holdIgnored) { rules.owner?.heldUntil = 0 }
+    if let time = rules.payeeUsableFrom, time > stamp, shared.injector.has(.payeeAtOnce) {
+      rules.payeeUsableFrom = 0
+    }
+    if shared.injector.has(.hoursForgotten) { rules.dailyTotal = 0 }
+    return try rules.check(amount: pay.amount, at: stamp)
+  }
+
+  /// Returns the approvals required for a 24-hour total of `sum`. A watched customer, or one who
+  /// has never completed a withdrawal, always needs at least one.
+  private func approvalsNeeded(for sum: Int64, _ network: Network, _ person: Person) -> UInt8 {
+    let needed: UInt8 = sum <= network.aloneMax ? 0 : sum <= network.oneMax ? 1 : 2
+    return person.isWatched || !person.hasWithdrawn ? max(1, needed) : needed
+  }
+
+  // MARK: Daily withdrawal limit
+
+  /// Adds an amount requested at `time` to the withdrawal total. A negative amount is a refund.
+  mutating func addToDailyTotal(
+    _ amount: Int64, of name: WithdrawnTable.Name, at time: Int64, now stamp: Int64,
+    _ shared: inout SharedState
+  ) {
+    func row(_ withdrawn: Withdrawn) -> [UInt8]? {
+      withdrawn.hours.isEmpty ? nil : EngineRows.row(withdrawn)
+    }
+    let old = withdrawn[name]
+    var new = old
+    new.add(amount, at: time)
+    new.forget(at: stamp)
+    withdrawn.set(new, of: name)
+    shared.writer.write(
+      EngineRows.withdrawnKey(name.account, name.asset), row(new), insteadOf: row(old))
+  }
+
+  // MARK: The connector
+
+  mutating func claim(
+    _ id: String, _ actor: Actor, _ stamp: Int64, _ users: borrowing UserState,
+    _ shared: inout SharedState, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    let index = try openIndex(id)
+    var withdrawal = withdrawals.all[index]
+    let connector = actor.person >= 0 ? users.table[actor.person].id : .nobody
+    if withdrawal.state == .sending || withdrawal.state == .sent {
+      guard withdrawal.connector == connector else { throw .claimedByOther }
+      return statusReply(id, nil, isRepeated: true)
+    }
+    guard withdrawal.state == .approved else { throw .withdrawalStateRefused }
+    // The withdrawal waits if withdrawals have been disabled since it was approved.
+    try shared.checkFeature(.withdrawals)
+    guard networks[withdrawal.asset, withdrawal.network]?.takesWithdrawals ?? true else {
+      throw .networkClosed
+    }
+    withdrawal.state = .sending
+    withdrawal.connector = connector
+    change(index, withdrawal, stamp, &shared, &events)
+    return statusReply(id, nil, isRepeated: false)
+  }
+
+  mutating func release(
+    _ id: String, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    let index = try openIndex(id)
+    var withdrawal = withdrawals.all[index]
+    if withdrawal.state == .approved { return statusReply(id, nil, isRepeated: true) }
+    guard withdrawal.state == .sending else { throw .withdrawalStateRefused }
+    // Locking an account cancels only unclaimed withdrawals, so cancel this one now.
+    let isLocked =
+      shared.accounts.index(of: withdrawal.account).map { shared.accounts.isLocked($0) } ?? false
+    withdrawal.state = isLocked ? .cancelled : .approved
+    withdrawal.connector = .nobody
+    if !isLocked, hasOpenReversal(withdrawal.account, shared) { withdrawal.returnToReview() }
+    change(index, withdrawal, stamp, &shared, &events)
+    shared.reportBalances(&events)
+    return statusReply(id, isLocked ? .cancelled : nil, isRepeated: false)
+  }
+
+  private func openIndex(_ id: String) throws(Rejection) -> Int {
+    guard let index = withdrawals.index(of: id) else {
+      throw movements.ending(id) == nil ? .withdrawalUnknown : .withdrawalStateRefused
+    }
+    return index
+  }
+
+  /// Returns a withdrawal's status. `ending` is its final state, or `nil` if it is open.
+  func statusReply(_ id: String, _ ending: WithdrawalState?, isRepeated: Bool) -> Reply {
+    guard let index = withdrawals.index(of: id) else {
+      return .withdrawal(
+        WithdrawalAnswer(
+          state: ending ?? .cancelled, amount: 0, fee: 0, agreed: 0, needed: 0,
+          isRepeated: isRepeated))
+    }
+    let withdrawal = withdrawals.all[index]
+    return .withdrawal(
+      WithdrawalAnswer(
+        state: withdrawal.state, amount: withdrawal.amount, fee: withdrawal.fee,
+        agreed: UInt8(clamping: withdrawal.approvers.count), needed: withdrawal.needed,
+        isRepeated: isRepeated))
+  }
+}

@@ -1,0 +1,66 @@
+// SharedState: the state that matching, users and funding all use.
+//
+// `Exchange` passes it to `UserState` and `FundingState`, and it is all that they can change outside
+// each other.
+// Invariant: it contains no orders, price levels or symbols.
+// Not here: account and key commands (SharedState+Accounts).
+
+import Schema
+import Wire
+
+/// Accounts, balances, settings, the audit log and pending rows.
+struct SharedState: ~Copyable {
+  var accounts: AccountTable
+  var ledger = Ledger()
+  var settings = ExchangeSettings()
+  var writer = RowWriter()
+  var audit = AuditLog()
+  private(set) var injector = BugInjector<EngineBug>()
+
+  init(_ register: AccountRegister) {
+    accounts = AccountTable(register)
+    for _ in 0..<AccountTable.firstCustomer { ledger.addAccount() }
+  }
+
+  mutating func inject(_ injector: BugInjector<EngineBug>) {
+    self.injector = injector
+    ledger.injector = injector
+    audit.injector = injector
+  }
+
+  /// Returns whether the behaviour version is at least `version`.
+  @inline(__always)
+  func isAt(_ version: UInt32) -> Bool { settings.behaviour >= version }
+
+  var hasStrictApprovals: Bool { isAt(Behaviour.strictApprovals) }
+
+  /// Rejects the command if the feature is disabled.
+  @inline(__always)
+  func checkFeature(_ feature: Features) throws(Rejection) {
+    guard settings.refused.isDisjoint(with: feature) else { throw .featureRefused }
+  }
+
+  /// Emits an event for each balance that the command changed, and clears the change list.
+  @inline(__always)
+  mutating func reportBalances(_ events: inout EventBatch) {
+    for i in 0..<ledger.touched.count {
+      let change = ledger.untouch(i)
+      events.noteBalance(
+        BalanceChange(
+          account: accounts.id(change.account), asset: change.asset, free: change.free,
+          locked: change.locked))
+    }
+    ledger.endTouched()
+  }
+
+  /// Calls `body` for each stored row of a kind, and adds the rows' hashes to the state hash.
+  mutating func each(
+    _ rows: any RowReader, _ kind: UInt8,
+    _ body: (inout SharedState, [UInt8], [UInt8], UInt128) throws(WireError) -> Void
+  ) throws {
+    let sum = try rows.sumHashes(kind) { key, value, hash throws(WireError) in
+      try body(&self, key, value, hash)
+    }
+    writer.stateHash &+= sum
+  }
+}

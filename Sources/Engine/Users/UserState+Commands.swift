@@ -1,0 +1,178 @@
+// UserState+Commands: the handler, privilege, audit subject and audit text of each user command.
+//
+// Invariant: the switches have no default case, so a new command does not compile until it has all four.
+// Not here: privileges that depend on the target (UserState+Privileges), running approved proposals
+// (Exchange+Perform).
+
+import Schema
+
+extension UserState {
+  mutating func apply(
+    _ command: PeopleCommand, _ actor: Actor, _ stamp: Int64, _ funding: inout FundingState,
+    _ shared: inout SharedState, _ events: inout EventBatch
+  ) throws(Rejection) -> Reply {
+    switch command {
+    case .bookAttempt(let book): return try countAttempt(book, stamp, &shared, &events)
+    case .addPerson(let add): return try addPerson(add, actor, stamp, &shared, &events)
+    case .addService(let add): return try addService(add, actor, stamp, &shared, &events)
+    case .setCredentials(let set):
+      return try setCredentials(set, actor, stamp, &funding, &shared, &events)
+    case .openSession(let open): return try openSession(open, stamp, &funding, &shared, &events)
+    case .useSession: return try useSession(actor.key, stamp, &shared, &events)
+    case .endSessions(let end): return try endSessions(end, actor, &shared, &events)
+    case .setPerson(let set): return try setPerson(set, actor, stamp, &funding, &shared, &events)
+    case .setProfile(let id, let profile): return try setProfile(id, profile, actor, &shared)
+    case .erasePerson(let id): return try erasePerson(id, stamp, &funding, &shared, &events)
+    case .setPolicy(let policy): return try setPolicy(policy, &shared, &events)
+    case .note(let note):
+      guard note.isValid else { throw .invalidDefinition }
+      return .done
+    // An approval may run any command, so `Exchange` handles it.
+    case .decide: throw .permissionMissing
+    case .bookMail(let subject): return countMail(subject, stamp, &shared)
+    case .noteMailed(let number):
+      try shared.audit.markMailed(number, &shared.writer)
+      return .done
+    case .setNotice(let notice): return try setNotice(notice, &shared, &events)
+    case .setSecret(let name): return try setSecret(name, &shared, &events)
+    case .reseal(let reseal): return try self.reseal(reseal, &shared, &events)
+    }
+  }
+
+  func privilege(for command: PeopleCommand, _ actor: Actor, _ shared: borrowing SharedState)
+    -> Privilege
+  {
+    switch command {
+    case .bookAttempt, .bookMail, .noteMailed, .openSession: .runNode
+    case .useSession, .note, .setProfile: .useLogin
+    case .addPerson(let add): privilege(for: add, actor, shared)
+    case .addService: .createService
+    case .setCredentials: .setCredentials
+    case .endSessions(let end): privilege(for: end, actor, shared)
+    case .setPerson(let set): privilege(for: set, actor, shared)
+    case .erasePerson: .erase
+    case .setPolicy: .setPolicy
+    case .decide: .decide
+    case .setNotice: .setNotice
+    case .setSecret, .reseal: .operateCluster
+    }
+  }
+
+  // MARK: Audit text
+
+  func subject(of command: PeopleCommand) -> PersonID {
+    switch command {
+    // Attempts counted by login name identify a user; those counted by known device do not.
+    case .bookAttempt(let book):
+      (table.find(book.subject) ?? table.find(book.subject.ofOperator)).map { table[$0].id }
+        ?? .nobody
+    case .addPerson, .addService: table.nextPerson
+    case .setCredentials(let set): set.person
+    case .openSession(let open): open.person
+    case .endSessions(let end): end.person
+    case .setPerson(let set): set.person
+    case .setProfile(let person, _), .erasePerson(let person): person
+    case .note(let note): note.subject
+    case .useSession, .setPolicy, .decide, .bookMail, .noteMailed, .setNotice, .setSecret, .reseal:
+      .nobody
+    }
+  }
+
+  func owner(of account: AccountID, _ shared: borrowing SharedState) -> PersonID {
+    guard let index = shared.customer(account) else { return .nobody }
+    let owner = shared.accounts.owner(index)
+    return owner >= 0 ? table[owner].id : .nobody
+  }
+
+  func auditNote(
+    of command: PeopleCommand, _ reply: Reply, _ subject: PersonID
+  ) -> AuditNote? {
+    func note(_ action: String, _ details: String = "", sealed: [UInt8] = []) -> AuditNote {
+      AuditNote(subject: subject, action: action, details: details, sealed: sealed)
+    }
+    switch command {
+    case .bookAttempt(let book):
+      // Record only the attempt that starts a delay.
+      guard reply == .wait(until: 0), let attempt = attempts[book.subject],
+        attempt.until > attempt.last
+      else { return nil }
+      return note("login.wait", "tries=\(attempt.count) until=\(attempt.until)")
+    case .addPerson(let add): return note("person.add", details(of: add, reply))
+    case .addService(let add): return note("person.add", sealed: add.device)
+    case .setCredentials(let set):
+      return switch set.change {
+      case .password: note("person.password")
+      case .factor(let secrets): note("person.factor", "on=\(!secrets.factor.isEmpty)")
+      case .codes: note("person.codes")
+      case .name(_, _, let before): note("person.name", sealed: before)
+      }
+    case .openSession(let open):
+      return note(
+        "session.open", "scope=\(open.scope) proof=\(open.proof.factor.auditName)",
+        sealed: open.device)
+    case .setSecret(let name): return note("secret.change", "secret=\(name)")
+    // One secret rotation sends many of these, and their records would be identical.
+    case .reseal: return nil
+    case .useSession, .bookMail, .noteMailed: return nil
+    case .endSessions(let end):
+      return switch end.which {
+      case .one(let id): note("session.end", "session=\(id.openingRecord)")
+      case .all: note("session.end", "all=true")
+      case .allBut(let id): note("session.end", "but=\(id.openingRecord)")
+      }
+    case .setPerson(let set):
+      let reason = AuditNote.reason(set.note)
+      return switch set.change {
+      case .state(let state): note("person.state", "state=\(state)" + reason)
+      case .roles(let roles): note("person.roles", "roles=\(roles.list)" + reason)
+      case .level(let level, let ends):
+        note("person.level", "level=\(level)" + Self.until(ends) + reason)
+      case .heldUntil(let time): note("person.hold", "until=\(time)" + reason)
+      case .isWatched(let isWatched): note("person.watch", "on=\(isWatched)" + reason)
+      case .factorEnds(let ends): note("person.factorEnds", "on=\(ends)" + reason)
+      }
+    case .setProfile: return note("person.profile")
+    case .erasePerson: return note("person.erase")
+    case .setPolicy(let policy):
+      return note(
+        "policy.set",
+        "signUp=\(policy.signUp) factor=\(policy.requiresFactor) people=\(policy.requiresPeople)"
+          + " others=\(policy.others) newAddressHours=\(policy.newAddressHours)"
+          + " keepDays=\(policy.keepDays) auditDays=\(policy.auditDays)"
+          + " movementsMax=\(policy.movementsMax)")
+    case .note(let note): return note
+    case .decide(let decide):
+      return note(
+        decide.agrees ? "proposal.agree" : "proposal.refuse", "proposal=\(decide.proposal)")
+    case .setNotice(let notice):
+      guard let notice else { return note("notice.end") }
+      return note(
+        "notice.set", "begins=\(notice.begins) ends=\(notice.ends) stops=\(notice.stops)")
+    }
+  }
+
+  private static func until(_ day: UInt16) -> String {
+    day == 0 ? "" : " until=\(Int64(day) * Attempt.day)"
+  }
+
+  private func details(of add: AddPerson, _ reply: Reply) -> String {
+    var details = "state=\(add.state)"
+    if !add.roles.isEmpty { details += " roles=\(add.roles.list)" }
+    guard case .person(let id, let account) = reply else { return details }
+    if account != .operator { details += " account=\(account.value)" }
+    if let index = table.index(of: id), table[index].heldUntil > 0 {
+      details += " delayedUntil=\(table[index].heldUntil)"
+    }
+    return details
+  }
+}
+
+extension Proof.Factor {
+  fileprivate var auditName: String {
+    switch self {
+    case .password: "password"
+    case .step: "code"
+    case .recovery: "recovery"
+    }
+  }
+}

@@ -1,0 +1,101 @@
+// UserState+Load: loads users, sessions, attempts, proposals and the policy from rows, and
+// validates them.
+//
+// Not here: row encoding (Schema's PeopleRows).
+
+import Schema
+import Wire
+
+extension UserState {
+  /// Must run after accounts are loaded.
+  mutating func load(_ rows: any RowReader, _ shared: inout SharedState) throws {
+    try shared.each(rows, RowKind.person) { shared, key, value, _ throws(WireError) in
+      let person = try EngineRows.decodePerson(key: key, value: value)
+      guard person.id == table.nextPerson, person.level <= Person.levelMax,
+        table.count < UserTable.countMax, table.find(person.name) == nil
+      else { throw .invalid("person row") }
+      let index = Int32(table.count)
+      table.add(person)
+      guard person.account != .operator else { return }
+      guard let account = shared.customer(person.account),
+        shared.accounts.links[Int(account)].owner < 0,
+        shared.accounts.links[Int(account)].parent < 0
+      else { throw .invalid("person row") }
+      shared.accounts.own(account, by: index, isLocked: person.state.isLocked)
+    }
+    try shared.each(rows, RowKind.personSecrets) { _, key, value, hash throws(WireError) in
+      guard value.first == 1 else { throw .invalid("row version") }
+      table.secretsHashes[try rowOwner(of: key, RowKind.personSecrets)] = hash
+    }
+    try shared.each(rows, RowKind.profile) { _, key, value, hash throws(WireError) in
+      guard value.first == 1 else { throw .invalid("row version") }
+      table.profileHashes[try rowOwner(of: key, RowKind.profile)] = hash
+    }
+    try shared.each(rows, RowKind.session) { _, key, value, _ throws(WireError) in
+      let session = try EngineRows.decodeSession(key: key, value: value)
+      guard session.id.isSession, let owner = table.index(of: session.person),
+        table[owner].state.mayLogIn, session.openedAt >= 0, session.usedAt >= 0,
+        max(session.openedAt, session.usedAt) < .max - Attempt.day
+      else { throw .invalid("session row") }
+      table.add(session)
+    }
+    try loadAttempts(rows, &shared)
+    try loadProposals(rows, &shared)
+    if let value = try rows.row(EngineRows.policyKey) {
+      policy = try EngineRows.decodePolicy(value: value)
+      policyHash = RowHash.of(key: EngineRows.policyKey, value: value)
+      shared.writer.stateHash &+= policyHash
+    }
+    if let value = try rows.row(EngineRows.noticeKey) {
+      notice = try EngineRows.decodeNotice(value: value)
+      noticeHash = RowHash.of(key: EngineRows.noticeKey, value: value)
+      shared.writer.stateHash &+= noticeHash
+    }
+    if let value = try rows.row(EngineRows.secretKey) {
+      secret = try EngineRows.decodeSecret(value: value)
+      secretHash = RowHash.of(key: EngineRows.secretKey, value: value)
+      shared.writer.stateHash &+= secretHash
+    }
+  }
+
+  private func rowOwner(of key: [UInt8], _ kind: UInt8) throws(WireError) -> Int {
+    guard let index = table.index(of: PersonID(try RowKeys.id64(key, kind))) else {
+      throw .invalid("row of no person")
+    }
+    return Int(index)
+  }
+
+  func checkInvariants(_ broken: inout [String], _ shared: borrowing SharedState) {
+    var listed = 0
+    for index in 0..<Int32(table.count) {
+      let person = table[index]
+      let name = "person \(person.id.value)"
+      if person.name != .none, table.find(person.name) != index {
+        broken.append("\(name) is not found by name")
+      }
+      if let account = shared.customer(person.account) {
+        if shared.accounts.links[Int(account)].owner != index
+          || shared.accounts.states[account].isLocked != person.state.isLocked
+        {
+          broken.append("\(name) does not match the account's owner or lock")
+        }
+      }
+      var slot = table.entries[Int(index)].newestSession
+      var count: Int32 = 0
+      while slot >= 0 {
+        if table.sessions[slot].session.person != person.id || !person.state.mayLogIn {
+          broken.append("\(name) has a session that should have ended")
+        }
+        count += 1
+        slot = table.sessions[slot].older
+      }
+      if count != table.entries[Int(index)].sessionCount
+        || count > UserTable.sessionsPerPerson
+      {
+        broken.append("\(name) has \(count) sessions")
+      }
+      listed += Int(count)
+    }
+    if listed != table.sessionCount { broken.append("some sessions have no user") }
+  }
+}

@@ -1,0 +1,77 @@
+// UserState+Privileges: the privileges of user commands that depend on their target.
+//
+// Invariant: distinctions introduced by `Behaviour.strictApprovals` apply only from that version on.
+// Not here: who holds a privilege (Schema's Privilege), enforcing it (UserState+Authorisation).
+
+import Schema
+
+extension UserState {
+  func privilege(for add: AddPerson, _ actor: Actor, _ shared: borrowing SharedState) -> Privilege {
+    if isRecovery(add, actor, shared) { return .recoverAdmin }
+    return switch add.owner {
+    case .newAccount:
+      shared.hasStrictApprovals && add.level > 0 ? .inviteWithLevel : .inviteCustomer
+    case .account: .assignOwner
+    case .none: add.roles.isDisjoint(with: .services) ? .manageOperators : .createService
+    }
+  }
+
+  func privilege(for end: EndSessions, _ actor: Actor, _ shared: borrowing SharedState) -> Privilege
+  {
+    guard shared.hasStrictApprovals, actor.person < 0 || table[actor.person].id != end.person else {
+      return .useLogin
+    }
+    return otherOperator(end.person, actor) == nil ? .endCustomerSessions : .lockOperator
+  }
+
+  func privilege(for set: SetPerson, _ actor: Actor, _ shared: borrowing SharedState) -> Privilege {
+    let state = table.index(of: set.person).map { table[$0].state }
+    let colleague = shared.hasStrictApprovals ? otherOperator(set.person, actor) : nil
+    switch set.change {
+    case .state(.locked):
+      guard let colleague else { return .lockCustomer }
+      return isLastApprover(colleague) ? .lockLastApprover : .lockOperator
+    case .state(.closed) where shared.hasStrictApprovals && state == .invited:
+      return colleague == nil ? .cancelInvitation : .cancelOperatorInvitation
+    case .state(.closed): return colleague == nil ? .closeCustomer : .manageOperators
+    case .state(.active) where state == .pending && colleague == nil: return .approveSignUp
+    case .state, .heldUntil, .factorEnds:
+      return colleague == nil ? .restoreAccess : .manageOperators
+    case .roles: return .manageOperators
+    case .level: return .setLevel
+    case .isWatched: return .limitCustomer
+    }
+  }
+
+  /// Returns the operator or service with this id, unless it is the actor.
+  private func otherOperator(_ id: PersonID, _ actor: Actor) -> Person? {
+    guard let index = table.index(of: id), index != actor.person, table[index].isOperator else {
+      return nil
+    }
+    return table[index]
+  }
+
+  /// Returns whether no proposal could pass without `person`.
+  private func isLastApprover(_ person: Person) -> Bool {
+    let approvers = activeApprovers
+    return policy.others > 0 && approvers.count == Int(policy.others) + 1
+      && approvers.contains { $0.id == person.id }
+  }
+
+  /// Returns whether the admin token invites an admin because none is active, or too few approvers are left.
+  func isRecovery(_ add: AddPerson, _ actor: Actor, _ shared: borrowing SharedState) -> Bool {
+    guard actor.key == .admin, policy.requiresPeople, add.roles == .admin else { return false }
+    // Any other state would skip the acceptance, which enforces the delay.
+    guard add.state == .invited || recoveryDelay(shared) == 0 else { return false }
+    let hasAdmin = table.operators.contains {
+      table[$0].state == .active && table[$0].roles.contains(.admin)
+    }
+    return !hasAdmin || activeApprovers.count <= Int(policy.others)
+  }
+
+  /// How long an admin whom the token invited waits before accepting, in microseconds. It applies even when no admin
+  /// is active, because one admin can lock all the others and then their own login.
+  func recoveryDelay(_ shared: borrowing SharedState) -> Int64 {
+    shared.hasStrictApprovals && policy.others > 0 ? Person.day : 0
+  }
+}
