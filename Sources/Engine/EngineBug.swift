@@ -39,7 +39,7 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   /// An amended order goes to the end of its queue.
   case amendLosesPlace
   /// A cancel-replace continues after a failed cancel, regardless of its mode.
-  case replaceGoesOn
+  case replaceContinues
   /// An all-or-nothing replace cancels the old order without checking the new one.
   case replaceUnchecked
   /// Pending legs are placed although the first leg was not filled.
@@ -53,9 +53,9 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   /// An iceberg's next slice shows its entire remainder.
   case sliceWhole
   /// A transfer is credited to the fee account.
-  case transferAstray
+  case transferMisdirected
   /// No event is emitted for a level that becomes empty.
-  case levelUntold
+  case emptyLevelUnreported
   /// Orders with a strategy id do not rest.
   case strategyMatters
   /// Operator withdrawals may overdraw the account.
@@ -65,7 +65,7 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   /// LIMIT orders rest without matching first.
   case bookCrossed
   /// A cancel emits its event twice.
-  case toldTwice
+  case cancelReportedTwice
   /// A partially filled order cannot be cancelled.
   case cancelRefused
   /// A trailing order's extreme price also follows adverse moves.
@@ -93,7 +93,7 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   /// An expired key still works.
   case keyOutlivesEnd
   /// An expired all-symbols countdown cancels orders on only one symbol.
-  case countdownSpares
+  case countdownSkipsSymbols
 
   /// Sessions stay open when they should end.
   case sessionSurvives
@@ -108,7 +108,7 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   /// Repeated failed attempts cause no delay.
   case waitIgnored
   /// Commands that need approval run immediately.
-  case approvalAlone
+  case approvalSkipped
   /// The same operator can approve twice.
   case approvalTwice
   /// Locked accounts can place orders.
@@ -117,9 +117,9 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   /// The withdrawal hold after a credential change is ignored.
   case holdIgnored
   /// A new payee is usable immediately.
-  case payeeAtOnce
+  case payeeWaitIgnored
   /// Earlier withdrawals do not count towards the daily limit.
-  case hoursForgotten
+  case dailyTotalIgnored
   /// A deposit's id is not recorded, so every report credits it again.
   case creditTwice
 }

@@ -289,7 +289,7 @@ public struct Exchange: ~Copyable {
   mutating func report(_ events: inout EventBatch) {
     for i in 0..<book.touched.count {
       let change = book.untouch(i)
-      if injector.has(.levelUntold), change.quantity == 0 { continue }
+      if injector.has(.emptyLevelUnreported), change.quantity == 0 { continue }
       symbols.states[change.symbol].counters.depthUpdate += 1
       symbols.markCounters(change.symbol)
       events.noteLevel(

@@ -52,11 +52,11 @@ import Wire
   }
 
   @Test(arguments: [
-    (EngineBug.improvementKept, 4), (.amendLosesPlace, 8), (.replaceGoesOn, 11),
+    (EngineBug.improvementKept, 4), (.amendLosesPlace, 8), (.replaceContinues, 11),
     (.replaceUnchecked, 11),
     (.pendingAnyway, 12), (.stopLate, 13), (.trailingBack, 13), (.activationsReversed, 13),
     (.selfTradeAllowed, 14), (.sliceWhole, 16),
-    (.transferAstray, 29), (.levelUntold, 30), (.openIDTaken, 32),
+    (.transferMisdirected, 29), (.emptyLevelUnreported, 30), (.openIDTaken, 32),
   ])
   func `a planted bug breaks its property`(bug: EngineBug, property: Int) {
     var found = false

@@ -65,7 +65,7 @@ import Wire
   }
 
   @Test func `a countdown that spares orders is found`() {
-    for bug in [nil, EngineBug.countdownSpares] {
+    for bug in [nil, EngineBug.countdownSkipsSymbols] {
       var world = Self.world(orders: 6, bug)
       world.stamp += 1_000_000
       world.passTime()

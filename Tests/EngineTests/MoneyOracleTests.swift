@@ -269,7 +269,7 @@ struct RandomMoney {
   }
 
   @Test(arguments: [
-    EngineBug.approvalTwice, .holdIgnored, .payeeAtOnce, .hoursForgotten, .creditTwice,
+    EngineBug.approvalTwice, .holdIgnored, .payeeWaitIgnored, .dailyTotalIgnored, .creditTwice,
   ])
   func `a planted bug makes them differ`(bug: EngineBug) throws {
     #expect(try (1...20).contains { try difference($0, bug) != nil }, "\(bug) was not seen")

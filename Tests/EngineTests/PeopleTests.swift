@@ -175,7 +175,7 @@ import Wire
     #expect(replies[4] == .rejected(.roleMissing), "a customer")
     #expect(replies[5] == .funds(free: 1_000_000_005, repeated: false))
     #expect(replies[6] == .rejected(.proposalUnknown))
-    for bug in [EngineBug.approvalAlone, .approvalTwice] { #expect(deposit(bug) != replies) }
+    for bug in [EngineBug.approvalSkipped, .approvalTwice] { #expect(deposit(bug) != replies) }
   }
 
   @Test func `a locked account places no orders`() {

@@ -38,7 +38,7 @@ import Wire
 
   @Test(arguments: [
     (EngineBug.feeLost, 1), (.feeLost, 17), (.cancelKeepsHold, 3), (.holdKept, 3),
-    (.tradeIDSkips, 5), (.stepIgnored, 6), (.bookCrossed, 7), (.toldTwice, 9),
+    (.tradeIDSkips, 5), (.stepIgnored, 6), (.bookCrossed, 7), (.cancelReportedTwice, 9),
     (.cancelRefused, 10), (.fokPartial, 15), (.overspends, 15), (.depositForgotten, 19),
     (.rangeIgnored, 25), (.statusIgnored, 26), (.countsNotLowered, 27), (.failedIsPosted, 28),
     (.discountUntaken, 17), (.discountOnTax, 33),

@@ -29,7 +29,7 @@ struct AccountState {
   var openIcebergs: Int32 = 0
   var openLists: Int32 = 0
   /// Open orders per symbol.
-  var sheets = Block()
+  var openOrderLists = Block()
   /// The oldest and newest of the account's retained client order ids (see ClientIDs).
   var oldestClosed: Int32 = -1
   var newestClosed: Int32 = -1
@@ -89,7 +89,7 @@ struct AccountTable: ~Copyable {
   static let keysMax = 8_000_000
 
   var states = Slab<AccountState>(capacity: 64)
-  var sheets = Blocks<OpenOrderList>(blank: OpenOrderList())
+  var openOrderLists = Blocks<OpenOrderList>(blank: OpenOrderList())
   /// Accounts whose order counts changed since their rows were written.
   var dirtyWindows = List<Int32>()
   private(set) var links = List<AccountLinks>()
@@ -262,21 +262,21 @@ struct AccountTable: ~Copyable {
 
   /// Prefetches the account's list of open orders on a symbol.
   @inline(__always)
-  func prefetchSheet(_ index: Int32, _ symbol: Int32) {
-    sheets.prefetch(states[index].sheets, symbol)
+  func prefetchOpenOrders(_ index: Int32, _ symbol: Int32) {
+    openOrderLists.prefetch(states[index].openOrderLists, symbol)
   }
 
   /// Returns the account's list of open orders on a symbol.
   @inline(__always)
-  func sheet(_ index: Int32, _ symbol: Int32) -> OpenOrderList {
-    let found = sheets.find(states[index].sheets, symbol)
-    return found >= 0 ? sheets[found] : OpenOrderList()
+  func openOrderList(_ index: Int32, _ symbol: Int32) -> OpenOrderList {
+    let found = openOrderLists.find(states[index].openOrderLists, symbol)
+    return found >= 0 ? openOrderLists[found] : OpenOrderList()
   }
 
-  /// Returns the index in `sheets` of the account's open orders on a symbol, creating the entry if
+  /// Returns the index in `openOrderLists` of the account's open orders on a symbol, creating the entry if
   /// needed.
   @inline(__always)
-  mutating func openSheet(_ index: Int32, _ symbol: Int32) -> Int {
-    sheets.findOrInsert(&states[index].sheets, symbol)
+  mutating func ensureOpenOrderList(_ index: Int32, _ symbol: Int32) -> Int {
+    openOrderLists.findOrInsert(&states[index].openOrderLists, symbol)
   }
 }

@@ -104,7 +104,7 @@ extension Exchange {
     guard let symbol = symbols.index(of: set.symbol) else { throw .symbolUnknown }
     if symbols.states[symbol].offersDiscount == set.isOffered { return .done }
     symbols.setDiscount(symbol, set.isOffered)
-    noteChanged(symbol, &events)
+    publishSymbol(symbol, &events)
     return .done
   }
 

@@ -116,10 +116,10 @@ struct Ledger: ~Copyable {
   @inline(__always)
   private mutating func change(_ account: Int32, _ asset: AssetID, free: Int64, locked: Int64) {
     let index = balances.findOrInsert(&blocks[account], Int32(asset.value))
-    let news = Self.apply(
+    let additions = Self.apply(
       &balances[index], free, locked, mayOwe: account == AccountTable.custody)
-    if news.dirty { dirty.append(BalanceName(account: account, asset: asset)) }
-    if news.touched { touched.append(BalanceName(account: account, asset: asset)) }
+    if additions.dirty { dirty.append(BalanceName(account: account, asset: asset)) }
+    if additions.touched { touched.append(BalanceName(account: account, asset: asset)) }
   }
 
   // Changes one balance and returns the change lists that it must be added to.
@@ -127,14 +127,14 @@ struct Ledger: ~Copyable {
   private static func apply(
     _ balance: inout Balance, _ free: Int64, _ locked: Int64, mayOwe: Bool
   ) -> (dirty: Bool, touched: Bool) {
-    let news = (dirty: !balance.tag.dirty, touched: !balance.touched)
+    let additions = (dirty: !balance.tag.dirty, touched: !balance.touched)
     balance.free += free
     balance.locked += locked
     precondition(
       balance.locked >= 0 && (balance.free >= 0 || mayOwe), "the posting overdraws the balance")
     balance.tag.dirty = true
     balance.touched = true
-    return news
+    return additions
   }
 
   /// Returns the changed balance at `position` and clears its `touched` flag.

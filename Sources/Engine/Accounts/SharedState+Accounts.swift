@@ -8,13 +8,13 @@ import Schema
 import Wire
 
 extension SharedState {
-  private static let permissionsKnown: Permissions = [.trade, .withdraw, .transfer]
+  private static let knownPermissions: Permissions = [.trade, .withdraw, .transfer]
 
   mutating func createAccount(
     _ create: CreateAccount, _ secret: SecretName, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard Names.isValid(create.name, Names.isAccountByte, CommandCodec.Limit.name),
-      Self.permissionsKnown.isSuperset(of: create.permissions)
+      Self.knownPermissions.isSuperset(of: create.permissions)
     else { throw .invalidDefinition }
     try checkKey(create.apiKey, create.sealedSecret, secret)
     if create.parent != .operator {

@@ -71,7 +71,7 @@ extension Exchange {
     guard let symbol = symbols.index(of: set.symbol) else { throw .symbolUnknown }
     if symbols.states[symbol].status == set.status { return .done }
     symbols.setStatus(symbol, set.status)
-    noteChanged(symbol, &events)
+    publishSymbol(symbol, &events)
     runActivations(symbol, stamp, &events)
     report(&events)
     return .done
@@ -84,7 +84,7 @@ extension Exchange {
     guard set.rules.isValid else { throw .invalidDefinition }
     if symbols.infos[Int(symbol)].selfTrade == set.rules { return .done }
     symbols.setSelfTrade(symbol, set.rules)
-    noteChanged(symbol, &events)
+    publishSymbol(symbol, &events)
     return .done
   }
 

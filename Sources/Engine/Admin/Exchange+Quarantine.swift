@@ -22,13 +22,13 @@ extension Exchange {
       !injector.has(.faultUnhalted)
     else { return }
     symbols.setStatus(symbol, .halt)
-    noteChanged(symbol, &events)
+    publishSymbol(symbol, &events)
   }
 
   /// Checks in O(1) that the book is not crossed, and that the best opposite level starts with a
   /// live order whose account has locked funds.
   @inline(__always)
-  func checkSound(_ admission: OrderAdmission, _ side: Side) throws(Rejection) {
+  func checkConsistency(_ admission: OrderAdmission, _ side: Side) throws(Rejection) {
     let state = symbols.states[admission.symbol]
     let (bid, ask) = (state.bids.best, state.asks.best)
     if bid >= 0, ask >= 0, book.levels[bid].price >= book.levels[ask].price {

@@ -21,7 +21,7 @@ extension Exchange {
     else { throw .invalidDefinition }
     if set.filters == old { return .done }
     symbols.setFilters(symbol, set.filters)
-    noteChanged(symbol, &events)
+    publishSymbol(symbol, &events)
     return .done
   }
 
@@ -47,7 +47,7 @@ extension Exchange {
       throw .levelRefused
     }
     if !isAt(Behaviour.accountRecovery), set.version >= Behaviour.accountRecovery {
-      users.eraseKeysOfErasedPersons(&shared, &events)
+      users.eraseKeysOfErasedUsers(&shared, &events)
     }
     var new = settings
     new.behaviour = set.version
@@ -79,7 +79,7 @@ extension Exchange {
   }
 
   /// Writes a symbol's row and emits `symbolChanged`.
-  mutating func noteChanged(_ symbol: Int32, _ events: inout EventBatch) {
+  mutating func publishSymbol(_ symbol: Int32, _ events: inout EventBatch) {
     let info = symbols.infos[Int(symbol)]
     symbolHashes[Int(symbol)] = shared.writer.write(
       EngineRows.symbolKey(info.id), RowValues.symbol(info), replacing: symbolHashes[Int(symbol)])

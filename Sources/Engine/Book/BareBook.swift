@@ -33,7 +33,7 @@ public struct BareBook: ~Copyable {
   private var state = SymbolState(bare: ())
   private var fills = List<Fill>(capacity: 256)
 
-  public init() { book.notesChanges = false }
+  public init() { book.tracksChanges = false }
 
   /// Returns a trade from the most recent `place` call.
   public func fill(_ position: Int) -> Fill { fills[position] }

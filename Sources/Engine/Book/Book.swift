@@ -25,7 +25,7 @@ struct Book: ~Copyable {
   var conditionals = Slab<ConditionalState>(capacity: 16)
   private(set) var touched = List<TouchedLevel>()
   /// Whether to track changed levels. `BareBook` turns this off.
-  var notesChanges = true
+  var tracksChanges = true
 
   /// Appends an open order to its level's queue. `known` is the level, or -1 to look it up.
   mutating func enqueue(_ slot: Int32, _ state: inout SymbolState, known: Int32 = -1) {
@@ -82,7 +82,7 @@ struct Book: ~Copyable {
     if record.conditional >= 0 { levels[level].hidden -= conditionals[record.conditional].hidden }
     touch(level, side, record.symbol)
     if levels[level].count == 0 {
-      if notesChanges { touched[Int(levels[level].touched)].live = false }
+      if tracksChanges { touched[Int(levels[level].touched)].live = false }
       if side == .buy {
         levels.remove(&state.bids, level)
       } else {
@@ -93,7 +93,7 @@ struct Book: ~Copyable {
 
   @inline(__always)
   mutating func touch(_ level: Int32, _ side: Side, _ symbol: Int32) {
-    guard notesChanges else { return }
+    guard tracksChanges else { return }
     let index = levels[level].touched
     if index >= 0 {
       touched[Int(index)].quantity = levels[level].quantity

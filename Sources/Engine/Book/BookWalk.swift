@@ -10,7 +10,7 @@ import Schema
 struct BookWalk {
   fileprivate var level: Int32
   fileprivate var slot: Int32
-  fileprivate var again: [(slot: Int32, hidden: Int64)] = []
+  fileprivate var replenished: [(slot: Int32, hidden: Int64)] = []
   fileprivate var activation = 0
 }
 
@@ -49,15 +49,15 @@ extension Exchange {
       hidden = conditional(slot)?.hidden ?? 0
       walk.slot = book.orders[slot].newer
     } else {
-      let (slot, rest) = walk.again[walk.activation]
+      let (slot, rest) = walk.replenished[walk.activation]
       walk.activation += 1
       let slice = min(rest, book.orders[view: slot].extras.terms.icebergQuantity)
       visit = BookVisit(slot: slot, quantity: slice, price: price)
       hidden = rest - slice
     }
-    if hidden > 0 { walk.again.append((visit.slot, hidden)) }
-    if walk.slot < 0, walk.activation == walk.again.count {
-      walk.again.removeAll()
+    if hidden > 0 { walk.replenished.append((visit.slot, hidden)) }
+    if walk.slot < 0, walk.activation == walk.replenished.count {
+      walk.replenished.removeAll()
       walk.activation = 0
       walk.level = book.levels[walk.level].worse
       walk.slot = walk.level < 0 ? -1 : book.levels[walk.level].head

@@ -18,7 +18,7 @@ extension Exchange {
       ? book.conditionals[index].hidden
       : min(book.orders[view: slot].extras.terms.icebergQuantity, book.conditionals[index].hidden)
     book.conditionals[index].hidden -= slice
-    book.show(slot, slice)
+    book.reveal(slot, slice)
     let symbol = book.orders[slot].symbol
     book.orders[detail: slot].priority = symbols.states[symbol].counters.nextPriority
     symbols.states[symbol].counters.nextPriority += 1
@@ -29,7 +29,7 @@ extension Exchange {
 
 extension Book {
   /// Makes `slice` of the hidden quantity visible and moves the order to the back of the queue.
-  mutating func show(_ slot: Int32, _ slice: Int64) {
+  mutating func reveal(_ slot: Int32, _ slice: Int64) {
     let level = orders[slot].level
     orders[slot].remaining += slice
     levels[level].quantity += slice

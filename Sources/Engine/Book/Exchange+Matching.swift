@@ -32,7 +32,7 @@ extension Exchange {
       touchLeg(maker, stamp, &events)
       let quantity = min(left, book.orders[maker].remaining)
       left -= quantity
-      let isDone = left == 0 && !admission.ranDry
+      let isDone = left == 0 && !admission.exhaustedBook
       trade(&taker, admission, maker, price, quantity, isDone, stamp, &events)
     }
     return left
@@ -53,8 +53,8 @@ extension Exchange {
       : settle(taker, admission, maker, price, quantity, quote)
     let id = TradeID(symbols.states[symbol].counters.nextTrade)
     symbols.states[symbol].counters.nextTrade += injector.has(.tradeIDSkips) ? 2 : 1
-    symbols.noteTrade(symbol, price: price, base: quantity, quote: quote, stamp: stamp)
-    if symbols.states[symbol].watchers > 0 { note(price: price, symbol) }
+    symbols.recordTrade(symbol, price: price, base: quantity, quote: quote, stamp: stamp)
+    if symbols.states[symbol].waitingOrders > 0 { note(price: price, symbol) }
 
     if isAt(Behaviour.loweredCounts), !injector.has(.countsNotLowered) {
       if taker.executed == 0 {

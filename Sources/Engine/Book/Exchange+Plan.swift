@@ -148,7 +148,7 @@ extension Exchange {
     let filters = symbols.states[symbol].filters
     let walk = self.walk(order.quoteOrderQuantity, order.side, admission)
     admission.quantity = walk.quantity - walk.quantity % filters.marketStep
-    admission.ranDry = walk.ranDry
+    admission.exhaustedBook = walk.exhaustedBook
     let best = bestOpposite(order.side, symbol)
     guard best >= 0, admission.range.contains(book.levels[best].price) else { return }
     guard admission.quantity > 0, admission.quantity >= filters.minQuantity else {
@@ -165,11 +165,11 @@ extension Exchange {
   }
 
   // Returns the largest quantity, in LOT_SIZE steps, that `budget` of quote can trade in price-time
-  // priority. `ranDry` is true if the book ran out while the budget covered another step at the
+  // priority. `exhaustedBook` is true if the book ran out while the budget covered another step at the
   // last price. Skips orders that would expire instead of trading.
   private func walk(
     _ budget: Int64, _ side: Side, _ admission: OrderAdmission
-  ) -> (quantity: Int64, ranDry: Bool) {
+  ) -> (quantity: Int64, exhaustedBook: Bool) {
     let symbol = admission.symbol
     let unit = symbols.states[symbol].baseUnit
     let step = symbols.states[symbol].filters.stepSize

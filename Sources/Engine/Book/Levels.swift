@@ -121,7 +121,7 @@ struct Levels: ~Copyable {
     if ladder.leaf < 0 || ladder.leafPrefix != tick >> 6 {
       // Descend once and cache the leaf for the steps below.
       let (node, height) = lowest(ladder, tick)
-      if height == 1 { remember(&ladder, node, tick) }
+      if height == 1 { cacheLeaf(&ladder, node, tick) }
     }
     let found = find(ladder, tick: tick)
     if found >= 0 { return found }
@@ -133,7 +133,7 @@ struct Levels: ~Copyable {
     if better >= 0 { records[better].worse = slot } else { ladder.best = slot }
     if worse >= 0 { records[worse].better = slot }
     ladder.count += 1
-    plant(&ladder, tick: tick, level: slot)
+    insertIntoTrie(&ladder, tick: tick, level: slot)
     return slot
   }
 
@@ -145,7 +145,7 @@ struct Levels: ~Copyable {
     )
     unlink(&ladder, level)
     ladder.count -= 1
-    uproot(&ladder, node: level.leaf, digit: UInt32(truncatingIfNeeded: level.tick & 63))
+    removeFromTrie(&ladder, node: level.leaf, digit: UInt32(truncatingIfNeeded: level.tick & 63))
     records.release(slot)
   }
 
@@ -186,7 +186,7 @@ struct Levels: ~Copyable {
 
   private func neighbour(_ ladder: Ladder, tick: UInt64, above: Bool) -> Int32 {
     if !Self.fits(tick, ladder.height) {
-      return above ? -1 : edge(ladder.root, ladder.height, above: true)
+      return above ? -1 : extremeLevel(ladder.root, ladder.height, above: true)
     }
     var node = ladder.root
     var height = ladder.height
@@ -203,12 +203,12 @@ struct Levels: ~Copyable {
       node = children[Int(node) * 64 + Int(digit)]
       height -= 1
     }
-    return branch.node < 0 ? -1 : edge(branch.node, branch.height, above: !above)
+    return branch.node < 0 ? -1 : extremeLevel(branch.node, branch.height, above: !above)
   }
 
   // Returns the level with the highest (or lowest) tick under `node`. At height 0, `node` is itself
   // a level.
-  private func edge(_ node: Int32, _ height: Int32, above: Bool) -> Int32 {
+  private func extremeLevel(_ node: Int32, _ height: Int32, above: Bool) -> Int32 {
     var node = node
     for _ in 0..<height {
       let bits = nodes[node].bits
@@ -219,16 +219,16 @@ struct Levels: ~Copyable {
   }
 
   @inline(__always)
-  private func remember(_ ladder: inout Ladder, _ leaf: Int32, _ tick: UInt64) {
+  private func cacheLeaf(_ ladder: inout Ladder, _ leaf: Int32, _ tick: UInt64) {
     ladder.leaf = leaf
     ladder.leafPrefix = tick >> 6
     ladder.branch = nodes[leaf].parent
     ladder.branchPrefix = tick >> 12
   }
 
-  private mutating func plant(_ ladder: inout Ladder, tick: UInt64, level: Int32) {
+  private mutating func insertIntoTrie(_ ladder: inout Ladder, tick: UInt64, level: Int32) {
     if ladder.leaf >= 0, ladder.leafPrefix == tick >> 6 {
-      adopt(ladder.leaf, Self.digit(tick, 1), level)
+      setChild(ladder.leaf, Self.digit(tick, 1), level)
       records[level].leaf = ladder.leaf
       return
     }
@@ -239,7 +239,7 @@ struct Levels: ~Copyable {
     }
     while !Self.fits(tick, ladder.height) {
       let root = makeNode(parent: -1, digit: 0)
-      adopt(root, 0, ladder.root)
+      setChild(root, 0, ladder.root)
       nodes[ladder.root].parent = root
       nodes[ladder.root].digit = 0
       ladder.root = root
@@ -249,17 +249,17 @@ struct Levels: ~Copyable {
     while height > 1 {
       let digit = Self.digit(tick, height)
       if nodes[node].bits & (1 << digit) == 0 {
-        adopt(node, digit, makeNode(parent: node, digit: digit))
+        setChild(node, digit, makeNode(parent: node, digit: digit))
       }
       node = children[Int(node) * 64 + Int(digit)]
       height -= 1
     }
-    adopt(node, Self.digit(tick, 1), level)
+    setChild(node, Self.digit(tick, 1), level)
     records[level].leaf = node
-    remember(&ladder, node, tick)
+    cacheLeaf(&ladder, node, tick)
   }
 
-  private mutating func uproot(_ ladder: inout Ladder, node: Int32, digit: UInt32) {
+  private mutating func removeFromTrie(_ ladder: inout Ladder, node: Int32, digit: UInt32) {
     var node = node
     var digit = digit
     while true {
@@ -280,7 +280,7 @@ struct Levels: ~Copyable {
     }
   }
 
-  private mutating func adopt(_ node: Int32, _ digit: UInt32, _ child: Int32) {
+  private mutating func setChild(_ node: Int32, _ digit: UInt32, _ child: Int32) {
     nodes[node].bits |= 1 << UInt64(digit)
     children[Int(node) * 64 + Int(digit)] = child
   }

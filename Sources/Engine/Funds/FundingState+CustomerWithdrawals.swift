@@ -12,7 +12,7 @@ extension FundingState {
     _ pay: PayOut, _ actor: Actor, _ stamp: Int64, _ users: borrowing UserState,
     _ symbols: borrowing SymbolTable, _ shared: inout SharedState, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
-    let (account, permissions) = try own(pay.account, actor.acting, stamp, users, shared)
+    let (account, permissions) = try ownAccount(pay.account, actor.acting, stamp, users, shared)
     guard permissions.contains(.withdraw), mayWithdraw(actor.acting, shared) else {
       throw .permissionMissing
     }
@@ -20,7 +20,7 @@ extension FundingState {
     let record = FundsRecord(pay)
     switch movements.find(.request, pay.id, record) {
     case .new: break
-    case .same(let ending): return statusReply(pay.id, ending, isRepeated: true)
+    case .same(let finalState): return statusReply(pay.id, finalState, isRepeated: true)
     case .other: throw .fundsIDReused
     }
     try shared.checkFeature(.withdrawals)
@@ -32,7 +32,7 @@ extension FundingState {
     let network = try checkRules(pay, account, person, dailyTotal: total, stamp, shared)
     let sum = total + pay.amount
     guard withdrawals.all.count < OpenWithdrawals.countMax else { throw .limitReached }
-    try checkMovementRoom(users)
+    try checkMovementLimit(users)
 
     shared.ledger.hold(account, pay.asset, amount: pay.amount)
     var withdrawal = Withdrawal(
@@ -46,7 +46,7 @@ extension FundingState {
     if hasOpenReversal(pay.account, shared) { withdrawal.returnToReview() }
     movements.add(.request, pay.id, record)
     add(withdrawal, &shared, &events)
-    for old in withdrawn.forgettable(at: stamp) {
+    for old in withdrawn.expired(at: stamp) {
       addToDailyTotal(0, of: old, at: stamp, now: stamp, &shared)
     }
     addToDailyTotal(pay.amount, of: name, at: stamp, now: stamp, &shared)
@@ -64,19 +64,19 @@ extension FundingState {
     _ pay: PayOut, _ account: Int32, _ person: Person, dailyTotal: Int64, _ stamp: Int64,
     _ shared: borrowing SharedState
   ) throws(Rejection) -> Network {
-    let mark = PayeeEntry.mark(pay.network, pay.address, pay.tag)
+    let fingerprint = PayeeEntry.fingerprint(pay.network, pay.address, pay.tag)
     var rules = WithdrawalRules(
       network: networks[pay.asset, pay.network], owner: person,
       isMainAccount: shared.accounts.links[Int(account)].parent < 0,
-      payeeUsableFrom: payees.find(pay.account, mark)?.usableFrom,
+      payeeUsableFrom: payees.find(pay.account, fingerprint)?.usableFrom,
       dailyLimit: networks.allowance(pay.asset, level: person.level(at: stamp)),
       dailyTotal: dailyTotal, freeBalance: shared.ledger.free(account, pay.asset),
       openWithdrawals: withdrawals.count(pay.account))
     if person.heldUntil > stamp, shared.injector.has(.holdIgnored) { rules.owner?.heldUntil = 0 }
-    if let time = rules.payeeUsableFrom, time > stamp, shared.injector.has(.payeeAtOnce) {
+    if let time = rules.payeeUsableFrom, time > stamp, shared.injector.has(.payeeWaitIgnored) {
       rules.payeeUsableFrom = 0
     }
-    if shared.injector.has(.hoursForgotten) { rules.dailyTotal = 0 }
+    if shared.injector.has(.dailyTotalIgnored) { rules.dailyTotal = 0 }
     return try rules.check(amount: pay.amount, at: stamp)
   }
 
@@ -151,17 +151,17 @@ extension FundingState {
 
   private func openIndex(_ id: String) throws(Rejection) -> Int {
     guard let index = withdrawals.index(of: id) else {
-      throw movements.ending(id) == nil ? .withdrawalUnknown : .withdrawalStateRefused
+      throw movements.finalState(id) == nil ? .withdrawalUnknown : .withdrawalStateRefused
     }
     return index
   }
 
-  /// Returns a withdrawal's status. `ending` is its final state, or `nil` if it is open.
-  func statusReply(_ id: String, _ ending: WithdrawalState?, isRepeated: Bool) -> Reply {
+  /// Returns a withdrawal's status. `finalState` is its final state, or `nil` if it is open.
+  func statusReply(_ id: String, _ finalState: WithdrawalState?, isRepeated: Bool) -> Reply {
     guard let index = withdrawals.index(of: id) else {
       return .withdrawal(
         WithdrawalAnswer(
-          state: ending ?? .cancelled, amount: 0, fee: 0, agreed: 0, needed: 0,
+          state: finalState ?? .cancelled, amount: 0, fee: 0, agreed: 0, needed: 0,
           isRepeated: isRepeated))
     }
     let withdrawal = withdrawals.all[index]

@@ -41,7 +41,7 @@ extension FundingState {
     if actor.acting == .admin {
       guard shared.customer(account) != nil else { throw .accountUnknown }
     } else {
-      _ = try own(account, actor.acting, stamp, users, shared)
+      _ = try ownAccount(account, actor.acting, stamp, users, shared)
     }
     guard let chain = networks.chain(network) else { throw .networkClosed }
     if !chain.sharedAddress.isEmpty {
@@ -160,7 +160,7 @@ extension FundingState {
       // The id is derived from the first spelling.
       deposit.transaction = old.transaction
       (deposit.seenAt, deposit.updatedAt) = (old.seenAt, old.updatedAt)
-    } else if let state = try ending(of: deposit.id, record, isGone: isGone) {
+    } else if let state = try finalState(of: deposit.id, record, isGone: isGone) {
       deposit.state = state
       return .deposit(deposit)
     }
@@ -169,7 +169,7 @@ extension FundingState {
     if deposit == old || (old == nil && deposit.state == .gone) { return .deposit(deposit) }
     if deposit.state == .credited { try checkCredit(deposit, shared) }
     guard old != nil || deposits.count < Self.depositsMax else { throw .limitReached }
-    try checkMovementRoom(users)
+    try checkMovementLimit(users)
     deposit.seenAt = old?.seenAt ?? stamp
     deposit.updatedAt = stamp
     finish(deposit, insteadOf: old, record, &shared, &events)
@@ -177,7 +177,7 @@ extension FundingState {
   }
 
   /// Returns the final state of a deposit that is not pending, or `nil` if it is new.
-  private func ending(
+  private func finalState(
     of id: String, _ record: FundsRecord, isGone: Bool
   ) throws(Rejection) -> DepositState? {
     switch movements.find(.deposit, id, record) {

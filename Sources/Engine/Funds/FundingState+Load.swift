@@ -20,7 +20,8 @@ extension FundingState {
       else { throw .invalid("payee row") }
       payees.add(
         PayeeEntry(
-          number: payee.number, mark: PayeeEntry.mark(payee.network, payee.address, payee.tag),
+          number: payee.number,
+          fingerprint: PayeeEntry.fingerprint(payee.network, payee.address, payee.tag),
           usableFrom: payee.usableFrom, hash: hash), to: payee.account)
     }
     try shared.each(rows, RowKind.address) { shared, key, value, _ throws(WireError) in

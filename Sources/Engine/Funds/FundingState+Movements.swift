@@ -28,7 +28,7 @@ extension FundingState {
     else {
       throw .amountInvalid
     }
-    try checkMovementRoom(users)
+    try checkMovementLimit(users)
     shared.ledger.transfer(
       deposit.asset, from: AccountTable.custody, to: account, amount: deposit.amount)
     book(.deposit, deposit.id, record, &shared)
@@ -53,7 +53,7 @@ extension FundingState {
     else {
       throw .insufficientBalance
     }
-    try checkMovementRoom(users)
+    try checkMovementLimit(users)
     shared.ledger.transfer(
       withdrawal.asset, from: account, to: AccountTable.custody, amount: withdrawal.amount)
     book(.withdraw, withdrawal.id, record, &shared)
@@ -80,8 +80,8 @@ extension FundingState {
     guard transfer.amount <= shared.ledger.free(from, transfer.asset) else {
       throw .insufficientBalance
     }
-    try checkMovementRoom(users)
-    let payee = shared.injector.has(.transferAstray) ? AccountTable.fees : to
+    try checkMovementLimit(users)
+    let payee = shared.injector.has(.transferMisdirected) ? AccountTable.fees : to
     shared.ledger.transfer(transfer.asset, from: from, to: payee, amount: transfer.amount)
     book(.transfer, transfer.id, record, &shared)
     emitMovement(transfer.from, transfer.asset, -transfer.amount, transfer.id, stamp, &events)
@@ -98,11 +98,11 @@ extension FundingState {
   ) throws(Rejection) {
     if key == .admin { return }
     let state = try users.activeKeyState(key, stamp, shared)
-    let own = shared.accounts.id(state.account)
+    let ownAccount = shared.accounts.id(state.account)
     let parents = (from: parent(transfer.from, shared), to: parent(transfer.to, shared))
-    let isFromOwn = transfer.from == own || parents.from == own
-    let isToOwn = transfer.to == own || parents.to == own
-    let isToParent = transfer.from == own && parents.from == transfer.to
+    let isFromOwn = transfer.from == ownAccount || parents.from == ownAccount
+    let isToOwn = transfer.to == ownAccount || parents.to == ownAccount
+    let isToParent = transfer.from == ownAccount && parents.from == transfer.to
     guard state.permissions.contains(.transfer), isFromOwn, isToOwn || isToParent else {
       throw .permissionMissing
     }
@@ -146,7 +146,7 @@ extension FundingState {
   }
 
   /// Rejects a new movement once `policy.movementsMax` is reached.
-  func checkMovementRoom(_ users: borrowing UserState) throws(Rejection) {
+  func checkMovementLimit(_ users: borrowing UserState) throws(Rejection) {
     guard movements.count < Int(users.policy.movementsMax) else { throw .limitReached }
   }
 

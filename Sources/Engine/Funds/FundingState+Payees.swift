@@ -17,8 +17,8 @@ extension FundingState {
       Names.isPrintable(add.tag, (network.needsTag ? 1 : 0)...network.tagMax),
       add.label.count <= Payee.labelMax
     else { throw .invalidDefinition }
-    let mark = PayeeEntry.mark(add.network, add.address, add.tag)
-    guard payees.find(account, mark) == nil else { throw .payeeExists }
+    let fingerprint = PayeeEntry.fingerprint(add.network, add.address, add.tag)
+    guard payees.find(account, fingerprint) == nil else { throw .payeeExists }
     guard payees.count(account) < Payee.countMax else { throw .payeesFull }
     // This command's audit record will have the next number.
     let payee = Payee(
@@ -29,7 +29,8 @@ extension FundingState {
       EngineRows.payeeKey(account, payee.number), EngineRows.row(payee), replacing: 0)
     payees.add(
       PayeeEntry(
-        number: payee.number, mark: mark, usableFrom: payee.usableFrom, hash: hash), to: account)
+        number: payee.number, fingerprint: fingerprint, usableFrom: payee.usableFrom, hash: hash),
+      to: account)
     return .payee(number: payee.number, usableFrom: payee.usableFrom)
   }
 

@@ -34,7 +34,7 @@ extension FundingState {
       throw .insufficientBalance
     }
     guard withdrawals.all.count < OpenWithdrawals.countMax else { throw .limitReached }
-    try checkMovementRoom(users)
+    try checkMovementLimit(users)
     shared.ledger.hold(account, request.asset, amount: request.amount + request.fee)
     let withdrawal = Withdrawal(
       id: request.id, account: request.account, asset: request.asset, amount: request.amount,
@@ -71,7 +71,9 @@ extension FundingState {
     guard let index = withdrawals.index(of: move.id) else {
       // A closed withdrawal's owner is no longer in memory and cannot be checked, so only an
       // operator may repeat the final transition.
-      guard key == .admin, movements.ending(move.id) == move.state else { throw .withdrawalUnknown }
+      guard key == .admin, movements.finalState(move.id) == move.state else {
+        throw .withdrawalUnknown
+      }
       return shared.isAt(Behaviour.people)
         ? statusReply(move.id, move.state, isRepeated: true) : .done
     }
@@ -251,7 +253,7 @@ extension FundingState {
 
   /// Checks that `account` is the key's or session's own account or one of its sub-accounts.
   /// Returns its index and the key's permissions.
-  func own(
+  func ownAccount(
     _ account: AccountID, _ key: KeyID, _ stamp: Int64, _ users: borrowing UserState,
     _ shared: borrowing SharedState
   ) throws(Rejection) -> (account: Int32, permissions: Permissions) {

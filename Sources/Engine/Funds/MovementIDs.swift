@@ -12,7 +12,7 @@ import Schema
 import Wire
 
 /// The result of looking up a movement's id.
-enum FundsBooking {
+enum MovementLookup {
   case new
   /// The id was booked with the same contents. For a closed withdrawal, carries its final state.
   case same(WithdrawalState?)
@@ -38,14 +38,14 @@ struct MovementIDs: ~Copyable {
     UInt64(truncatingIfNeeded: RowHash.chained(key: [], value: row)) & ~7
   }
 
-  func find(_ kind: FundsKind, _ id: String, _ record: FundsRecord) -> FundsBooking {
+  func find(_ kind: FundsKind, _ id: String, _ record: FundsRecord) -> MovementLookup {
     guard let found = contents[Self.fingerprint(kind, id)] else { return .new }
     guard found & ~7 == Self.fingerprint(of: record) else { return .other }
     return .same(WithdrawalState(rawValue: UInt8(found & 7)))
   }
 
   /// Returns a withdrawal's final state, or `nil` if it is open or unknown.
-  func ending(_ id: String) -> WithdrawalState? {
+  func finalState(_ id: String) -> WithdrawalState? {
     contents[Self.fingerprint(.request, id)].flatMap { WithdrawalState(rawValue: UInt8($0 & 7)) }
   }
 

@@ -10,12 +10,12 @@ import Wire
 /// An entry of an address book.
 struct PayeeEntry {
   var number: UInt64
-  var mark: ShortHash
+  var fingerprint: ShortHash
   var usableFrom: Int64
   var hash: UInt128
 
   /// Returns the hash that identifies a network, address and tag.
-  static func mark(_ network: String, _ address: String, _ tag: String) -> ShortHash {
+  static func fingerprint(_ network: String, _ address: String, _ tag: String) -> ShortHash {
     ShortHash(SHA256.of("\(network)\n\(address)\n\(tag)".utf8))
   }
 }
@@ -26,8 +26,8 @@ struct PayeeTable {
 
   func count(_ account: AccountID) -> Int { books[account]?.count ?? 0 }
 
-  func find(_ account: AccountID, _ mark: ShortHash) -> PayeeEntry? {
-    books[account]?.first { $0.mark == mark }
+  func find(_ account: AccountID, _ fingerprint: ShortHash) -> PayeeEntry? {
+    books[account]?.first { $0.fingerprint == fingerprint }
   }
 
   /// Returns an account's entries, oldest first.

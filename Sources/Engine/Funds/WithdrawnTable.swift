@@ -24,7 +24,7 @@ struct WithdrawnTable {
   }
 
   /// The maximum number of expired hours evicted per withdrawal.
-  static let forgottenPerWithdrawal = 16
+  static let evictionsPerWithdrawal = 16
 
   private var sums: [Name: Withdrawn] = [:]
   /// All hourly totals, oldest first.
@@ -45,11 +45,11 @@ struct WithdrawnTable {
   }
 
   /// Returns the distinct owners of the oldest expired hours, examining at most
-  /// `forgottenPerWithdrawal` hours.
-  func forgettable(at stamp: Int64) -> [Name] {
+  /// `evictionsPerWithdrawal` hours.
+  func expired(at stamp: Int64) -> [Name] {
     let first = Withdrawn.hour(of: stamp) - Withdrawn.span + 1
     var names: [Name] = []
-    for expiry in expiries.prefix(Self.forgottenPerWithdrawal) where expiry.hour < first {
+    for expiry in expiries.prefix(Self.evictionsPerWithdrawal) where expiry.hour < first {
       if !names.contains(expiry.name) { names.append(expiry.name) }
     }
     return names

@@ -63,7 +63,7 @@ extension Exchange {
         openTriggers(symbol)
         triggers[Int(symbol)].activations.append(
           Activation(number: number, slot: list, isList: true))
-        symbols.states[symbol].watchers += 1
+        symbols.states[symbol].waitingOrders += 1
         save(list, stamp)
         return
       }
@@ -104,7 +104,7 @@ extension Exchange {
     let account = lists[list].account
     if lists[list].phase == .placing {
       triggers[Int(symbol)].activations.removeAll { $0.isList && $0.slot == list }
-      symbols.states[symbol].watchers -= 1
+      symbols.states[symbol].waitingOrders -= 1
     }
     releaseProceeds(list)
     let isPair = lists[list].isPair
@@ -140,8 +140,8 @@ extension Exchange {
   }
 
   mutating func count(lists change: Int32, _ account: Int32, _ symbol: Int32) {
-    let sheet = shared.accounts.openSheet(account, symbol)
-    shared.accounts.sheets[sheet].lists += change
+    let openOrderList = shared.accounts.ensureOpenOrderList(account, symbol)
+    shared.accounts.openOrderLists[openOrderList].lists += change
     shared.accounts.states[account].openLists += change
   }
 
@@ -223,8 +223,8 @@ extension Exchange {
     let admissions: (OrderAdmission, OrderAdmission)
     do throws(Rejection) {
       admissions = (
-        try evaluate(again(above, types.0), account, stamp, slot: above),
-        try evaluate(again(below, types.1), account, stamp, slot: below)
+        try evaluate(remainderCommand(above, types.0), account, stamp, slot: above),
+        try evaluate(remainderCommand(below, types.1), account, stamp, slot: below)
       )
     } catch {
       halt(lists[list].symbol, after: error, &events)

@@ -57,12 +57,12 @@ extension Exchange {
     let above = list.legs[pair]
     let below = list.legs[pair + 1]
     guard above.side == below.side, above.quantity == below.quantity,
-      Self.isProfit(above.side == .sell ? above.type : below.type),
+      Self.isTakeProfit(above.side == .sell ? above.type : below.type),
       Self.isStop(above.side == .sell ? below.type : above.type)
     else { throw .combinationNotSupported }
   }
 
-  private static func isProfit(_ type: OrderType) -> Bool {
+  private static func isTakeProfit(_ type: OrderType) -> Bool {
     type == .limitMaker || type == .takeProfit || type == .takeProfitLimit
   }
 
@@ -129,12 +129,12 @@ extension Exchange {
       views[0] = run(lists[list].slots[0], first, stamp, &events)
     }
     let counts = shared.accounts.states[account].windows.counts(at: stamp)
-    let told = ListPlaced(
+    let result = ListPlaced(
       list: view, orders: views, fills: fills.array, counts: counts,
       preventions: preventions.array)
     runActivations(symbol, stamp, &events)
     report(&events)
-    return told
+    return result
   }
 
   private mutating func open(
@@ -169,7 +169,7 @@ extension Exchange {
   // Places a leg of a new OCO pair. Neither leg can trade immediately.
   private mutating func place(_ slot: Int32, _ admission: OrderAdmission) {
     if admission.phase == .working {
-      show(slot, admission, left: admission.quantity)
+      addToBook(slot, admission, left: admission.quantity)
     } else {
       wait(slot, admission)
     }

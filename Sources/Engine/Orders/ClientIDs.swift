@@ -79,7 +79,7 @@ struct ClientIDs: ~Copyable {
   func prefetch(_ fingerprint: UInt64) { map.prefetch(fingerprint) }
 
   /// Returns whether the id is still retained at `stamp`.
-  func refuses(_ fingerprint: UInt64, account: Int32, at stamp: Int64) -> Bool {
+  func isRetained(_ fingerprint: UInt64, account: Int32, at stamp: Int64) -> Bool {
     guard let slot = find(fingerprint, account) else { return false }
     return !hasExpired(entries[slot], at: stamp)
   }

@@ -111,13 +111,13 @@ extension Exchange {
     let view = book.orders[view: slot]
     let symbol = book.orders[slot].symbol
     let account = book.orders[slot].account
-    let sheet = shared.accounts.openSheet(account, symbol)
+    let openOrderList = shared.accounts.ensureOpenOrderList(account, symbol)
     if view.type.waitsForPrice {
-      shared.accounts.sheets[sheet].algorithmic += change
+      shared.accounts.openOrderLists[openOrderList].algorithmic += change
       shared.accounts.states[account].openAlgorithmic += change
     }
     if view.extras.terms.icebergQuantity > 0 {
-      shared.accounts.sheets[sheet].icebergs += change
+      shared.accounts.openOrderLists[openOrderList].icebergs += change
       shared.accounts.states[account].openIcebergs += change
     }
   }
@@ -128,19 +128,19 @@ extension Exchange {
     _ account: Int32, _ symbol: Int32, _ more: ConditionalCounts
   ) throws(Rejection) {
     let rules = symbols.states[symbol].filters.rules
-    let sheet = shared.accounts.sheet(account, symbol)
+    let openOrderList = shared.accounts.openOrderList(account, symbol)
     let state = shared.accounts.states[account]
     let all = settings.limits
     func fits(_ there: Int32, _ added: UInt32, _ bound: UInt32) -> Bool {
       added == 0 || bound == 0 || UInt32(there) + added <= bound
     }
-    guard fits(sheet.algorithmic, more.algorithmic, rules.maxAlgoOrders) else {
+    guard fits(openOrderList.algorithmic, more.algorithmic, rules.maxAlgoOrders) else {
       throw .filterMaxAlgoOrders
     }
-    guard fits(sheet.icebergs, more.icebergs, rules.maxIcebergOrders) else {
+    guard fits(openOrderList.icebergs, more.icebergs, rules.maxIcebergOrders) else {
       throw .filterMaxIcebergOrders
     }
-    guard fits(sheet.lists, more.lists, rules.maxOrderLists) else {
+    guard fits(openOrderList.lists, more.lists, rules.maxOrderLists) else {
       throw .filterMaxOrderLists
     }
     guard fits(state.openAlgorithmic, more.algorithmic, all.maxAlgoOrders) else {
@@ -153,7 +153,9 @@ extension Exchange {
       throw .filterExchangeMaxOrderLists
     }
     if more.trailing {
-      guard symbols.states[symbol].watchers < Self.followersMax else { throw .limitReached }
+      guard symbols.states[symbol].waitingOrders < Self.trailingOrdersMax else {
+        throw .limitReached
+      }
     }
   }
 }

@@ -14,14 +14,14 @@ extension Exchange {
   /// Runs the activations that the command caused, directly or indirectly.
   @inline(__always)
   mutating func runActivations(_ symbol: Int32, _ stamp: Int64, _ events: inout EventBatch) {
-    if symbols.states[symbol].watchers > 0 { runWaitingActivations(symbol, stamp, &events) }
+    if symbols.states[symbol].waitingOrders > 0 { runWaitingActivations(symbol, stamp, &events) }
   }
 
   /// Runs activations left over from earlier commands before an order is evaluated. Their effects
   /// and events remain even if the order is rejected.
   @inline(__always)
   mutating func finishActivations(_ market: SymbolID, _ stamp: Int64, _ events: inout EventBatch) {
-    guard let symbol = symbols.index(of: market), symbols.states[symbol].watchers > 0,
+    guard let symbol = symbols.index(of: market), symbols.states[symbol].waitingOrders > 0,
       Int(symbol) < triggers.count, !triggers[Int(symbol)].activations.isEmpty
     else { return }
     runWaitingActivations(symbol, stamp, &events)
@@ -32,24 +32,24 @@ extension Exchange {
     _ symbol: Int32, _ stamp: Int64, _ events: inout EventBatch
   ) {
     openTriggers(symbol)
-    let told = (fills.count, preventions.count)
-    fire(symbol, stamp, &events)
+    let result = (fills.count, preventions.count)
+    checkTriggers(symbol, stamp, &events)
     while activationsRun < activationsMax, symbols.states[symbol].status == .trading,
       let activation = triggers[Int(symbol)].activations.first
     {
       triggers[Int(symbol)].activations.removeFirst()
-      symbols.states[symbol].watchers -= 1
+      symbols.states[symbol].waitingOrders -= 1
       if activation.isList {
         placePending(activation.slot, stamp, &events)
       } else {
         work(fired: activation.slot, stamp, &events)
       }
-      fire(symbol, stamp, &events)
+      checkTriggers(symbol, stamp, &events)
       activationsRun += 1
     }
     // The reply reports only the command's own order.
-    while fills.count > told.0 { _ = fills.popLast() }
-    while preventions.count > told.1 { _ = preventions.popLast() }
+    while fills.count > result.0 { _ = fills.popLast() }
+    while preventions.count > result.1 { _ = preventions.popLast() }
   }
 
   private mutating func work(fired slot: Int32, _ stamp: Int64, _ events: inout EventBatch) {
@@ -68,7 +68,8 @@ extension Exchange {
     _ slot: Int32, type: OrderType, _ stamp: Int64, _ events: inout EventBatch
   ) {
     do throws(Rejection) {
-      let admission = try evaluate(again(slot, type), book.orders[slot].account, stamp, slot: slot)
+      let admission = try evaluate(
+        remainderCommand(slot, type), book.orders[slot].account, stamp, slot: slot)
       start(slot, admission, stamp, &events)
     } catch {
       halt(book.orders[slot].symbol, after: error, &events)
@@ -87,7 +88,7 @@ extension Exchange {
 
   /// Returns a command that would place the remainder of an open order. The iceberg quantity is
   /// capped at the remainder, which can be smaller after an amendment or when selling proceeds.
-  func again(_ slot: Int32, _ type: OrderType) -> PlaceOrder {
+  func remainderCommand(_ slot: Int32, _ type: OrderType) -> PlaceOrder {
     let view = book.orders[view: slot]
     var conditional = view.extras.terms
     conditional.icebergQuantity = min(conditional.icebergQuantity, left(slot))
@@ -133,12 +134,12 @@ extension Exchange {
     var view = book.orders[view: slot]
     var left = admission.quantity
     if !admission.killed { left = match(&view, admission, stamp, &events) }
-    if stays(view, admission, left: left) {
+    if remainderRests(view, admission, left: left) {
       book.orders[view: slot] = view
-      show(slot, admission, left: left)
+      addToBook(slot, admission, left: left)
       return view
     }
-    conclude(&view, admission, left: left, stamp)
+    expireRemainder(&view, admission, left: left, stamp)
     withConditional(slot) { $0.phase = .pending }
     expire(slot, view, stamp, &events)
     return view
@@ -156,7 +157,7 @@ extension Exchange {
   }
 
   /// Locks the funds for an order's remainder and adds it to the book.
-  mutating func show(_ slot: Int32, _ admission: OrderAdmission, left: Int64) {
+  mutating func addToBook(_ slot: Int32, _ admission: OrderAdmission, left: Int64) {
     let iceberg = book.orders[view: slot].extras.terms.icebergQuantity
     let hidden = iceberg > 0 ? max(0, left - iceberg) : 0
     book.orders[slot].remaining = left - hidden

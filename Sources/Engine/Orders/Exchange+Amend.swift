@@ -24,24 +24,24 @@ extension Exchange {
     let before = isPair ? pairHold(list) : held(slot)
     let side = book.orders[view: slot].side
     let symbol = book.orders[slot].symbol
-    if partner >= 0 { _ = lower(partner, to: amend.quantity, nil, stamp, &events) }
-    let amendment = lower(
+    if partner >= 0 { _ = reduceOrder(partner, to: amend.quantity, nil, stamp, &events) }
+    let amendment = reduceOrder(
       slot, to: amend.quantity, (amend.clientOrderID, fingerprint), stamp, &events)
     let view = book.orders[view: slot]
     let isDone = view.quantity <= view.executed + view.extras.prevented
     let after = isPair ? pairHold(list) : isDone ? 0 : held(slot)
     shared.ledger.release(account, heldAsset(side, symbol), amount: before - after)
-    var told: OrderListView?
+    var listView: OrderListView?
     if list >= 0 {
       let leg = Int(conditional(slot)?.leg ?? 0)
       lists[list].texts[leg] = view.clientOrderID
       save(list, stamp)
-      told = lists[list].view(view.account, view.symbol, .updated)
-      if view.clientOrderID != amendment.originalClientOrderID, let told {
-        events.append(.listChanged(told))
+      listView = lists[list].view(view.account, view.symbol, .updated)
+      if view.clientOrderID != amendment.originalClientOrderID, let listView {
+        events.append(.listChanged(listView))
       }
     }
-    var result = Amended(amendment: amendment, list: told)
+    var result = Amended(amendment: amendment, list: listView)
     if isDone {
       var ended = view
       ended.status = .expired
@@ -85,7 +85,7 @@ extension Exchange {
     let fingerprint = ShortText.fingerprint(amend.account, amend.symbol, amend.clientOrderID)
     guard amend.clientOrderID != view.clientOrderID else { return fingerprint }
     if book.orders.find(account, symbol, amend.clientOrderID, fingerprint: fingerprint) != nil
-      || clientIDs.refuses(fingerprint, account: account, at: stamp)
+      || clientIDs.isRetained(fingerprint, account: account, at: stamp)
     {
       throw .duplicateClientOrderID
     }
@@ -114,14 +114,14 @@ extension Exchange {
   }
 
   // Reduces one order and optionally changes its client order id. The caller adjusts the hold.
-  private mutating func lower(
+  private mutating func reduceOrder(
     _ slot: Int32, to quantity: Int64, _ name: (text: ShortText, fingerprint: UInt64)?,
     _ stamp: Int64, _ events: inout EventBatch
   ) -> Amendment {
     let symbol = book.orders[slot].symbol
     let old = book.orders[view: slot]
     let now = max(0, quantity - old.executed - old.extras.prevented)
-    cut(slot, left(slot) - now)
+    reduceRemainder(slot, left(slot) - now)
     book.orders[view: slot].quantity = quantity
     book.orders[view: slot].extras.amendments += 1
     book.orders[view: slot].updatedAt = stamp
@@ -147,7 +147,7 @@ extension Exchange {
   }
 
   // Subtracts `amount` from the order's remainder, hidden quantity first.
-  private mutating func cut(_ slot: Int32, _ amount: Int64) {
+  private mutating func reduceRemainder(_ slot: Int32, _ amount: Int64) {
     precondition(
       amount >= 0 && amount <= left(slot), "an amendment must only reduce the remaining quantity")
     guard phase(slot) == .working else {

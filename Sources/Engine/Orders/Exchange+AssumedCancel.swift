@@ -21,7 +21,7 @@ extension Exchange {
       if phase(slot) == .working {
         book.hide(slot, left: left(slot), &symbols.states[record.symbol])
       }
-      removeFromSheet(record)
+      removeFromOpenOrders(record)
       if book.orders.hasTerms(slot) { count(conditional: slot, by: -1) }
     }
     assumeHoldsReleased(slots, sign: 1)
@@ -33,7 +33,7 @@ extension Exchange {
     for slot in slots.reversed() {
       let symbol = book.orders[slot].symbol
       if book.orders.hasTerms(slot) { count(conditional: slot, by: 1) }
-      restoreToSheet(slot)
+      restoreToOpenOrders(slot)
       if phase(slot) == .working { book.restore(slot, left: left(slot), &symbols.states[symbol]) }
     }
   }
@@ -53,20 +53,20 @@ extension Exchange {
     }
   }
 
-  private mutating func restoreToSheet(_ slot: Int32) {
+  private mutating func restoreToOpenOrders(_ slot: Int32) {
     let record = book.orders[slot]
-    let sheet = shared.accounts.openSheet(record.account, record.symbol)
-    if record.sheetOlder >= 0 {
-      book.orders[record.sheetOlder].sheetNewer = slot
+    let openOrderList = shared.accounts.ensureOpenOrderList(record.account, record.symbol)
+    if record.previousOpenOrder >= 0 {
+      book.orders[record.previousOpenOrder].nextOpenOrder = slot
     } else {
-      shared.accounts.sheets[sheet].head = slot
+      shared.accounts.openOrderLists[openOrderList].head = slot
     }
-    if record.sheetNewer >= 0 {
-      book.orders[record.sheetNewer].sheetOlder = slot
+    if record.nextOpenOrder >= 0 {
+      book.orders[record.nextOpenOrder].previousOpenOrder = slot
     } else {
-      shared.accounts.sheets[sheet].tail = slot
+      shared.accounts.openOrderLists[openOrderList].tail = slot
     }
-    shared.accounts.sheets[sheet].count += 1
+    shared.accounts.openOrderLists[openOrderList].count += 1
     shared.accounts.states[record.account].openOrders += 1
   }
 }

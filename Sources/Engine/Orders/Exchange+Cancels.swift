@@ -29,12 +29,12 @@ extension Exchange {
     _ cancel: CancelAllOrders, _ account: Int32, _ stamp: Int64, _ events: inout EventBatch
   ) throws(Rejection) -> Reply {
     guard let symbol = symbols.index(of: cancel.symbol) else { throw .symbolUnknown }
-    let sheet = shared.accounts.sheet(account, symbol)
-    guard sheet.count > 0 else { throw .noOpenOrders }
+    let openOrderList = shared.accounts.openOrderList(account, symbol)
+    guard openOrderList.count > 0 else { throw .noOpenOrders }
     var all: [Cancelled] = []
     var ended: [OrderListView] = []
-    all.reserveCapacity(Int(sheet.count))
-    var slot = sheet.head
+    all.reserveCapacity(Int(openOrderList.count))
+    var slot = openOrderList.head
     while slot >= 0 {
       if let conditional = conditional(slot), conditional.list >= 0 {
         let list = self.cancel(
@@ -45,7 +45,7 @@ extension Exchange {
         all.append(end(slot, cancel.cancelClientOrderID, stamp, &events))
       }
       // Cancelling a list can close several orders, so restart from the oldest remaining one.
-      slot = shared.accounts.sheet(account, symbol).head
+      slot = shared.accounts.openOrderList(account, symbol).head
     }
     runActivations(symbol, stamp, &events)
     report(&events)
@@ -110,6 +110,6 @@ extension Exchange {
     view.updatedAt = stamp
     close(slot, side: view.side, stamp)
     events.noteClosed(&view, cancelID)
-    if injector.has(.toldTwice) { events.noteClosed(&view, cancelID) }
+    if injector.has(.cancelReportedTwice) { events.noteClosed(&view, cancelID) }
   }
 }

@@ -69,7 +69,7 @@ extension Exchange {
     if order.conditional.stopPrice != 0 { try filters.checkPrice(order.conditional.stopPrice) }
     if order.conditional.trailingDelta != 0 {
       try filters.rules.checkTrailing(
-        delta: order.conditional.trailingDelta, isAbove: Self.firesAbove(order.side, order.type))
+        delta: order.conditional.trailingDelta, isAbove: Self.triggersAbove(order.side, order.type))
     }
   }
 
@@ -147,7 +147,7 @@ extension Exchange {
     let stop = order.conditional.stopPrice
     let last = symbols.states[symbol].counters.lastPrice
     if stop > 0, last > 0 {
-      let isMet = Self.firesAbove(order.side, order.type) ? last >= stop : last <= stop
+      let isMet = Self.triggersAbove(order.side, order.type) ? last >= stop : last <= stop
       guard !isMet else { throw .wouldTriggerImmediately }
     }
     admission.phase = stop > 0 ? .waiting : .following

@@ -107,7 +107,7 @@ extension Exchange {
       guard isDone, shared.accounts.states[due.account].openOrders > 0 else { break }
       // Scanning 64 symbols costs about as much as one cancel.
       if symbol % 64 == 63 { left -= 1 }
-      var slot = shared.accounts.sheet(due.account, symbol).head
+      var slot = shared.accounts.openOrderList(due.account, symbol).head
       guard slot >= 0 else { continue }
       // Orders are listed oldest first.
       while slot >= 0, book.orders[view: slot].createdAt < due.deadline {
@@ -121,10 +121,10 @@ extension Exchange {
         } else {
           _ = end(slot, Self.countdownName, stamp, &events)
         }
-        slot = shared.accounts.sheet(due.account, symbol).head
+        slot = shared.accounts.openOrderList(due.account, symbol).head
       }
       runActivations(symbol, stamp, &events)
-      if injector.has(.countdownSpares) { break }
+      if injector.has(.countdownSkipsSymbols) { break }
     }
     return isDone
   }

@@ -34,7 +34,7 @@ struct OrderAdmission {
   var expiry: ExpiryReason
   /// Whether the book cannot satisfy a MARKET order by quote quantity. The order then expires even
   /// though all of `quantity` trades.
-  var ranDry = false
+  var exhaustedBook = false
   /// The order's initial phase.
   var phase = OrderPhase.working
   /// Set for conditional orders; see `ConditionalState`.
@@ -75,7 +75,7 @@ extension Exchange {
     admission.fingerprint = fingerprint
     try checkID(order, fingerprint, account, symbol, stamp)
     if injector.has(.strategyMatters), order.strategyID != 0 { admission.rests = false }
-    try checkSound(admission, order.side)
+    try checkConsistency(admission, order.side)
     try plan(order, &admission, stamp)
     if injector.has(.bookCrossed), order.type == .limit, admission.rests { admission.killed = true }
     return admission
@@ -93,7 +93,7 @@ extension Exchange {
     try checkRules(order, account, symbol, stamp, excluding: slot)
     admission.range = executionRange(order.side, symbol, stamp)
     admission.mode = order.selfTradePrevention ?? symbols.states[symbol].selfTrade.standard
-    try checkSound(admission, order.side)
+    try checkConsistency(admission, order.side)
     try plan(order, &admission, stamp)
     return admission
   }
@@ -146,7 +146,7 @@ extension Exchange {
     let open = book.orders.find(
       account, symbol, order.clientOrderID, fingerprint: fingerprint)
     if (open != nil && !injector.has(.openIDTaken))
-      || clientIDs.refuses(fingerprint, account: account, at: stamp)
+      || clientIDs.isRetained(fingerprint, account: account, at: stamp)
     {
       throw .duplicateClientOrderID
     }
@@ -209,7 +209,7 @@ extension Exchange {
     }
     guard counts.inDay + orders <= limits.perDay else { throw .tooManyOrdersDay }
     guard rests else { return }
-    let open = shared.accounts.sheet(account, symbol).count
+    let open = shared.accounts.openOrderList(account, symbol).count
     let filter = symbols.states[symbol].filters.maxOpenOrders
     let limit = filter == 0 ? SymbolFilters.openOrdersMax : min(filter, SymbolFilters.openOrdersMax)
     guard UInt32(open) + orders <= limit else { throw .filterMaxOpenOrders }
@@ -236,12 +236,12 @@ extension Exchange {
     var left = admission.quantity
     if !admission.killed { left = match(&view, admission, stamp, &events) }
     let isPlain = view.isPlain
-    if stays(view, admission, left: left) {
+    if remainderRests(view, admission, left: left) {
       if order.conditional.isPlain {
         rest(&view, isPlain, admission, left: left)
       } else {
         let slot = add(view, nil, admission.symbol, admission.fingerprint)
-        show(slot, admission, left: left)
+        addToBook(slot, admission, left: left)
       }
       if injector.has(.improvementKept), view.side == .buy, view.executed > 0,
         shared.ledger.free(admission.account, heldAsset(.buy, admission.symbol)) > 0
@@ -249,7 +249,7 @@ extension Exchange {
         shared.ledger.hold(admission.account, heldAsset(.buy, admission.symbol), amount: 1)
       }
     } else {
-      conclude(&view, admission, left: left, stamp)
+      expireRemainder(&view, admission, left: left, stamp)
       if view.status != .filled {
         events.noteClosed(&view, .empty)
       }
@@ -261,7 +261,7 @@ extension Exchange {
   }
 
   // Stores an unconditional order's remainder, locks its funds and adds it to the book. This is a
-  // fast path that combines `add` and `show`.
+  // fast path that combines `add` and `addToBook`.
   @inline(__always)
   private mutating func rest(
     _ view: inout OrderView, _ isPlain: Bool, _ admission: OrderAdmission, left: Int64
@@ -274,7 +274,7 @@ extension Exchange {
         symbol: symbol), &view, isPlain: isPlain, priority: nextQueuePriority(symbol),
       fingerprint: admission.fingerprint)
     book.orders.markDirty(slot)
-    addToSheet(slot, admission.account, symbol)
+    addToOpenOrders(slot, admission.account, symbol)
     let amount =
       isWhole && admission.needed >= 0
       ? admission.needed : hold(view.side, price: view.price, left: left, symbol)
@@ -285,18 +285,19 @@ extension Exchange {
 
   /// Returns whether the order's remainder rests in the book after matching.
   @inline(__always)
-  func stays(_ view: OrderView, _ admission: OrderAdmission, left: Int64) -> Bool {
+  func remainderRests(_ view: OrderView, _ admission: OrderAdmission, left: Int64) -> Bool {
     left > 0 && admission.rests && view.status != .expiredInMatch
       && !isStoppedByRange(view.side, admission)
   }
 
   /// Expires the remainder of an order that does not rest.
-  func conclude(
+  func expireRemainder(
     _ view: inout OrderView, _ admission: OrderAdmission, left: Int64, _ stamp: Int64
   ) {
-    guard view.status != .expiredInMatch, left > 0 || admission.ranDry || view.status == .new
+    guard view.status != .expiredInMatch, left > 0 || admission.exhaustedBook || view.status == .new
     else { return }
-    let isOutOfRange = (left > 0 || admission.ranDry) && isStoppedByRange(view.side, admission)
+    let isOutOfRange =
+      (left > 0 || admission.exhaustedBook) && isStoppedByRange(view.side, admission)
     view.status = .expired
     view.expiryReason = isOutOfRange ? .executionRulePriceRangeExceeded : admission.expiry
     view.updatedAt = stamp
@@ -360,7 +361,7 @@ extension Exchange {
         symbol: symbol), view, priority: 0, fingerprint: fingerprint)
     book.orders.markDirty(slot)
     if let state { withConditional(slot) { $0 = state } }
-    addToSheet(slot, account, symbol)
+    addToOpenOrders(slot, account, symbol)
     if !view.extras.terms.isPlain { count(conditional: slot, by: 1) }
     return slot
   }
@@ -390,36 +391,36 @@ extension Exchange {
   }
 
   // Appends to the account's open orders on the symbol.
-  mutating func addToSheet(_ slot: Int32, _ account: Int32, _ symbol: Int32) {
-    let sheet = shared.accounts.openSheet(account, symbol)
-    let tail = shared.accounts.sheets[sheet].tail
-    book.orders[slot].sheetOlder = tail
-    book.orders[slot].sheetNewer = -1
+  mutating func addToOpenOrders(_ slot: Int32, _ account: Int32, _ symbol: Int32) {
+    let openOrderList = shared.accounts.ensureOpenOrderList(account, symbol)
+    let tail = shared.accounts.openOrderLists[openOrderList].tail
+    book.orders[slot].previousOpenOrder = tail
+    book.orders[slot].nextOpenOrder = -1
     if tail >= 0 {
-      book.orders[tail].sheetNewer = slot
+      book.orders[tail].nextOpenOrder = slot
     } else {
-      shared.accounts.sheets[sheet].head = slot
+      shared.accounts.openOrderLists[openOrderList].head = slot
     }
-    shared.accounts.sheets[sheet].tail = slot
-    shared.accounts.sheets[sheet].count += 1
+    shared.accounts.openOrderLists[openOrderList].tail = slot
+    shared.accounts.openOrderLists[openOrderList].count += 1
     shared.accounts.states[account].openOrders += 1
   }
 
   // Removes an order from the account's open orders on the symbol. The order keeps its own links.
   @inline(__always)
-  mutating func removeFromSheet(_ record: OrderRecord) {
-    let sheet = shared.accounts.openSheet(record.account, record.symbol)
-    if record.sheetOlder >= 0 {
-      book.orders[record.sheetOlder].sheetNewer = record.sheetNewer
+  mutating func removeFromOpenOrders(_ record: OrderRecord) {
+    let openOrderList = shared.accounts.ensureOpenOrderList(record.account, record.symbol)
+    if record.previousOpenOrder >= 0 {
+      book.orders[record.previousOpenOrder].nextOpenOrder = record.nextOpenOrder
     } else {
-      shared.accounts.sheets[sheet].head = record.sheetNewer
+      shared.accounts.openOrderLists[openOrderList].head = record.nextOpenOrder
     }
-    if record.sheetNewer >= 0 {
-      book.orders[record.sheetNewer].sheetOlder = record.sheetOlder
+    if record.nextOpenOrder >= 0 {
+      book.orders[record.nextOpenOrder].previousOpenOrder = record.previousOpenOrder
     } else {
-      shared.accounts.sheets[sheet].tail = record.sheetOlder
+      shared.accounts.openOrderLists[openOrderList].tail = record.previousOpenOrder
     }
-    shared.accounts.sheets[sheet].count -= 1
+    shared.accounts.openOrderLists[openOrderList].count -= 1
     shared.accounts.states[record.account].openOrders -= 1
   }
 
@@ -435,7 +436,7 @@ extension Exchange {
     } else {
       detach(slot, record.conditional, side)
     }
-    removeFromSheet(record)
+    removeFromOpenOrders(record)
     deleteRow(ofOrder: slot)
     let fingerprint = book.orders.remove(slot)
     if injector.has(.slotLeaked) { book.orders.forgetFree() }

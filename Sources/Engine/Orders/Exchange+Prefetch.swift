@@ -13,7 +13,7 @@ extension Exchange {
   public static let prefetchDistance = 32
 
   /// The orders likely to be removed from the book.
-  private struct Leaving: ~Copyable {
+  private struct LikelyRemovals: ~Copyable {
     var slots = InlineArray<32, Int32>(repeating: -1)
     var count = 0
 
@@ -41,7 +41,7 @@ extension Exchange {
       case .other: break
       }
     }
-    var leaving = Leaving()
+    var leaving = LikelyRemovals()
     for position in positions {
       let index = Int(batch.items[position].index)
       switch batch.items[position].column {
@@ -93,14 +93,14 @@ extension Exchange {
     else {
       return nil
     }
-    shared.accounts.prefetchSheet(account, symbol)
+    shared.accounts.prefetchOpenOrders(account, symbol)
     shared.ledger.prefetch(account, symbols.states[symbol].base)
     shared.ledger.prefetch(account, symbols.states[symbol].quote)
     return symbol
   }
 
   @inline(__always)
-  private func prefetchDetails(_ order: PlaceOrder, _ leaving: inout Leaving) {
+  private func prefetchDetails(_ order: PlaceOrder, _ leaving: inout LikelyRemovals) {
     guard let symbol = prefetchDetails(order.symbol, order.account) else { return }
     let best = bestOpposite(order.side, symbol)
     guard best >= 0,
@@ -118,7 +118,7 @@ extension Exchange {
   }
 
   @inline(__always)
-  private func prefetchDetails(_ cancel: CancelOrder, _ leaving: inout Leaving) {
+  private func prefetchDetails(_ cancel: CancelOrder, _ leaving: inout LikelyRemovals) {
     guard let symbol = prefetchDetails(cancel.symbol, cancel.account) else { return }
     guard let id = cancel.orderID else { return }
     let slot = book.orders.guess(symbol, id)

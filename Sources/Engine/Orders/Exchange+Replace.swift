@@ -133,11 +133,11 @@ extension Exchange {
     _ replace: CancelReplace, _ reason: Rejection, _ overLimit: Rejection?, _ account: Int32,
     _ stamp: Int64, _ events: inout EventBatch
   ) -> Replaced {
-    guard replace.mode == .allowFailure || injector.has(.replaceGoesOn) else {
+    guard replace.mode == .allowFailure || injector.has(.replaceContinues) else {
       // Binance counts the new order even though it was not attempted.
       if overLimit == nil { shared.accounts.countOrder(account, at: stamp) }
-      let told = isAt(Behaviour.toldOrderLimits) ? overLimit : nil
-      return Replaced(cancel: .failed(reason), order: told.map { .failed($0) } ?? .notAttempted)
+      let result = isAt(Behaviour.toldOrderLimits) ? overLimit : nil
+      return Replaced(cancel: .failed(reason), order: result.map { .failed($0) } ?? .notAttempted)
     }
     if let overLimit { return Replaced(cancel: .failed(reason), order: .failed(overLimit)) }
     let placed = attempt(replace.order, account, stamp, &events)
@@ -152,11 +152,11 @@ extension Exchange {
       let admission = try admit(order, fingerprint, account, stamp)
       var view = OrderView.blank
       let placed = execute(order, admission, stamp, &events, into: &view)
-      let told = (fills.array, preventions.array)
+      let result = (fills.array, preventions.array)
       runActivations(admission.symbol, stamp, &events)
       return .placed(
         Placed(
-          order: view, fills: told.0, counts: placed.counts, preventions: told.1))
+          order: view, fills: result.0, counts: placed.counts, preventions: result.1))
     } catch {
       if let symbol = symbols.index(of: order.symbol) { halt(symbol, after: error, &events) }
       return .failed(error)

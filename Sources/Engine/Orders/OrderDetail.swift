@@ -53,7 +53,7 @@ struct OrderDetail {
   private var makerRate: UInt32
   private var takerRate: UInt32
   /// The index of the order's rare fields, or -1.
-  var rarities: Int32 = -1
+  var rareFields: Int32 = -1
   private var price: Int64
   private var quantity: Int64
   private var executed: Int64
@@ -98,9 +98,9 @@ struct OrderDetail {
   /// Updates the common fields from a view of the same order.
   @inline(__always)
   mutating func take(_ view: OrderView) {
-    let rarities = rarities
+    let rareFields = rareFields
     self = OrderDetail(view, priority: priority, fingerprint: fingerprint, hash: hash)
-    self.rarities = rarities
+    self.rareFields = rareFields
   }
 
   /// Applies a fill to an order without rare fields.

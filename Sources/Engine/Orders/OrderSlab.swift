@@ -22,8 +22,8 @@ struct OrderRecord {
   var older: Int32 = -1
   var newer: Int32 = -1
   /// The order's neighbours among the account's open orders on the symbol.
-  var sheetOlder: Int32 = -1
-  var sheetNewer: Int32 = -1
+  var previousOpenOrder: Int32 = -1
+  var nextOpenOrder: Int32 = -1
   /// The index of the conditional state, or -1 for an unconditional order.
   var conditional: Int32 = -1
   let side: Side
@@ -46,7 +46,7 @@ struct OrderRecord {
 struct OrderSlab: ~Copyable {
   private var records = Slab<OrderRecord>(capacity: 1024)
   private var details = Slab<OrderDetail>(capacity: 1024)
-  private var rarities = Slab<RareOrderFields>(capacity: 16)
+  private var rareFields = Slab<RareOrderFields>(capacity: 16)
   private var byID = SlotMap(bits: 11)
   private var byClientID = SlotMap(bits: 11)
   /// Slots whose rows are out of date.
@@ -83,25 +83,25 @@ struct OrderSlab: ~Copyable {
   /// True if the order is conditional.
   @inline(__always)
   func hasTerms(_ slot: Int32) -> Bool {
-    let index = details[slot].rarities
-    return index >= 0 && !rarities[index].extras.terms.isPlain
+    let index = details[slot].rareFields
+    return index >= 0 && !rareFields[index].extras.terms.isPlain
   }
 
   @inline(__always)
   private mutating func put(_ view: OrderView, _ slot: Int32) {
     details[slot].take(view)
-    if details[slot].rarities >= 0 || !view.isPlain {
-      putRarities(RareOrderFields(of: view), slot)
+    if details[slot].rareFields >= 0 || !view.isPlain {
+      putRareFields(RareOrderFields(of: view), slot)
     }
   }
 
   @inline(never)
-  private mutating func putRarities(_ rare: RareOrderFields, _ slot: Int32) {
-    let index = details[slot].rarities
+  private mutating func putRareFields(_ rare: RareOrderFields, _ slot: Int32) {
+    let index = details[slot].rareFields
     if index >= 0 {
-      rarities[index] = rare
+      rareFields[index] = rare
     } else {
-      details[slot].rarities = rarities.allocate(rare)
+      details[slot].rareFields = rareFields.allocate(rare)
     }
   }
 
@@ -110,7 +110,7 @@ struct OrderSlab: ~Copyable {
   mutating func fill(
     _ slot: Int32, _ quantity: Int64, _ quote: Int64, isDone: Bool, _ stamp: Int64
   ) {
-    if details[slot].rarities < 0 {
+    if details[slot].rareFields < 0 {
       details[slot].fill(quantity, quote, isDone: isDone, stamp)
     } else {
       self[view: slot].fill(quantity, quote, isDone: isDone, stamp)
@@ -124,15 +124,15 @@ struct OrderSlab: ~Copyable {
   @inline(__always)
   func view(_ slot: Int32) -> OrderView {
     var view = details[slot].view(records[slot])
-    let index = details[slot].rarities
-    if index >= 0 { rarities[index].complete(&view) }
+    let index = details[slot].rareFields
+    if index >= 0 { rareFields[index].complete(&view) }
     return view
   }
 
   /// Returns whether the order has no rare fields. `view` must be the order in `slot`.
   @inline(__always)
   func isPlain(_ slot: Int32, _ view: OrderView) -> Bool {
-    details[slot].rarities < 0 || view.isPlain
+    details[slot].rareFields < 0 || view.isPlain
   }
 
   /// Adds an open order. The caller links it into its queues.
@@ -155,7 +155,7 @@ struct OrderSlab: ~Copyable {
     let slot = records.allocate(record, keeping: { $0.dirty = $1.dirty })
     details.follow(slot)
     details[slot] = OrderDetail(view, priority: priority, fingerprint: fingerprint, hash: hash)
-    if !isPlain { putRarities(RareOrderFields(of: view), slot) }
+    if !isPlain { putRareFields(RareOrderFields(of: view), slot) }
     byID.insert(Self.hash(record.symbol, record.id), slot)
     byClientID.insert(fingerprint, slot)
     return slot
@@ -170,7 +170,7 @@ struct OrderSlab: ~Copyable {
     byClientID.remove(fingerprint, slot)
     records[slot].live = false
     records.release(slot)
-    if details[slot].rarities >= 0 { rarities.release(details[slot].rarities) }
+    if details[slot].rareFields >= 0 { rareFields.release(details[slot].rareFields) }
     return fingerprint
   }
 
@@ -270,8 +270,8 @@ struct OrderSlab: ~Copyable {
   func prefetchNeighbours(_ slot: Int32) {
     records.prefetch(records[slot].older)
     records.prefetch(records[slot].newer)
-    records.prefetch(records[slot].sheetOlder)
-    records.prefetch(records[slot].sheetNewer)
+    records.prefetch(records[slot].previousOpenOrder)
+    records.prefetch(records[slot].nextOpenOrder)
     byClientID.prefetch(details[slot].fingerprint)
     byID.prefetch(Self.hash(records[slot].symbol, records[slot].id))
   }

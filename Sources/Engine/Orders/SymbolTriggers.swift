@@ -25,7 +25,7 @@ struct SymbolTriggers {
   var above = Ladder()
   /// Orders that trigger at or below their stop price, highest first.
   var below = Ladder()
-  var followers: [Int32] = []
+  var trailingOrders: [Int32] = []
   var activations: [Activation] = []
   /// The trade prices since the last trigger check, without consecutive duplicates.
   var prices: [Int64] = []
@@ -36,10 +36,10 @@ extension Exchange {
   public static let activationsPerCommandMax = 1_000
   /// A symbol rejects new trailing orders once this many orders are waiting, because each trade may
   /// have to check all of them.
-  static let followersMax: Int32 = 10_000
+  static let trailingOrdersMax: Int32 = 10_000
 
   /// Returns whether an order of this side and type triggers at or above its stop price.
-  static func firesAbove(_ side: Side, _ type: OrderType) -> Bool {
+  static func triggersAbove(_ side: Side, _ type: OrderType) -> Bool {
     let isStopLoss = type == .stopLoss || type == .stopLossLimit
     return isStopLoss == (side == .buy)
   }
@@ -48,16 +48,16 @@ extension Exchange {
   mutating func park(_ slot: Int32, _ phase: OrderPhase) {
     let symbol = book.orders[slot].symbol
     openTriggers(symbol)
-    symbols.states[symbol].watchers += 1
+    symbols.states[symbol].waitingOrders += 1
     guard phase == .waiting else {
-      triggers[Int(symbol)].followers.append(slot)
+      triggers[Int(symbol)].trailingOrders.append(slot)
       return
     }
     let view = book.orders[view: slot]
     let price = view.extras.terms.stopPrice
     let tick = UInt64(price / symbols.states[symbol].filters.tickSize)
     let level =
-      Self.firesAbove(view.side, view.type)
+      Self.triggersAbove(view.side, view.type)
       ? book.levels.findOrInsert(
         &triggers[Int(symbol)].above, tick: tick, price: price, side: .sell)
       : book.levels.findOrInsert(
@@ -75,19 +75,19 @@ extension Exchange {
       book.unlink(book.orders[slot])
       if book.levels[level].count == 0 {
         let view = book.orders[view: slot]
-        if Self.firesAbove(view.side, view.type) {
+        if Self.triggersAbove(view.side, view.type) {
           book.levels.remove(&triggers[Int(symbol)].above, level)
         } else {
           book.levels.remove(&triggers[Int(symbol)].below, level)
         }
       }
       book.orders[slot].level = -1
-    case .following: triggers[Int(symbol)].followers.removeAll { $0 == slot }
+    case .following: triggers[Int(symbol)].trailingOrders.removeAll { $0 == slot }
     case .fired: triggers[Int(symbol)].activations.removeAll { $0.slot == slot && !$0.isList }
     }
-    symbols.states[symbol].watchers -= 1
+    symbols.states[symbol].waitingOrders -= 1
     // Later orders must not be triggered by earlier prices.
-    if symbols.states[symbol].watchers == 0 { triggers[Int(symbol)].prices.removeAll() }
+    if symbols.states[symbol].waitingOrders == 0 { triggers[Int(symbol)].prices.removeAll() }
   }
 
   mutating func openTriggers(_ symbol: Int32) {
@@ -103,12 +103,12 @@ extension Exchange {
   }
 
   /// Processes the recorded trade prices, updating trailing extremes and triggering orders.
-  mutating func fire(_ symbol: Int32, _ stamp: Int64, _ events: inout EventBatch) {
+  mutating func checkTriggers(_ symbol: Int32, _ stamp: Int64, _ events: inout EventBatch) {
     guard Int(symbol) < triggers.count, !triggers[Int(symbol)].prices.isEmpty else { return }
     var met: [Int32] = []
     let prices = triggers[Int(symbol)].prices
     for price in prices {
-      follow(symbol, price, &met)
+      updateTrailing(symbol, price, &met)
       var reached: [Int32] = []
       while let slot = first(symbol, metBy: price) {
         unpark(slot, .waiting)
@@ -118,7 +118,7 @@ extension Exchange {
       for slot in reached {
         if book.orders[view: slot].extras.terms.trailingDelta == 0 {
           met.append(slot)
-          symbols.states[symbol].watchers += 1
+          symbols.states[symbol].waitingOrders += 1
           withConditional(slot) { $0.phase = .fired }
         } else {
           start(following: slot, price, stamp, &events)
@@ -179,16 +179,16 @@ extension Exchange {
   }
 
   // Updates the trailing extremes and removes the orders whose price has reversed far enough.
-  private mutating func follow(_ symbol: Int32, _ price: Int64, _ met: inout [Int32]) {
-    let followers = triggers[Int(symbol)].followers
-    guard !followers.isEmpty else { return }
+  private mutating func updateTrailing(_ symbol: Int32, _ price: Int64, _ met: inout [Int32]) {
+    let trailingOrders = triggers[Int(symbol)].trailingOrders
+    guard !trailingOrders.isEmpty else { return }
     var firing = false
-    for slot in followers {
+    for slot in trailingOrders {
       let view = book.orders[view: slot]
       let extreme = conditional(slot)?.extreme ?? 0
       let isBetter = view.side == .sell ? price > extreme : price < extreme
       let delta = view.extras.terms.trailingDelta
-      let isMet = extreme > 0 && !isBetter && Self.hasTurned(view.side, extreme, price, delta)
+      let isMet = extreme > 0 && !isBetter && Self.hasReversed(view.side, extreme, price, delta)
       if extreme == 0 || isBetter || (injector.has(.trailingBack) && !isMet) {
         withConditional(slot) { $0.extreme = price }
       } else if isMet {
@@ -198,11 +198,11 @@ extension Exchange {
       }
     }
     guard firing else { return }
-    triggers[Int(symbol)].followers = followers.filter { phase($0) == .following }
+    triggers[Int(symbol)].trailingOrders = trailingOrders.filter { phase($0) == .following }
   }
 
   /// Returns whether `price` has reversed at least `delta` basis points from the extreme.
-  static func hasTurned(_ side: Side, _ extreme: Int64, _ price: Int64, _ delta: UInt32) -> Bool {
+  static func hasReversed(_ side: Side, _ extreme: Int64, _ price: Int64, _ delta: UInt32) -> Bool {
     let now = Int128(price) * 10_000
     return side == .sell
       ? now <= Int128(extreme) * (10_000 - Int128(delta))

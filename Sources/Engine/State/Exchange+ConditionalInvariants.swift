@@ -25,11 +25,11 @@ extension Exchange {
           broken.append("\(name): waits at the wrong price")
         }
         let last = symbols.states[Int32(symbol)].counters.lastPrice
-        let isMet = Self.firesAbove(view.side, view.type) ? last >= price : last <= price
+        let isMet = Self.triggersAbove(view.side, view.type) ? last >= price : last <= price
         if last > 0, isMet { broken.append("\(name): reached its stop price but did not trigger") }
       case .following:
         watching[symbol] += 1
-        if !triggers[symbol].followers.contains(slot) {
+        if !triggers[symbol].trailingOrders.contains(slot) {
           broken.append("\(name): is missing from the trailing list")
         }
       case .fired:
@@ -49,7 +49,7 @@ extension Exchange {
     if used != book.conditionals.used { broken.append("some conditional states have no order") }
     checkLists(&broken, &watching)
     for symbol in watching.indices {
-      if symbols.states[Int32(symbol)].watchers != watching[symbol] {
+      if symbols.states[Int32(symbol)].waitingOrders != watching[symbol] {
         broken.append("\(symbols.infos[symbol].name): watchers are miscounted")
       }
       if symbol < triggers.count, !triggers[symbol].prices.isEmpty {
@@ -66,28 +66,31 @@ extension Exchange {
       var icebergs: Int32 = 0
       var lists: Int32 = 0
     }
-    var sheets: [UInt64: Counts] = [:]
+    var openOrderLists: [UInt64: Counts] = [:]
     func name(_ account: Int32, _ symbol: Int32) -> UInt64 {
       UInt64(account) << 32 | UInt64(symbol)
     }
     for slot in 0..<book.orders.slotBound where book.orders[slot].live {
       let view = book.orders.view(slot)
       let name = name(book.orders[slot].account, book.orders[slot].symbol)
-      sheets[name, default: Counts()].orders += 1
-      if view.type.waitsForPrice { sheets[name, default: Counts()].algorithmic += 1 }
-      if view.extras.terms.icebergQuantity > 0 { sheets[name, default: Counts()].icebergs += 1 }
+      openOrderLists[name, default: Counts()].orders += 1
+      if view.type.waitsForPrice { openOrderLists[name, default: Counts()].algorithmic += 1 }
+      if view.extras.terms.icebergQuantity > 0 {
+        openOrderLists[name, default: Counts()].icebergs += 1
+      }
     }
     for list in lists.open {
-      sheets[name(lists[list].account, lists[list].symbol), default: Counts()].lists += 1
+      openOrderLists[name(lists[list].account, lists[list].symbol), default: Counts()].lists += 1
     }
     for account in 0..<shared.ledger.accountCount {
       var all = Counts()
       for symbol in 0..<symbols.states.count {
-        let sheet = shared.accounts.sheet(account, symbol)
+        let openOrderList = shared.accounts.openOrderList(account, symbol)
         let told = Counts(
-          orders: sheet.count, algorithmic: sheet.algorithmic, icebergs: sheet.icebergs,
-          lists: sheet.lists)
-        if told != sheets[name(account, symbol)] ?? Counts() {
+          orders: openOrderList.count, algorithmic: openOrderList.algorithmic,
+          icebergs: openOrderList.icebergs,
+          lists: openOrderList.lists)
+        if told != openOrderLists[name(account, symbol)] ?? Counts() {
           broken.append(
             "account \(shared.accounts.id(account).value): wrong per-symbol counts \(told)")
         }

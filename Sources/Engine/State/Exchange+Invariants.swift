@@ -37,7 +37,7 @@ extension Exchange {
     }
     checkBalances(&broken)
     for symbol in 0..<symbols.states.count { checkBook(symbol, &broken) }
-    checkSheets(&broken)
+    checkOpenOrderLists(&broken)
     checkConditionals(&broken)
     checkCounts(&broken)
     users.checkInvariants(&broken, shared)
@@ -167,11 +167,11 @@ extension Exchange {
     }
   }
 
-  private func checkSheets(_ broken: inout [String]) {
+  private func checkOpenOrderLists(_ broken: inout [String]) {
     var listed = 0
     for account in 0..<shared.ledger.accountCount {
       for symbol in 0..<symbols.states.count {
-        var slot = shared.accounts.sheet(account, symbol).head
+        var slot = shared.accounts.openOrderList(account, symbol).head
         var count: Int32 = 0
         while slot >= 0 {
           let record = book.orders[slot]
@@ -179,9 +179,9 @@ extension Exchange {
             broken.append("an order is listed under the wrong account or symbol")
           }
           count += 1
-          slot = record.sheetNewer
+          slot = record.nextOpenOrder
         }
-        if count != shared.accounts.sheet(account, symbol).count {
+        if count != shared.accounts.openOrderList(account, symbol).count {
           broken.append("an account's open order count is wrong")
         }
         listed += Int(count)

@@ -31,7 +31,7 @@ extension Exchange {
         openTriggers(symbol)
         triggers[Int(symbol)].activations.append(
           Activation(number: number, slot: slot, isList: false))
-        symbols.states[symbol].watchers += 1
+        symbols.states[symbol].waitingOrders += 1
       case .pending: break
       }
     }
@@ -64,7 +64,7 @@ extension Exchange {
     }
     // Rows arrive sorted by account, symbol and id, which is the order that the account's list
     // needs.
-    addToSheet(slot, account, symbol)
+    addToOpenOrders(slot, account, symbol)
     if book.orders.hasTerms(slot) { count(conditional: slot, by: 1) }
     return slot
   }
@@ -159,6 +159,6 @@ extension Exchange {
     openTriggers(symbol)
     triggers[Int(symbol)].activations.append(
       Activation(number: stored.activation, slot: index, isList: true))
-    symbols.states[symbol].watchers += 1
+    symbols.states[symbol].waitingOrders += 1
   }
 }

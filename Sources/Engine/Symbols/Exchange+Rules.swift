@@ -27,10 +27,10 @@ extension Exchange {
   /// range is fixed when matching starts.
   @inline(__always)
   func executionRange(_ side: Side, _ symbol: Int32, _ stamp: Int64) -> PriceRange {
-    symbols.states[symbol].hasRules ? ruledRange(side, symbol, stamp) : .open
+    symbols.states[symbol].hasRules ? configuredRange(side, symbol, stamp) : .open
   }
 
-  private func ruledRange(_ side: Side, _ symbol: Int32, _ stamp: Int64) -> PriceRange {
+  private func configuredRange(_ side: Side, _ symbol: Int32, _ stamp: Int64) -> PriceRange {
     let rules = symbols.states[symbol].filters.rules
     let band = side == .buy ? rules.executionBid : rules.executionAsk
     if band.isOpen { return .open }
@@ -62,14 +62,14 @@ extension Exchange {
     var position = balance.free + balance.locked
     guard position <= bound, quantity <= bound - position else { throw .filterMaxPosition }
     position += quantity
-    var slot = shared.accounts.sheet(account, symbol).head
+    var slot = shared.accounts.openOrderList(account, symbol).head
     while slot >= 0 {
       if book.orders[slot].side == .buy, slot != own, !isCounted(byPartnerOf: slot, own) {
         let more = left(slot)
         guard more <= bound - position else { throw .filterMaxPosition }
         position += more
       }
-      slot = book.orders[slot].sheetNewer
+      slot = book.orders[slot].nextOpenOrder
     }
   }
 

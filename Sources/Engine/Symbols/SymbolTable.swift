@@ -24,7 +24,7 @@ struct SymbolState {
   var selfTrade = SelfTradeRules.all
   var offersDiscount = false
   /// The number of untriggered orders and queued activations.
-  var watchers: Int32 = 0
+  var waitingOrders: Int32 = 0
   var counters = SymbolCounters()
   var countersTag = RowTag()
   var bids = Ladder()
@@ -173,7 +173,7 @@ struct SymbolTable: ~Copyable {
 // The average price.
 extension SymbolTable {
   /// Records a trade at `stamp`.
-  mutating func noteTrade(_ index: Int32, price: Int64, base: Int64, quote: Int64, stamp: Int64) {
+  mutating func recordTrade(_ index: Int32, price: Int64, base: Int64, quote: Int64, stamp: Int64) {
     states[index].counters.lastPrice = price
     let width = states[index].filters.averagePriceMinutes
     guard width > 0 else { return }

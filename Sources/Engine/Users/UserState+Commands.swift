@@ -66,7 +66,7 @@ extension UserState {
     case .bookAttempt(let book):
       (table.find(book.subject) ?? table.find(book.subject.ofOperator)).map { table[$0].id }
         ?? .nobody
-    case .addPerson, .addService: table.nextPerson
+    case .addPerson, .addService: table.nextUser
     case .setCredentials(let set): set.person
     case .openSession(let open): open.person
     case .endSessions(let end): end.person

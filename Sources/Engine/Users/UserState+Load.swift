@@ -11,7 +11,7 @@ extension UserState {
   mutating func load(_ rows: any RowReader, _ shared: inout SharedState) throws {
     try shared.each(rows, RowKind.person) { shared, key, value, _ throws(WireError) in
       let person = try EngineRows.decodePerson(key: key, value: value)
-      guard person.id == table.nextPerson, person.level <= Person.levelMax,
+      guard person.id == table.nextUser, person.level <= Person.levelMax,
         table.count < UserTable.countMax, table.find(person.name) == nil
       else { throw .invalid("person row") }
       let index = Int32(table.count)
@@ -90,7 +90,7 @@ extension UserState {
         slot = table.sessions[slot].older
       }
       if count != table.entries[Int(index)].sessionCount
-        || count > UserTable.sessionsPerPerson
+        || count > UserTable.sessionsPerUser
       {
         broken.append("\(name) has \(count) sessions")
       }

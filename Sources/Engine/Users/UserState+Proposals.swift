@@ -29,7 +29,7 @@ extension UserState {
     else { return false }
     let person = table[actor.person]
     guard person.isOperator, person.roles.isDisjoint(with: .services) else { return false }
-    return !shared.injector.has(.approvalAlone)
+    return !shared.injector.has(.approvalSkipped)
   }
 
   mutating func propose(

@@ -57,8 +57,9 @@ extension UserState {
     if !payees.isEmpty {
       changes += payees.map { ("payee.remove", "payee=\($0.number)") }
       funding.cancelWithdrawals(of: person, stamp, &shared, &events) { withdrawal in
-        let mark = PayeeEntry.mark(withdrawal.network, withdrawal.address, withdrawal.tag)
-        return payees.contains { $0.mark == mark }
+        let fingerprint = PayeeEntry.fingerprint(
+          withdrawal.network, withdrawal.address, withdrawal.tag)
+        return payees.contains { $0.fingerprint == fingerprint }
       }
     }
     for (action, details) in changes {
@@ -90,7 +91,7 @@ extension UserState {
   }
 
   /// Completes the erasures of earlier behaviour versions. O(users), once in a cluster's life.
-  mutating func eraseKeysOfErasedPersons(_ shared: inout SharedState, _ events: inout EventBatch) {
+  mutating func eraseKeysOfErasedUsers(_ shared: inout SharedState, _ events: inout EventBatch) {
     for index in 0..<Int32(table.count) where table[index].state == .erased {
       eraseKeys(of: index, &shared, &events)
     }

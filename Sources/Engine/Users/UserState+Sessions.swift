@@ -85,10 +85,10 @@ extension UserState {
       change(index, person, &shared, &events)
     }
     if let old = table.session(open.replaced) { end(session: old, &shared, &events) }
-    if table.entries[Int(index)].sessionCount >= UserTable.sessionsPerPerson,
-      let stalest = table.stalest(of: index)
+    if table.entries[Int(index)].sessionCount >= UserTable.sessionsPerUser,
+      let firstToExpire = table.firstToExpire(of: index)
     {
-      end(session: stalest, &shared, &events)
+      end(session: firstToExpire, &shared, &events)
     }
     // This command's audit record will have the next number.
     let session = Session(
@@ -112,7 +112,7 @@ extension UserState {
   private mutating func removeExpiredSessions(
     _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
   ) {
-    for _ in 0..<UserTable.endedPerSession {
+    for _ in 0..<UserTable.evictionsPerSession {
       guard isSessionExpired(table.oldest, stamp) else { return }
       end(session: table.oldest, &shared, &events)
     }

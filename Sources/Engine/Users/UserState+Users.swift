@@ -22,7 +22,7 @@ extension UserState {
     guard table.find(add.name) == nil else { throw .personExists }
     guard table.count < UserTable.countMax else { throw .limitReached }
     var person = Person(
-      id: table.nextPerson, name: add.name, state: add.state, roles: add.roles, level: add.level,
+      id: table.nextUser, name: add.name, state: add.state, roles: add.roles, level: add.level,
       createdAt: stamp)
     copyFlags(add.secrets, &person)
     if recoveryDelay(shared) > 0, isRecovery(add, actor, shared) {
@@ -63,7 +63,7 @@ extension UserState {
     }
     guard table.sessionCount < UserTable.sessionsMax else { throw .limitReached }
     let session = Session(
-      id: KeyID(openedIn: actor.proposal ?? shared.audit.number + 1), person: table.nextPerson,
+      id: KeyID(openedIn: actor.proposal ?? shared.audit.number + 1), person: table.nextUser,
       scope: .service, token: add.token, openedAt: stamp, usedAt: stamp)
     _ = try addPerson(add.person, actor, stamp, &shared, &events)
     return start(session, &shared, &events)

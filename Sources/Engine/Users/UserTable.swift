@@ -1,7 +1,7 @@
 // UserTable: users and open sessions in the engine's memory.
 //
 // Invariants: users are numbered from 1 without gaps. Each login name and each account belongs to
-// at most one user. Only users who can log in have sessions, at most `sessionsPerPerson` each.
+// at most one user. Only users who can log in have sessions, at most `sessionsPerUser` each.
 // Not here: secrets (stored only in rows, with just their row hashes in memory), authorisation
 // (UserState+Authorisation).
 
@@ -9,7 +9,7 @@ import Schema
 import Wire
 
 /// A user and the head of their session list.
-struct PersonEntry {
+struct UserEntry {
   var person: Person
   /// The newest session, or -1.
   var newestSession: Int32 = -1
@@ -29,11 +29,11 @@ struct SessionEntry {
 struct UserTable: ~Copyable {
   static let countMax = 4_000_000
   static let sessionsMax = 4_000_000
-  static let sessionsPerPerson: Int32 = 10
+  static let sessionsPerUser: Int32 = 10
   /// The maximum number of expired sessions removed each time a session is opened.
-  static let endedPerSession = 16
+  static let evictionsPerSession = 16
 
-  private(set) var entries = List<PersonEntry>()
+  private(set) var entries = List<UserEntry>()
   /// The hashes of each user's secrets row and profile row, or 0 if the row is absent.
   var secretsHashes = List<UInt128>()
   var profileHashes = List<UInt128>()
@@ -50,7 +50,7 @@ struct UserTable: ~Copyable {
 
   var count: Int { entries.count }
   var sessionCount: Int { sessions.used }
-  var nextPerson: PersonID { PersonID(UInt64(count) + 1) }
+  var nextUser: PersonID { PersonID(UInt64(count) + 1) }
 
   // MARK: Users
 
@@ -69,24 +69,24 @@ struct UserTable: ~Copyable {
     return nil
   }
 
-  /// Adds a user, whose id must be `nextPerson`.
+  /// Adds a user, whose id must be `nextUser`.
   mutating func add(_ person: Person) {
-    precondition(person.id == nextPerson, "user ids must be consecutive")
+    precondition(person.id == nextUser, "user ids must be consecutive")
     let index = Int32(count)
-    entries.append(PersonEntry(person: person))
+    entries.append(UserEntry(person: person))
     secretsHashes.append(0)
     profileHashes.append(0)
     if person.name != .none { named.insert(person.name.word, index) }
     if person.isOperator { operators.append(index) }
-    if person.hasLeft { closed.append(index) }
+    if person.awaitsErasure { closed.append(index) }
   }
 
   mutating func change(_ index: Int32, _ person: Person) {
     let old = self[index]
     entries[Int(index)].person = person
-    if old.hasLeft != person.hasLeft {
+    if old.awaitsErasure != person.awaitsErasure {
       let place = closed.partition(index)
-      if person.hasLeft { closed.insert(index, at: place) } else { closed.remove(at: place) }
+      if person.awaitsErasure { closed.insert(index, at: place) } else { closed.remove(at: place) }
     }
     if old.name != person.name {
       if old.name != .none { named.remove(old.name.word, index) }
@@ -148,7 +148,7 @@ struct UserTable: ~Copyable {
   }
 
   /// Returns the user's session that expires first, normally the least recently used one.
-  func stalest(of person: Int32) -> Int32? {
+  func firstToExpire(of person: Int32) -> Int32? {
     func priority(_ slot: Int32) -> (Int64, Int64) {
       (sessions[slot].session.end, sessions[slot].session.usedAt)
     }
@@ -166,7 +166,7 @@ struct UserTable: ~Copyable {
 extension Person {
   /// Whether the user is subject to automatic erasure. Operators are erased manually, because
   /// approvals must stay attributable for as long as the audit log is kept.
-  fileprivate var hasLeft: Bool { state == .closed && !isOperator }
+  fileprivate var awaitsErasure: Bool { state == .closed && !isOperator }
 }
 
 extension [Int32] {
