@@ -17,7 +17,7 @@ import Testing
     Funds(account: account, asset: World.quote, amount: amount, id: id)
   }
 
-  @Test func `orders need a key of the account that is known, not revoked and may trade`() {
+  @Test func `an order needs a known, unrevoked key of the account with the trade permission`() {
     var world = World()
     world.begin()
     world.run(
@@ -38,7 +38,7 @@ import Testing
     #expect(world.exchange.key(KeyID(1))?.revoked == true)
   }
 
-  @Test func `administration needs the operator`() {
+  @Test func `admin commands require the admin key`() {
     var world = World()
     world.begin()
     let commands: [Command] = [
@@ -54,7 +54,8 @@ import Testing
     #expect(world.collect() == hash)
   }
 
-  @Test func `names and keys are unique, and keys do no more than their account`() {
+  @Test
+  func `account names and API keys are unique, and key permissions cannot exceed the account's`() {
     var world = World()
     world.begin()
     #expect(world.run(Self.account("account0", key: "new")).rejection == .accountExists)
@@ -75,7 +76,7 @@ import Testing
     #expect(world.run(.revokeKey(RevokeKey(apiKey: "none"))).rejection == .keyUnknown)
   }
 
-  @Test func `assets and symbols are defined once`() {
+  @Test func `assets and symbols cannot be redefined`() {
     var world = World()
     world.begin()
     #expect(world.run(.addAsset(AddAsset(name: "BASE", scale: 4))) == .asset(World.base))
@@ -98,7 +99,7 @@ import Testing
     #expect(world.run(.addSymbol(symbol)) == .symbol(SymbolID(3)))
   }
 
-  @Test func `genesis is the very first command or nothing`() {
+  @Test func `genesis is accepted only as the first command`() {
     let mark = GenesisMark(clusterID: "c", hash: [UInt8](repeating: 1, count: 32))
     var world = World()
     #expect(world.run(.genesis(mark)) == .done)
@@ -125,7 +126,7 @@ import Testing
     #expect(world.exchange.conservation().allSatisfy { $0.1 == 0 })
   }
 
-  @Test func `only free money can be withdrawn`() {
+  @Test func `only the free balance can be withdrawn`() {
     var world = World()
     world.begin(World.setUp(funds: 100))
     world.run(World.limit(0, .buy, 70, at: 10_000, id: "a"))
@@ -133,7 +134,7 @@ import Testing
     #expect(world.run(.withdraw(Self.deposit(30, id: "w"))) == .funds(free: 0, repeated: false))
   }
 
-  @Test func `no more of an asset is issued than sums can hold`() {
+  @Test func `deposits cannot exceed the maximum supply of an asset`() {
     var world = World()
     world.begin(World.setUp(funds: 0))
     let half = Amounts.amountMax / 2
@@ -150,7 +151,7 @@ import Testing
     #expect(world.exchange.checkInvariants().isEmpty)
   }
 
-  @Test func `funds move for customers and the fee account only`() {
+  @Test func `funds movements are limited to customer accounts and the fee account`() {
     var world = World()
     world.begin()
     for account in [AccountID.operator, .custody, AccountID(3), AccountID(1_000), AccountID(.max)] {

@@ -53,7 +53,7 @@ import Wire
   }
 
   @Test(arguments: newlyShared)
-  func `approval and its code are needed only at version 7 with others above 0`(
+  func `approval and its code are required only at version 7 with two-person approval enabled`(
     command: Command, hadCode: Bool
   ) throws {
     for venue in [try Venue(version: Behaviour.people), try Venue(others: 0)] {
@@ -73,7 +73,8 @@ import Wire
     .people(.endSessions(EndSessions(person: ApprovalVenue.admin, which: .all))),
     ApprovalVenue.set(ApprovalVenue.admin, .factorEnds(true)),
   ])
-  func `support sets no level and has no power over operators or services`(command: Command) throws
+  func `support cannot set verification levels or manage operators and services`(command: Command)
+    throws
   {
     let old = try Venue(version: Behaviour.people, others: 0)
     #expect(try old.send(command, as: Venue.support).rejection == nil)
@@ -82,7 +83,7 @@ import Wire
     #expect(try venue.send(command, as: Venue.insider).rejection == nil)
   }
 
-  @Test func `a connector settles what it claimed without approval`() throws {
+  @Test func `a connector settles its claimed withdrawals without approval`() throws {
     let venue = try Venue()
     for state in [WithdrawalState.sent, .confirmed] {
       let reply = try venue.send(Venue.move("sending", state), as: Venue.connector, withCode: false)
@@ -90,7 +91,7 @@ import Wire
     }
   }
 
-  @Test func `a proposed service gets the session that is numbered after its proposal`() throws {
+  @Test func `a proposed service's session id derives from the proposal number`() throws {
     let old = try Venue(version: Behaviour.people)
     #expect(try old.send(Venue.service(1), as: Venue.admin) == .rejected(.levelRefused))
     let venue = try Venue()
@@ -106,7 +107,7 @@ import Wire
   }
 
   @Test(arguments: [false, true])
-  func `an admin whom the token invites waits 24 hours`(isAnyAdminActive: Bool) throws {
+  func `an admin invited with the admin token waits 24 hours`(isAnyAdminActive: Bool) throws {
     let venue = try Venue()
     func lock(_ id: PersonID, withCode: Bool = false) throws -> Reply {
       try venue.send(Venue.set(id, .state(.locked)), as: Venue.insider, withCode: withCode)
@@ -131,7 +132,7 @@ import Wire
     #expect(try venue.useLink(of: id) == .rejected(.personStateRefused))
   }
 
-  @Test func `a lock drops the operator's proposals for good`() throws {
+  @Test func `locking an operator permanently drops their proposals`() throws {
     let venue = try Venue()
     let number = try propose(Self.deposit, venue)
     try venue.send(Venue.set(Venue.insider, .state(.locked)), as: Venue.admin)
@@ -154,7 +155,7 @@ import Wire
     #expect(venue.world.rows.hash == hash)
   }
 
-  @Test func `a proposal does not lift a hold that came later`() throws {
+  @Test func `a proposal does not lift a hold imposed after it`() throws {
     let venue = try Venue()
     let number = try propose(Venue.set(Venue.customer, .heldUntil(0)), venue)
     #expect(try venue.useLink(of: Venue.customer) == .done)
@@ -164,7 +165,7 @@ import Wire
   @Test func `the audit log has the complete command from version 7 on`() throws {
     let addresses = (1...7).map { String(repeating: "\($0)", count: CommandCodec.Limit.address) }
     let command = Command.money(
-      .addAddresses(AddAddresses(network: MoneyTests.network.name, addresses: addresses)))
+      .addAddresses(AddAddresses(network: FundingTests.network.name, addresses: addresses)))
     let old = try Venue(version: Behaviour.people)
     let first = try propose(command, old)
     #expect(
@@ -190,7 +191,7 @@ import Wire
   @Test func `every field of a proposal is rendered`() throws {
     let commands =
       Self.newlyShared.map(\.0) + [
-        Self.deposit, Venue.service(1), .money(.setNetwork(MoneyTests.network)),
+        Self.deposit, Venue.service(1), .money(.setNetwork(FundingTests.network)),
         .money(.setAllowances([Allowance(asset: World.base, level: 1, amount: 7)])),
         .money(.addAddresses(AddAddresses(network: "N", addresses: ["a", "b"]))),
         .money(.release(id: "w", note: "n")), .people(.setPolicy(.standard)),

@@ -44,15 +44,15 @@ final class ApprovalVenue {
       accept(.people(.addPerson(Self.user(UInt128(1_000 + index), user.0, user.1, user.2))))
     }
     for id in [Self.admin, Self.treasurer, Self.support, Self.insider] { _ = try login(id) }
-    try addMoney()
+    try addFunding()
     (policy.others, policy.requiresPeople) = (others, others > 0)
     accept(.people(.setPolicy(policy)))
     world.collect()
   }
 
-  private func addMoney() throws {
-    let network = MoneyTests.network.name
-    accept(.money(.setNetwork(MoneyTests.network)))
+  private func addFunding() throws {
+    let network = FundingTests.network.name
+    accept(.money(.setNetwork(FundingTests.network)))
     accept(.money(.setAllowances([Allowance(asset: World.base, level: 0, amount: 5_000)])))
     accept(.money(.addAddresses(AddAddresses(network: network, addresses: ["stock1", "stock2"]))))
     accept(.money(.takeAddress(World.account(0), network: network)))
@@ -64,10 +64,10 @@ final class ApprovalVenue {
       if id != "requested" { accept(Self.move(id, .approved)) }
     }
     accept(Self.move("sent", .sent))
-    let large = MoneyTests.pay(World.account(0), 2_000, "large")
+    let large = FundingTests.pay(World.account(0), 2_000, "large")
     for (command, sender) in [
       (MoneyCommand.claim(id: "sending"), Self.connector),
-      (.addPayee(MoneyTests.payee(World.account(0), "home")), Self.customer),
+      (.addPayee(FundingTests.payee(World.account(0), "home")), Self.customer),
       (.withdraw(large), Self.customer),
     ] {
       let reply = try send(.money(command), as: sender)
@@ -89,7 +89,7 @@ final class ApprovalVenue {
     let hasLogin = state != .invited && roles.isDisjoint(with: .services)
     return AddPerson(
       owner: owner, state: state, roles: roles, level: level, name: ShortHash(bits: name),
-      secrets: hasLogin ? PeopleTests.secrets : PersonSecrets(key: [4]), profile: [5])
+      secrets: hasLogin ? UserTests.secrets : PersonSecrets(key: [4]), profile: [5])
   }
 
   static func service(_ name: UInt128) -> Command {
@@ -118,7 +118,7 @@ final class ApprovalVenue {
   private func proof(of person: Person) -> Proof {
     world.stamp += 30_000_000
     return person.hasFactor
-      ? PeopleTests.code(world.stamp, version: person.version)
+      ? UserTests.code(world.stamp, version: person.version)
       : Proof(version: person.version, factor: .password)
   }
 
@@ -145,7 +145,7 @@ final class ApprovalVenue {
   /// Chooses a password and a second factor, as the holder of a link does.
   func useLink(of id: PersonID) throws -> Reply {
     let set = SetCredentials(
-      person: id, version: try person(id).version, change: .password(PeopleTests.secrets))
+      person: id, version: try person(id).version, change: .password(UserTests.secrets))
     return world.run(.people(.setCredentials(set)), key: .edge)
   }
 

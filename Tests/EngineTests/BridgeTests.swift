@@ -75,9 +75,9 @@ import Wire
         let other = last[World.second]
       {
         if minute - base.minute <= 1_440, minute - other.minute <= 1_440 {
-          let worth = trade.quoteQuantity * base.price / 10_000
+          let discountValue = trade.quoteQuantity * base.price / 10_000
           // The discounted rate is 75 %, and OTHER has scale 2.
-          let share = Int128(worth) * Int128(rate * 3 / 4) * 100
+          let share = Int128(discountValue) * Int128(rate * 3 / 4) * 100
           wanted = (Int64(share / (100_000_000 * Int128(other.price))), World.other)
         } else {
           stale += 1
@@ -97,7 +97,7 @@ import Wire
   }
 
   @Test(arguments: 1...10)
-  func `commission goes over a third asset, at prices of the last day`(seed: UInt64) {
+  func `commission is converted through a third asset at prices from the last day`(seed: UInt64) {
     let run = Self.run(seed)
     let violations = run.violations
     #expect(violations.isEmpty, "seed \(seed)")
@@ -106,18 +106,19 @@ import Wire
   }
 
   @Test(arguments: [EngineBug.discountUnbridged, .discountStale])
-  func `a planted bug in the conversion is seen`(bug: EngineBug) {
+  func `an injected conversion bug is detected`(bug: EngineBug) {
     let found = (1...10).contains { !Self.run(UInt64($0), bug).violations.isEmpty }
     #expect(found, "\(bug)")
   }
 
-  @Test func `below level 3 there is no way over a third asset`() {
+  @Test func `conversion through a third asset requires behaviour version 3`() {
     let run = Self.run(1, level: 2)
     let (inOther, asReceived) = (run.paidInOther, run.paidAsReceived)
     #expect(inOther == 0 && asReceived > 0)
   }
 
-  @Test func `the symbols of an asset are tried in their order, and over the discount asset too`() {
+  @Test func `conversion tries an asset's symbols in order, including those of the discount asset`()
+  {
     var world = World()
     world.begin(World.setUp(accounts: 0) + World.bridge(accounts: 0, funds: 0))
     func bridges(_ discounted: AssetID) -> [[Int32]] {

@@ -37,19 +37,19 @@ import Wire
       .setSymbolDiscount(SetSymbolDiscount(symbol: World.second, isOffered: true)),
       .setAccountDiscount(SetAccountDiscount(account: World.account(2), isUsed: true)),
       ApprovalVenue.service(1),
-    ] + orderCommands() + personalCommands()
+    ] + orderCommands() + userCommands()
   }
 
-  private static func personalCommands() -> [Command] {
+  private static func userCommands() -> [Command] {
     let create = Command.createKey(KeyTermsTests.create(KeyTermsTests.fullTerms))
     let proven = [
       ProvenCommand(
         proof: Proof(version: 3, factor: .step(.max)), command: create, device: [1, 2]),
       ProvenCommand(proof: Proof(version: 3, factor: .password), command: .people(.useSession)),
     ]
-    return PeopleTests.everyCommand.map { Command.people($0) }
+    return UserTests.everyCommand.map { Command.people($0) }
       + [Command.money(.clearReversal(id: "d", note: "why"))]
-      + MoneyTests.everyCommand.map { Command.money($0) } + proven.map { Command.proven($0) }
+      + FundingTests.everyCommand.map { Command.money($0) } + proven.map { Command.proven($0) }
   }
 
   @Test func `commands that the previous release cannot decode need behaviour version 7`() {
@@ -108,7 +108,7 @@ import Wire
     ]
   }
 
-  @Test func `a new order in the first layout is read as it was meant`() throws {
+  @Test func `a new order in the first layout decodes correctly`() throws {
     var writer = ByteWriter()
     writer.u64(1001)
     writer.u32(1)
@@ -135,7 +135,7 @@ import Wire
     #expect(order.conditional == .none)
   }
 
-  @Test func `every command comes back as it was encoded`() throws {
+  @Test func `every command round-trips`() throws {
     var random = SeededRandom(test: 1)
     var writer = ByteWriter()
     var requests: [Request] = []
@@ -152,7 +152,7 @@ import Wire
     #expect(reader.left == 0)
   }
 
-  @Test func `a request with a text beyond its limit is known before it is encoded for a log`() {
+  @Test func `an overlong text in a request is detected before it is encoded for the log`() {
     var random = SeededRandom(test: 3)
     for command in Self.everyCommand() {
       #expect(CommandCodec.reads(Self.request(command, &random)))
@@ -163,7 +163,7 @@ import Wire
     #expect(!CommandCodec.reads(Self.request(.addAsset(asset), &random)))
   }
 
-  @Test func `random orders come back as they were encoded`() throws {
+  @Test func `random orders round-trip`() throws {
     var random = SeededRandom(test: 2)
     for _ in 0..<2_000 {
       let view = Self.view(&random)
@@ -176,7 +176,7 @@ import Wire
     }
   }
 
-  @Test func `every reply comes back as it was encoded`() throws {
+  @Test func `every reply round-trips`() throws {
     var random = SeededRandom(test: 3)
     for reply in Self.everyReply(&random) {
       #expect(try ReplyCodec.decode(ReplyCodec.encode(reply, at: 9), at: 9) == reply)
@@ -189,7 +189,7 @@ import Wire
   }
 
   /// A stored reply that cannot be decoded would prevent every node from restarting.
-  @Test func `the longest replies stay within the bound that readers of stored replies have`() {
+  @Test func `the longest replies fit the size limit for stored replies`() {
     var random = SeededRandom(test: 6)
     var view = Self.view(&random)
     view.clientOrderID = World.text(String(repeating: "i", count: ShortText.countMax))
@@ -209,7 +209,7 @@ import Wire
     #expect(placed.count * Exchange.fillsPerReplyMax <= ReplyCodec.bytesMax)
   }
 
-  @Test func `a command cut short or with a wrong length is refused`() {
+  @Test func `a truncated command or a wrong length is rejected`() {
     var random = SeededRandom(test: 4)
     for command in Self.everyCommand() {
       var writer = ByteWriter()
@@ -229,7 +229,7 @@ import Wire
     }
   }
 
-  @Test func `random and damaged bytes never trap`() {
+  @Test func `random and corrupt bytes never trap`() {
     var random = SeededRandom(test: 5)
     let replies = Self.everyReply(&random).map { ReplyCodec.encode($0, at: 5) }
     for round in 0..<30_000 {
@@ -271,7 +271,7 @@ import Wire
       .cancelled(cancelled), .cancelledAll([cancelled, cancelled]), .cancelledAll([]),
       .account(World.account(1), KeyID(9)), .key(KeyID(3)), .asset(World.base),
       .symbol(World.first), .funds(free: -1, repeated: true), .done,
-    ] + MoneyTests.everyReply + orderReplies(&random)
+    ] + FundingTests.everyReply + orderReplies(&random)
   }
 
   private static func orderReplies(_ random: inout SeededRandom) -> [Reply] {

@@ -10,7 +10,7 @@ import Testing
       AccountCommission(account: World.account(0), symbol: World.first, commission: commission))
   }
 
-  @Test func `ended terms leave no trace, neither in memory nor in rows`() throws {
+  @Test func `removed commission rates leave nothing in memory or in rows`() throws {
     var world = World()
     world.begin()
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.endedTerms)))
@@ -27,7 +27,8 @@ import Testing
     #expect(rebuilt.stateHash == before)
   }
 
-  @Test func `below its level an end is refused, as programs do that do not know it`() {
+  @Test
+  func `removing commission rates is rejected below its behaviour version, as in older binaries`() {
     var world = World()
     world.begin()
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.endedTerms - 1)))

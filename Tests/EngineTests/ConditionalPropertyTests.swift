@@ -37,7 +37,7 @@ import Wire
     #expect(violated.isEmpty, "seed \(seed)")
   }
 
-  @Test func `the streams do what the properties are about`() {
+  @Test func `the random streams cover the cases that the properties check`() {
     var tally: [String: Int] = [:]
     for seed in UInt64(1)...12 {
       let run = Self.run(seed, .none)
@@ -58,7 +58,7 @@ import Wire
     (.selfTradeAllowed, 14), (.sliceWhole, 16),
     (.transferMisdirected, 29), (.emptyLevelUnreported, 30), (.openIDTaken, 32),
   ])
-  func `a planted bug breaks its property`(bug: EngineBug, property: Int) {
+  func `an injected bug violates its property`(bug: EngineBug, property: Int) {
     var found = false
     for seed in UInt64(1)...60 where !found {
       let run = Self.run(seed, bug)
@@ -101,7 +101,7 @@ import Wire
   }
 
   @Test(arguments: 1...6)
-  func `amounts at the ends of their range are refused or exact, never wrapped`(seed: UInt64) {
+  func `extreme amounts are rejected or exact, and never overflow`(seed: UInt64) {
     let sound = Self.extremes(seed, .none)
     let violated = sound.violated
     #expect(violated.isEmpty, "seed \(seed)")
@@ -110,7 +110,7 @@ import Wire
     #expect(found, "seed \(seed)")
   }
 
-  @Test func `NOTIONAL holds when an order that will trade at any price is amended`() {
+  @Test func `amending an order that executes at market enforces NOTIONAL`() {
     for bug in [nil, EngineBug.amendUnchecked] {
       var filters = World.filters()
       filters.minNotional = 50
@@ -143,7 +143,7 @@ import Wire
     world.begin(World.setUp(accounts: 4, funds: 60_000))
     world.exchange.injector = BugInjector(bug)
     var commands = RandomCommands(seed: seed)
-    var told: [Event] = []
+    var reported: [Event] = []
     for _ in 0..<300 {
       world.stamp += commands.pause()
       var command = commands.next()
@@ -160,18 +160,18 @@ import Wire
         command = .cancelOrder(cancel)
       }
       world.run(command)
-      told += world.lastEvents.filter {
+      reported += world.lastEvents.filter {
         switch $0 {
         case .levelChanged, .balanceChanged: true
         default: false
         }
       }
     }
-    return told
+    return reported
   }
 
   @Test(arguments: 1...8)
-  func `names and other options of a client never change matching`(seed: UInt64) {
+  func `client order ids and other client options never affect matching`(seed: UInt64) {
     let named = Self.outcome(seed, plain: false)
     #expect(named.count > 100)
     #expect(named == Self.outcome(seed, plain: true), "seed \(seed)")
@@ -179,7 +179,7 @@ import Wire
     #expect(Self.outcome(seed, plain: false, bug) != Self.outcome(seed, plain: true, bug))
   }
 
-  @Test func `a client id is free again when its order is gone, and ids leave nothing behind`() {
+  @Test func `a client order id is reusable after its order closes, and ids do not leak state`() {
     var world = World(horizon: ClientIDHorizon(duration: 0, perAccountMax: 0, totalMax: 0))
     world.begin()
     var slabs: Set<Int> = []

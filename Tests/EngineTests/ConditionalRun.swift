@@ -1,7 +1,7 @@
 // ConditionalRun: runs random orders of every kind and checks them from the outside. It tracks each
 // open order's state, visible quantity and queue position from events alone, and uses them to check
 // properties 4, 8, 11 to 14, 16, 18, 29, 30 and 32.
-// Not here: when orders must trigger (TriggerWatch) and the injected bug that each property must
+// Not here: when orders must trigger (TriggerChecker) and the injected bug that each property must
 // catch (ConditionalPropertyTests).
 
 import Engine
@@ -33,7 +33,7 @@ struct ConditionalRun: ~Copyable {
   private var places = 0
   private var book: [ScenarioLevel: Int64] = [:]
   private var updates: [SymbolID: Int64] = [:]
-  private var triggers = TriggerWatch()
+  private var triggers = TriggerChecker()
   private var filled: Set<Key> = []
   private var executed: [Key: Int64] = [:]
   private var fired: Set<Key> = []
@@ -154,7 +154,7 @@ struct ConditionalRun: ~Copyable {
       triggers.fired(key)
       tally["fired", default: 0] += 1
     }
-    triggers.endLook()
+    triggers.markEvaluation()
     places += 1
     order.view = view
     order.place = places
@@ -167,7 +167,7 @@ struct ConditionalRun: ~Copyable {
     triggers.note(trade)
     tally["trades", default: 0] += 1
     let mode = trade.taker.selfTradePrevention
-    if mode != .none, areOne(trade.maker.account, trade.taker.account) {
+    if mode != .none, areSameTrader(trade.maker.account, trade.taker.account) {
       fail(14, "trade \(trade.id.value) of an account with itself under \(mode)")
     }
     guard var order = known[maker] else { return fail(8, "traded with an order that is not open") }
@@ -217,14 +217,16 @@ struct ConditionalRun: ~Copyable {
     if pair.count == 2, traded.count > 1 { fail(12, "both legs of list \(list.id.value) traded") }
   }
 
-  private func areOne(_ a: AccountID, _ b: AccountID) -> Bool {
+  private func areSameTrader(_ a: AccountID, _ b: AccountID) -> Bool {
     let group = groups[a] ?? .none
     return a == b || (group != .none && group == groups[b] ?? .none)
   }
 
   private mutating func watch(_ match: PreventedMatch) {
     tally["prevented", default: 0] += 1
-    if !areOne(match.maker.account, match.taker.account) { fail(14, "prevented between strangers") }
+    if !areSameTrader(match.maker.account, match.taker.account) {
+      fail(14, "prevented between strangers")
+    }
     if match.mode == .decrement, match.makerQuantity != match.takerQuantity {
       fail(14, "one side lost more than the other")
     }
@@ -254,7 +256,7 @@ struct ConditionalRun: ~Copyable {
       if order.view.extras.terms.icebergQuantity > 0 { icebergs.insert(level) }
     }
     for level in Set(shown.keys).union(book.keys) where shown[level] != book[level] {
-      let what = "\(level): told \(book[level] ?? 0), orders show \(shown[level] ?? 0)"
+      let what = "\(level): reported \(book[level] ?? 0), orders show \(shown[level] ?? 0)"
       fail(icebergs.contains(level) ? 16 : 30, what)
     }
   }

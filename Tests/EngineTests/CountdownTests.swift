@@ -25,7 +25,9 @@ import Wire
     events.count { if case .orderClosed = $0 { true } else { false } }
   }
 
-  @Test func `one entry cancels a bounded number of orders, and the next ones the rest`() throws {
+  @Test func `one entry cancels a bounded number of orders, and later entries cancel the rest`()
+    throws
+  {
     var world = Self.world(orders: 10)
     world.exchange.countdownCancelsMax = 4
     world.stamp += 1_000_000
@@ -52,7 +54,7 @@ import Wire
     #expect(broken.isEmpty)
   }
 
-  @Test func `one account does not take the room of all`() throws {
+  @Test func `one account cannot exhaust the countdown capacity`() throws {
     var countdowns = Countdowns()
     for symbol in 0..<Countdowns.perAccountMax {
       #expect(countdowns.hasCapacity(for: 1))
@@ -64,7 +66,7 @@ import Wire
     #expect(countdowns.hasCapacity(for: 1))
   }
 
-  @Test func `a countdown that spares orders is found`() {
+  @Test func `a countdown that skips orders is detected`() {
     for bug in [nil, EngineBug.countdownSkipsSymbols] {
       var world = Self.world(orders: 6, bug)
       world.stamp += 1_000_000
@@ -75,7 +77,8 @@ import Wire
   }
 
   @Test
-  func `a countdown is refused beyond its length, for others, and before its behaviour version`() {
+  func `a countdown is rejected if too long, for another account, or below its behaviour version`()
+  {
     var world = Self.world(orders: 0)
     #expect(world.run(World.countdown(0, -1)).rejection == .invalidDefinition)
     #expect(

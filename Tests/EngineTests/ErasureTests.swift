@@ -1,6 +1,6 @@
 // ErasureTests: erasing a person revokes their API keys and deletes the keys' labels and IP addresses.
 //
-// Not here: retention periods (KeepingTests).
+// Not here: retention periods (RetentionTests).
 
 import Engine
 import Schema
@@ -18,7 +18,7 @@ struct ErasureTests {
     var policy = PeoplePolicy.standard
     policy.keepDays = keepDays
     world.run(.people(.setPolicy(policy)))
-    world.run(.people(PeopleTests.add(ShortHash(bits: 1), .newAccount)))
+    world.run(.people(UserTests.add(ShortHash(bits: 1), .newAccount)))
     let terms = KeyTerms(
       label: "Ada's laptop", addresses: [try #require(AddressRange("192.0.2.7"))])
     world.run(
@@ -59,11 +59,11 @@ struct ErasureTests {
   @Test func `the end of the retention period erases keys`() throws {
     var world = try closedCustomer(behaviour: Behaviour.accountRecovery, keepDays: 1)
     world.stamp += 2 * Person.day
-    world.run(.people(PeopleTests.add(ShortHash(bits: 2), .newAccount)))
+    world.run(.people(UserTests.add(ShortHash(bits: 2), .newAccount)))
     #expect(try erasedKeys(&world) == ["own", "sub"])
   }
 
-  @Test func `the upgrade erases the keys of persons erased before it`() throws {
+  @Test func `the upgrade erases the keys of previously erased users`() throws {
     var world = try closedCustomer(behaviour: Behaviour.people)
     world.run(.people(.erasePerson(Self.person)))
     #expect(try erasedKeys(&world) == [])
@@ -85,7 +85,7 @@ struct ErasureTests {
   }
 
   @Test func `a confirmed time step is encoded, and requires behaviour version 7`() throws {
-    var set = SetCredentials(person: Self.person, version: 1, change: .factor(PeopleTests.secrets))
+    var set = SetCredentials(person: Self.person, version: 1, change: .factor(UserTests.secrets))
     #expect(Command.people(.setCredentials(set)).behaviour == Behaviour.people)
     set.confirmedStep = 9
     let command = Command.people(.setCredentials(set))

@@ -68,7 +68,7 @@ import Wire
       Withdrawal(
         id: "w", account: AccountID(1001), asset: AssetID(1), amount: 2, fee: 1, network: "ETH",
         address: "0x1", state: .sent, note: "hash", requestedAt: 4, updatedAt: 5)),
-    .withdrawalChanged(MoneyTests.fullWithdrawal),
+    .withdrawalChanged(FundingTests.fullWithdrawal),
     .commissionChanged(
       AccountCommission(account: .operator, symbol: SymbolID(1), commission: .ended)),
     .discountChanged(DiscountSettings(asset: AssetID(3), factor: 75_000_000)),
@@ -100,13 +100,13 @@ import Wire
     return bytes[0..<bytes.count]
   }
 
-  @Test func `events of every kind come back in their order`() throws {
+  @Test func `events of every kind round-trip in order`() throws {
     let all = Self.orders + Self.others
     var reader = ByteReader(Self.encoded(all))
     #expect(try EventCodec.decode(&reader, at: Self.stamp) == all)
   }
 
-  @Test func `an API key's secret is not kept`() throws {
+  @Test func `an API key's secret is not encoded`() throws {
     var key = KeyInfo(
       id: KeyID(1), account: AccountID(1001), apiKey: "k", sealedSecret: [1, 2, 3],
       permissions: .trade, revoked: false, createdAt: 2)
@@ -115,7 +115,7 @@ import Wire
     #expect(try EventCodec.decode(&reader, at: Self.stamp) == [.keyChanged(key)])
   }
 
-  @Test func `an event that is cut off anywhere, or of no kind, is refused`() {
+  @Test func `a truncated event or an unknown kind is rejected`() {
     for event in Self.orders + Self.others {
       let bytes = Self.encoded([event])
       for count in 1..<bytes.count {
@@ -128,14 +128,14 @@ import Wire
   }
 
   @Test
-  func `numbers are given to all events but level changes, two where two orders are concerned`() {
+  func `all events except level changes are numbered, twice if they concern two orders`() {
     let level = LevelChange(symbol: SymbolID(1), side: .buy, price: 1, quantity: 2, updateID: 3)
     let entry = EntryEvents(
       index: 5, stamp: 6, [.levelChanged(level), Self.orders[4], Self.orders[0], Self.orders[5]])
     #expect(entry.events.map(\.ordinal) == [0, 2, 3])
   }
 
-  @Test func `a number reads as it is written, with spaces around it or without its ordinal`() {
+  @Test func `an event number parses, also with surrounding spaces or without its ordinal`() {
     let number = EventNumber(index: 12, ordinal: 3)
     #expect(EventNumber(number.description) == number)
     #expect(EventNumber(" 12-3 ") == number)
@@ -148,7 +148,7 @@ import Wire
     }
   }
 
-  @Test func `a reader's mark reads as it is written, and a number alone is one without a time`() {
+  @Test func `a reader's position parses, and a bare number has no timestamp`() {
     let number = EventNumber(index: 12, ordinal: 3)
     let mark = EventMark(number, time: 1_766_434_798_123_456)
     #expect(mark.description == "12-3-1766434798123456")

@@ -22,7 +22,7 @@ import Testing
   ]
 
   @Test(arguments: limits.indices)
-  func `limit orders pass exactly the filters`(row: Int) {
+  func `limit orders are accepted exactly when they pass the filters`(row: Int) {
     var world = OrderTests.world(filters: Self.filters, funds: 10_000_000)
     let (quantity, price, wanted) = Self.limits[row]
     let reply = world.run(World.limit(0, .buy, quantity, at: price, id: "a"))
@@ -38,7 +38,9 @@ import Testing
   ]
 
   @Test(arguments: markets.indices)
-  func `market orders pass exactly the filters, valued at the average price`(row: Int) {
+  func `market orders are accepted exactly when they pass the filters at the average price`(
+    row: Int
+  ) {
     var world = OrderTests.world(filters: Self.filters, funds: 10_000_000)
     world.run(World.limit(1, .sell, 10_000, at: 10_000, id: "s"))
     world.run(World.limit(2, .buy, 1_000, at: 10_000, id: "b"))
@@ -47,7 +49,8 @@ import Testing
     #expect(reply.rejection == wanted, "\(quantity) for \(quote)")
   }
 
-  @Test func `the average price forgets trades after its minutes and then uses the last price`() {
+  @Test func `the average price drops trades outside its window and falls back to the last price`()
+  {
     var world = OrderTests.world(filters: Self.filters, funds: 10_000_000)
     func trade(_ price: Int64, _ id: String) {
       world.run(World.limit(1, .sell, 1_000, at: price, id: "s" + id))
@@ -72,7 +75,7 @@ import Testing
     #expect(world.run(World.market(0, .sell, 80, id: "e")).rejection == .filterNotional)
   }
 
-  @Test func `an account has at most so many open orders on a symbol`() {
+  @Test func `an account's open orders per symbol are limited`() {
     var world = OrderTests.world(filters: Self.filters, funds: 10_000_000)
     for id in ["a", "b", "c"] {
       #expect(world.run(World.limit(0, .buy, 100, at: 10_000, id: id)).placed != nil)
@@ -87,7 +90,7 @@ import Testing
     #expect(world.run(fourth).placed != nil)
   }
 
-  @Test func `orders are counted in calendar windows of the stamp`() {
+  @Test func `orders are counted in calendar windows of the entry timestamp`() {
     var world = World()
     world.begin(World.setUp(limits: OrderLimits(per10Seconds: 2, perDay: 3)))
     world.stamp = 1_700_000_000_000_000 / 10_000_000 * 10_000_000 + 9_000_000
@@ -102,7 +105,7 @@ import Testing
     #expect(place("d").placed?.counts == OrderCounts(in10Seconds: 1, inDay: 1))
   }
 
-  @Test func `a client order id is refused while it is open and for the horizon afterwards`() {
+  @Test func `a client order id is rejected while its order is open and during its retention`() {
     var world = World(horizon: ClientIDHorizon(duration: 1_000, perAccountMax: 2, totalMax: 10))
     world.begin()
     let order = World.limit(0, .buy, 100, at: 10_000, id: "a")
@@ -121,20 +124,20 @@ import Testing
     #expect(world.run(order).placed != nil)
   }
 
-  @Test func `the oldest closed ids of an account give way to newer ones`() {
+  @Test func `an account's oldest closed client order ids are evicted first`() {
     var world = World(horizon: ClientIDHorizon(duration: 1_000, perAccountMax: 2, totalMax: 10))
     world.begin()
     for id in ["a", "b", "c"] {
       world.run(World.limit(0, .buy, 100, at: 10_000, id: id))
       world.run(World.cancel(0, id: id))
     }
-    func isRefused(_ id: String) -> Bool {
+    func isRejected(_ id: String) -> Bool {
       world.run(World.limit(0, .buy, 100, at: 10_000, id: id)).rejection == .duplicateClientOrderID
     }
-    #expect(isRefused("b") && isRefused("c") && !isRefused("a"))
+    #expect(isRejected("b") && isRejected("c") && !isRejected("a"))
   }
 
-  @Test func `a refused order does not reserve its client id`() {
+  @Test func `a rejected order does not reserve its client order id`() {
     var world = OrderTests.world()
     #expect(
       world.run(World.limit(0, .buy, 1_000_000_000, at: 10_000, id: "a")).rejection
@@ -142,7 +145,7 @@ import Testing
     #expect(world.run(World.limit(0, .buy, 1, at: 10_000, id: "a")).placed != nil)
   }
 
-  @Test func `contradicting or negative filters define no symbol`() {
+  @Test func `a symbol with contradictory or negative filters is rejected`() {
     var world = OrderTests.world()
     var wrong: [SymbolFilters] = []
     func add(_ change: (inout SymbolFilters) -> Void) {

@@ -28,7 +28,10 @@ import Wire
     return world
   }
 
-  @Test func `below its level an exchange refuses terms, and stores plain keys as it did`() throws {
+  @Test
+  func `key terms are rejected below their behaviour version, and plain keys keep their layout`()
+    throws
+  {
     var world = Self.world(level: Behaviour.publicKeys - 1)
     let hash = world.collect()
     #expect(world.run(.createKey(Self.create(Self.fullTerms))).rejection == .levelRefused)
@@ -38,7 +41,7 @@ import Wire
     #expect(world.rows.row(EngineRows.keyKey(KeyID(4)))?.first == 1)
   }
 
-  @Test func `terms come back from the rows, also of a revoked key`() throws {
+  @Test func `key terms are restored from rows, also for a revoked key`() throws {
     var world = Self.world()
     #expect(world.run(.createKey(Self.create(Self.fullTerms))) == .key(KeyID(4)))
     #expect(world.run(.revokeKey(RevokeKey(apiKey: "new"))) == .done)
@@ -49,7 +52,7 @@ import Wire
     #expect(twin.stateHash == world.exchange.stateHash)
   }
 
-  @Test func `terms that do not fit together are refused`() throws {
+  @Test func `inconsistent key terms are rejected`() throws {
     var world = Self.world()
     let address = try #require(AddressRange("1.2.3.4"))
     for terms in [
@@ -66,7 +69,7 @@ import Wire
   }
 
   /// Returns the number of commands executed with an expired key.
-  static func lateCommands(_ bug: EngineBug?) -> Int {
+  static func commandsAfterExpiry(_ bug: EngineBug?) -> Int {
     var world = Self.world()
     world.exchange.injector = BugInjector(bug)
     world.run(.createKey(Self.create(KeyTerms(end: World.start + 10))))
@@ -80,13 +83,15 @@ import Wire
     return commands.count { world.run($0, key: KeyID(4)).rejection != .keyRevoked }
   }
 
-  @Test func `an ended key is refused like a revoked one from its last moment on`() {
-    #expect(Self.lateCommands(nil) == 0)
-    #expect(Self.lateCommands(.keyOutlivesEnd) == 3)
+  @Test func `an expired key is rejected as revoked from its expiry time`() {
+    #expect(Self.commandsAfterExpiry(nil) == 0)
+    #expect(Self.commandsAfterExpiry(.keyOutlivesEnd) == 3)
   }
 
   @Test(arguments: [KeyTerms.plain, fullTerms])
-  func `listen keys end for the key that got them, and stay so`(terms: KeyTerms) throws {
+  func `listen keys are permanently invalidated for the key that they were issued to`(
+    terms: KeyTerms
+  ) throws {
     var world = Self.world(level: Behaviour.endedListenKeys)
     #expect(world.run(.createKey(Self.create(terms))) == .key(KeyID(4)))
     func end(_ time: Int64, _ key: UInt64 = 4) -> Reply {
@@ -103,7 +108,7 @@ import Wire
     #expect(end(8) == .done && world.collect() != hash)
   }
 
-  @Test func `a key with terms is written in the new layout, and read in one form only`() throws {
+  @Test func `a key with terms uses the new layout, which has one valid encoding`() throws {
     var random = SeededRandom(test: 6)
     func bytes(_ terms: KeyTerms) -> [UInt8] {
       var writer = ByteWriter()

@@ -26,11 +26,11 @@ private struct InsiderCommands {
   }
 
   mutating func next() -> Command {
-    let pool = random.chance(25) ? Self.samples : random.chance(55) ? onUsers() : onMoney()
+    let pool = random.chance(25) ? Self.samples : random.chance(55) ? onUsers() : fundingCommand()
     return pick(pool)
   }
 
-  mutating func all() -> [Command] { Self.samples + onUsers() + onMoney() }
+  mutating func all() -> [Command] { Self.samples + onUsers() + fundingCommand() }
 
   mutating func pick<T>(_ values: [T]) -> T {
     values[Int(random.pick(0...Int64(values.count - 1)))]
@@ -53,7 +53,7 @@ private struct InsiderCommands {
     let credentials = SetCredentials(
       person: target, version: 1,
       change: pick([
-        .password(PeopleTests.secrets), .name(ShortHash(bits: name), profile: [9], before: []),
+        .password(UserTests.secrets), .name(ShortHash(bits: name), profile: [9], before: []),
       ]))
     var confirmed = credentials
     confirmed.confirmedStep = 1
@@ -61,7 +61,7 @@ private struct InsiderCommands {
       .setCredentials(confirmed),
       .setCredentials(credentials), .setProfile(target, profile: [9]), .erasePerson(target),
       .endSessions(EndSessions(person: target, which: .all)), .setPolicy(.standard),
-      PeopleTests.login(target.value, World.start),
+      UserTests.login(target.value, World.start),
     ]
     // The insider locks themselves rarely, because that ends their part of the run.
     let locked = PersonID(UInt64(random.pick(1...(random.chance(10) ? 7 : 6))))
@@ -73,18 +73,18 @@ private struct InsiderCommands {
     return commands
   }
 
-  private mutating func onMoney() -> [Command] {
+  private mutating func fundingCommand() -> [Command] {
     let (id, from, to) = ("x\(random.next())", account(), account())
     let withdrawal = pick(ApprovalVenue.withdrawals)
     let funds = Funds(account: from, asset: World.base, amount: 10, id: id)
-    var network = MoneyTests.network
+    var network = FundingTests.network
     network.sharedAddress = "thief"
     let money: [MoneyCommand] = [
       .setNetwork(network), .setAllowances([Allowance(asset: World.base, level: 0, amount: 9_999)]),
       .addAddresses(AddAddresses(network: network.name, addresses: ["thief"])),
-      .takeAddress(from, network: network.name), .addPayee(MoneyTests.payee(from, "thief")),
-      .reportDeposit(MoneyTests.report(id, 100, at: pick(["stock1", "stock2"]), seen: 9)),
-      .withdraw(MoneyTests.pay(from, 10, id)), .claim(id: withdrawal), .release(id: withdrawal),
+      .takeAddress(from, network: network.name), .addPayee(FundingTests.payee(from, "thief")),
+      .reportDeposit(FundingTests.report(id, 100, at: pick(["stock1", "stock2"]), seen: 9)),
+      .withdraw(FundingTests.pay(from, 10, id)), .claim(id: withdrawal), .release(id: withdrawal),
     ]
     let commission = Commission(standard: CommissionRates(taker: Amounts.rateMax))
     let others: [Command] = [
@@ -116,7 +116,7 @@ private struct InsiderCommands {
 }
 
 /// Decides whether a changed row harms a customer or the venue.
-private struct BreachJudge {
+private struct BreachChecker {
   /// The rows before the attack.
   let before: [[UInt8]: [UInt8]]
 
@@ -200,7 +200,7 @@ private struct BreachJudge {
     var commands = InsiderCommands(random: SeededRandom(test: seed), version: version)
     let roles: Roles = seed % 4 != 0 ? .staff : commands.pick([.admin, .treasury, .risk, .support])
     let venue = try ApprovalVenue(version: version, insider: roles)
-    let judge = BreachJudge(before: venue.world.rows.rows)
+    let judge = BreachChecker(before: venue.world.rows.rows)
     var (users, keys, proposals) = ([ApprovalVenue.insider], [KeyID.admin], [UInt64]())
     var found: [String: String] = [:]
     var previous = judge.before
@@ -235,7 +235,9 @@ private struct BreachJudge {
   }
 
   @Test(arguments: 1...16)
-  func `no operator alone credits or redirects money, or enters an account`(seed: UInt64) throws {
+  func `a single operator cannot credit or redirect funds, or access an account`(seed: UInt64)
+    throws
+  {
     let found = try breaches(seed: seed, version: Behaviour.newest)
     #expect(found.isEmpty, "\(found)")
   }
@@ -249,7 +251,7 @@ private struct BreachJudge {
   }
 
   /// Fails when a command is added to the codec without a sample in `CodecTests.everyCommand`.
-  @Test func `the insider sends every kind of command that the codec reads`() throws {
+  @Test func `the insider sends every kind of command that the codec decodes`() throws {
     var commands = InsiderCommands(random: SeededRandom(test: 1), version: Behaviour.newest)
     let proof = Proof(version: 1, factor: .password)
     let proven = Command.proven(ProvenCommand(proof: proof, command: .people(.useSession)))

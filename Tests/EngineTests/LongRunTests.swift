@@ -81,7 +81,7 @@ import Wire
     return wrong
   }
 
-  @Test func `a million trades of dust end with every unit where it belongs`() throws {
+  @Test func `a million minimum-size trades conserve every unit`() throws {
     let seed: UInt64 = 17
     let wrong = try Self.dust(seed, trades: Self.million, .none)
     #expect(wrong.isEmpty, "seed \(seed)")
@@ -117,7 +117,7 @@ import Wire
     return (most, world.exchange.orderSlots.used, rows)
   }
 
-  @Test func `ids without end leave no slot and no row behind`() {
+  @Test func `a long run of order ids leaks no slots or rows`() {
     let run = Self.churn(ids: Self.idCount, open: 50, .none)
     #expect(run.slots == run.most, "\(run.slots) slots for \(run.most) orders")
     #expect(run.rows < 120)

@@ -44,7 +44,7 @@ extension NaiveExchange {
       if order.quoteOrderQuantity != 0 { throw .combinationNotSupported }
       if x.stopPrice > 0 { try checkPrice(x.stopPrice, f) }
       let t = f.rules.trailing
-      let isAbove = firesAbove(order.side, order.type)
+      let isAbove = triggersAbove(order.side, order.type)
       let (least, most) = isAbove ? (t.minAbove, t.maxAbove) : (t.minBelow, t.maxBelow)
       if x.trailingDelta > 0, x.trailingDelta < least || (most > 0 && x.trailingDelta > most) {
         throw .filterTrailingDelta
@@ -167,7 +167,7 @@ extension NaiveExchange {
     return prices[at]
   }
 
-  func firesAbove(_ side: Side, _ type: OrderType) -> Bool {
+  func triggersAbove(_ side: Side, _ type: OrderType) -> Bool {
     switch (side, type) {
     case (.buy, .stopLoss), (.buy, .stopLossLimit), (.sell, .takeProfit),
       (.sell, .takeProfitLimit):
@@ -177,14 +177,14 @@ extension NaiveExchange {
   }
 
   private func isMet(_ view: OrderView, by price: Int64) -> Bool {
-    firesAbove(view.side, view.type)
+    triggersAbove(view.side, view.type)
       ? price >= view.extras.terms.stopPrice : price <= view.extras.terms.stopPrice
   }
 
   func park(_ order: PlaceOrder, _ plan: inout NaivePlan, _ s: Int) throws(Rejection) {
     let stop = order.conditional.stopPrice
     let last = symbols[s].trades.last?.price ?? 0
-    if stop > 0, last > 0, firesAbove(order.side, order.type) ? last >= stop : last <= stop {
+    if stop > 0, last > 0, triggersAbove(order.side, order.type) ? last >= stop : last <= stop {
       throw .wouldTriggerImmediately
     }
     plan.state = stop > 0 ? .waiting : .following
@@ -220,9 +220,9 @@ extension NaiveExchange {
   }
 
   /// Checks waiting orders against the trade prices since the last check.
-  mutating func look(_ s: Int, _ stamp: Int64) {
+  mutating func checkTriggers(_ s: Int, _ stamp: Int64) {
     var met: [OrderID] = []
-    for price in symbols[s].unseen {
+    for price in symbols[s].uncheckedPrices {
       for order in symbols[s].orders where order.state == .following {
         let at = symbols[s].index(of: order.view.id)
         let x = Int128(order.extreme)
@@ -254,7 +254,7 @@ extension NaiveExchange {
         }
       }
     }
-    symbols[s].unseen = []
+    symbols[s].uncheckedPrices = []
     for id in met.sorted() {
       guard let order = symbols[s].orders.first(where: { $0.view.id == id }) else { continue }
       breakPair(order.view, s, stamp)
@@ -264,8 +264,8 @@ extension NaiveExchange {
 
   /// Runs the activations that the command's trades triggered.
   mutating func runActivations(_ s: Int, _ stamp: Int64) {
-    let told = (fills, preventions)
-    look(s, stamp)
+    let reported = (fills, preventions)
+    checkTriggers(s, stamp)
     while !symbols[s].activations.isEmpty, symbols[s].info.status == .trading,
       activationsRun < activationsMax
     {
@@ -277,13 +277,13 @@ extension NaiveExchange {
         start(id, isTriggered: true, s, stamp)
       case .list(let id): placePending(id, stamp)
       }
-      look(s, stamp)
+      checkTriggers(s, stamp)
     }
-    (fills, preventions) = told
+    (fills, preventions) = reported
   }
 
   /// Returns the remainder of an open order as a new order.
-  func again(_ id: OrderID, isTriggered: Bool, _ s: Int) -> PlaceOrder {
+  func remainderCommand(_ id: OrderID, isTriggered: Bool, _ s: Int) -> PlaceOrder {
     let order = symbols[s].orders[symbols[s].index(of: id)]
     let view = order.view
     var conditional = view.extras.terms
@@ -307,7 +307,7 @@ extension NaiveExchange {
   func replan(_ id: OrderID, isTriggered: Bool, _ s: Int, _ stamp: Int64) throws(Rejection)
     -> NaivePlan
   {
-    let order = again(id, isTriggered: isTriggered, s)
+    let order = remainderCommand(id, isTriggered: isTriggered, s)
     try checkTerms(order, s, stamp)
     var others = self
     let partner = partner(symbols[s].orders[symbols[s].index(of: id)].view)

@@ -89,7 +89,8 @@ extension NaiveExchange {
     let terms = view.extras.discount
     let free = balances[name]?.free ?? 0
     if asset.value != 0, terms.isOn,
-      let lower = worth(Int128(isMaker ? terms.maker : terms.taker), quantity, quote, s, stamp),
+      let lower = discountValue(
+        Int128(isMaker ? terms.maker : terms.taker), quantity, quote, s, stamp),
       lower <= free, isMaker || lower <= feeBudget ?? lower
     {
       fee = NaiveFee(amount: lower, asset: asset)
@@ -103,7 +104,7 @@ extension NaiveExchange {
   }
 
   /// Returns the value of a fraction of a trade in the discount asset.
-  private func worth(
+  private func discountValue(
     _ rate: Int128, _ quantity: Int128, _ quote: Int128, _ s: Int, _ stamp: Int64
   ) -> Int128? {
     let info = symbols[s].info
@@ -118,8 +119,8 @@ extension NaiveExchange {
     for (other, amount) in amounts {
       for (place, symbol) in symbols.enumerated() where symbol.info.base == other {
         guard let price = usablePrice(place, stamp) else { continue }
-        let worth = Self.floorDivide(amount * price, symbol.unit)
-        if let fee = direct(rate, symbol.info.quote, worth, stamp) { return fee }
+        let discountValue = Self.floorDivide(amount * price, symbol.unit)
+        if let fee = direct(rate, symbol.info.quote, discountValue, stamp) { return fee }
       }
     }
     return nil
@@ -144,7 +145,7 @@ extension NaiveExchange {
     guard let price = averagePrice(market, stamp), price > 0, let last = symbols[market].trades.last
     else { return nil }
     let minutes = stamp / 60_000_000 - last.stamp / 60_000_000
-    let isTold = symbols[market].info.filters.averagePriceMinutes > 0
-    return settings.behaviour >= 3 && isTold && minutes > 24 * 60 ? nil : price
+    let isReported = symbols[market].info.filters.averagePriceMinutes > 0
+    return settings.behaviour >= 3 && isReported && minutes > 24 * 60 ? nil : price
   }
 }

@@ -67,7 +67,7 @@ extension NaiveExchange {
   }
 
   /// Applies a withdrawal state change requested by the operator.
-  mutating func moveOn(_ move: MoveWithdrawal, _ stamp: Int64) throws(Rejection) -> Reply {
+  mutating func transition(_ move: MoveWithdrawal, _ stamp: Int64) throws(Rejection) -> Reply {
     let moves: [WithdrawalState: [WithdrawalState]] = [
       .requested: [.approved, .cancelled, .rejected],
       .approved: settings.behaviour >= 7 ? [.sent, .failed, .rejected] : [.sent, .failed],

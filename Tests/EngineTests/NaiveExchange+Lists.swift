@@ -35,13 +35,13 @@ extension NaiveExchange {
     }) {
       throw .duplicateListID
     }
-    var plans: [NaivePlan?] = [try enterable(list.legs[0], s, stamp)]
-    if list.kind == .oco { plans.append(try enterable(list.legs[1], s, stamp)) }
+    var plans: [NaivePlan?] = [try checkAdmission(list.legs[0], s, stamp)]
+    if list.kind == .oco { plans.append(try checkAdmission(list.legs[1], s, stamp)) }
     while plans.count < list.legs.count { plans.append(nil) }
     return execute(list, plans, s, stamp)
   }
 
-  private func enterable(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) throws(Rejection)
+  private func checkAdmission(_ order: PlaceOrder, _ s: Int, _ stamp: Int64) throws(Rejection)
     -> NaivePlan
   {
     try checkRules(order, s, stamp)
@@ -103,8 +103,8 @@ extension NaiveExchange {
       open: views.map { $0.id }, isPair: command.kind == .oco, waits: command.kind != .oco)
     nextList += 1
     lists.append(list)
-    let told = view(list, .execStarted, stamp)
-    events.append(.listChanged(told))
+    let reported = view(list, .execStarted, stamp)
+    events.append(.listChanged(reported))
     for view in views { events.append(.orderAccepted(view)) }
     for i in views.indices {
       guard let plan = plans[i] else { continue }
@@ -112,7 +112,7 @@ extension NaiveExchange {
     }
     if command.kind == .oco { lockPair(list, 1) }
     let placed = ListPlaced(
-      list: told, orders: views, fills: fills, counts: counts(command.account, stamp),
+      list: reported, orders: views, fills: fills, counts: counts(command.account, stamp),
       preventions: preventions)
     runActivations(s, stamp)
     return placed
@@ -276,10 +276,10 @@ extension NaiveExchange {
     }
     let id = lists[l].id
     symbols[s].activations.removeAll { if case .list(id) = $0 { true } else { false } }
-    let told = view(lists[l], .allDone, stamp)
-    events.append(.listChanged(told))
+    let reported = view(lists[l], .allDone, stamp)
+    events.append(.listChanged(reported))
     lists.remove(at: l)
-    return ListCancelled(list: told, orders: cancelled)
+    return ListCancelled(list: reported, orders: cancelled)
   }
 
   mutating func cancel(_ cancel: CancelOrderList, _ stamp: Int64) throws(Rejection)
@@ -424,9 +424,9 @@ extension NaiveExchange {
     var result = Amended(amendment: amendment, list: nil)
     if let l, let leg = lists[l].legs.firstIndex(where: { $0.order == order.view.id }) {
       lists[l].legs[leg].clientOrderID = amend.clientOrderID
-      let told = view(lists[l], .updated, stamp)
-      result.list = told
-      if amend.clientOrderID != order.view.clientOrderID { events.append(.listChanged(told)) }
+      let reported = view(lists[l], .updated, stamp)
+      result.list = reported
+      if amend.clientOrderID != order.view.clientOrderID { events.append(.listChanged(reported)) }
     }
     if symbols[s].orders[symbols[s].index(of: order.view.id)].left == 0 {
       var ended = amendment.order

@@ -7,7 +7,7 @@ import Schema
 struct NaivePlan {
   var quantity: Int128
   var price: Int64
-  var ranDry = false
+  var exhaustedBook = false
   var killed = false
   /// The maximum cost of the whole order, in the asset that it spends.
   var need: Int128 = 0
@@ -120,7 +120,7 @@ extension NaiveExchange {
     if !plan.killed { match(&view, &left, plan, s, stamp) }
     let best = symbols[s].queue(view.side.opposite).first?.view.price
     let isOutOfRange =
-      (left > 0 || plan.ranDry)
+      (left > 0 || plan.exhaustedBook)
       && best.map {
         (plan.price == 0 || crosses(view.side, plan.price, $0)) && !plan.range.contains($0)
       } ?? false
@@ -241,7 +241,7 @@ extension NaiveExchange {
       plan.mode != .expireMaker || !isSelf(order.account, $0.order.view.account)
     }
     plan.quantity = 0
-    plan.ranDry = true
+    plan.exhaustedBook = true
     var total: Int128 = 0
     for visit in others {
       var taken: Int128 = 0
@@ -253,14 +253,14 @@ extension NaiveExchange {
       budget -= Self.floorDivide(Int128(visit.order.view.price) * taken, symbols[s].unit)
       total += taken
       if taken < visit.quantity {
-        plan.ranDry = false
+        plan.exhaustedBook = false
         break
       }
     }
     if let last = others.last,
       Int128(last.order.view.price) * step > budget * symbols[s].unit
     {
-      plan.ranDry = false
+      plan.exhaustedBook = false
     }
     if visits.isEmpty { return }
     if f.marketStepSize > 0 { total -= total % Int128(f.marketStepSize) }
@@ -293,7 +293,7 @@ extension NaiveExchange {
           if plan.mode == .expireMaker { continue }
           if plan.mode == .expireTaker || plan.mode == .expireBoth { break }
           left -= taken
-          if !changesHands(order.account, plan.mode, visit.order.view) { continue }
+          if !transfersFunds(order.account, plan.mode, visit.order.view) { continue }
         } else {
           left -= taken
         }

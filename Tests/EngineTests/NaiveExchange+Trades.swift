@@ -8,7 +8,8 @@ extension NaiveExchange {
     a == b || (groups[a] ?? .none != .none && groups[a] == groups[b])
   }
 
-  func changesHands(_ account: AccountID, _ mode: SelfTradePrevention, _ maker: OrderView) -> Bool {
+  func transfersFunds(_ account: AccountID, _ mode: SelfTradePrevention, _ maker: OrderView) -> Bool
+  {
     mode == .transfer && maker.selfTradePrevention == .transfer && maker.account != account
   }
 
@@ -24,13 +25,13 @@ extension NaiveExchange {
         if view.status == .expiredInMatch { return }
       } else {
         breakPair(maker.view, s, stamp)
-        trade(&view, &left, maker, plan.ranDry, s, stamp)
+        trade(&view, &left, maker, plan.exhaustedBook, s, stamp)
       }
     }
   }
 
   private mutating func trade(
-    _ view: inout OrderView, _ left: inout Int128, _ candidate: NaiveOrder, _ ranDry: Bool,
+    _ view: inout OrderView, _ left: inout Int128, _ candidate: NaiveOrder, _ exhaustedBook: Bool,
     _ s: Int, _ stamp: Int64
   ) {
     var maker = candidate
@@ -53,7 +54,7 @@ extension NaiveExchange {
       if side.quoteOrderQuantity > 0, settings.behaviour < 7 {
         side.quantity = side.executed + side.extras.prevented
       }
-      let isDone = isMaker ? maker.left == 0 : left == 0 && !ranDry
+      let isDone = isMaker ? maker.left == 0 : left == 0 && !exhaustedBook
       side.status = isDone ? .filled : .partiallyFilled
       side.updatedAt = stamp
       if isMaker { maker.view = side } else { view = side }
@@ -63,7 +64,7 @@ extension NaiveExchange {
     let id = TradeID(symbols[s].nextTrade)
     symbols[s].nextTrade += 1
     symbols[s].trades.append((stamp, maker.view.price, quantity, quote))
-    symbols[s].unseen.append(maker.view.price)
+    symbols[s].uncheckedPrices.append(maker.view.price)
     events.append(
       .trade(
         Trade(
@@ -119,7 +120,7 @@ extension NaiveExchange {
     let name = held(maker.view)
     balances[name, default: NaiveBalance()].locked -= released
     balances[name, default: NaiveBalance()].free += released
-    if changesHands(view.account, mode, maker.view) {
+    if transfersFunds(view.account, mode, maker.view) {
       let quote = Self.floorDivide(Int128(maker.view.price) * overlap, symbols[s].unit)
       let buyer = view.side == .buy ? view.account : maker.view.account
       let seller = view.side == .buy ? maker.view.account : view.account

@@ -55,7 +55,7 @@ struct NaiveSymbol {
   var nextPosition = 1
   var depthUpdate: Int64 = 0
   /// Trade prices not yet checked against waiting orders.
-  var unseen: [Int64] = []
+  var uncheckedPrices: [Int64] = []
   var activations: [NaiveActivation] = []
   var trades: [(stamp: Int64, price: Int64, base: Int128, quote: Int128)] = []
 
@@ -201,7 +201,7 @@ struct NaiveExchange {
       case .withdraw(let funds): return try move(funds, isDeposit: false)
       case .transfer(let transfer): return try self.transfer(transfer)
       case .requestWithdrawal(let request): return try self.request(request, stamp)
-      case .moveWithdrawal(let move): return try moveOn(move, stamp)
+      case .moveWithdrawal(let move): return try transition(move, stamp)
       case .setSymbolStatus(let set):
         let s = Int(set.symbol.value) - 1
         if symbols[s].info.status == set.status { return .done }

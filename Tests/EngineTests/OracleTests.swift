@@ -16,12 +16,12 @@ import Wire
   static let horizon = ClientIDHorizon(duration: 200_000_000, perAccountMax: 40, totalMax: 90)
 
   @Test(arguments: 1...40)
-  func `the engine answers a random stream as the naive engine does`(seed: UInt64) throws {
+  func `the engine agrees with the naive engine on a random stream`(seed: UInt64) throws {
     try compare(seed, filters: Self.filters, funds: 30_000, horizon: Self.horizon)
   }
 
   @Test(arguments: 41...60)
-  func `the engine agrees with the naive engine where funds and counts run out`(
+  func `the engine agrees with the naive engine when funds and order limits run out`(
     seed: UInt64
   ) throws {
     try compare(
@@ -31,7 +31,7 @@ import Wire
   }
 
   @Test(arguments: 61...90)
-  func `the engine agrees with the naive engine on bands, positions, switches and levels`(
+  func `the engine agrees with the naive engine on bands, positions, features and versions`(
     seed: UInt64
   ) throws {
     var filters = World.filters(step: 10)
@@ -66,7 +66,7 @@ import Wire
   }
 
   @Test(arguments: 401...420)
-  func `the engine agrees with the naive engine on accounts that fall silent`(
+  func `the engine agrees with the naive engine on expiring countdowns`(
     seed: UInt64
   ) throws {
     try compare(
@@ -75,11 +75,11 @@ import Wire
   }
 
   /// The cases that the streams must cover between them.
-  struct Reached {
+  struct Coverage {
     var amendedPairs = 0
     var shrunkIcebergs = 0
     var leftActivations = 0
-    var refusedAfterActivations = 0
+    var rejectedAfterActivations = 0
     var silentOrders = 0
     /// The outcomes of all-or-nothing replaces.
     var replaces: Set<String> = []
@@ -91,7 +91,7 @@ import Wire
       part: UInt64
     ) throws
   {
-    var reached = Reached()
+    var reached = Coverage()
     for seed in (part * 10)..<(part * 10 + 10) {
       var filters = seed % 3 == 0 ? Self.filters : World.filters(step: 10)
       filters.averagePriceMinutes = UInt32(seed % 3)
@@ -104,12 +104,12 @@ import Wire
     }
     #expect(
       reached.amendedPairs > 0 && reached.shrunkIcebergs > 0 && reached.leftActivations > 0
-        && reached.refusedAfterActivations > 0, "\(reached)")
+        && reached.rejectedAfterActivations > 0, "\(reached)")
   }
 
   @Test(arguments: 51...53)
   func `the engine agrees with the naive engine on all-or-nothing replaces`(part: UInt64) throws {
-    var reached = Reached()
+    var reached = Coverage()
     for seed in (part * 10)..<(part * 10 + 8) {
       var filters = World.filters(step: 10)
       filters.maxOpenOrders = seed % 3 == 0 ? 5 : 0
@@ -134,7 +134,7 @@ import Wire
     withSettings: Bool = false, withDiscounts: Bool = false, withConditionals: Bool = false,
     withCountdowns: Bool = false
   ) throws {
-    var reached = Reached()
+    var reached = Coverage()
     try compare(
       seed, filters: filters, funds: funds, horizon: horizon, limits: limits,
       withSettings: withSettings, withDiscounts: withDiscounts, withConditionals: withConditionals,
@@ -147,7 +147,7 @@ import Wire
     _ seed: UInt64, filters: SymbolFilters, funds: Int64, horizon: ClientIDHorizon,
     limits: OrderLimits, withSettings: Bool, withDiscounts: Bool, withConditionals: Bool,
     withAmendments: Bool, withCountdowns: Bool = false, withReplaces: Bool = false,
-    activations: Int, _ reached: inout Reached
+    activations: Int, _ reached: inout Coverage
   ) throws {
     var world = World(horizon: horizon)
     world.begin(World.setUp(accounts: 4, funds: funds, filters: filters, limits: limits))
@@ -160,7 +160,7 @@ import Wire
     commands.symbols = withDiscounts ? 3 : 2
     commands.position = funds
     var (trades, paidSo) = (0, 0)
-    var refusals: [String: Int] = [:]
+    var rejections: [String: Int] = [:]
     let enough = withSettings || withConditionals ? 5 : 20
     // Extend a quiet stream until it has produced enough trades.
     for step in 0..<2_000 {
@@ -184,15 +184,15 @@ import Wire
       let wanted = naive.apply(command, world.stamp)
       #expect(reply == wanted, "seed \(seed) step \(step): \(command)")
       if reply.rejection != nil, naive.activationsRun > 0 {
-        reached.refusedAfterActivations += 1
+        reached.rejectedAfterActivations += 1
       } else if reply.rejection != nil {
         #expect(world.lastEvents.isEmpty)
-        #expect(world.collect() == hash, "seed \(seed) step \(step): a refusal changed state")
+        #expect(world.collect() == hash, "seed \(seed) step \(step): a rejection changed state")
       }
       try expectSameEvents(world.lastEvents, &naive, before, "seed \(seed) step \(step)")
       let broken = world.exchange.checkInvariants()
       #expect(broken.isEmpty, "seed \(seed) step \(step): \(broken)")
-      if let reason = reply.rejection { refusals["\(reason)", default: 0] += 1 }
+      if let reason = reply.rejection { rejections["\(reason)", default: 0] += 1 }
       reached.note(command, reply, world.lastEvents, naive)
       for case .trade(let trade) in world.lastEvents {
         trades += 1
@@ -207,7 +207,7 @@ import Wire
       }
       if reply != wanted || !broken.isEmpty { return }
     }
-    #expect(trades > enough, "seed \(seed) tests nothing without trades: \(refusals)")
+    #expect(trades > enough, "seed \(seed) tests nothing without trades: \(rejections)")
     #expect(paidSo > 0 || !withDiscounts, "seed \(seed): nobody paid in the discount asset")
     world.collect()
     #expect(world.exchange.stateHash == world.rows.hash)
@@ -294,7 +294,7 @@ import Wire
   }
 }
 
-extension OracleTests.Reached {
+extension OracleTests.Coverage {
   mutating func note(_ command: Command, _ reply: Reply, _ events: [Event], _ naive: NaiveExchange)
   {
     if case .cancelReplace(let replace) = command, replace.mode == .allOrNothing {

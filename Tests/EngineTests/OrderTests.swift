@@ -12,7 +12,7 @@ import Testing
     return world
   }
 
-  @Test func `a buy order locks the price of all of it, rounded up, and a sell order its base`() {
+  @Test func `a buy order locks its full cost, rounded up, and a sell order its base quantity`() {
     var world = Self.world()
     world.run(World.limit(0, .buy, 3, at: 10_001, id: "a"))
     #expect(world.balance(0, World.quote) == (1_000_000 - 4, 4))
@@ -20,8 +20,8 @@ import Testing
     #expect(world.balance(1, World.base) == (1_000_000 - 7, 7))
   }
 
-  @Test func `a better price is returned to a taker at once, and rounding to a maker at each fill`()
-  {
+  @Test
+  func `price improvement is released to a taker immediately, and rounding to a maker per fill`() {
     var world = Self.world()
     world.run(World.limit(1, .sell, 10_000, at: 100, id: "s"))
     let reply = world.run(World.limit(0, .buy, 20_000, at: 101, id: "b"))
@@ -33,7 +33,7 @@ import Testing
     #expect(world.balance(0, World.quote) == (1_000_000 - 201, 0))
   }
 
-  @Test func `partial fills of a maker release what the rest does not need`() {
+  @Test func `a maker's partial fill releases the funds that the remainder does not need`() {
     var world = Self.world()
     world.run(World.limit(0, .buy, 15_000, at: 3, id: "b"))
     #expect(world.balance(0, World.quote).locked == 5)
@@ -59,7 +59,7 @@ import Testing
     #expect(trade.takerFee == 39 && trade.makerFee == 19 && trade.buyerIsMaker == false)
   }
 
-  @Test func `orders of one price trade in the order of their arrival, and better prices first`() {
+  @Test func `orders match in price-time priority`() {
     var world = Self.world()
     world.run(World.limit(1, .sell, 5, at: 10_002, id: "a"))
     world.run(World.limit(1, .sell, 5, at: 10_001, id: "b"))
@@ -71,7 +71,7 @@ import Testing
     #expect(makers == [2, 3, 1])
   }
 
-  @Test func `ids count accepted orders and trades from 1 without gaps`() {
+  @Test func `order and trade ids start at 1 and have no gaps`() {
     var world = Self.world()
     #expect(world.run(World.limit(0, .buy, 0, at: 1, id: "x")).rejection == .filterLotSize)
     #expect(world.run(World.limit(0, .buy, 5, at: 10_000, id: "a")).placed?.order.id.value == 1)
@@ -83,7 +83,7 @@ import Testing
         .value == 1)
   }
 
-  @Test func `what an IOC order cannot trade at once expires`() {
+  @Test func `the unfilled remainder of an IOC order expires`() {
     var world = Self.world()
     world.run(World.limit(1, .sell, 5, at: 10_000, id: "s"))
     let order = world.run(World.limit(0, .buy, 8, at: 10_000, id: "b", .ioc)).placed?.order
@@ -103,7 +103,7 @@ import Testing
     #expect(all?.order.status == .filled && all?.fills.count == 2)
   }
 
-  @Test func `a LIMIT_MAKER order is refused if it would take`() {
+  @Test func `a LIMIT_MAKER order is rejected if it would match immediately`() {
     var world = Self.world()
     world.run(World.limit(1, .sell, 5, at: 10_000, id: "s"))
     func maker(_ price: Int64) -> Command {
@@ -128,7 +128,7 @@ import Testing
     }
   }
 
-  @Test func `a market buy needs funds for exactly what it would take`() {
+  @Test func `a market buy requires exactly the funds that it would spend`() {
     var world = Self.world(funds: 15)
     world.run(World.limit(1, .sell, 10, at: 10_000, id: "s"))
     world.run(World.limit(2, .sell, 10, at: 20_000, id: "t"))
@@ -137,7 +137,7 @@ import Testing
     #expect(world.balance(0, World.quote) == (1, 0))
   }
 
-  @Test func `a market buy by quote quantity spends at most that`() {
+  @Test func `a market buy by quote quantity spends at most that quantity`() {
     var world = Self.world(filters: World.filters(step: 10))
     world.run(World.limit(1, .sell, 100, at: 10_000, id: "s"))
     world.run(World.limit(1, .sell, 100, at: 20_000, id: "t"))
@@ -151,7 +151,7 @@ import Testing
       world.run(World.market(0, .buy, 0, quote: 19, id: "c")).rejection == .liquidityBelowLotSize)
   }
 
-  @Test func `a market sell by quote quantity receives at most that`() {
+  @Test func `a market sell by quote quantity receives at most that quantity`() {
     var world = Self.world()
     world.run(World.limit(1, .buy, 100, at: 10_000, id: "s"))
     world.run(World.limit(1, .buy, 100, at: 5_000, id: "t"))
@@ -160,7 +160,7 @@ import Testing
   }
 
   @Test(arguments: [SymbolStatus.halt, .break, .cancelOnly, .endOfDay])
-  func `a market that is not trading takes cancels only`(status: SymbolStatus) {
+  func `a symbol that is not trading accepts only cancels`(status: SymbolStatus) {
     var world = Self.world()
     world.run(World.limit(0, .buy, 5, at: 10_000, id: "a"))
     world.run(.setSymbolStatus(SetSymbolStatus(symbol: World.first, status: status)))
@@ -170,7 +170,7 @@ import Testing
     #expect(world.run(World.limit(0, .buy, 5, at: 10_000, id: "b")).placed != nil)
   }
 
-  @Test func `a cancel returns all that the order still holds`() {
+  @Test func `a cancel releases the order's remaining hold`() {
     var world = Self.world()
     world.run(World.limit(0, .buy, 15_000, at: 3, id: "b"))
     world.run(World.limit(1, .sell, 5_000, at: 3, id: "s"))
@@ -180,7 +180,7 @@ import Testing
     #expect(world.run(World.cancel(0, order: 1)).rejection == .orderUnknown)
   }
 
-  @Test func `a cancel by both ids insists that they belong together`() {
+  @Test func `a cancel with both ids requires them to match`() {
     var world = Self.world()
     world.run(World.limit(0, .buy, 5, at: 10_000, id: "a"))
     world.run(World.limit(0, .buy, 5, at: 10_000, id: "b"))
@@ -196,7 +196,7 @@ import Testing
     #expect(world.run(World.cancel(0, order: 2, .onlyPartiallyFilled)).cancelled != nil)
   }
 
-  @Test func `an order trades with more makers than its answer lists`() throws {
+  @Test func `an order can trade with more makers than its reply lists`() throws {
     var world = Self.world()
     let makers = Exchange.fillsPerReplyMax + 1
     for number in 0..<makers {

@@ -43,7 +43,7 @@ import Wire
     (.rangeIgnored, 25), (.statusIgnored, 26), (.countsNotLowered, 27), (.failedIsPosted, 28),
     (.discountUntaken, 17), (.discountOnTax, 33),
   ])
-  func `a planted bug breaks its property`(bug: EngineBug, property: Int) throws {
+  func `an injected bug violates its property`(bug: EngineBug, property: Int) throws {
     var found = false
     for seed in 1...40 where !found {
       found =
@@ -53,7 +53,7 @@ import Wire
     #expect(found, "\(bug) was not seen by property \(property)")
   }
 
-  @Test func `a taker that paid what its own order needs would end the program`() async {
+  @Test func `a taker whose commission uses its own order's funds traps`() async {
     await #expect(processExitsWith: .failure) {
       Self.spendAll(.discountPromised)
     }
@@ -79,7 +79,7 @@ import Wire
     #expect(world.balance(0, World.quote).free == 0)
   }
 
-  @Test func `an account that would owe ends the program, rather than go on`() async {
+  @Test func `an overdrawn account traps`() async {
     await #expect(processExitsWith: .failure) {
       var run = PropertyRun()
       run.world.exchange.injector = BugInjector(.overdraft)
@@ -89,7 +89,7 @@ import Wire
   }
 
   @Test(arguments: 1...6)
-  func `replicas with other histories of collection have one hash, and one with a bug has another`(
+  func `replicas that collect rows at different times have the same hash, unless one has a bug`(
     seed: UInt64
   ) {
     var worlds: [UInt128] = []
@@ -108,7 +108,7 @@ import Wire
     #expect(worlds[0] == worlds[1] && worlds[0] != worlds[2], "seed \(seed)")
   }
 
-  @Test func `a fault rejects its command everywhere, halts its symbol, and others go on`() throws {
+  @Test func `a fault rejects its command on all replicas and halts only its symbol`() throws {
     var hashes: Set<UInt128> = []
     for collects in [true, false] {
       var world = World()
@@ -135,7 +135,7 @@ import Wire
   }
 
   @Test(arguments: 1...5)
-  func `a level changes behaviour at its log index and not before`(seed: UInt64) {
+  func `a behaviour version takes effect at its log index and not before`(seed: UInt64) {
     var old = World()
     var new = World()
     for command in World.setUp(accounts: 4, funds: 60_000) {

@@ -20,7 +20,7 @@ import Wire
     var fault: Int?
   }
 
-  enum Habit: CaseIterable { case collects, restarts, neither }
+  enum ReplicaMode: CaseIterable { case collects, restarts, neither }
 
   static func commands(_ seed: UInt64) -> [(pause: Int64, command: Command)] {
     var random = RandomCommands(seed: seed)
@@ -29,12 +29,12 @@ import Wire
 
   /// Runs a stream with a single fault, at the first opportunity after step 150.
   static func history(
-    _ commands: [(pause: Int64, command: Command)], _ bug: EngineBug?, _ habit: Habit
+    _ commands: [(pause: Int64, command: Command)], _ bug: EngineBug?, _ habit: ReplicaMode
   ) throws -> History {
     var history = History()
     history.world.begin(World.setUp(accounts: 4, funds: 400_000, filters: World.filters(step: 10)))
     for (step, next) in commands.enumerated() {
-      if step == 150 { plant(bug, &history.world) }
+      if step == 150 { inject(bug, &history.world) }
       history.world.stamp += next.pause
       let reply = history.world.run(next.command)
       let events = history.world.lastEvents
@@ -44,11 +44,11 @@ import Wire
         history.world.collect()
         history.world.exchange = try Exchange(
           loading: history.world.rows, horizon: StateTests.horizon)
-        plant(injector, &history.world)
+        inject(injector, &history.world)
       }
       if history.fault == nil, isFault(reply, events, next.command) {
         history.fault = step
-        plant(.none, &history.world)
+        inject(.none, &history.world)
       }
       let hash = step % 25 == 24 || history.fault == step ? history.world.collect() : 0
       history.steps.append(Step(reply: reply, events: events, hash: hash))
@@ -56,7 +56,7 @@ import Wire
     return history
   }
 
-  private static func plant(_ bug: EngineBug?, _ world: inout World) {
+  private static func inject(_ bug: EngineBug?, _ world: inout World) {
     world.exchange.injector = BugInjector(bug)
     world.exchange.injectedSymbol = World.first
   }
@@ -85,7 +85,7 @@ import Wire
     let commands = commands(seed)
     var sound = try history(commands, bug, .neither)
     var wrong: [String] = []
-    for habit in Habit.allCases {
+    for habit in ReplicaMode.allCases {
       let other = try history(commands, bug, habit)
       if other.steps != sound.steps { wrong.append("a replica that \(habit) differs") }
     }
@@ -123,7 +123,7 @@ import Wire
   }
 
   @Test(arguments: [EngineBug.fault, .activationFault])
-  func `a fault at any moment is the same on all replicas, and halts its symbol`(
+  func `a fault at any point has the same effect on all replicas and halts its symbol`(
     bug: EngineBug
   ) throws {
     var met = 0
@@ -135,7 +135,7 @@ import Wire
     #expect(met >= 3, "\(bug) was met in \(met) streams")
   }
 
-  @Test func `a fault that does not halt its symbol is seen`() throws {
+  @Test func `a fault that does not halt its symbol is detected`() throws {
     var found = false
     for seed in UInt64(1)...6 where !found {
       found = try Self.violations(seed, .faultUnhalted)?.isEmpty == false
@@ -151,7 +151,7 @@ import Wire
         clientOrderID: World.text(id), conditional: ConditionalTerms(stopPrice: 9_990)))
   }
 
-  @Test func `a stop that finds a fault when it fires ends alone, and those after it wait`() {
+  @Test func `a fault in a triggered stop ends only that order, and later activations wait`() {
     var world = World()
     world.begin()
     world.run(World.limit(0, .sell, 10, at: 10_000, id: "a"))
@@ -159,7 +159,7 @@ import Wire
     world.run(Self.stop("s1"))
     world.run(Self.stop("s2"))
     world.run(World.limit(0, .buy, 100, at: 9_990, id: "c"))
-    Self.plant(.activationFault, &world)
+    Self.inject(.activationFault, &world)
     let reply = world.run(World.limit(1, .sell, 10, at: 9_990, id: "d"))
     #expect(reply.placed?.order.status == .filled, "the order that met the stops is not to blame")
     #expect(Self.halts(world.lastEvents))
@@ -169,7 +169,7 @@ import Wire
     #expect(ended.map { $0.clientOrderID.string } == ["s1"])
     #expect(ended.first?.expiryReason == .rejected)
     #expect(world.balance(2, World.base).locked == 10, "the other one keeps what it holds")
-    Self.plant(.none, &world)
+    Self.inject(.none, &world)
     #expect(world.exchange.checkInvariants().isEmpty)
     #expect(world.run(World.limit(1, .sell, 10, at: 9_990, id: "e")).rejection == .marketClosed)
     let other = World.limit(1, .buy, 100, at: 10_000, id: "f", symbol: World.second)
@@ -179,14 +179,14 @@ import Wire
     #expect(world.run(World.limit(1, .sell, 10, at: 9_990, id: "g")).placed != nil)
   }
 
-  @Test func `a cancel-replace whose new order finds a fault halts its symbol`() {
+  @Test func `a fault in the new order of a cancel-replace halts its symbol`() {
     var world = World()
     world.begin()
     world.run(World.limit(0, .sell, 10, at: 10_000, id: "a"))
     guard case .cancelOrder(let cancel) = World.cancel(0, order: 1),
       case .placeOrder(let order) = World.limit(0, .sell, 10, at: 10_001, id: "b")
     else { return }
-    Self.plant(.fault, &world)
+    Self.inject(.fault, &world)
     let reply = world.run(
       .cancelReplace(
         CancelReplace(cancel: cancel, order: order, mode: .stopOnFailure, overLimit: .doNothing)))

@@ -1,5 +1,5 @@
 // RandomCommands: seeded streams of mostly valid commands for two symbols and a few accounts.
-// Not here: commands with extreme values, unknown ids or wrong keys (PoisonTests).
+// Not here: commands with extreme values, unknown ids or wrong keys (ExtremeValueTests).
 
 import Engine
 import Schema

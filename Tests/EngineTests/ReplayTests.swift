@@ -97,12 +97,12 @@ import Wire
       lines.append(.hash(""))
     }
     add(.setBehaviour(SetBehaviour(version: Behaviour.people)))
-    for command in PeopleTests.everyCommand {
+    for command in UserTests.everyCommand {
       stamp += 1_000_000
       add(.people(command))
     }
     lines.append(.hash(""))
-    for command in MoneyTests.everyCommand {
+    for command in FundingTests.everyCommand {
       stamp += 1_000_000
       add(.money(command))
     }
@@ -173,7 +173,7 @@ import Wire
 
   /// `REPLAY_REWRITE=1` records a new log. Use it only for a change to rows or commands that the
   /// changelog declares.
-  @Test func `a log that was kept gives the hashes that it gave`() throws {
+  @Test func `a recorded log replays to the same state hashes`() throws {
     if ProcessInfo.processInfo.environment["REPLAY_REWRITE"] == "1" {
       try Self.write(Self.replay(Self.stream(), .none))
     }
@@ -227,7 +227,7 @@ import Wire
   }
 
   @Test(arguments: 1...4)
-  func `killed at every index, an exchange tells the same events with the same ids`(
+  func `an exchange restarted at any index emits the same events with the same ids`(
     seed: UInt64
   ) throws {
     #expect(try Self.restarts(seed, .none) == 0, "seed \(seed)")

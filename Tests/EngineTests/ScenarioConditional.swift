@@ -16,19 +16,19 @@ extension ScenarioVenue {
   /// Parses a conditional order option. Returns `false` if `option` is not one.
   func applyConditional(
     _ option: String, to order: inout PlaceOrder, _ base: UInt8, _ quote: UInt8,
-    _ words: inout Words
+    _ tokens: inout Tokens
   ) throws -> Bool {
     switch option {
-    case "stop": order.conditional.stopPrice = try words.amount(quote)
-    case "trail": order.conditional.trailingDelta = UInt32(try words.number())
-    case "iceberg": order.conditional.icebergQuantity = try words.amount(base)
+    case "stop": order.conditional.stopPrice = try tokens.amount(quote)
+    case "trail": order.conditional.trailingDelta = UInt32(try tokens.number())
+    case "iceberg": order.conditional.icebergQuantity = try tokens.amount(base)
     case "peg":
-      let name = try words.word("primary or market")
+      let name = try tokens.word("primary or market")
       guard let peg = PegPrice.allCases.first(where: { "\($0)" == name }), peg != .none else {
-        throw words.fail("\(name) is no price to peg to")
+        throw tokens.fail("\(name) is no price to peg to")
       }
       order.conditional.peg = peg
-    case "levels": order.conditional.pegLevels = UInt8(try words.number())
+    case "levels": order.conditional.pegLevels = UInt8(try tokens.number())
     default: return false
     }
     return true
@@ -36,20 +36,20 @@ extension ScenarioVenue {
 
   /// `LEG , LEG [, LEG] [, named NAME]`, where each leg is `buy|sell ORDER`.
   mutating func list(
-    _ kind: OrderListKind, _ account: AccountID, _ words: inout Words
+    _ kind: OrderListKind, _ account: AccountID, _ tokens: inout Tokens
   ) throws -> [String] {
     var legs: [PlaceOrder] = []
     clientIDs += 1
     var name = World.text("list\(clientIDs)")
     repeat {
-      switch try words.word("a leg") {
-      case "buy": legs.append(try order(account, .buy, &words))
-      case "sell": legs.append(try order(account, .sell, &words))
-      case "named": name = World.text(try words.word("a name"))
-      case let other: throw words.fail("\(other) is not a leg")
+      switch try tokens.word("a leg") {
+      case "buy": legs.append(try order(account, .buy, &tokens))
+      case "sell": legs.append(try order(account, .sell, &tokens))
+      case "named": name = World.text(try tokens.word("a name"))
+      case let other: throw tokens.fail("\(other) is not a leg")
       }
-    } while words.take(",")
-    guard let first = legs.first else { throw words.fail("a list of nothing") }
+    } while tokens.take(",")
+    guard let first = legs.first else { throw tokens.fail("a list of nothing") }
     return try apply(
       .placeOrderList(
         PlaceOrderList(
@@ -57,17 +57,17 @@ extension ScenarioVenue {
   }
 
   /// `MODE [cancelOnly] SYMBOL #ID|id TEXT [restriction] with buy|sell ORDER`.
-  mutating func replace(_ account: AccountID, _ words: inout Words) throws -> [String] {
-    let name = try words.word("stopOnFailure, allowFailure or allOrNothing")
+  mutating func replace(_ account: AccountID, _ tokens: inout Tokens) throws -> [String] {
+    let name = try tokens.word("stopOnFailure, allowFailure or allOrNothing")
     guard let mode = ReplaceMode.allCases.first(where: { "\($0)" == name }) else {
-      throw words.fail("\(name) is no mode of cancel-replace")
+      throw tokens.fail("\(name) is no mode of cancel-replace")
     }
-    let overLimit: ReplaceOverLimit = words.take("cancelOnly") ? .cancelOnly : .doNothing
-    guard case .cancelOrder(let cancel) = try cancel(account, &words), words.take("with") else {
-      throw words.fail("with is missing")
+    let overLimit: ReplaceOverLimit = tokens.take("cancelOnly") ? .cancelOnly : .doNothing
+    guard case .cancelOrder(let cancel) = try cancel(account, &tokens), tokens.take("with") else {
+      throw tokens.fail("with is missing")
     }
-    let side: Side = try words.word("buy or sell") == "buy" ? .buy : .sell
-    let order = try order(account, side, &words)
+    let side: Side = try tokens.word("buy or sell") == "buy" ? .buy : .sell
+    let order = try order(account, side, &tokens)
     var lines = try apply(
       .cancelReplace(
         CancelReplace(cancel: cancel, order: order, mode: mode, overLimit: overLimit)))
@@ -85,15 +85,15 @@ extension ScenarioVenue {
   }
 
   /// `SYMBOL #ID to QUANTITY [as ID]`.
-  mutating func amend(_ account: AccountID, _ words: inout Words) throws -> [String] {
-    let symbol = try symbolNamed(words.word("a symbol"), words)
-    let text = try words.word("an order")
-    guard text.hasPrefix("#"), let id = Int64(text.dropFirst()), words.take("to") else {
-      throw words.fail("an order and to are missing")
+  mutating func amend(_ account: AccountID, _ tokens: inout Tokens) throws -> [String] {
+    let symbol = try symbolNamed(tokens.word("a symbol"), tokens)
+    let text = try tokens.word("an order")
+    guard text.hasPrefix("#"), let id = Int64(text.dropFirst()), tokens.take("to") else {
+      throw tokens.fail("an order and to are missing")
     }
-    let quantity = try words.amount(assets[Int(symbol.base.value) - 1].scale)
+    let quantity = try tokens.amount(assets[Int(symbol.base.value) - 1].scale)
     clientIDs += 1
-    let name = words.take("as") ? try words.word("a client order id") : "auto\(clientIDs)"
+    let name = tokens.take("as") ? try tokens.word("a client order id") : "auto\(clientIDs)"
     return try apply(
       .amendOrder(
         AmendOrder(
@@ -102,25 +102,25 @@ extension ScenarioVenue {
   }
 
   /// `ACCOUNT NUMBER`, where 0 means no group.
-  mutating func group(_ words: inout Words) throws -> [String] {
-    let account = try accountNamed(words.word("an account"), words)
-    let number = try words.number()
+  mutating func group(_ tokens: inout Tokens) throws -> [String] {
+    let account = try accountNamed(tokens.word("an account"), tokens)
+    let number = try tokens.number()
     let group: TradeGroupID = number == 0 ? .none : TradeGroupID(number)
     return try apply(.setTradeGroup(SetTradeGroup(account: account, group: group)))
   }
 
   /// `SYMBOL STANDARD [OTHER ...]`: the modes that new orders may have.
-  mutating func selfTrade(_ words: inout Words) throws -> [String] {
-    let symbol = try symbolNamed(words.word("a symbol"), words)
+  mutating func selfTrade(_ tokens: inout Tokens) throws -> [String] {
+    let symbol = try symbolNamed(tokens.word("a symbol"), tokens)
     var modes: [SelfTradePrevention] = []
-    while !words.isEmpty {
-      let name = try words.word("a mode")
+    while !tokens.isEmpty {
+      let name = try tokens.word("a mode")
       guard let mode = SelfTradePrevention.allCases.first(where: { "\($0)" == name }) else {
-        throw words.fail("\(name) is not a mode of self-trade prevention")
+        throw tokens.fail("\(name) is not a mode of self-trade prevention")
       }
       modes.append(mode)
     }
-    guard let standard = modes.first else { throw words.fail("a mode is missing") }
+    guard let standard = modes.first else { throw tokens.fail("a mode is missing") }
     return try apply(
       .setSelfTradeRules(
         SetSelfTradeRules(
@@ -128,12 +128,12 @@ extension ScenarioVenue {
   }
 
   /// `ORDERS [ALGO ICEBERG LISTS]`.
-  mutating func exchangeLimits(_ words: inout Words) throws -> [String] {
-    var limits = ExchangeLimits(maxOrders: UInt32(try words.number()))
-    if !words.isEmpty {
-      limits.maxAlgoOrders = UInt32(try words.number())
-      limits.maxIcebergOrders = UInt32(try words.number())
-      limits.maxOrderLists = UInt32(try words.number())
+  mutating func exchangeLimits(_ tokens: inout Tokens) throws -> [String] {
+    var limits = ExchangeLimits(maxOrders: UInt32(try tokens.number()))
+    if !tokens.isEmpty {
+      limits.maxAlgoOrders = UInt32(try tokens.number())
+      limits.maxIcebergOrders = UInt32(try tokens.number())
+      limits.maxOrderLists = UInt32(try tokens.number())
     }
     return try apply(.setExchangeLimits(limits))
   }

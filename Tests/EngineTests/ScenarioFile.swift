@@ -63,7 +63,7 @@ struct ScenarioError: Error, CustomStringConvertible {
 
 @Suite struct ScenarioTests {
   @Test(arguments: ScenarioFile.all())
-  func `a scenario goes as it is written`(file: ScenarioFile) throws {
+  func `a scenario produces its expected output`(file: ScenarioFile) throws {
     let lines = try file.read()
     let written = try file.run()
     if ProcessInfo.processInfo.environment["SCENARIO_REWRITE"] == "1" {
@@ -78,7 +78,7 @@ struct ScenarioError: Error, CustomStringConvertible {
     }
   }
 
-  @Test func `there are scenarios, and each asserts something`() throws {
+  @Test func `scenarios exist, and each asserts something`() throws {
     #expect(ScenarioFile.all().count >= 8)
     for file in ScenarioFile.all() {
       let lines = try file.read()

@@ -11,50 +11,50 @@ import Engine
 import Schema
 
 extension ScenarioVenue {
-  mutating func transfer(_ words: inout Words, by account: AccountID?) throws -> [String] {
-    let from = try accountNamed(words.word("who pays"), words)
-    let text = try words.word("an amount")
-    let asset = try assetNamed(words.word("an asset"), words)
+  mutating func transfer(_ tokens: inout Tokens, by account: AccountID?) throws -> [String] {
+    let from = try accountNamed(tokens.word("who pays"), tokens)
+    let text = try tokens.word("an amount")
+    let asset = try assetNamed(tokens.word("an asset"), tokens)
     guard let amount = Decimals.parse(text, asset.scale) else {
-      throw words.fail("\(text) is not an amount")
+      throw tokens.fail("\(text) is not an amount")
     }
-    guard words.take("to") else { throw words.fail("to is missing") }
-    let to = try accountNamed(words.word("who receives"), words)
-    guard words.take("id") else { throw words.fail("an id is missing") }
-    let id = try words.word("an id")
+    guard tokens.take("to") else { throw tokens.fail("to is missing") }
+    let to = try accountNamed(tokens.word("who receives"), tokens)
+    guard tokens.take("id") else { throw tokens.fail("an id is missing") }
+    let id = try tokens.word("an id")
     return try apply(
       .transfer(InternalTransfer(from: from, to: to, asset: asset.id, amount: amount, id: id)),
       key: account.map(World.key(of:)))
   }
 
   mutating func requestWithdrawal(
-    _ account: AccountID, _ words: inout Words
+    _ account: AccountID, _ tokens: inout Tokens
   ) throws -> [String] {
-    let text = try words.word("an amount")
-    let asset = try assetNamed(words.word("an asset"), words)
+    let text = try tokens.word("an amount")
+    let asset = try assetNamed(tokens.word("an asset"), tokens)
     guard let amount = Decimals.parse(text, asset.scale) else {
-      throw words.fail("\(text) is not an amount")
+      throw tokens.fail("\(text) is not an amount")
     }
-    let fee = words.take("fee") ? try words.amount(asset.scale) : 0
-    guard words.take("to") else { throw words.fail("to is missing") }
-    let address = try words.word("an address")
-    guard words.take("id") else { throw words.fail("an id is missing") }
+    let fee = tokens.take("fee") ? try tokens.amount(asset.scale) : 0
+    guard tokens.take("to") else { throw tokens.fail("to is missing") }
+    let address = try tokens.word("an address")
+    guard tokens.take("id") else { throw tokens.fail("an id is missing") }
     return try apply(
       .requestWithdrawal(
         RequestWithdrawal(
           account: account, asset: asset.id, amount: amount, fee: fee, network: "",
-          address: address, id: words.word("an id"))), key: World.key(of: account))
+          address: address, id: tokens.word("an id"))), key: World.key(of: account))
   }
 
-  mutating func moveWithdrawal(_ words: inout Words, by account: AccountID?) throws -> [String] {
-    let id = try words.word("an id")
-    guard words.take("of") else { throw words.fail("of is missing") }
-    let owner = try accountNamed(words.word("whose"), words)
-    let name = try words.word("a state")
+  mutating func moveWithdrawal(_ tokens: inout Tokens, by account: AccountID?) throws -> [String] {
+    let id = try tokens.word("an id")
+    guard tokens.take("of") else { throw tokens.fail("of is missing") }
+    let owner = try accountNamed(tokens.word("whose"), tokens)
+    let name = try tokens.word("a state")
     guard let state = WithdrawalState.allCases.first(where: { "\($0)" == name }) else {
-      throw words.fail("\(name) is no state of a withdrawal")
+      throw tokens.fail("\(name) is no state of a withdrawal")
     }
-    let note = words.take("note") ? try words.word("a note") : ""
+    let note = tokens.take("note") ? try tokens.word("a note") : ""
     return try apply(
       .moveWithdrawal(MoveWithdrawal(account: owner, id: id, state: state, note: note)),
       key: account.map(World.key(of:)))

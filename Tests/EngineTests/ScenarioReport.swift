@@ -20,12 +20,12 @@ extension ScenarioVenue {
     }
     let reply = world.run(proven ?? command, key: people.key ?? key)
     var lines: [String] = []
-    for event in world.lastEvents { tell(event, &lines) }
+    for event in world.lastEvents { describe(event, &lines) }
     if let reason = reply.rejection {
       return lines + ["refused \(ScenarioCodes.code(of: reason)) \(reason)"]
     }
     if case .funds(_, true) = reply { lines.append("already booked") }
-    if let words = words(reply) { lines.append(words) }
+    if let tokens = replyDetails(reply) { lines.append(tokens) }
     if case .wait(let until) = reply {
       let seconds = until == .max ? "for ever" : "\((until - world.stamp) / 1_000_000)s"
       lines.append(until <= world.stamp ? "may be compared" : "waits \(seconds)")
@@ -37,11 +37,11 @@ extension ScenarioVenue {
   mutating func passTime() -> [String] {
     world.passTime()
     var lines: [String] = []
-    for event in world.lastEvents { tell(event, &lines) }
+    for event in world.lastEvents { describe(event, &lines) }
     return lines
   }
 
-  private mutating func tell(_ event: Event, _ lines: inout [String]) {
+  private mutating func describe(_ event: Event, _ lines: inout [String]) {
     switch event {
     case .orderAccepted(let view): lines.append("#\(view.id.value) \(word(view.status))")
     case .trade(let trade): lines.append(text(trade))
@@ -73,8 +73,8 @@ extension ScenarioVenue {
     case .fundsMoved, .commissionChanged, .discountChanged, .settingsChanged, .assetAdded,
       .symbolChanged, .accountChanged, .keyChanged:
       break
-    case .people(let event): tell(event, &lines)
-    case .money(let event): tell(event, &lines)
+    case .people(let event): describe(event, &lines)
+    case .money(let event): describe(event, &lines)
     }
   }
 
@@ -111,8 +111,8 @@ extension ScenarioVenue {
   }
 
   /// Formats the account's nonzero balances.
-  mutating func balances(of name: String, _ words: Words) throws -> [String] {
-    let account = try accountNamed(name, words)
+  mutating func balances(of name: String, _ tokens: Tokens) throws -> [String] {
+    let account = try accountNamed(name, tokens)
     world.collect()
     var lines: [String] = []
     for asset in assets {
@@ -124,8 +124,8 @@ extension ScenarioVenue {
   }
 
   /// The account's open orders, by symbol and id.
-  mutating func orders(of name: String, _ words: Words) throws -> [String] {
-    let account = try accountNamed(name, words)
+  mutating func orders(of name: String, _ tokens: Tokens) throws -> [String] {
+    let account = try accountNamed(name, tokens)
     world.collect()
     var lines: [String] = []
     world.rows.scan(prefix: EngineRows.openOrderPrefix(account: account)) { key, value in

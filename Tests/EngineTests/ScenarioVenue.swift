@@ -23,42 +23,42 @@ struct ScenarioVenue: ~Copyable {
   var deposits = 0
   var clientIDs = 0
   var activationsMax = Exchange.activationsPerCommandMax
-  var people = ScenarioPeople()
+  var people = ScenarioUsers()
 
   /// Runs one line and returns its output lines.
   mutating func run(_ line: String, at place: String) throws -> [String] {
-    var words = Words(line, at: place)
-    let answers = try dispatch(&words)
-    try words.finish()
+    var tokens = Tokens(line, at: place)
+    let answers = try dispatch(&tokens)
+    try tokens.finish()
     let broken = world.exchange.checkInvariants()
-    guard broken.isEmpty else { throw words.fail("\(broken)") }
+    guard broken.isEmpty else { throw tokens.fail("\(broken)") }
     return answers
   }
 
-  mutating func dispatch(_ words: inout Words) throws -> [String] {
-    let first = try words.word()
-    if let answers = try dispatch(people: first, &words) { return answers }
-    if let answers = try dispatch(money: first, &words) { return answers }
+  mutating func dispatch(_ tokens: inout Tokens) throws -> [String] {
+    let first = try tokens.word()
+    if let answers = try dispatch(people: first, &tokens) { return answers }
+    if let answers = try dispatch(money: first, &tokens) { return answers }
     switch first {
-    case "asset": return try asset(&words)
-    case "symbol": return try symbol(&words)
-    case "account": return try account(&words)
-    case "deposit": return try apply(.deposit(funds(&words)))
-    case "withdraw": return try apply(.withdraw(funds(&words)))
-    case "transfer": return try transfer(&words, by: nil)
-    case "withdrawal": return try moveWithdrawal(&words, by: nil)
+    case "asset": return try asset(&tokens)
+    case "symbol": return try symbol(&tokens)
+    case "account": return try account(&tokens)
+    case "deposit": return try apply(.deposit(funds(&tokens)))
+    case "withdraw": return try apply(.withdraw(funds(&tokens)))
+    case "transfer": return try transfer(&tokens, by: nil)
+    case "withdrawal": return try moveWithdrawal(&tokens, by: nil)
     case "wait":
-      world.stamp += try duration(&words)
+      world.stamp += try duration(&tokens)
       return passTime()
     case "status":
-      let symbol = try symbolNamed(words.word(), words)
-      let name = try words.word("a market state")
+      let symbol = try symbolNamed(tokens.word(), tokens)
+      let name = try tokens.word("a market state")
       guard let status = SymbolStatus.allCases.first(where: { "\($0)" == name }) else {
-        throw words.fail("\(name) is not a market state")
+        throw tokens.fail("\(name) is not a market state")
       }
       return try apply(.setSymbolStatus(SetSymbolStatus(symbol: symbol.id, status: status)))
     case "turns":
-      activationsMax = Int(try words.number())
+      activationsMax = Int(try tokens.number())
       world.exchange.activationsMax = activationsMax
       return []
     case "restart":
@@ -66,63 +66,63 @@ struct ScenarioVenue: ~Copyable {
       world.exchange = try Exchange(loading: world.rows)
       world.exchange.activationsMax = activationsMax
       return []
-    case "commission": return try commission(&words)
-    case "discount": return try discount(&words)
-    case "level": return try apply(.setBehaviour(SetBehaviour(version: UInt32(words.number()))))
-    case "refuse": return try apply(.setFeatures(features(&words)))
-    case "filters": return try changeFilters(&words)
+    case "commission": return try commission(&tokens)
+    case "discount": return try discount(&tokens)
+    case "level": return try apply(.setBehaviour(SetBehaviour(version: UInt32(tokens.number()))))
+    case "refuse": return try apply(.setFeatures(features(&tokens)))
+    case "filters": return try changeFilters(&tokens)
     case "assetLimit":
-      let asset = try assetNamed(words.word(), words)
-      let most = try words.amount(asset.scale)
+      let asset = try assetNamed(tokens.word(), tokens)
+      let most = try tokens.amount(asset.scale)
       return try apply(.setAssetLimit(SetAssetLimit(asset: asset.id, orderMax: most)))
-    case "exchangeLimits": return try exchangeLimits(&words)
-    case "group": return try group(&words)
-    case "selfTrade": return try selfTrade(&words)
+    case "exchangeLimits": return try exchangeLimits(&tokens)
+    case "group": return try group(&tokens)
+    case "selfTrade": return try selfTrade(&tokens)
     case "limits":
-      let account = try accountNamed(words.word(), words)
-      let short = UInt32(try words.number())
-      let limits = OrderLimits(per10Seconds: short, perDay: UInt32(try words.number()))
+      let account = try accountNamed(tokens.word(), tokens)
+      let short = UInt32(try tokens.number())
+      let limits = OrderLimits(per10Seconds: short, perDay: UInt32(try tokens.number()))
       return try apply(.setOrderLimits(SetOrderLimits(account: account, limits: limits)))
-    case "balances": return try balances(of: words.word(), words)
-    case "orders": return try orders(of: words.word(), words)
-    case "book": return try book(of: symbolNamed(words.word(), words))
-    default: return try trader(first, &words)
+    case "balances": return try balances(of: tokens.word(), tokens)
+    case "orders": return try orders(of: tokens.word(), tokens)
+    case "book": return try book(of: symbolNamed(tokens.word(), tokens))
+    default: return try trader(first, &tokens)
     }
   }
 
-  private mutating func trader(_ name: String, _ words: inout Words) throws -> [String] {
-    let account = try accountNamed(name, words)
-    let verb = try words.word("what to do")
+  private mutating func trader(_ name: String, _ tokens: inout Tokens) throws -> [String] {
+    let account = try accountNamed(name, tokens)
+    let verb = try tokens.word("what to do")
     switch verb {
     case "buy", "sell":
-      return try apply(.placeOrder(order(account, verb == "buy" ? .buy : .sell, &words)))
-    case "cancel": return try apply(cancel(account, &words))
+      return try apply(.placeOrder(order(account, verb == "buy" ? .buy : .sell, &tokens)))
+    case "cancel": return try apply(cancel(account, &tokens))
     case "discount":
-      let isUsed = try onOrOff(&words)
+      let isUsed = try onOrOff(&tokens)
       return try apply(
         .setAccountDiscount(SetAccountDiscount(account: account, isUsed: isUsed)))
     case "countdown":
-      let length = try duration(&words)
+      let length = try duration(&tokens)
       var symbol: SymbolID?
-      if words.next != nil { symbol = try symbolNamed(words.word(), words).id }
+      if tokens.next != nil { symbol = try symbolNamed(tokens.word(), tokens).id }
       return try apply(
         .setCountdown(SetCountdown(account: account, symbol: symbol, duration: length)))
-    case "amend": return try amend(account, &words)
-    case "replace": return try replace(account, &words)
-    case "transfer": return try transfer(&words, by: account)
-    case "asks": return try requestWithdrawal(account, &words)
-    case "withdrawal": return try moveWithdrawal(&words, by: account)
+    case "amend": return try amend(account, &tokens)
+    case "replace": return try replace(account, &tokens)
+    case "transfer": return try transfer(&tokens, by: account)
+    case "asks": return try requestWithdrawal(account, &tokens)
+    case "withdrawal": return try moveWithdrawal(&tokens, by: account)
     default:
       guard let kind = OrderListKind.allCases.first(where: { "\($0)" == verb }) else {
-        throw words.fail("\(verb) is nothing that a trader does")
+        throw tokens.fail("\(verb) is nothing that a trader does")
       }
-      return try list(kind, account, &words)
+      return try list(kind, account, &tokens)
     }
   }
 
-  mutating func cancel(_ account: AccountID, _ words: inout Words) throws -> Command {
-    let symbol = try symbolNamed(words.word(), words).id
-    if words.take("all") {
+  mutating func cancel(_ account: AccountID, _ tokens: inout Tokens) throws -> Command {
+    let symbol = try symbolNamed(tokens.word(), tokens).id
+    if tokens.take("all") {
       return .cancelAllOrders(
         CancelAllOrders(
           account: account, symbol: symbol, cancelClientOrderID: World.text("cancel")))
@@ -130,35 +130,35 @@ struct ScenarioVenue: ~Copyable {
     var cancel = CancelOrder(
       account: account, symbol: symbol, orderID: nil, originalClientOrderID: .empty,
       cancelClientOrderID: World.text("cancel"), restriction: .none)
-    if words.take("list") {
+    if tokens.take("list") {
       return .cancelOrderList(
         CancelOrderList(
-          account: account, symbol: symbol, list: OrderListID(try words.number()),
+          account: account, symbol: symbol, list: OrderListID(try tokens.number()),
           clientListID: .empty, cancelClientOrderID: World.text("cancel")))
     }
-    while let option = words.next, option != "with" {
+    while let option = tokens.next, option != "with" {
       if option.hasPrefix("#"), let id = Int64(option.dropFirst()) {
         cancel.orderID = OrderID(id)
       } else if option == "id" {
-        _ = words.take("id")
-        cancel.originalClientOrderID = World.text(try words.word("a client order id"))
+        _ = tokens.take("id")
+        cancel.originalClientOrderID = World.text(try tokens.word("a client order id"))
         continue
       } else if option == "onlyNew" {
         cancel.restriction = .onlyNew
       } else if option == "onlyPartiallyFilled" {
         cancel.restriction = .onlyPartiallyFilled
       } else {
-        throw words.fail("\(option) is nothing that a cancel takes")
+        throw tokens.fail("\(option) is nothing that a cancel takes")
       }
-      _ = try words.word()
+      _ = try tokens.word()
     }
     return .cancelOrder(cancel)
   }
 
-  private mutating func asset(_ words: inout Words) throws -> [String] {
-    let name = try words.word("the asset's name")
-    guard words.take("scale") else { throw words.fail("scale is missing") }
-    let add = AddAsset(name: name, scale: UInt8(try words.number()))
+  private mutating func asset(_ tokens: inout Tokens) throws -> [String] {
+    let name = try tokens.word("the asset's name")
+    guard tokens.take("scale") else { throw tokens.fail("scale is missing") }
+    let add = AddAsset(name: name, scale: UInt8(try tokens.number()))
     let answers = try apply(.addAsset(add))
     if case .asset(let id) = lastReply {
       assets.append(AssetInfo(id: id, name: name, scale: add.scale))
@@ -166,10 +166,10 @@ struct ScenarioVenue: ~Copyable {
     return answers
   }
 
-  private mutating func account(_ words: inout Words) throws -> [String] {
-    let name = try words.word("the account's name")
+  private mutating func account(_ tokens: inout Tokens) throws -> [String] {
+    let name = try tokens.word("the account's name")
     let parent: AccountID =
-      words.take("under") ? try accountNamed(words.word("the account above"), words) : .operator
+      tokens.take("under") ? try accountNamed(tokens.word("the account above"), tokens) : .operator
     let create = CreateAccount(
       name: name, permissions: [.trade, .withdraw, .transfer],
       limits: OrderLimits(per10Seconds: 1_000, perDay: 100_000), apiKey: "key-\(name)",
@@ -177,12 +177,12 @@ struct ScenarioVenue: ~Copyable {
     var answers = try apply(.createAccount(create))
     guard case .account = lastReply else { return answers }
     accounts.append(name)
-    let account = try accountNamed(name, words)
-    while let amount = words.next {
-      _ = try words.word()
-      let asset = try assetNamed(words.word("an asset"), words)
+    let account = try accountNamed(name, tokens)
+    while let amount = tokens.next {
+      _ = try tokens.word()
+      let asset = try assetNamed(tokens.word("an asset"), tokens)
       guard let units = Decimals.parse(amount, asset.scale) else {
-        throw words.fail("\(amount) is not an amount")
+        throw tokens.fail("\(amount) is not an amount")
       }
       deposits += 1
       let deposit = Funds(
@@ -193,19 +193,19 @@ struct ScenarioVenue: ~Copyable {
     return answers
   }
 
-  private mutating func funds(_ words: inout Words) throws -> Funds {
-    let account = try accountNamed(words.word(), words)
-    let amount = try words.word("an amount")
-    let asset = try assetNamed(words.word("an asset"), words)
+  private mutating func funds(_ tokens: inout Tokens) throws -> Funds {
+    let account = try accountNamed(tokens.word(), tokens)
+    let amount = try tokens.word("an amount")
+    let asset = try assetNamed(tokens.word("an asset"), tokens)
     guard let units = Decimals.parse(amount, asset.scale) else {
-      throw words.fail("\(amount) is not an amount")
+      throw tokens.fail("\(amount) is not an amount")
     }
-    guard words.take("id") else { throw words.fail("an id is missing") }
-    return Funds(account: account, asset: asset.id, amount: units, id: try words.word("an id"))
+    guard tokens.take("id") else { throw tokens.fail("an id is missing") }
+    return Funds(account: account, asset: asset.id, amount: units, id: try tokens.word("an id"))
   }
 
-  func duration(_ words: inout Words) throws -> Int64 {
-    let text = try words.word("a time")
+  func duration(_ tokens: inout Tokens) throws -> Int64 {
+    let text = try tokens.word("a time")
     let units: [(String, Int64)] = [
       ("us", 1), ("ms", 1_000), ("s", 1_000_000), ("m", 60_000_000), ("h", 3_600_000_000),
       ("d", 86_400_000_000),
@@ -213,27 +213,27 @@ struct ScenarioVenue: ~Copyable {
     for (suffix, microseconds) in units where text.hasSuffix(suffix) {
       if let count = Int64(text.dropLast(suffix.count)) { return count * microseconds }
     }
-    throw words.fail("\(text) is not a time")
+    throw tokens.fail("\(text) is not a time")
   }
 
-  func assetNamed(_ name: String, _ words: Words) throws -> AssetInfo {
+  func assetNamed(_ name: String, _ tokens: Tokens) throws -> AssetInfo {
     guard let asset = assets.first(where: { $0.name == name }) else {
-      throw words.fail("there is no asset \(name)")
+      throw tokens.fail("there is no asset \(name)")
     }
     return asset
   }
 
-  func symbolNamed(_ name: String, _ words: Words) throws -> SymbolInfo {
+  func symbolNamed(_ name: String, _ tokens: Tokens) throws -> SymbolInfo {
     guard let symbol = symbols.first(where: { $0.name == name }) else {
-      throw words.fail("there is no symbol \(name)")
+      throw tokens.fail("there is no symbol \(name)")
     }
     return symbol
   }
 
-  func accountNamed(_ name: String, _ words: Words) throws -> AccountID {
+  func accountNamed(_ name: String, _ tokens: Tokens) throws -> AccountID {
     if name == "fees" { return .fees }
     guard let index = accounts.firstIndex(of: name) else {
-      throw words.fail("there is no account \(name)")
+      throw tokens.fail("there is no account \(name)")
     }
     return World.account(index)
   }

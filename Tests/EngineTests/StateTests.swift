@@ -9,7 +9,7 @@ import Wire
   static let horizon = ClientIDHorizon(duration: 300_000_000, perAccountMax: 30, totalMax: 70)
 
   @Test(arguments: 1...25)
-  func `an exchange rebuilt from rows goes on exactly like the original`(seed: UInt64) throws {
+  func `an exchange rebuilt from rows behaves exactly like the original`(seed: UInt64) throws {
     var world = World(horizon: Self.horizon)
     world.begin(World.setUp(accounts: 4, funds: 40_000, filters: OracleTests.filters))
     var commands = RandomCommands(seed: seed)
@@ -63,7 +63,7 @@ import Wire
     #expect(often.rows.rows == once.rows.rows, "seed \(seed)")
   }
 
-  @Test func `one unit more or less in any byte of any row changes the state hash`() throws {
+  @Test func `changing any byte of any row by one changes the state hash`() throws {
     let world = try Self.worldWithEveryRow()
     let hash = world.exchange.stateHash
     var kinds: Set<UInt8> = []
@@ -88,7 +88,7 @@ import Wire
       "a kind of row is missing from this test")
   }
 
-  @Test func `a change of each field by one unit through commands changes the state hash`() throws {
+  @Test func `changing any field by one unit through a command changes the state hash`() throws {
     var hashes: Set<UInt128> = []
     var expected = 0
     func add(_ commands: [Command], stamp: Int64 = World.start) {
@@ -138,7 +138,7 @@ import Wire
     #expect(hashes.count == expected, "two different states have one hash")
   }
 
-  @Test func `rows that do not belong together are refused and do not trap`() throws {
+  @Test func `inconsistent rows are rejected and do not trap`() throws {
     let world = try Self.worldWithEveryRow()
     var random = SeededRandom(test: 5)
     let keys = world.rows.rows.keys.sorted(by: RowTable.less)
@@ -189,8 +189,8 @@ import Wire
     world.run(World.limit(1, .sell, 100, at: 10_003, id: "e"))
     world.run(
       .withdraw(Funds(account: World.account(0), asset: World.quote, amount: 5, id: "w")))
-    PeopleTests.leaveRows(&world)
-    MoneyTests.leaveRows(&world)
+    UserTests.createRows(&world)
+    FundingTests.createRows(&world)
     world.run(.people(.setSecret(SecretName(5))))
     world.collect()
     return world

@@ -9,7 +9,7 @@ import Testing
 
 @Suite struct StructureTests {
   @Test(arguments: 1...20)
-  func `the trie of levels agrees with a sorted array`(seed: UInt64) {
+  func `the price level trie agrees with a sorted array`(seed: UInt64) {
     var random = SeededRandom(test: seed)
     var levels = Levels()
     var ladder = Ladder()
@@ -48,7 +48,7 @@ import Testing
   }
 
   @Test(arguments: 1...10)
-  func `the slot map finds what was put in and nothing else`(seed: UInt64) {
+  func `the slot map finds exactly the inserted entries`(seed: UInt64) {
     var random = SeededRandom(test: seed)
     var map = SlotMap(bits: 3)
     var model: [Int32: UInt64] = [:]
@@ -77,9 +77,9 @@ import Testing
   @Test func `products are divided exactly, or reported as too large`() {
     var random = SeededRandom(test: 7)
     for _ in 0..<20_000 {
-      let a = PoisonTests.value(&random)
-      let b = PoisonTests.value(&random)
-      let d = PoisonTests.value(&random)
+      let a = ExtremeValueTests.value(&random)
+      let b = ExtremeValueTests.value(&random)
+      let d = ExtremeValueTests.value(&random)
       for up in [false, true] {
         let got = Amounts.scaled(a, times: b, over: d, up: up)
         guard a >= 0, b >= 0, d > 0 else {
@@ -97,7 +97,7 @@ import Testing
     }
   }
 
-  @Test func `a commission is rounded down and never above what is received`() {
+  @Test func `a commission is rounded down and never exceeds the amount received`() {
     #expect(Amounts.commission(on: 999, rate: 100_000) == 0)
     #expect(Amounts.commission(on: 1_000, rate: 100_000) == 1)
     #expect(
@@ -129,7 +129,7 @@ import Testing
     }
   }
 
-  @Test func `a block of one record takes one place, however high its index`() {
+  @Test func `a block with one record uses one slot, whatever its index`() {
     var blocks = Blocks<Int64>(blank: 0)
     var owners = [Block](repeating: Block(), count: 100)
     for owner in 0..<100 {

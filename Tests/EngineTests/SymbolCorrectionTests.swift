@@ -26,7 +26,7 @@ import Wire
       SetSymbolFilters(symbol: World.first, filters: World.filters(tick: tick, step: step)))
   }
 
-  @Test func `a symbol that is listed halted takes orders only after it is resumed`() {
+  @Test func `a symbol listed as halted accepts orders only after it is resumed`() {
     var world = world(at: Behaviour.symbolCorrections)
     #expect(world.run(listing(halted: true)) == .symbol(World.third))
     let order = World.limit(0, .buy, 100, at: 10_000, id: "a", symbol: World.third)
@@ -47,7 +47,7 @@ import Wire
     #expect(world.run(resize(tick: 50, step: 1)).rejection == .invalidDefinition)
   }
 
-  @Test func `earlier behaviour versions allow neither`() {
+  @Test func `earlier behaviour versions allow neither halted listings nor size corrections`() {
     var world = world(at: Behaviour.symbolCorrections - 1)
     #expect(world.run(listing(halted: true)).rejection == .levelRefused)
     #expect(world.run(resize(tick: 100, step: 1)).rejection == .invalidDefinition)

@@ -9,7 +9,7 @@ import Wire
 
 @Suite struct TableTests {
   @Test(arguments: 1...5)
-  func `the map of words agrees with a dictionary`(seed: UInt64) {
+  func `the word map agrees with a dictionary`(seed: UInt64) {
     var random = SeededRandom(test: seed)
     var map = WordMap(bits: 2)
     var model: [UInt64: UInt64] = [:]
@@ -28,14 +28,14 @@ import Wire
     }
   }
 
-  @Test func `a fingerprint of zero has a word of its own`() {
+  @Test func `the word map stores a zero fingerprint separately`() {
     var map = WordMap()
     #expect(map[0] == nil)
     map.set(0, 7)
     #expect(map[0] == 7 && map.count == 1)
   }
 
-  @Test func `rows of definitions are what was put there last`() {
+  @Test func `definition rows return the last value stored`() {
     var random = SeededRandom(test: 11)
     var rows = DefinitionRows()
     var model: [[UInt8]] = []
@@ -57,7 +57,7 @@ import Wire
     for (number, row) in model.enumerated() { #expect(rows[number] == row) }
   }
 
-  @Test func `a row that is replaced again and again takes no more memory`() {
+  @Test func `repeatedly replacing a row does not grow memory`() {
     var rows = DefinitionRows()
     for number in 0..<100 { rows.append([UInt8](repeating: UInt8(number), count: 44)) }
     let pages = rows.pageCount
@@ -74,12 +74,12 @@ import Wire
   }
 
   @Test(arguments: 1...10)
-  func `an order that is kept in parts is the order that was put there`(seed: UInt64) {
+  func `an order stored in parts is reassembled unchanged`(seed: UInt64) {
     var random = SeededRandom(test: seed)
     var slab = OrderSlab()
     var model: [Int32: OrderView] = [:]
     for step in 0..<2_000 {
-      var view = Self.possible(CodecTests.view(&random), OrderID(Int64(step)))
+      var view = Self.validOrder(CodecTests.view(&random), OrderID(Int64(step)))
       if random.chance(50) {
         // An unconditional order has no data stored outside the table.
         view.extras = .none
@@ -114,7 +114,7 @@ import Wire
   }
 
   /// Returns a valid order, with rates within their limit and the test's account and symbol.
-  private static func possible(_ view: OrderView, _ id: OrderID) -> OrderView {
+  private static func validOrder(_ view: OrderView, _ id: OrderID) -> OrderView {
     var view = view
     view.id = id
     view.account = AccountTable.id(7)

@@ -1,4 +1,4 @@
-// KeepingTests: retention of closed users' data, the audit log and funds movement ids, with and
+// RetentionTests: retention of closed users' data, the audit log and funds movement ids, with and
 // without reloading the exchange from rows.
 
 import Engine
@@ -6,7 +6,7 @@ import Schema
 import Testing
 import Wire
 
-@Suite struct KeepingTests {
+@Suite struct RetentionTests {
   private static let day: Int64 = 86_400_000_000
 
   private func world(keepDays: UInt16 = 0, auditDays: UInt16 = 0) -> World {
@@ -19,10 +19,10 @@ import Wire
     return world
   }
 
-  @Test func `who has left is erased when the time is over, and not before`() {
+  @Test func `a closed customer is erased when the retention period ends, and not before`() {
     var world = world(keepDays: 10)
     for name in 1...2 as ClosedRange<UInt128> {
-      world.run(.people(PeopleTests.add(ShortHash(bits: name), .newAccount)))
+      world.run(.people(UserTests.add(ShortHash(bits: name), .newAccount)))
     }
     let close = SetPerson(person: PersonID(1), change: .state(.closed))
     world.run(.people(.setPerson(close)))
@@ -40,18 +40,19 @@ import Wire
     #expect(states == [PersonID(1): .erased] && actions == ["symbol.status", "person.erase"])
   }
 
-  @Test func `who awaits a deposit is not erased`() {
+  @Test func `a customer with a pending deposit is not erased`() {
     var world = world()
-    world.run(.money(.setNetwork(MoneyTests.network)))
-    let added = world.run(.people(PeopleTests.add(ShortHash(bits: 1), .newAccount)))
+    world.run(.money(.setNetwork(FundingTests.network)))
+    let added = world.run(.people(UserTests.add(ShortHash(bits: 1), .newAccount)))
     guard case .person(let person, let account) = added else {
       Issue.record("no customer: \(added)")
       return
     }
-    var deposit = MoneyTests.report("t1", 50, at: "a1", seen: 1)
+    var deposit = FundingTests.report("t1", 50, at: "a1", seen: 1)
     for command in [
-      MoneyCommand.addAddresses(AddAddresses(network: MoneyTests.network.name, addresses: ["a1"])),
-      .takeAddress(account, network: MoneyTests.network.name), .reportDeposit(deposit),
+      MoneyCommand.addAddresses(
+        AddAddresses(network: FundingTests.network.name, addresses: ["a1"])),
+      .takeAddress(account, network: FundingTests.network.name), .reportDeposit(deposit),
     ] {
       #expect(world.run(.money(command)).rejection == nil, "\(command)")
     }
@@ -63,14 +64,16 @@ import Wire
     #expect(world.run(erase) == .done)
   }
 
-  @Test func `money moves again once the policy allows more ids, and no id is forgotten`() throws {
+  @Test func `funds movements resume when the policy raises the id limit, and no id is evicted`()
+    throws
+  {
     var world = world()
-    let (account, session) = MoneyTests.open(&world, person: 1)
-    world.run(.money(.addAddresses(.init(network: MoneyTests.network.name, addresses: ["a1"]))))
-    world.run(.money(.takeAddress(account, network: MoneyTests.network.name)))
+    let (account, session) = FundingTests.open(&world, person: 1)
+    world.run(.money(.addAddresses(.init(network: FundingTests.network.name, addresses: ["a1"]))))
+    world.run(.money(.takeAddress(account, network: FundingTests.network.name)))
     let first = Funds(account: account, asset: World.base, amount: 7, id: "first")
     let next = Funds(account: account, asset: World.base, amount: 7, id: "next")
-    let payOut = Command.money(.withdraw(MoneyTests.pay(account, 10, "next")))
+    let payOut = Command.money(.withdraw(FundingTests.pay(account, 10, "next")))
     let others: [Command] = [
       .deposit(next), .withdraw(next),
       .transfer(
@@ -79,17 +82,19 @@ import Wire
         .init(
           account: account, asset: World.base, amount: 7, fee: 0, network: "", address: "there",
           id: "asked")),
-      .money(.reportDeposit(MoneyTests.report("t1", 50, at: "a1", seen: 3))),
+      .money(.reportDeposit(FundingTests.report("t1", 50, at: "a1", seen: 3))),
     ]
     world.run(.deposit(first))
     var policy = world.exchange.policy
-    for (room, refusal) in [(0, Rejection?.some(.limitReached)), (others.count + 1, nil)] {
+    for (room, rejectionReason) in [(0, Rejection?.some(.limitReached)), (others.count + 1, nil)] {
       policy.movementsMax = UInt32(world.exchange.movementsCount + room)
       #expect(world.run(.people(.setPolicy(policy))) == .done)
       world.collect()
       world.exchange = try Exchange(loading: world.rows)
-      for command in others { #expect(world.run(command).rejection == refusal, "\(command)") }
-      #expect(MoneyTests.prove(&world, payOut, session).rejection == refusal)
+      for command in others {
+        #expect(world.run(command).rejection == rejectionReason, "\(command)")
+      }
+      #expect(FundingTests.prove(&world, payOut, session).rejection == rejectionReason)
       #expect(world.exchange.movementsCount == Int(policy.movementsMax))
       guard case .funds(_, true) = world.run(.deposit(first)) else {
         Issue.record("not known as repeated: \(world.lastReply)")
@@ -98,7 +103,7 @@ import Wire
     }
   }
 
-  @Test func `the trail is cut by whole days, and says with what the rest began`() throws {
+  @Test func `the audit log is truncated by whole days and records the last removed hash`() throws {
     var plain = world(auditDays: 30)
     var loaded = world(auditDays: 30)
     var hashes: [UInt64: [UInt8]] = [:]

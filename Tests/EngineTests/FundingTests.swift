@@ -1,14 +1,14 @@
-// MoneyTests: permissions for customer funds commands, and a sample of each command and row for the
+// FundingTests: permissions for customer funds commands, and a sample of each command and row for the
 // codec, row and replay tests.
 //
-// Not here: business rules (Scenarios/money-*.txt) and random streams (MoneyOracleTests).
+// Not here: business rules (Scenarios/money-*.txt) and random streams (FundingOracleTests).
 
 import Engine
 import Schema
 import Testing
 import Wire
 
-@Suite struct MoneyTests {
+@Suite struct FundingTests {
   static let network: Network = {
     var network = Network(asset: World.base, name: "BASE-1")
     (network.takesDeposits, network.takesWithdrawals, network.isDefault) = (true, true, true)
@@ -21,7 +21,7 @@ import Wire
 
   /// A network that makes its command as large as possible.
   private static let fullNetwork: Network = {
-    var network = MoneyTests.network
+    var network = FundingTests.network
     let long = String(repeating: "x", count: Network.patternMax)
     network.name = String(repeating: "N", count: CommandCodec.Limit.network)
     network.sharedAddress = longest
@@ -111,7 +111,7 @@ import Wire
     world.run(.money(.setNetwork(network)))
     world.run(.money(.setAllowances([Allowance(asset: World.base, level: 1, amount: 3_000)])))
     let name = ShortHash(bits: UInt128(person) + 900)
-    guard case .person(_, let account) = world.run(.people(PeopleTests.add(name, .newAccount)))
+    guard case .person(_, let account) = world.run(.people(UserTests.add(name, .newAccount)))
     else {
       Issue.record("no customer: \(world.lastReply)")
       return (.operator, .edge)
@@ -126,7 +126,7 @@ import Wire
   static func login(_ world: inout World, _ person: UInt64, _ scope: SessionScope) -> KeyID {
     world.stamp += 60_000_000
     let open = OpenSession(
-      person: PersonID(person), proof: PeopleTests.code(world.stamp), scope: scope,
+      person: PersonID(person), proof: UserTests.code(world.stamp), scope: scope,
       token: ShortHash(bits: 7), device: [8], subject: ShortHash(bits: 9))
     guard case .key(let id) = world.run(.people(.openSession(open)), key: .edge) else {
       Issue.record("\(person) cannot log in: \(world.lastReply)")
@@ -138,12 +138,12 @@ import Wire
   @discardableResult
   static func prove(_ world: inout World, _ command: Command, _ key: KeyID) -> Reply {
     world.stamp += 60_000_000
-    let proof = PeopleTests.code(world.stamp)
+    let proof = UserTests.code(world.stamp)
     return world.run(.proven(ProvenCommand(proof: proof, command: command)), key: key)
   }
 
-  /// Creates one row of every kind, in addition to those from `PeopleTests`.
-  static func leaveRows(_ world: inout World) {
+  /// Creates one row of every kind, in addition to those from `UserTests`.
+  static func createRows(_ world: inout World) {
     let (account, session) = open(&world, person: 5)
     for command in [
       MoneyCommand.addAddresses(AddAddresses(network: network.name, addresses: ["a1", "a2"])),
@@ -161,7 +161,7 @@ import Wire
 
   // MARK: Tests
 
-  @Test func `below its level nothing about money happens`() {
+  @Test func `funding commands are rejected below their behaviour version`() {
     var world = World()
     world.begin()
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.people - 1)))
@@ -181,9 +181,9 @@ import Wire
   private func senders(of command: (AccountID) -> MoneyCommand) -> [Int] {
     var world = World()
     world.begin()
-    var keys = PeopleTests.people(&world)
+    var keys = UserTests.people(&world)
     let (account, session) = Self.open(&world, person: 5)
-    world.run(.people(PeopleTests.add(ShortHash(bits: 301), .none, .custody)))
+    world.run(.people(UserTests.add(ShortHash(bits: 301), .none, .custody)))
     keys += [session, Self.login(&world, 6, .service), KeyID(1)]
     world.run(.money(.addAddresses(AddAddresses(network: Self.network.name, addresses: ["a"]))))
     world.run(.money(.takeAddress(account, network: Self.network.name)))
@@ -197,7 +197,7 @@ import Wire
     }
   }
 
-  @Test func `an API key withdraws only if it is bound to addresses, and enters none`() throws {
+  @Test func `an API key withdraws only if it is IP-restricted, and cannot add payees`() throws {
     var world = World()
     world.begin()
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.people)))
@@ -218,7 +218,7 @@ import Wire
     }
   }
 
-  @Test func `each takes the role that it needs, and customers touch only what is theirs`() {
+  @Test func `each funding command requires its role, and customers access only their own funds`() {
     let name = Self.network.name
     #expect(senders { _ in .setNetwork(Self.network) } == [0])
     #expect(

@@ -1,13 +1,13 @@
-// NaiveMoney: a simple reference implementation of the customer funds rules, used as a test oracle.
+// NaiveFunding: a simple reference implementation of the customer funds rules, used as a test oracle.
 //
 // It follows the specification, not the engine's code. It keeps the full history and searches it
 // linearly. It does not check permissions, so it must receive only authorised commands.
-// Not here: users and codes (NaivePeople) and accounts without an owner (NaiveExchange).
+// Not here: users and codes (NaiveUsers) and accounts without an owner (NaiveExchange).
 
 import Schema
 
-struct NaiveMoney {
-  struct Refused: Error { var reason: Rejection }
+struct NaiveFunding {
+  struct Rejected: Error { var reason: Rejection }
 
   struct Customer {
     var person: PersonID
@@ -37,20 +37,20 @@ struct NaiveMoney {
 
   init(_ customers: [Customer]) { self.customers = customers }
 
-  private func check(_ isSo: Bool, or reason: Rejection) throws(Refused) {
-    if !isSo { throw Refused(reason: reason) }
+  private func check(_ isSo: Bool, or reason: Rejection) throws(Rejected) {
+    if !isSo { throw Rejected(reason: reason) }
   }
 
-  private func customer(_ account: AccountID) throws(Refused) -> Int {
+  private func customer(_ account: AccountID) throws(Rejected) -> Int {
     guard let at = customers.firstIndex(where: { $0.account == account }) else {
-      throw Refused(reason: .accountUnknown)
+      throw Rejected(reason: .accountUnknown)
     }
     return at
   }
 
-  private func network(_ asset: AssetID, _ name: String) throws(Refused) -> Network {
+  private func network(_ asset: AssetID, _ name: String) throws(Rejected) -> Network {
     guard let found = networks.first(where: { $0.asset == asset && $0.name == name }) else {
-      throw Refused(reason: .networkClosed)
+      throw Rejected(reason: .networkClosed)
     }
     return found
   }
@@ -58,7 +58,7 @@ struct NaiveMoney {
   /// Applies a command sent by `person` or with the admin token.
   mutating func apply(
     _ command: Command, by person: PersonID, _ stamp: Int64, record: UInt64
-  ) -> Result<Reply, Refused> {
+  ) -> Result<Reply, Rejected> {
     let before = self
     do {
       return .success(try run(command, person, stamp, record))
@@ -70,7 +70,7 @@ struct NaiveMoney {
 
   private mutating func run(
     _ command: Command, _ person: PersonID, _ stamp: Int64, _ record: UInt64
-  ) throws(Refused) -> Reply {
+  ) throws(Rejected) -> Reply {
     switch command {
     case .moveWithdrawal(let move): return try self.move(move, person, stamp)
     case .people(.setPerson(let set)): return change(set, stamp)
@@ -104,7 +104,7 @@ struct NaiveMoney {
       try check(reversals.contains { $0.id == id }, or: .reversalUnknown)
       for at in reversals.indices where reversals[at].id == id { reversals[at].isCleared = true }
     case .setBehaviour(let set): behaviour = set.version
-    default: throw Refused(reason: .permissionMissing)
+    default: throw Rejected(reason: .permissionMissing)
     }
     return .done
   }
@@ -138,7 +138,7 @@ struct NaiveMoney {
 
   private mutating func add(
     _ add: AddPayee, _ stamp: Int64, _ record: UInt64
-  ) throws(Refused) -> Reply {
+  ) throws(Rejected) -> Reply {
     _ = try network(add.asset, add.network)
     let own = payees.filter { $0.account == add.account }
     try check(!own.contains { $0.address == add.address && $0.tag == add.tag }, or: .payeeExists)
@@ -152,7 +152,7 @@ struct NaiveMoney {
   }
 
   /// Returns the amount requested in this hour and the previous 23, excluding refunded withdrawals.
-  private func asked(_ pay: PayOut, _ stamp: Int64) -> Int64 {
+  private func dailyTotal(_ pay: PayOut, _ stamp: Int64) -> Int64 {
     withdrawals.reduce(0) { sum, old in
       let isCounted =
         old.account == pay.account && old.asset == pay.asset
@@ -162,7 +162,7 @@ struct NaiveMoney {
     }
   }
 
-  private mutating func withdraw(_ pay: PayOut, _ stamp: Int64) throws(Refused) -> Reply {
+  private mutating func withdraw(_ pay: PayOut, _ stamp: Int64) throws(Rejected) -> Reply {
     if let old = withdrawals.first(where: { $0.id == pay.id }) {
       try check(
         old.account == pay.account && old.amount + old.fee == pay.amount
@@ -187,7 +187,7 @@ struct NaiveMoney {
     try check(
       pay.amount >= terms.withdrawalMin && pay.amount <= terms.withdrawalMax, or: .withdrawalSize)
     try check(pay.amount % terms.step == 0, or: .withdrawalStep)
-    let sum = asked(pay, stamp) + pay.amount
+    let sum = dailyTotal(pay, stamp) + pay.amount
     try check(sum <= allowance?.amount ?? 0, or: .allowanceExceeded)
     try check(pay.amount <= owner.free[pay.asset] ?? 0, or: .insufficientBalance)
     let own = withdrawals.filter { $0.account == pay.account }
@@ -229,9 +229,9 @@ struct NaiveMoney {
     customers[at].free[old.asset, default: 0] += old.amount + old.fee
   }
 
-  private func place(_ id: String) throws(Refused) -> Int {
+  private func place(_ id: String) throws(Rejected) -> Int {
     guard let place = withdrawals.firstIndex(where: { $0.id == id }) else {
-      throw Refused(reason: .withdrawalUnknown)
+      throw Rejected(reason: .withdrawalUnknown)
     }
     return place
   }
@@ -239,7 +239,7 @@ struct NaiveMoney {
   /// Changes a withdrawal's state. Users 1 to 3 are reviewers, and 4 and 5 are connectors.
   private mutating func move(
     _ move: MoveWithdrawal, _ person: PersonID, _ stamp: Int64
-  ) throws(Refused) -> Reply {
+  ) throws(Rejected) -> Reply {
     let place = try place(move.id)
     let old = withdrawals[place]
     let isOwner = move.account != .operator
@@ -293,7 +293,7 @@ struct NaiveMoney {
 
   private mutating func claim(
     _ id: String, _ person: PersonID, _ stamp: Int64
-  ) throws(Refused) -> Reply {
+  ) throws(Rejected) -> Reply {
     let place = try place(id)
     let old = withdrawals[place]
     if old.state == .sending || old.state == .sent {
@@ -308,7 +308,7 @@ struct NaiveMoney {
     return answer(withdrawals[place], isRepeated: false)
   }
 
-  private mutating func release(_ id: String, _ stamp: Int64) throws(Refused) -> Reply {
+  private mutating func release(_ id: String, _ stamp: Int64) throws(Rejected) -> Reply {
     let place = try place(id)
     if withdrawals[place].state == .approved { return answer(withdrawals[place], isRepeated: true) }
     try check(withdrawals[place].state == .sending, or: .withdrawalStateRefused)
@@ -336,21 +336,21 @@ struct NaiveMoney {
 
   // MARK: In
 
-  private mutating func take(_ account: AccountID) throws(Refused) -> Reply {
+  private mutating func take(_ account: AccountID) throws(Rejected) -> Reply {
     if let own = addresses.first(where: { $0.account == account }) { return .address(own) }
     try check(networks.contains { $0.takesDeposits }, or: .networkClosed)
     let unused = addresses.filter { $0.account == .operator }.map(\.address)
     guard let next = unused.min(), let at = addresses.firstIndex(where: { $0.address == next })
-    else { throw Refused(reason: .addressesOut) }
+    else { throw Rejected(reason: .addressesOut) }
     addresses[at].account = account
     return .address(addresses[at])
   }
 
-  private mutating func report(_ report: ReportDeposit, _ stamp: Int64) throws(Refused) -> Reply {
+  private mutating func report(_ report: ReportDeposit, _ stamp: Int64) throws(Rejected) -> Reply {
     let terms = try network(report.asset, report.network)
     guard let owner = addresses.first(where: { $0.address == report.address })?.account,
       owner != .operator
-    else { throw Refused(reason: .addressUnknown) }
+    else { throw Rejected(reason: .addressUnknown) }
     var new = Deposit(
       id: report.id, account: owner, asset: report.asset, amount: report.amount,
       network: report.network, address: report.address, tag: report.tag,
@@ -398,7 +398,7 @@ struct NaiveMoney {
 
   private mutating func reportAnySpelling(
     _ report: ReportDeposit, _ stamp: Int64
-  ) throws(Refused) -> Reply {
+  ) throws(Rejected) -> Reply {
     let same = deposits.filter { Self.plain($0.transaction) == Self.plain(report.transaction) }
       .sorted { $0.id < $1.id }
     let owner = addresses.first { $0.address == report.address }?.account

@@ -1,4 +1,4 @@
-// PeopleOracleTests: compares random logins, user changes and permissions with the naive engine,
+// UserOracleTests: compares random logins, user changes and permissions with the naive engine,
 // and checks that injected bugs are detected.
 //
 // Not here: orders placed from sessions (Scenarios/people-*.txt).
@@ -9,7 +9,7 @@ import Testing
 import Wire
 
 /// Generates mostly valid user management commands.
-struct RandomPeople {
+struct RandomUserCommands {
   var random: SeededRandom
   private var names = 0
 
@@ -82,7 +82,7 @@ struct RandomPeople {
   }
 
   /// The next command and its key.
-  mutating func next(_ naive: NaivePeople, _ stamp: Int64) -> (Command, KeyID) {
+  mutating func next(_ naive: NaiveUsers, _ stamp: Int64) -> (Command, KeyID) {
     guard naive.persons.count > 5, !random.chance(4) else {
       return (.people(add(naive.accounts)), .admin)
     }
@@ -145,7 +145,7 @@ struct RandomPeople {
   }
 }
 
-@Suite struct PeopleOracleTests {
+@Suite struct UserOracleTests {
   /// Runs both engines and returns the first difference.
   private func difference(_ seed: UInt64, _ bug: EngineBug?, steps: Int = 700) throws -> String? {
     var world = World()
@@ -153,13 +153,13 @@ struct RandomPeople {
     let behaviour = seed.isMultiple(of: 2) ? Behaviour.people : Behaviour.newest
     world.run(.setBehaviour(SetBehaviour(version: behaviour)))
     world.exchange.injector = BugInjector(bug)
-    var naive = NaivePeople(accounts: (0..<3).map(World.account), behaviour: behaviour)
-    var commands = RandomPeople(seed: seed)
+    var naive = NaiveUsers(accounts: (0..<3).map(World.account), behaviour: behaviour)
+    var commands = RandomUserCommands(seed: seed)
     var accepted: [String: Int] = [:]
     for step in 0..<steps {
       world.stamp += commands.random.pick(0...20_000_000)
       if commands.random.chance(1) {
-        world.stamp += commands.random.pick(0...30) * NaivePeople.hour
+        world.stamp += commands.random.pick(0...30) * NaiveUsers.hour
       }
       let (command, key) = commands.next(naive, world.stamp)
       let hash = world.collect()
@@ -174,7 +174,7 @@ struct RandomPeople {
       case .key where key == .edge: if reply != wanted { return "\(place): \(reply)" }
       case .rejected:
         if world.collect() != hash || !world.lastEvents.isEmpty {
-          return "\(place): a refusal changed state"
+          return "\(place): a rejection changed state"
         }
       default: accepted["\(command)".prefix { $0 != "(" }.description, default: 0] += 1
       }
@@ -189,7 +189,7 @@ struct RandomPeople {
     return nil
   }
 
-  private func difference(_ world: inout World, _ naive: NaivePeople) throws -> String? {
+  private func difference(_ world: inout World, _ naive: NaiveUsers) throws -> String? {
     if let broken = world.exchange.checkInvariants().first { return broken }
     world.collect()
     var persons: [Person] = []
@@ -220,14 +220,14 @@ struct RandomPeople {
   }
 
   @Test(arguments: 1...30)
-  func `the engine agrees with the naive engine on persons`(seed: UInt64) throws {
+  func `the engine agrees with the naive engine on users`(seed: UInt64) throws {
     #expect(try difference(seed, nil) == nil)
   }
 
   @Test(arguments: [
     EngineBug.sessionSurvives, .stepReused, .proofKept, .recordSkips, .rolesIgnored,
   ])
-  func `a planted bug makes them differ`(bug: EngineBug) throws {
+  func `an injected bug makes the engines differ`(bug: EngineBug) throws {
     #expect(try (1...20).contains { try difference($0, bug) != nil }, "\(bug) was not seen")
   }
 }

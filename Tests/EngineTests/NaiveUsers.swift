@@ -1,4 +1,4 @@
-// NaivePeople: a simple reference implementation of users, logins and permissions, used as a test
+// NaiveUsers: a simple reference implementation of users, logins and permissions, used as a test
 // oracle.
 //
 // It follows the specification, not the engine's code. It searches arrays linearly, copies the
@@ -7,10 +7,10 @@
 
 import Schema
 
-struct NaivePeople {
-  private struct Refused: Error {}
+struct NaiveUsers {
+  private struct Rejected: Error {}
 
-  struct Tries: Equatable {
+  struct Attempts: Equatable {
     var count = 0
     var last: Int64 = 0
 
@@ -26,7 +26,7 @@ struct NaivePeople {
 
   var persons: [Person] = []
   var sessions: [Session] = []
-  var tries: [ShortHash: Tries] = [:]
+  var tries: [ShortHash: Attempts] = [:]
   var policy = PeoplePolicy.standard
   /// The number of audit records.
   var records: UInt64 = 0
@@ -46,17 +46,17 @@ struct NaivePeople {
     }
   }
 
-  private func check(_ isSo: Bool) throws { if !isSo { throw Refused() } }
+  private func check(_ isSo: Bool) throws { if !isSo { throw Rejected() } }
 
   private func at(_ id: PersonID) throws -> Int {
-    guard let at = persons.firstIndex(where: { $0.id == id }) else { throw Refused() }
+    guard let at = persons.firstIndex(where: { $0.id == id }) else { throw Rejected() }
     return at
   }
 
   private func owner(_ key: KeyID, _ stamp: Int64) throws -> Int? {
     guard key.isSession else { return nil }
     guard let session = sessions.first(where: { $0.id == key && $0.end > stamp }) else {
-      throw Refused()
+      throw Rejected()
     }
     return try at(session.person)
   }
@@ -72,7 +72,7 @@ struct NaivePeople {
       prover = try at(set.person)
     }
     if let proof {
-      guard let prover else { throw Refused() }
+      guard let prover else { throw Rejected() }
       if case .people(.setCredentials(let set)) = command, case .factor = set.change,
         set.confirmedStep != 0, proof.factor == .password
       {
@@ -82,7 +82,7 @@ struct NaivePeople {
         try checkProof(proof, persons[prover], stamp)
       }
     }
-    let reply = try carryOut(command, key, actor, stamp)
+    let reply = try execute(command, key, actor, stamp)
     if let proof, let prover {
       use(proof, prover, stamp, command)
       tries[BookAttempt.subject(of: key)] = nil
@@ -112,13 +112,13 @@ struct NaivePeople {
       case .people(.addPerson(let add)) where add.roles == .admin:
         return try check(
           !persons.contains { $0.roles.contains(.admin) && $0.state == .active }
-            || able.count <= Int(policy.others))
-      default: throw Refused()
+            || activeApprovers.count <= Int(policy.others))
+      default: throw Rejected()
       }
     }
     let permit = Self.permit(command)
     if key == .edge { return try check(permit.edge) }
-    guard let actor else { throw Refused() }
+    guard let actor else { throw Rejected() }
     let person = persons[actor]
     if person.roles.isEmpty {
       try check(permit.customer && (isProven || !permit.customerCode))
@@ -184,7 +184,7 @@ struct NaivePeople {
   }
 
   /// The users who can approve a proposal.
-  private var able: [Person] {
+  private var activeApprovers: [Person] {
     persons.filter {
       $0.state == .active && $0.lastStep > 0
         && !$0.roles.isDisjoint(with: [.risk, .treasury, .admin])
@@ -240,7 +240,7 @@ struct NaivePeople {
 
   // MARK: What is done
 
-  private mutating func carryOut(
+  private mutating func execute(
     _ command: Command, _ key: KeyID, _ actor: Int?, _ stamp: Int64
   ) throws -> Reply {
     switch command {
@@ -264,12 +264,12 @@ struct NaivePeople {
         withdrawalKeys.append(create.account)
       }
       return .key(.admin)
-    case .people(let command): return try carryOut(command, key, actor, stamp)
-    default: throw Refused()
+    case .people(let command): return try execute(command, key, actor, stamp)
+    default: throw Rejected()
     }
   }
 
-  private mutating func carryOut(
+  private mutating func execute(
     _ command: PeopleCommand, _ key: KeyID, _ actor: Int?, _ stamp: Int64
   ) throws -> Reply {
     switch command {
@@ -278,7 +278,7 @@ struct NaivePeople {
     case .addPerson(let add): return try self.add(add, stamp)
     case .openSession(let open): return try self.open(open, stamp)
     case .useSession:
-      guard let at = sessions.firstIndex(where: { $0.id == key }) else { throw Refused() }
+      guard let at = sessions.firstIndex(where: { $0.id == key }) else { throw Rejected() }
       if let life = sessions[at].scope.life, stamp - sessions[at].usedAt >= life.idle / 10 {
         sessions[at].usedAt = stamp
       }
@@ -314,23 +314,25 @@ struct NaivePeople {
       }
     case .setPolicy(let new):
       if new.requiresPeople, new != policy {
-        try check(able.contains { $0.roles.contains(.admin) } && able.count > Int(new.others))
+        try check(
+          activeApprovers.contains { $0.roles.contains(.admin) }
+            && activeApprovers.count > Int(new.others))
       }
       policy = new
     case .bookMail(let subject):
-      var sent = tries[subject] ?? Tries()
-      if sent.last + Self.hour <= stamp { sent = Tries() }
+      var sent = tries[subject] ?? Attempts()
+      if sent.last + Self.hour <= stamp { sent = Attempts() }
       if sent.count == 3 { return .wait(until: sent.last + Self.hour) }
-      tries[subject] = Tries(count: sent.count + 1, last: stamp)
+      tries[subject] = Attempts(count: sent.count + 1, last: stamp)
       return .wait(until: 0)
-    case .addService, .setProfile, .note, .decide, .noteMailed, .setNotice: throw Refused()
+    case .addService, .setProfile, .note, .decide, .noteMailed, .setNotice: throw Rejected()
     }
     return .done
   }
 
   private mutating func book(_ book: BookAttempt, _ stamp: Int64) throws -> Reply {
-    var own = tries[book.subject] ?? Tries()
-    if own.until + 24 * Self.hour <= stamp { own = Tries() }
+    var own = tries[book.subject] ?? Attempts()
+    if own.until + 24 * Self.hour <= stamp { own = Attempts() }
     if book.session != .edge {
       try check(sessions.contains { $0.id == book.session && $0.end > stamp })
       if own.count >= 5 {
@@ -340,7 +342,7 @@ struct NaivePeople {
       }
     }
     if own.until > stamp { return .wait(until: own.until) }
-    tries[book.subject] = Tries(count: own.count + 1, last: stamp)
+    tries[book.subject] = Attempts(count: own.count + 1, last: stamp)
     return .wait(until: 0)
   }
 

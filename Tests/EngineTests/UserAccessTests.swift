@@ -1,14 +1,14 @@
-// PeopleRightsTests: access that a single operator, a lost second factor or a mistaken invitation
+// UserAccessTests: access that a single operator, a lost second factor or a mistaken invitation
 // must not grant.
 //
-// Not here: random streams (PeopleOracleTests) and the admin API (GatewayTests).
+// Not here: random streams (UserOracleTests) and the admin API (GatewayTests).
 
 import Engine
 import Schema
 import Testing
 import Wire
 
-@Suite final class PeopleRightsTests {
+@Suite final class UserAccessTests {
   private var world: World
   /// The sessions of an admin, an operator with risk and treasury roles, a treasury operator and
   /// the owner of the first account.
@@ -17,13 +17,13 @@ import Wire
   init() {
     var world = World()
     world.begin()
-    sessions = PeopleTests.people(&world)
+    sessions = UserTests.people(&world)
     self.world = world
   }
 
   private func prove(_ command: Command, _ key: KeyID) -> Reply {
     world.stamp += 60_000_000
-    let proof = PeopleTests.code(world.stamp)
+    let proof = UserTests.code(world.stamp)
     return world.run(.proven(ProvenCommand(proof: proof, command: command)), key: key)
   }
 
@@ -46,7 +46,8 @@ import Wire
     #expect(world.run(.people(.setPolicy(policy))) == .done)
   }
 
-  @Test func `an account with a past takes an admin, a code and another person`() {
+  @Test func `assigning an owner to an existing account requires an admin, a code and an approval`()
+  {
     setPolicy()
     let invitation = Self.invite(201, to: World.account(1))
     #expect(world.run(invitation, key: sessions[1]) == .rejected(.roleMissing))
@@ -60,26 +61,26 @@ import Wire
 
   @Test func `at version 6 a service needs no approval`() {
     setPolicy()
-    let service = Command.people(PeopleTests.add(ShortHash(bits: 201), .none, .custody))
+    let service = Command.people(UserTests.add(ShortHash(bits: 201), .none, .custody))
     #expect(world.run(service, key: sessions[0]) == .rejected(.proofMissing))
     #expect(prove(service, sessions[0]) == .person(PersonID(5), .operator))
   }
 
-  @Test func `a code that comes with a link is used up`() {
+  @Test func `a code sent with a link is consumed`() {
     let set = SetCredentials(
-      person: PersonID(4), version: 1, change: .password(PeopleTests.secrets))
-    let proof = PeopleTests.code(world.stamp)
+      person: PersonID(4), version: 1, change: .password(UserTests.secrets))
+    let proof = UserTests.code(world.stamp)
     let command = ProvenCommand(proof: proof, command: .people(.setCredentials(set)))
     #expect(world.run(.proven(command), key: .edge) == .done)
-    let login = Command.people(PeopleTests.login(4, world.stamp, version: 2))
+    let login = Command.people(UserTests.login(4, world.stamp, version: 2))
     #expect(world.run(login, key: .edge) == .rejected(.proofUsed))
   }
 
-  @Test func `a lost factor that has ended stays off with the next password`() {
+  @Test func `a password change does not restore an expired second factor`() {
     #expect(world.run(Self.set(4, .factorEnds(true))) == .done)
     world.stamp += 25 * 3_600_000_000
     let set = SetCredentials(
-      person: PersonID(4), version: 1, change: .password(PeopleTests.secrets))
+      person: PersonID(4), version: 1, change: .password(UserTests.secrets))
     #expect(world.run(.people(.setCredentials(set)), key: .edge) == .done)
     let login = OpenSession(
       person: PersonID(4), proof: Proof(version: 2, factor: .password), scope: .customer,
@@ -87,7 +88,7 @@ import Wire
     #expect(world.run(.people(.openSession(login)), key: .edge).rejection == nil)
   }
 
-  @Test func `a mistaken invitation leaves the account to its keys and to another person`()
+  @Test func `closing a mistaken invitation keeps the account's keys and allows another owner`()
     throws
   {
     let account = World.account(1)
@@ -104,7 +105,7 @@ import Wire
     #expect(twin.stateHash == hash)
   }
 
-  @Test func `only admins lock operators, and nobody is closed without a code`() {
+  @Test func `only admins lock operators, and closing a user requires a code`() {
     for state in [PersonState.locked, .closed] {
       #expect(prove(Self.set(1, .state(state)), sessions[1]) == .rejected(.roleMissing))
     }
@@ -113,10 +114,10 @@ import Wire
     #expect(world.run(Self.set(2, .state(.locked)), key: sessions[0]) == .done)
   }
 
-  @Test func `the token invites an admin where too few are left to agree`() {
+  @Test func `the admin token can invite an admin when too few approvers are left`() {
     setPolicy(requiresPeople: true)
     let invitation = Command.people(
-      PeopleTests.add(ShortHash(bits: 201), .none, .admin, state: .invited))
+      UserTests.add(ShortHash(bits: 201), .none, .admin, state: .invited))
     #expect(world.run(invitation) == .rejected(.roleMissing))
     #expect(world.run(Self.set(2, .state(.locked)), key: sessions[0]) == .done)
     #expect(world.run(invitation) == .rejected(.roleMissing))
@@ -124,9 +125,9 @@ import Wire
     #expect(world.run(invitation) == .person(PersonID(5), .operator))
   }
 
-  @Test func `a raise of the behaviour version does not hide behind a code`() {
+  @Test func `raising the behaviour version cannot be wrapped in a proof`() {
     let raise = Command.setBehaviour(SetBehaviour(version: Behaviour.newest))
-    let proven = ProvenCommand(proof: PeopleTests.code(world.stamp), command: raise)
+    let proven = ProvenCommand(proof: UserTests.code(world.stamp), command: raise)
     for (command, isRead) in [(raise, true), (.proven(proven), false)] {
       let header = CommandHeader(
         requestID: RequestID(0, 0, 0, 1), key: sessions[0], timestamp: 0, deadline: .max)
@@ -134,7 +135,7 @@ import Wire
     }
   }
 
-  @Test func `the trail knows API keys by their beginning`() {
+  @Test func `the audit log identifies API keys by their prefix`() {
     let key = "0123456789abcdef"
     let create = CreateKey(
       account: World.account(1), permissions: .trade, apiKey: key, sealedSecret: [1])

@@ -1,4 +1,4 @@
-// ScenarioPeople: scenario commands for users. Lines without `as` are sent with the admin token.
+// ScenarioUsers: scenario commands for users. Lines without `as` are sent with the admin token.
 //
 //   person ann new factor       a customer with a new account; also: of ACCOUNT, roles admin,risk
 //   try ann                     records a password attempt before the password is checked
@@ -23,7 +23,7 @@ import Schema
 import Testing
 
 /// A scenario's users and the current sender.
-struct ScenarioPeople {
+struct ScenarioUsers {
   var names: [String: PersonID] = [:]
   var sessions: [String: KeyID] = [:]
   /// The sender of the current line.
@@ -34,49 +34,49 @@ struct ScenarioPeople {
 
 extension ScenarioVenue {
   /// Runs a user command. Returns `nil` if the line is not one.
-  mutating func dispatch(people first: String, _ words: inout Words) throws -> [String]? {
+  mutating func dispatch(people first: String, _ tokens: inout Tokens) throws -> [String]? {
     switch first {
-    case "person": return try addPerson(&words)
+    case "person": return try addPerson(&tokens)
     case "try":
-      let name = try words.word("whose login")
+      let name = try tokens.word("whose login")
       return try by(.edge, .bookAttempt(BookAttempt(subject: Self.hash(name))))
     case "mail":
-      let name = try words.word("to whom")
+      let name = try tokens.word("to whom")
       return try by(.edge, .bookMail(Self.hash("mail " + name)))
-    case "mailed": return try by(.edge, .noteMailed(UInt64(try words.number())))
+    case "mailed": return try by(.edge, .noteMailed(UInt64(try tokens.number())))
     case "notice":
-      guard !words.take("none") else { return try apply(.people(.setNotice(nil))) }
+      guard !tokens.take("none") else { return try apply(.people(.setNotice(nil))) }
       let notice = VenueNotice(
-        text: try words.word("a text"), begins: world.stamp, ends: world.stamp + 3_600_000_000,
-        stops: words.take("stops"))
+        text: try tokens.word("a text"), begins: world.stamp, ends: world.stamp + 3_600_000_000,
+        stops: tokens.take("stops"))
       return try apply(.people(.setNotice(notice)))
-    case "login": return try login(&words)
-    case "as": return try asPerson(&words)
-    case "password", "factor", "codes", "rename": return try credentials(first, &words)
-    case "state", "roles", "grade", "hold", "lost", "watch": return try setPerson(first, &words)
+    case "login": return try login(&tokens)
+    case "as": return try asPerson(&tokens)
+    case "password", "factor", "codes", "rename": return try credentials(first, &tokens)
+    case "state", "roles", "grade", "hold", "lost", "watch": return try setPerson(first, &tokens)
     case "agree":
       return try apply(
-        .people(.decide(Decide(proposal: UInt64(words.number()), agrees: true))))
+        .people(.decide(Decide(proposal: UInt64(tokens.number()), agrees: true))))
     case "cancel":
-      let account = try accountNamed(words.word("whose order"), words)
-      return try apply(cancel(account, &words), key: .admin)
-    case "erase": return try apply(.people(.erasePerson(person(&words))))
+      let account = try accountNamed(tokens.word("whose order"), tokens)
+      return try apply(cancel(account, &tokens), key: .admin)
+    case "erase": return try apply(.people(.erasePerson(person(&tokens))))
     case "end":
-      let id = try person(&words)
-      let which: EndSessions.Which = words.take("others") ? .allBut(people.key ?? .edge) : .all
-      if which == .all, !words.take("all") { throw words.fail("all or others is missing") }
+      let id = try person(&tokens)
+      let which: EndSessions.Which = tokens.take("others") ? .allBut(people.key ?? .edge) : .all
+      if which == .all, !tokens.take("all") { throw tokens.fail("all or others is missing") }
       return try apply(.people(.endSessions(EndSessions(person: id, which: which))))
     case "makes":
-      let account = try accountNamed(words.word("whose key"), words)
+      let account = try accountNamed(tokens.word("whose key"), tokens)
       return try apply(
         .createKey(
           CreateKey(
-            account: account, permissions: .trade, apiKey: words.word("a key"), sealedSecret: [])))
-    case "revokes": return try apply(.revokeKey(RevokeKey(apiKey: words.word("a key"))))
+            account: account, permissions: .trade, apiKey: tokens.word("a key"), sealedSecret: [])))
+    case "revokes": return try apply(.revokeKey(RevokeKey(apiKey: tokens.word("a key"))))
     case "policy":
       var policy = PeoplePolicy.standard
-      policy.requiresPeople = words.take("people")
-      if words.take("others") { policy.others = UInt8(try words.number()) }
+      policy.requiresPeople = tokens.take("people")
+      if tokens.take("others") { policy.others = UInt8(try tokens.number()) }
       return try apply(.people(.setPolicy(policy)))
     case "trail": return trail()
     default: return nil
@@ -93,9 +93,9 @@ extension ScenarioVenue {
       codes: factor ? (1...8).map { ShortHash(bits: $0) } : [], key: [5])
   }
 
-  private func person(_ words: inout Words) throws -> PersonID {
-    let name = try words.word("who")
-    guard let id = people.names[name] else { throw words.fail("there is no person \(name)") }
+  private func person(_ tokens: inout Tokens) throws -> PersonID {
+    let name = try tokens.word("who")
+    guard let id = people.names[name] else { throw tokens.fail("there is no person \(name)") }
     return id
   }
 
@@ -109,24 +109,24 @@ extension ScenarioVenue {
     try apply(.people(command), key: key)
   }
 
-  private mutating func addPerson(_ words: inout Words) throws -> [String] {
-    let name = try words.word("a name")
+  private mutating func addPerson(_ tokens: inout Tokens) throws -> [String] {
+    let name = try tokens.word("a name")
     var add = AddPerson(
       owner: .none, state: .active, roles: [], level: 0, name: Self.hash(name),
       secrets: Self.secrets(factor: false), profile: [6])
-    if words.take("new") { add.owner = .newAccount }
-    if words.take("of") { add.owner = .account(try accountNamed(words.word("whose"), words)) }
-    if words.take("roles") { add.roles = try roles(&words) }
-    while let option = words.next {
+    if tokens.take("new") { add.owner = .newAccount }
+    if tokens.take("of") { add.owner = .account(try accountNamed(tokens.word("whose"), tokens)) }
+    if tokens.take("roles") { add.roles = try roles(&tokens) }
+    while let option = tokens.next {
       if option == "factor" {
         add.secrets = Self.secrets(factor: true)
       } else if let state = PersonState.allCases.first(where: { "\($0)" == option }) {
         add.state = state
         if state == .invited { add.secrets = PersonSecrets(key: [5]) }
       } else {
-        throw words.fail("\(option) is nothing that a person has")
+        throw tokens.fail("\(option) is nothing that a person has")
       }
-      _ = try words.word()
+      _ = try tokens.word()
     }
     let answers = try apply(.people(.addPerson(add)))
     if case .person(let id, let account) = lastReply {
@@ -139,32 +139,32 @@ extension ScenarioVenue {
     return answers
   }
 
-  private func roles(_ words: inout Words) throws -> Roles {
-    let names = try words.word("roles").split(separator: ",")
+  private func roles(_ tokens: inout Tokens) throws -> Roles {
+    let names = try tokens.word("roles").split(separator: ",")
     return try names.reduce(into: []) { roles, name in
       guard let role = Roles.names.first(where: { $0.1 == name }) else {
-        throw words.fail("\(name) is no role")
+        throw tokens.fail("\(name) is no role")
       }
       roles.insert(role.0)
     }
   }
 
   /// Parses an optional proof: `code`, `recovery 3` or `password`.
-  private mutating func proof(of id: PersonID, _ words: inout Words) throws -> Proof? {
+  private mutating func proof(of id: PersonID, _ tokens: inout Tokens) throws -> Proof? {
     let version = try stored(id).version
-    if words.take("code") {
+    if tokens.take("code") {
       return Proof(version: version, factor: .step(world.stamp / 30_000_000))
     }
-    if words.take("recovery") {
-      return Proof(version: version, factor: .recovery(UInt8(try words.number())))
+    if tokens.take("recovery") {
+      return Proof(version: version, factor: .recovery(UInt8(try tokens.number())))
     }
-    return words.take("password") ? Proof(version: version, factor: .password) : nil
+    return tokens.take("password") ? Proof(version: version, factor: .password) : nil
   }
 
-  private mutating func login(_ words: inout Words) throws -> [String] {
-    let name = try words.word("who")
-    guard let id = people.names[name] else { throw words.fail("there is no person \(name)") }
-    guard let proof = try proof(of: id, &words) else { throw words.fail("a proof is missing") }
+  private mutating func login(_ tokens: inout Tokens) throws -> [String] {
+    let name = try tokens.word("who")
+    guard let id = people.names[name] else { throw tokens.fail("there is no person \(name)") }
+    guard let proof = try proof(of: id, &tokens) else { throw tokens.fail("a proof is missing") }
     let person = try stored(id)
     let scope: SessionScope =
       !person.isOperator
@@ -179,35 +179,35 @@ extension ScenarioVenue {
     return answers
   }
 
-  private mutating func asPerson(_ words: inout Words) throws -> [String] {
-    let name = try words.word("who asks")
+  private mutating func asPerson(_ tokens: inout Tokens) throws -> [String] {
+    let name = try tokens.word("who asks")
     if name == "edge" {
       people.key = .edge
     } else {
       guard let session = people.sessions[name], let id = people.names[name] else {
-        throw words.fail("\(name) has not logged in")
+        throw tokens.fail("\(name) has not logged in")
       }
-      people.proof = try proof(of: id, &words)
+      people.proof = try proof(of: id, &tokens)
       people.key = session
     }
     defer { (people.key, people.proof) = (nil, nil) }
-    return try dispatch(&words)
+    return try dispatch(&tokens)
   }
 
-  private mutating func credentials(_ what: String, _ words: inout Words) throws -> [String] {
-    let id = try person(&words)
+  private mutating func credentials(_ what: String, _ tokens: inout Tokens) throws -> [String] {
+    let id = try person(&tokens)
     let hasFactor = try stored(id).hasFactor
     let change: SetCredentials.Change
     switch what {
     case "password":
-      change = .password(Self.secrets(factor: words.take("factor") || hasFactor))
+      change = .password(Self.secrets(factor: tokens.take("factor") || hasFactor))
     case "factor":
-      let isOn = words.take("on")
-      if !isOn, !words.take("off") { throw words.fail("on or off is missing") }
+      let isOn = tokens.take("on")
+      if !isOn, !tokens.take("off") { throw tokens.fail("on or off is missing") }
       change = .factor(Self.secrets(factor: isOn))
     case "codes": change = .codes(Self.secrets(factor: true))
     default:
-      let name = try words.word("a new name")
+      let name = try tokens.word("a new name")
       people.names[name] = id
       change = .name(Self.hash(name), profile: [7], before: [])
     }
@@ -215,22 +215,22 @@ extension ScenarioVenue {
     return try apply(.people(.setCredentials(set)))
   }
 
-  private mutating func setPerson(_ what: String, _ words: inout Words) throws -> [String] {
-    let id = try person(&words)
+  private mutating func setPerson(_ what: String, _ tokens: inout Tokens) throws -> [String] {
+    let id = try person(&tokens)
     let change: SetPerson.Change
     switch what {
     case "state":
-      let name = try words.word("a state")
+      let name = try tokens.word("a state")
       guard let state = PersonState.allCases.first(where: { "\($0)" == name }) else {
-        throw words.fail("\(name) is no state of a person")
+        throw tokens.fail("\(name) is no state of a person")
       }
       change = .state(state)
-    case "roles": change = .roles(try roles(&words))
-    case "grade": change = .level(UInt8(try words.number()))
-    case "hold": change = .heldUntil(world.stamp + (try duration(&words)))
+    case "roles": change = .roles(try roles(&tokens))
+    case "grade": change = .level(UInt8(try tokens.number()))
+    case "hold": change = .heldUntil(world.stamp + (try duration(&tokens)))
     default:
-      let isOn = words.take("on")
-      if !isOn, !words.take("off") { throw words.fail("on or off is missing") }
+      let isOn = tokens.take("on")
+      if !isOn, !tokens.take("off") { throw tokens.fail("on or off is missing") }
       change = what == "lost" ? .factorEnds(isOn) : .isWatched(isOn)
     }
     return try apply(.people(.setPerson(SetPerson(person: id, change: change))))
@@ -238,17 +238,17 @@ extension ScenarioVenue {
 
   // MARK: Telling
 
-  mutating func tell(_ event: PeopleEvent, _ lines: inout [String]) {
+  mutating func describe(_ event: PeopleEvent, _ lines: inout [String]) {
     switch event {
     case .personChanged(let person):
-      var words = ["person \(name(person.id)) \(person.state)"]
+      var tokens = ["person \(name(person.id)) \(person.state)"]
       if person.heldUntil > world.stamp {
-        words.append("held for \((person.heldUntil - world.stamp) / 3_600_000_000)h")
+        tokens.append("held for \((person.heldUntil - world.stamp) / 3_600_000_000)h")
       }
       if person.needsCode(at: world.stamp) {
-        words.append("\(person.codesLeft.nonzeroBitCount) codes")
+        tokens.append("\(person.codesLeft.nonzeroBitCount) codes")
       }
-      lines.append(words.joined(separator: ", "))
+      lines.append(tokens.joined(separator: ", "))
     case .sessionChanged(let session):
       lines.append("session of \(name(session.person))")
     case .sessionEnded(let id):

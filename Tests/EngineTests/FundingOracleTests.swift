@@ -1,7 +1,7 @@
-// MoneyOracleTests: compares random withdrawals, reviews and deposits with the naive engine, and
+// FundingOracleTests: compares random withdrawals, reviews and deposits with the naive engine, and
 // checks that injected bugs are detected.
 //
-// Not here: permissions (MoneyTests) and users (PeopleOracleTests).
+// Not here: permissions (FundingTests) and users (UserOracleTests).
 
 import Engine
 import Schema
@@ -9,7 +9,7 @@ import Testing
 import Wire
 
 /// Generates mostly valid funds commands and their senders.
-struct RandomMoney {
+struct RandomFundingCommands {
   var random: SeededRandom
   private var names = 0
 
@@ -20,7 +20,7 @@ struct RandomMoney {
   }
 
   private mutating func network() -> Network {
-    var network = MoneyTests.network
+    var network = FundingTests.network
     network.takesDeposits = random.chance(85)
     network.takesWithdrawals = random.chance(90)
     network.fee = random.pick(0...3)
@@ -29,17 +29,17 @@ struct RandomMoney {
     return network
   }
 
-  private mutating func pay(_ naive: NaiveMoney) -> PayOut {
+  private mutating func pay(_ naive: NaiveFunding) -> PayOut {
     let customer = one(naive.customers)
     if random.chance(8), let old = naive.withdrawals.last {
-      var again = MoneyTests.pay(old.account, old.amount + old.fee, to: old.address, old.id)
+      var again = FundingTests.pay(old.account, old.amount + old.fee, to: old.address, old.id)
       if random.chance(30) { again.amount += 5 }
       return again
     }
     names += 1
     let most: Int64 = random.chance(10) ? 6_000 : random.chance(50) ? 100 : 900
     let amount = random.chance(90) ? random.pick(1...most / 5) * 5 : random.pick(1...most)
-    return MoneyTests.pay(customer.account, amount, to: address(), "w\(names)")
+    return FundingTests.pay(customer.account, amount, to: address(), "w\(names)")
   }
 
   private mutating func address() -> String { "p\(random.pick(1...4))" }
@@ -52,11 +52,11 @@ struct RandomMoney {
       + one([plain, plain.uppercased(), plain.prefix(1).uppercased() + plain.dropFirst()])
   }
 
-  private mutating func report(_ naive: NaiveMoney) -> ReportDeposit {
+  private mutating func report(_ naive: NaiveFunding) -> ReportDeposit {
     let owned = naive.addresses.map(\.address) + ["a9"]
     if random.chance(70), let last = naive.deposits.last {
       let old = random.chance(70) ? last : one(naive.deposits)
-      var again = MoneyTests.report(
+      var again = FundingTests.report(
         random.chance(30) ? respell(old.transaction) : old.transaction, old.amount, at: old.address,
         seen: random.chance(60) ? old.confirmations + 1 : old.confirmations)
       if random.chance(5) { again.confirmations = 0 }
@@ -65,13 +65,13 @@ struct RandomMoney {
       return again
     }
     names += 1
-    return MoneyTests.report(
+    return FundingTests.report(
       "\(one(["t", "ab"]))\(names)",
       random.chance(20) ? random.pick(1...5) : random.pick(10...2_000),
       at: one(owned), seen: UInt32(random.pick(0...3)))
   }
 
-  private mutating func change(_ customer: NaiveMoney.Customer, _ stamp: Int64) -> Command {
+  private mutating func change(_ customer: NaiveFunding.Customer, _ stamp: Int64) -> Command {
     let change: SetPerson.Change
     switch random.pick(0...5) {
     case 0: change = .state(.locked)
@@ -80,14 +80,14 @@ struct RandomMoney {
       let ends = random.chance(50) ? UInt16(stamp / Person.day + random.pick(1...2)) : 0
       change = .level(UInt8(random.pick(0...2)), ends: ends)
     case 4: change = .isWatched(random.chance(50))
-    default: change = .heldUntil(stamp + random.pick(0...20) * NaiveMoney.hour)
+    default: change = .heldUntil(stamp + random.pick(0...20) * NaiveFunding.hour)
     }
     return .people(.setPerson(SetPerson(person: customer.person, change: change)))
   }
 
   /// Returns a state change for a current or past withdrawal, and a permitted sender. Sender 0 is
   /// the admin token.
-  private mutating func step(_ naive: NaiveMoney) -> (Command, UInt64) {
+  private mutating func step(_ naive: NaiveFunding) -> (Command, UInt64) {
     let open = naive.withdrawals.filter { $0.state.isOpen }
     guard let old = open.isEmpty ? naive.withdrawals.last : one(open) else {
       return (.money(.claim(id: "none")), 4)
@@ -117,7 +117,7 @@ struct RandomMoney {
   }
 
   /// Returns the next command and its sender's user id, or 0 for the admin token.
-  mutating func next(_ naive: NaiveMoney, _ stamp: Int64) -> (Command, UInt64) {
+  mutating func next(_ naive: NaiveFunding, _ stamp: Int64) -> (Command, UInt64) {
     let customer = one(naive.customers)
     switch random.pick(0...99) {
     case 0...2: return (.money(.setNetwork(network())), 0)
@@ -130,18 +130,18 @@ struct RandomMoney {
     case 5...9: return (change(customer, stamp), 0)
     case 10...16:
       return (
-        .money(.addPayee(MoneyTests.payee(customer.account, address()))), customer.person.value
+        .money(.addPayee(FundingTests.payee(customer.account, address()))), customer.person.value
       )
     case 17...18:
       let number = naive.payees.last?.number ?? 1
       return (.money(.removePayee(customer.account, number: number)), customer.person.value)
     case 19...21:
       let add = AddAddresses(
-        network: MoneyTests.network.name, addresses: ["a\(random.pick(1...8))"])
+        network: FundingTests.network.name, addresses: ["a\(random.pick(1...8))"])
       return (.money(.addAddresses(add)), 4)
     case 22...24:
       return (
-        .money(.takeAddress(customer.account, network: MoneyTests.network.name)),
+        .money(.takeAddress(customer.account, network: FundingTests.network.name)),
         customer.person.value
       )
     case 25...44: return (.money(.reportDeposit(report(naive))), 4)
@@ -157,31 +157,31 @@ struct RandomMoney {
   }
 }
 
-@Suite struct MoneyOracleTests {
+@Suite struct FundingOracleTests {
   /// Sets up three operators (1 to 3), two connectors (4, 5) and two customers (6, 7) in both
   /// engines.
-  private func begin(_ world: inout World) -> NaiveMoney {
+  private func begin(_ world: inout World) -> NaiveFunding {
     world.begin(World.setUp(accounts: 1))
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.people)))
     let roles: [Roles] = [.admin, [.risk, .treasury], .treasury, .custody, .custody]
     for (place, roles) in roles.enumerated() {
-      world.run(.people(PeopleTests.add(ShortHash(bits: UInt128(place) + 1), .none, roles)))
+      world.run(.people(UserTests.add(ShortHash(bits: UInt128(place) + 1), .none, roles)))
     }
-    var customers: [NaiveMoney.Customer] = []
+    var customers: [NaiveFunding.Customer] = []
     for name in 6...7 as ClosedRange<UInt128> {
       guard
         case .person(let person, let account) = world.run(
-          .people(PeopleTests.add(ShortHash(bits: name), .newAccount)))
+          .people(UserTests.add(ShortHash(bits: name), .newAccount)))
       else { continue }
-      var customer = NaiveMoney.Customer(person: person, account: account)
+      var customer = NaiveFunding.Customer(person: person, account: account)
       customer.free[World.base] = 20_000
       customers.append(customer)
       world.run(
         .deposit(Funds(account: account, asset: World.base, amount: 20_000, id: "d\(name)")))
     }
-    var naive = NaiveMoney(customers)
+    var naive = NaiveFunding(customers)
     for command in [
-      Command.money(.setNetwork(MoneyTests.network)),
+      Command.money(.setNetwork(FundingTests.network)),
       .money(.setAllowances([Allowance(asset: World.base, level: 1, amount: 3_000)])),
     ] {
       world.run(command)
@@ -195,28 +195,30 @@ struct RandomMoney {
     var world = World()
     var naive = begin(&world)
     world.exchange.injector = BugInjector(bug)
-    var commands = RandomMoney(seed: seed)
+    var commands = RandomFundingCommands(seed: seed)
     for step in 0..<steps {
       world.stamp += commands.random.pick(0...1_800) * 1_000_000
-      if commands.random.chance(3) { world.stamp += commands.random.pick(0...26) * NaiveMoney.hour }
+      if commands.random.chance(3) {
+        world.stamp += commands.random.pick(0...26) * NaiveFunding.hour
+      }
       // The upgrade finds the duplicate deposits that version 6 has left.
       let upgrade = Command.setBehaviour(SetBehaviour(version: Behaviour.custodyChecks))
       let (command, person) = step == steps / 2 ? (upgrade, 0) : commands.next(naive, world.stamp)
       // A locked user cannot log in.
       if naive.customers.contains(where: { $0.person.value == person && $0.isLocked }) { continue }
-      let session = person == 0 ? .admin : MoneyTests.login(&world, person, scope(person))
+      let session = person == 0 ? .admin : FundingTests.login(&world, person, scope(person))
       let hash = world.collect()
       let record = world.exchange.trailHead.number + 1
       let reply =
         person == 0 || person == 4 || person == 5
-        ? world.run(command, key: session) : MoneyTests.prove(&world, command, session)
+        ? world.run(command, key: session) : FundingTests.prove(&world, command, session)
       let wanted = naive.apply(command, by: PersonID(person), world.stamp, record: record)
       let place = "seed \(seed) step \(step): \(command) by \(person)"
       switch wanted {
       case .success(let wanted): if reply != wanted { return "\(place): \(reply), not \(wanted)" }
-      case .failure(let refused):
-        if reply.rejection != refused.reason { return "\(place): \(reply), not \(refused)" }
-        if world.collect() != hash { return "\(place): a refusal changed state" }
+      case .failure(let rejected):
+        if reply.rejection != rejected.reason { return "\(place): \(reply), not \(rejected)" }
+        if world.collect() != hash { return "\(place): a rejection changed state" }
       }
       if let found = try difference(&world, naive) { return "\(place): \(found)" }
       if step % 40 == 39 {
@@ -233,7 +235,7 @@ struct RandomMoney {
     person > 5 ? .customer : person > 3 ? .service : .operator
   }
 
-  private func difference(_ world: inout World, _ naive: NaiveMoney) throws -> String? {
+  private func difference(_ world: inout World, _ naive: NaiveFunding) throws -> String? {
     if let broken = world.exchange.checkInvariants().first { return broken }
     world.collect()
     for customer in naive.customers {
@@ -263,7 +265,7 @@ struct RandomMoney {
   }
 
   @Test(arguments: 1...20)
-  func `the engine agrees with the naive engine on customers' money`(seed: UInt64) throws {
+  func `the engine agrees with the naive engine on customer funds`(seed: UInt64) throws {
     let found = try difference(seed, nil)
     #expect(found == nil, "\(found ?? "")")
   }
@@ -271,7 +273,7 @@ struct RandomMoney {
   @Test(arguments: [
     EngineBug.approvalTwice, .holdIgnored, .payeeWaitIgnored, .dailyTotalIgnored, .creditTwice,
   ])
-  func `a planted bug makes them differ`(bug: EngineBug) throws {
+  func `an injected bug makes the engines differ`(bug: EngineBug) throws {
     #expect(try (1...20).contains { try difference($0, bug) != nil }, "\(bug) was not seen")
   }
 }

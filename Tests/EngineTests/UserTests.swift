@@ -1,14 +1,14 @@
-// PeopleTests: approval permissions, and a sample of each user command and row for the codec, row
+// UserTests: approval permissions, and a sample of each user command and row for the codec, row
 // and replay tests.
 //
-// Not here: business rules (Scenarios/people-*.txt) and random streams (PeopleOracleTests).
+// Not here: business rules (Scenarios/people-*.txt) and random streams (UserOracleTests).
 
 import Engine
 import Schema
 import Testing
 import Wire
 
-@Suite struct PeopleTests {
+@Suite struct UserTests {
   static let secrets = PersonSecrets(
     verifier: [1, 2], factor: [3], codes: (1...8).map { ShortHash(bits: $0) }, key: [4])
   static let admin = ShortHash(bits: 101)
@@ -115,7 +115,7 @@ import Wire
   ].map { PeopleCommand.setPerson(SetPerson(person: PersonID(1), change: $0, note: "why")) }
 
   /// Creates one row of every kind.
-  static func leaveRows(_ world: inout World) {
+  static func createRows(_ world: inout World) {
     let sessions = people(&world)
     world.run(.people(.bookAttempt(BookAttempt(subject: admin))), key: .edge)
     world.run(.people(.setNotice(notice)))
@@ -129,7 +129,7 @@ import Wire
     Issue.record("no proposal: \(world.lastReply)")
   }
 
-  @Test func `below its level nothing about persons happens`() {
+  @Test func `user commands are rejected below their behaviour version`() {
     var world = World()
     world.begin()
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.people - 1)))
@@ -166,7 +166,7 @@ import Wire
     return replies
   }
 
-  @Test func `what takes three people takes three different ones`() {
+  @Test func `a command that needs three operators needs three different ones`() {
     let replies = deposit(nil)
     #expect(replies.count == 7)
     #expect(replies[1] == .rejected(.roleMissing), "the proposer agrees")
@@ -178,7 +178,7 @@ import Wire
     for bug in [EngineBug.approvalSkipped, .approvalTwice] { #expect(deposit(bug) != replies) }
   }
 
-  @Test func `a locked account places no orders`() {
+  @Test func `a locked account cannot place orders`() {
     for bug in [nil, EngineBug.lockIgnored] {
       var world = World()
       world.begin()
@@ -190,7 +190,7 @@ import Wire
     }
   }
 
-  @Test func `values move to another secret, but for those that changed since`() {
+  @Test func `secret rotation re-encrypts values, except those that changed in the meantime`() {
     var world = World()
     world.begin()
     _ = Self.people(&world)
@@ -215,8 +215,8 @@ import Wire
     #expect(world.run(.people(.reseal(Reseal())), key: .edge) == .rejected(.permissionMissing))
   }
 
-  @Test func `what another secret has sealed comes too late`() {
-    for (name, isRefused) in [(4, true), (5, false)] as [(UInt8, Bool)] {
+  @Test func `values encrypted with an outdated secret are rejected`() {
+    for (name, isRejected) in [(4, true), (5, false)] as [(UInt8, Bool)] {
       var world = World()
       world.begin()
       _ = Self.people(&world)
@@ -233,12 +233,12 @@ import Wire
         Command.createKey(key), .people(.addPerson(add)), .people(.setCredentials(set)),
       ] {
         let reply = world.run(command)
-        #expect((reply == .rejected(.secretOutdated)) == isRefused, "\(command): \(reply)")
+        #expect((reply == .rejected(.secretOutdated)) == isRejected, "\(command): \(reply)")
       }
     }
   }
 
-  @Test func `the sixth try waits, at whatever node it is made`() {
+  @Test func `the sixth login attempt is delayed on every node`() {
     for bug in [nil, EngineBug.waitIgnored] {
       var world = World()
       world.begin()
@@ -252,7 +252,7 @@ import Wire
     }
   }
 
-  @Test func `each record covers the one before it`() throws {
+  @Test func `each audit record's hash covers the previous record`() throws {
     var world = World()
     world.begin()
     _ = Self.people(&world)

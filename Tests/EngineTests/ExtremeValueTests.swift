@@ -1,4 +1,4 @@
-// PoisonTests: commands with extreme values, unknown ids and wrong keys. None may trap, create
+// ExtremeValueTests: commands with extreme values, unknown ids and wrong keys. None may trap, create
 // money or break an invariant, and a rejected command must change nothing.
 
 import Engine
@@ -6,7 +6,7 @@ import Schema
 import Testing
 import Wire
 
-@Suite struct PoisonTests {
+@Suite struct ExtremeValueTests {
   static let extremes: [Int64] = [
     .min, .min + 1, -1, 0, 1, 2, 9, 10, 9_999, 10_000, 10_001, 1 << 31, 1 << 53, (1 << 61) - 1,
     1 << 61, (1 << 61) + 1, 1 << 62, .max - 1, .max,
@@ -98,7 +98,7 @@ import Wire
       price: value(&random), clientOrderID: World.text("p\(random.pick(1...2_000))"),
       selfTradePrevention: random.chance(95) ? nil : .expireMaker,
       strategyID: value(&random), strategyType: value(&random))
-    if !byQuote, random.chance(40) { spoil(&order, &random) }
+    if !byQuote, random.chance(40) { addExtremeTerms(&order, &random) }
     return order
   }
 
@@ -201,9 +201,9 @@ import Wire
   }
 }
 
-extension PoisonTests {
+extension ExtremeValueTests {
   /// Adds conditional terms, one in three of them extreme.
-  static func spoil(_ order: inout PlaceOrder, _ random: inout SeededRandom) {
+  static func addExtremeTerms(_ order: inout PlaceOrder, _ random: inout SeededRandom) {
     func odd(_ random: inout SeededRandom) -> Int64 {
       random.chance(33) ? value(&random) : random.pick(0...12_000)
     }

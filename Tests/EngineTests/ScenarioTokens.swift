@@ -1,10 +1,10 @@
-// ScenarioWords: tokenises scenario lines, and parses and formats decimals.
+// ScenarioTokens: tokenises scenario lines, and parses and formats decimals.
 
 import Engine
 import Schema
 
 /// The words of a line, consumed from left to right.
-struct Words {
+struct Tokens {
   private var rest: ArraySlice<Substring>
   let place: String
 

@@ -1,4 +1,4 @@
-// TriggerWatch: derives from events alone which waiting orders a command's trades must trigger, and
+// TriggerChecker: derives from events alone which waiting orders a command's trades must trigger, and
 // in which order. It tracks each trailing order's extreme price independently.
 //
 // Triggers are evaluated after a taker finishes. Orders triggered by one evaluation (a "look")
@@ -9,7 +9,7 @@
 import Engine
 import Schema
 
-struct TriggerWatch {
+struct TriggerChecker {
   typealias Key = PropertyRun.NaiveKey
 
   struct Waiting {
@@ -32,12 +32,12 @@ struct TriggerWatch {
   /// The current command's trade prices. A command trades on only one symbol.
   private var prices: [Int64] = []
   private var symbol = SymbolID(0)
-  private var looks: Set<Int> = []
-  private var activation: (look: Int, id: OrderID)?
+  private var evaluations: Set<Int> = []
+  private var activation: (checkTriggers: Int, id: OrderID)?
 
   mutating func begin() {
     prices = []
-    looks = []
+    evaluations = []
     activation = nil
     for key in waiting.keys { waiting[key]?.since = 0 }
   }
@@ -59,7 +59,7 @@ struct TriggerWatch {
   mutating func remove(_ key: Key) { waiting[key] = nil }
 
   /// Marks the start of an activation, by which all earlier trades have been evaluated.
-  mutating func endLook() { looks.insert(prices.count) }
+  mutating func markEvaluation() { evaluations.insert(prices.count) }
 
   /// Records that a waiting order entered the market.
   mutating func fired(_ key: Key) {
@@ -71,12 +71,12 @@ struct TriggerWatch {
       return
     }
     if order.follows { trails += 1 }
-    let look = looks.count { $0 <= met }
-    if let activation, (look, key.id) < activation {
+    let checkTriggers = evaluations.count { $0 <= met }
+    if let activation, (checkTriggers, key.id) < activation {
       wrong = wrong ?? "order \(key.id.value) fired after order \(activation.id.value)"
     }
-    if activation?.look == look { together += 1 }
-    activation = (look, key.id)
+    if activation?.checkTriggers == checkTriggers { together += 1 }
+    activation = (checkTriggers, key.id)
   }
 
   /// Checks at the end of a command that no triggered order is still waiting.
@@ -104,7 +104,7 @@ struct TriggerWatch {
         || (order.view.side == .sell ? price > order.extreme : price < order.extreme)
       {
         order.extreme = price
-      } else if Self.turned(order, price) {
+      } else if Self.hasReversed(order, price) {
         order.met = i
         break
       }
@@ -113,7 +113,7 @@ struct TriggerWatch {
   }
 
   // Returns whether the price has moved from the extreme by the trailing delta, in basis points.
-  private static func turned(_ order: Waiting, _ price: Int64) -> Bool {
+  private static func hasReversed(_ order: Waiting, _ price: Int64) -> Bool {
     let distance = (Int128(price) - Int128(order.extreme)).magnitude * 10_000
     return distance
       >= UInt128(order.extreme.magnitude) * UInt128(order.view.extras.terms.trailingDelta)
