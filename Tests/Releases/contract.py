@@ -14,7 +14,7 @@ import time
 from collections.abc import Iterator
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "Cluster"))
-from castle import BUILD, Cluster, exchange, free_ports  # noqa: E402
+from castle import BUILD, Cluster, Unanswered, exchange, free_ports, until  # noqa: E402
 from contract_users import keys, user_routes  # noqa: E402
 
 LIST = pathlib.Path(__file__).with_name("contract.txt")
@@ -87,6 +87,13 @@ def verbs(command: dict, path: str) -> Iterator[str]:
             yield from verbs(below, path)
 
 
+def is_ready(admin_port: int) -> bool:
+    try:
+        return exchange(admin_port, "GET", "/health/ready")[0] == 200
+    except Unanswered:
+        return False
+
+
 def variables(flags: list[str]) -> Iterator[str]:
     """The environment variables that exnode reads: it complains of what stands in them."""
     nonsense = "/dev/null/?"
@@ -94,20 +101,25 @@ def variables(flags: list[str]) -> Iterator[str]:
         token = pathlib.Path(folder) / "token"
         token.write_text("x" * 32)
         token.chmod(0o600)
-        client, peer, admin = (f"127.0.0.1:{port}" for port in free_ports(3))
+        ports = free_ports(3)
+        client, peer, admin = (f"127.0.0.1:{port}" for port in ports)
         enough = {
             "--id": "1", "--data-dir": f"{folder}/node", "--peers": f"1={peer}", "--admin-token-file": str(token),
             "--client-listen": client, "--peer-listen": peer, "--admin-listen": admin}
         for flag in flags:
             name = "EXNODE_" + flag.removeprefix("--").replace("-", "_").upper()
             given = [word for pair in enough.items() if pair[0] != flag for word in pair]
-            try:
-                done = subprocess.run(
-                    [str(BUILD / "exnode"), *given], env={name: nonsense}, capture_output=True, text=True, timeout=20)
-            except subprocess.TimeoutExpired:
-                continue
-            if done.returncode and nonsense in done.stderr:
-                yield f"exnode {flag} {name}"
+            with subprocess.Popen(
+                    [str(BUILD / "exnode"), *given], env={name: nonsense}, stdout=subprocess.DEVNULL,
+                    stderr=subprocess.PIPE, text=True) as node:
+                try:
+                    until(60, f"with {name}, exnode neither exits nor gets ready",
+                          lambda: node.poll() is not None or is_ready(ports[2]))
+                    has_failed = bool(node.returncode)
+                finally:
+                    node.kill()
+                if has_failed and nonsense in node.communicate()[1]:
+                    yield f"exnode {flag} {name}"
 
 
 def programs() -> Iterator[str]:
@@ -139,6 +151,8 @@ def served(cluster: Cluster) -> Iterator[str]:
         if exchange(cluster.admin_ports[0], "GET", path)[0] != 404:
             yield f"admin GET {path}"
     cluster.leader()
+    until(60, "no node has counted the withdrawals", lambda: any(
+        name.startswith("castle_withdrawals_open") for node in range(3) for name in cluster.metrics(node)))
     for name in [name for node in range(3) for name in cluster.metrics(node)]:
         # Bounds, nodes, roles, states and versions are values of the moment; the others are names.
         yield "metric " + re.sub(r'(le|peer|role|state|version)="[^"]*"', r"\1", name)
