@@ -86,20 +86,26 @@ def test_a_node_is_drained_by_its_id_or_its_address(cluster):
 
 
 def test_draining_the_last_ready_node_needs_a_confirmation(cluster):
-    own = f"http://127.0.0.1:{cluster.admin_ports[2]}"
+    # The leader goes first, so that the next drain follows an election, in which no node is ready.
+    leader = cluster.leader()
+    first, second, last = ((leader + step) % 3 + 1 for step in range(3))
+    own = f"http://127.0.0.1:{cluster.admin_ports[last - 1]}"
     try:
         # With one URL, exctl learns of the other nodes from their status reports.
-        for node in ("1", "2"):
-            assert exctl(cluster, "node", "drain", node, urls=own)[0] == DONE
+        for node in (first, second):
+            code, out, err = exctl(cluster, "node", "drain", str(node), urls=own)
+            assert (code, out) == (DONE, f"node {node} is drained\n"), err
+            assert cluster.told(last - 1)["leader"] != node
         for urls in (own, None):
-            said = refused(cluster, "node", "drain", "3", urls=urls)
-            assert "node 3 is the last ready node" in said and "--yes" in said
-        assert cluster.told(2)["ready"]
-        assert ok(cluster, "node", "drain", "3", "--yes")["drained"]
-        assert not cluster.told(2)["ready"]
+            said = refused(cluster, "node", "drain", str(last), urls=urls)
+            assert f"node {last} is the last ready node" in said and "--yes" in said
+        assert cluster.leader() == last - 1
+        assert ok(cluster, "node", "drain", str(last), "--yes")["drained"]
+        assert not cluster.told(last - 1)["ready"]
     finally:
-        for node in ("1", "2", "3"):
-            ok(cluster, "node", "undrain", node)
+        # A drained leader yields to any node that returns, and that election would disturb the next test.
+        for node in (last, first, second):
+            ok(cluster, "node", "undrain", str(node))
         cluster.wait_ready()
 
 

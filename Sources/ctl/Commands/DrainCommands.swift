@@ -5,6 +5,7 @@
 import ArgumentParser
 import Glibc
 import Remote
+import Support
 
 struct NodeCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
@@ -44,6 +45,8 @@ struct NodeDrain: ParsableCommand {
   private static let transferTimeout = 5.0
   /// Members send a status report every second.
   private static let reportTimeout = 3.0
+  /// The `reason` in the status of a drained node.
+  private static let drainedReason = "drained by an operator"
   @Flag(help: "Drain the node even if no other node is ready.") var yes = false
   @OptionGroup var node: NodeOptions
 
@@ -55,12 +58,7 @@ struct NodeDrain: ParsableCommand {
         "node \(id) is the last ready node, and load balancers would have no node for customers")
     }
     _ = try client.send(.post("nodes/\(id)/drain") { _ in })
-    let end = HTTPClientRequest.now() + Self.transferTimeout
-    var leads = true
-    while leads, HTTPClientRequest.now() < end {
-      leads = StatusPoll(client).leader?.status["id"]?.integer == id
-      if leads { usleep(50_000) }
-    }
+    let leads = Self.leaderAfterTransfer(from: id, client) == id
     node.cluster.printing.show(
       .object([
         .init("id", .number("\(id)")), .init("drained", .bool(true)), .init("leads", .bool(leads)),
@@ -70,33 +68,50 @@ struct NodeDrain: ParsableCommand {
     }
   }
 
+  /// Waits until a node other than `id` leads, and returns the last known leader. Followers name
+  /// the leader too, so the leader's URL is not needed.
+  private static func leaderAfterTransfer(from id: Int64, _ client: AdminClient) -> Int64? {
+    let deadline = HTTPClientRequest.now() + transferTimeout
+    while true {
+      let statuses = StatusPoll(client).statuses
+      guard let term = statuses.compactMap({ $0["term"]?.integer }).max() else { return nil }
+      let current = statuses.filter { $0["term"]?.integer == term }
+      let leader = current.compactMap { $0["leader"]?.integer }.first
+      if leader != nil && leader != id || HTTPClientRequest.now() >= deadline { return leader }
+      usleep(50_000)
+    }
+  }
+
   /// Returns whether node `id` is ready and no other member is.
+  ///
+  /// No node is ready during an election, so this waits for unready nodes that are not drained.
   private static func isLastReady(_ id: Int64, _ client: AdminClient) throws(CtlFailure) -> Bool {
-    let statuses = StatusPoll(client).statuses
-    var ready = statuses.filter { $0["ready"] == .bool(true) }.compactMap { $0["id"]?.integer }
-    var known = statuses.compactMap { $0["id"]?.integer }
+    func isReady(_ node: JSONValue) -> Bool { node["ready"] == .bool(true) }
+    func isOtherReady(_ node: JSONValue) -> Bool { isReady(node) && node["id"]?.integer != id }
+
+    var statuses = StatusPoll(client).statuses
     var start: Int64?
     let deadline = HTTPClientRequest.now() + reportTimeout
-    // Members without an admin URL are known by their reports. Only new ones count: an older report may predate a
-    // drain that has just returned.
-    while ready.allSatisfy({ $0 == id }), HTTPClientRequest.now() < deadline {
+    while !statuses.contains(where: isOtherReady) {
       let overview = try client.send(.get("nodes"))
       let since = start ?? overview["time"]?.integer ?? 0
       start = since
-      var isComplete = true
-      for member in overview["nodes"]?.elements ?? [] where member["connected"] == .bool(true) {
-        guard let number = member["id"]?.integer, !known.contains(number) else { continue }
-        guard (member["lastSeen"]?.integer ?? 0) > since else {
-          isComplete = false
-          continue
-        }
-        known.append(number)
-        if member["ready"] == .bool(true) { ready.append(number) }
+      // Members without an admin URL are known by their reports. Only new ones count: an older
+      // report may predate a drain that has just returned.
+      let unlisted = (overview["nodes"]?.elements ?? []).filter { member in
+        member["connected"] == .bool(true) && !statuses.contains { $0["id"] == member["id"] }
       }
-      if isComplete { break }
+      let reports = unlisted.filter { ($0["lastSeen"]?.integer ?? 0) > since }
+      if reports.contains(where: isOtherReady) { return false }
+      let nodes = statuses + reports
+      let isSettled =
+        reports.count == unlisted.count
+        && nodes.allSatisfy { isReady($0) || $0["reason"]?.text == drainedReason }
+      if isSettled || HTTPClientRequest.now() >= deadline { return nodes.contains(where: isReady) }
       usleep(100_000)
+      statuses = StatusPoll(client).statuses
     }
-    return Set(ready) == [id]
+    return false
   }
 }
 
