@@ -2,6 +2,7 @@
 
 import contextlib
 import gzip
+import itertools
 import json
 import os
 import random
@@ -9,6 +10,7 @@ import shutil
 import signal
 import subprocess
 import time
+import zlib
 
 import pytest
 
@@ -45,6 +47,16 @@ def backups(cluster, place, *options):
 
 def logs(place):
     return sorted(place.glob("*/log-*"))
+
+
+def corrupt(log):
+    """Damages an archived log. A flipped bit can leave the content as it was, by pointing at equal bytes."""
+    for at in itertools.count(log.stat().st_size // 2):
+        flip(log, at)
+        try:
+            gzip.decompress(log.read_bytes())
+        except (OSError, EOFError, zlib.error):
+            return
 
 
 def trade(rng, customers, orders):
@@ -176,7 +188,7 @@ def test_damage_and_gaps_are_named_with_the_last_index_that_can_be_reached(histo
     files = logs(copy)
     victim = files[len(files) // 2]
     first = int(victim.name.split("-")[1])
-    flip(victim, victim.stat().st_size // 2)
+    corrupt(victim)
     err = history.restore("--to-index", first, place=copy, expect=FAILED)
     assert victim.name in err and "damaged" in err and f"--to-index {first - 1})" in err
     _, said = history.restore("--to-index", first - 1, "--erased", os.devnull, place=copy)
@@ -207,7 +219,7 @@ def test_verify_fails_on_a_corrupt_log_or_a_gap_and_the_next_backup_closes_the_g
     shutil.copytree(history.place, copy)
     victim = logs(copy)[-2]
     first = int(victim.name.split("-")[1])
-    flip(victim, victim.stat().st_size // 2)
+    corrupt(victim)
     for address in (copy, f"{victim.parent}/"):
         point, problems = verify(address, FAILED)
         assert point["index"] == first - 1 and victim.name in problems

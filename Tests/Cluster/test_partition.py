@@ -198,6 +198,7 @@ def test_a_node_that_is_cut_off_closes_private_streams_and_keeps_public_ones(cut
     cluster, cuts = cut_cluster
     bot, node = cluster.customer("listener"), (cluster.leader() + 1) % 3
     port = cluster.client_ports[node]
+    cluster.wait_shown()
     with RawSocket(port) as private, RawSocket(port, "/ws/btcusdt@trade") as public:
         private.ask("userDataStream.subscribe.signature", **signed(bot))
         assert private.answer()["status"] == 200

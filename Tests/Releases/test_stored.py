@@ -63,8 +63,9 @@ def release(request, monkeypatch):
         questions = expected["answers"] + expected["operator"] + expected.get("pages", [])
         question, = (q for q in questions if request_keys.items() <= q.items())
         question["answer"] = repair["answer"]
-    # The nodes' clocks must not be behind the data.
-    (scratch / "clock").write_text(str(max(0, expected.get("ended", 0) // 1000 + 3600 - int(time.time()))))
+    # The nodes run an hour after the recording on any date, so that nothing in the data has expired.
+    offset = expected["ended"] // 1000 + 3600 - int(time.time()) if "ended" in expected else 0
+    (scratch / "clock").write_text(str(offset))
     monkeypatch.setenv("EXNODE_DRILL_CLOCK", str(scratch / "clock"))
     yield expected, scratch / "data"
     shutil.rmtree(scratch)
