@@ -6,6 +6,22 @@ import pytest
 
 from castle import ended
 
+# The slowest modules start first, so that no worker is left with one of them at the end.
+SLOWEST = (
+    "disk", "repair", "bench", "history_archive", "exctl", "event_export", "failover", "login", "clocks", "members",
+    "handover", "custody", "tls", "partition", "history", "manual", "s3_backups", "recover", "opening")
+
+
+def pytest_configure(config):
+    # Otherwise pytest-xdist orders the modules by their number of tests.
+    config.option.loadscopereorder = False
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(items):
+    ranks = {f"test_{name}": rank for rank, name in enumerate(SLOWEST)}
+    items.sort(key=lambda item: ranks.get(item.path.stem, len(ranks)))
+
 
 @pytest.fixture(autouse=True)
 def tidy():

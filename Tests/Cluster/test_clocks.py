@@ -1,5 +1,6 @@
 """Wrong clocks: what they have stamped stays, and time goes on from there."""
 
+import concurrent.futures
 import re
 import time
 
@@ -25,7 +26,7 @@ def told(cluster, node):
 
 def trade(cluster, someone, seconds=4):
     """A client asks each node for the time once, and goes by its own clock from there."""
-    for node in range(3):
+    def at(node):
         start, first = time.monotonic(), told(cluster, node)
         while (passed := time.monotonic() - start) < seconds:
             query = someone.sign(
@@ -34,6 +35,9 @@ def trade(cluster, someone, seconds=4):
                 timestamp=first + int(passed * 1000), recv_window=60000)
             someone.send_signed("POST", "/api/v3/order", query, node)
             time.sleep(0.1)
+
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
+        list(pool.map(at, range(3)))
 
 
 def wait_ahead(cluster, wanted):

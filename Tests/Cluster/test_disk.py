@@ -266,8 +266,9 @@ def test_no_full_disk_ends_a_node_while_its_store_flushes_and_compacts():
                 # Between nothing and enough for a few rows.
                 disks.fill(0, leaving=(turn % 4) << 18)
                 with contextlib.suppress(Refused, Unanswered):
-                    # The node has not looked at its disk yet: a copy begins with a flush.
-                    cluster.admin("POST", "/admin/v1/snapshots", {})
+                    # The node has not looked at its disk yet: a copy begins with a flush. If the store is paused, the
+                    # request lasts until its timeout. One long outage lets the log and the store stall, too.
+                    cluster.admin("POST", "/admin/v1/snapshots", {}, timeout=10 if turn == 1 else 1)
                 time.sleep(turn % 3 / 2)
                 disks.filler(0).unlink()
                 seen = sum(len(t.acknowledged) for t in traders)

@@ -83,12 +83,16 @@ def scattered(cluster):
     """A customer with old orders in more markets than one query may fetch blocks, and a time among them."""
     symbols = [f"C{number}USDT" for number in range(101)]
     for symbol in symbols:
-        ok(cluster, "asset", "add", symbol[:-4], "--scale", "4")
-        ok(cluster, "symbol", "add", symbol, "--base", symbol[:-4], "--quote", "USDT", "--tick-size", "1",
-           "--step-size", "1")
+        cluster.admin("POST", "/admin/v1/assets", {"name": symbol[:-4], "scale": 4})
+        cluster.admin("POST", "/admin/v1/symbols", {
+            "name": symbol, "base": symbol[:-4], "quote": "USDT", "tickSize": "1", "stepSize": "1"})
     trader = cluster.customer("scattered", USDT=1000)
-    cluster.wait_level()
-    orders = [trader.order(symbol, "BUY", quantity=1, price=10, timeInForce="IOC") for symbol in symbols * 20]
+    cluster.wait_shown()
+    orders = []
+    with concurrent.futures.ThreadPoolExecutor(8) as pool:
+        # Round by round, so that every market has orders before and after the returned time.
+        for _ in range(20):
+            orders += pool.map(lambda name: trader.order(name, "BUY", quantity=1, price=10, timeInForce="IOC"), symbols)
     return trader, orders[len(orders) // 2]["transactTime"]
 
 
