@@ -19,14 +19,14 @@ struct ClusterGenesis {
   /// Whether the genesis commands are known, which bootstrapping requires.
   var mayBootstrap: Bool
   /// The genesis stored in the data directory; `nil` if an older version created the directory.
-  var kept: [UInt8]?
+  var storedText: [UInt8]?
   /// The parsed genesis file. Older versions identify the cluster by `hash`, the hash of its bytes.
   var file: (path: String, contents: Genesis.Contents, hash: [UInt8])?
 
   /// - Throws: if a new cluster's genesis file is missing, unreadable or invalid.
   static func find(_ settings: NodeSettings, log: Logger) throws -> ClusterGenesis {
-    if let founding = try DataDirectory.founding(at: settings.dataDirectory) {
-      return known(founding, settings, log)
+    if let stored = try DataDirectory.founding(at: settings.dataDirectory) {
+      return forExistingDirectory(stored, settings, log)
     }
     return try forNewDirectory(settings) { log.warning("\($0)") }
   }
@@ -44,7 +44,7 @@ struct ClusterGenesis {
         )
       }
       return ClusterGenesis(
-        contents: file.contents, mayBootstrap: true, kept: file.contents.text, file: file)
+        contents: file.contents, mayBootstrap: true, storedText: file.contents.text, file: file)
     } catch  where !settings.mayBootstrap {
       warn("\(error); ignored, because a joining node needs no genesis file")
       return joining(cluster: noHash)
@@ -74,23 +74,23 @@ struct ClusterGenesis {
       )
     }
     let contents = try Genesis.read(Genesis.standard)
-    return ClusterGenesis(contents: contents, mayBootstrap: true, kept: contents.text)
+    return ClusterGenesis(contents: contents, mayBootstrap: true, storedText: contents.text)
   }
 
   /// Returns the genesis of a joining node. `hash` identifies the cluster, if it is known.
   private static func joining(cluster hash: [UInt8]) -> ClusterGenesis {
     ClusterGenesis(
-      contents: Genesis.Contents(bootstrappedElsewhere: hash), mayBootstrap: false, kept: [])
+      contents: Genesis.Contents(bootstrappedElsewhere: hash), mayBootstrap: false, storedText: [])
   }
 
   // MARK: Existing data directory
 
-  private static func known(
-    _ founding: StoredGenesis, _ settings: NodeSettings, _ log: Logger
+  private static func forExistingDirectory(
+    _ stored: StoredGenesis, _ settings: NodeSettings, _ log: Logger
   ) -> ClusterGenesis {
-    var found = joining(cluster: founding.genesisHash)
-    found.kept = founding.genesis
-    if let kept = founding.genesis, let contents = try? Genesis.read(kept) {
+    var found = joining(cluster: stored.genesisHash)
+    found.storedText = stored.genesis
+    if let storedText = stored.genesis, let contents = try? Genesis.read(storedText) {
       found.begin(with: contents)
     }
     guard let path = settings.genesisFile else { return found }
@@ -98,7 +98,7 @@ struct ClusterGenesis {
       let file = try read(path)
       found.file = file
       // A directory created by an older version stores no genesis and may still be empty.
-      if founding.genesis == nil, file.hash == founding.genesisHash {
+      if stored.genesis == nil, file.hash == stored.genesisHash {
         found.begin(with: file.contents)
       }
     } catch {
@@ -116,35 +116,38 @@ struct ClusterGenesis {
 
   /// Checks the log entries that follow an empty state store. If an older version started a cluster
   /// but never logged its genesis, the operator must supply the file.
-  func checkBeginning(_ entries: [Entry], _ directory: String, _ log: Logger) throws(SettingError) {
-    guard !mayBootstrap, kept == nil, !entries.contains(where: { $0.kind == .command }) else {
+  func checkFirstEntries(_ entries: [Entry], _ directory: String, _ log: Logger)
+    throws(SettingError)
+  {
+    guard !mayBootstrap, storedText == nil, !entries.contains(where: { $0.kind == .command }) else {
       return
     }
-    let way = "start the node with its original --genesis file"
+    let remedy = "start the node with its original --genesis file"
     guard entries.isEmpty else {
       throw SettingError(
-        "the cluster in \(directory) was started but never logged its genesis: \(way)")
+        "the cluster in \(directory) was started but never logged its genesis: \(remedy)")
     }
     log.warning(
-      "\(directory) is still empty, so this node can only join a cluster; to bootstrap one, \(way)")
+      "\(directory) is still empty, so this node can only join a cluster; to bootstrap one, \(remedy)"
+    )
   }
 
   /// Logs that the genesis file is ignored, with a warning if it differs from the cluster's
   /// genesis.
   func logUnusedFile(_ files: NodeFiles, _ log: Logger) {
     guard let file, !files.directory.isNew else { return }
-    let place = "\(files.directory.path) already identifies its cluster"
+    let reason = "\(files.directory.path) already identifies its cluster"
     let isSame = [file.contents.hash, file.hash].contains(files.directory.genesisHash)
-    let founded = mayBootstrap ? contents.commands : Self.firstCommands(files.log)
+    let original = mayBootstrap ? contents.commands : Self.firstCommands(files.log)
     let name = files.marker.clusterID
-    let isOther =
-      founded.map { Self.terms($0) != Self.terms(file.contents.commands) }
+    let differs =
+      original.map { Self.comparable($0) != Self.comparable(file.contents.commands) }
       ?? (!name.isEmpty && name != file.contents.clusterID)
-    guard isOther, !isSame else {
-      return log.info("the genesis file \(file.path) is no longer used: \(place)")
+    guard differs, !isSame else {
+      return log.info("the genesis file \(file.path) is no longer used: \(reason)")
     }
     log.warning(
-      "the genesis file \(file.path) differs from the cluster's genesis and is ignored: \(place)"
+      "the genesis file \(file.path) differs from the cluster's genesis and is ignored: \(reason)"
     )
   }
 
@@ -160,7 +163,7 @@ struct ClusterGenesis {
 
   /// Strips the hash and the behaviour version, which depend on the binary that bootstrapped the
   /// cluster.
-  private static func terms(_ commands: [Command]) -> [Command] {
+  private static func comparable(_ commands: [Command]) -> [Command] {
     commands.compactMap { command in
       switch command {
       case .genesis(let mark): .genesis(GenesisMark(clusterID: mark.clusterID, hash: []))

@@ -20,23 +20,23 @@ final class ClusterSearch: Sendable {
   private let directory: DataDirectory
   private let file: (contents: Genesis.Contents, hash: [UInt8])?
   private let shared: NodeShared
-  private let isOver: Atomic<Bool>
-  private let hasAdvised = Atomic(false)
+  private let isFinished: Atomic<Bool>
+  private let hasWarned = Atomic(false)
 
   init(_ files: NodeFiles, _ genesis: ClusterGenesis, _ shared: NodeShared) {
     directory = files.directory
     file = genesis.file.map { ($0.contents, $0.hash) }
     self.shared = shared
-    let hasJoined = genesis.kept == [] && files.directory.genesisHash != ClusterGenesis.noHash
-    isOver = Atomic(
+    let hasJoined = genesis.storedText == [] && files.directory.genesisHash != ClusterGenesis.noHash
+    isFinished = Atomic(
       hasJoined || files.recovered.last != .zero || files.marker.configuration != nil)
   }
 
   /// Handles a failed connection to a peer. `handshake` is the peer's authenticated handshake, if it
   /// rejected this node.
-  func refused(by peer: NodeID, _ reason: String, _ handshake: [UInt8]?) {
+  func rejected(by peer: NodeID, _ reason: String, _ handshake: [UInt8]?) {
     let isAlone = shared.status.withLock { $0.configuration == nil && $0.lastIndex == 0 }
-    guard !isOver.load(ordering: .relaxed), isAlone else { return }
+    guard !isFinished.load(ordering: .relaxed), isAlone else { return }
     if let handshake = handshake.flatMap({ try? HandshakeMessage(decoding: $0) }) {
       guard handshake.configuration != nil, handshake.genesisHash != directory.genesisHash,
         handshake.genesisHash.count == LogIdentity.genesisHashBytes
@@ -46,9 +46,9 @@ final class ClusterSearch: Sendable {
     if let file, file.hash != directory.genesisHash,
       reason.contains(Genesis.digits(file.hash))
     {
-      return join(file.hash, of: peer, founding: file.contents.text)
+      return join(file.hash, of: peer, storing: file.contents.text)
     }
-    guard reason.contains("genesis"), !hasAdvised.exchange(true, ordering: .relaxed) else {
+    guard reason.contains("genesis"), !hasWarned.exchange(true, ordering: .relaxed) else {
       return
     }
     shared.log.warning(
@@ -59,8 +59,8 @@ final class ClusterSearch: Sendable {
       """)
   }
 
-  private func join(_ hash: [UInt8], of peer: NodeID, founding genesis: [UInt8] = []) {
-    guard !isOver.exchange(true, ordering: .relaxed) else { return }
+  private func join(_ hash: [UInt8], of peer: NodeID, storing genesis: [UInt8] = []) {
+    guard !isFinished.exchange(true, ordering: .relaxed) else { return }
     let log = shared.log
     do throws(StorageError) {
       try directory.join(genesisHash: hash, genesis: genesis)

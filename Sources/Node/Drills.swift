@@ -69,7 +69,7 @@ enum Drills {
   }
 
   /// Simulates a one-way partition while the connections stay open.
-  struct Deafness: Sendable {
+  struct MessageFilter: Sendable {
     fileprivate let path: String
 
     /// Returns whether messages from `node` are dropped.
@@ -77,7 +77,7 @@ enum Drills {
   }
 
   /// Simulates wall clock skew.
-  struct WrongClock: Sendable {
+  struct ClockSkew: Sendable {
     fileprivate let path: String
 
     /// Microseconds.
@@ -107,8 +107,8 @@ enum Drills {
   }
 
   static func wrongRow() -> WrongRow? { text("WRONG_ROW").map { WrongRow(path: $0) } }
-  static func deafness() -> Deafness? { text("DEAF").map { Deafness(path: $0) } }
-  static func wrongClock() -> WrongClock? { text("CLOCK").map { WrongClock(path: $0) } }
+  static func messageFilter() -> MessageFilter? { text("DEAF").map { MessageFilter(path: $0) } }
+  static func clockSkew() -> ClockSkew? { text("CLOCK").map { ClockSkew(path: $0) } }
   static func wrongState() -> WrongState? { text("WRONG_STATE").map { WrongState(path: $0) } }
   static func diskHang() -> DiskHang? { text("DISK_HANG").map { DiskHang(path: $0) } }
   static func segmentBytes() -> Int? { number("SEGMENT_KIB", 16...(1 << 20)).map { $0 / 4 * 4096 } }

@@ -33,14 +33,14 @@ struct ExnodeMain {
     // Block the signals before any thread starts, so all inherit the mask and only `Shutdown`
     // receives them.
     pthread_sigmask(SIG_BLOCK, &signals, nil)
-    Shutdown.watchStart(signals: signals)
+    Shutdown.exitOnSignalDuringStartup(signals: signals)
     let settings: NodeSettings
     do {
       settings = try readSettings()
     } catch {
       fail("\(error)", code: 1)
     }
-    if !settings.reloadsOnSIGHUP { leaveHangUp(of: &signals) }
+    if !settings.reloadsOnSIGHUP { restoreSIGHUP(of: &signals) }
     LogLine.isJSON.store(settings.logs.isJSON, ordering: .relaxed)
     let log = Logger(label: "exnode") { StderrLog(label: $0, level: settings.logs.level) }
     let node: NodeProcess
@@ -58,7 +58,7 @@ struct ExnodeMain {
   }
 
   /// Restores the inherited handling of SIGHUP, for a node that has nothing to reload.
-  private static func leaveHangUp(of signals: inout sigset_t) {
+  private static func restoreSIGHUP(of signals: inout sigset_t) {
     sigdelset(&signals, SIGHUP)
     var hangUp = sigset_t()
     sigemptyset(&hangUp)
@@ -97,7 +97,7 @@ struct ExnodeMain {
   }
 
   private static func fail(_ reason: String, code: Int32) -> Never {
-    let line = Array("exnode: \(StderrLog.escaped(reason))\n".utf8)
+    let line = Array("exnode: \(LogLine.escaped(reason))\n".utf8)
     write(2, line, line.count)
     exit(code)
   }

@@ -48,7 +48,7 @@ struct NodeFiles {
   ) throws -> NodeFiles {
     let directory = try DataDirectory.open(
       path: settings.dataDirectory, node: settings.id, genesisHash: genesis.contents.hash,
-      randomIncarnation: Random.u64(), genesis: genesis.kept)
+      randomIncarnation: Random.u64(), genesis: genesis.storedText)
     for note in directory.notes { log.warning("\(note)") }
     let reserve = directory.spaceReserve(lowBytes: settings.lowSpaceMiB << 20)
     let boots = try BootFile.open(directory, nonce: Random.u64())
@@ -62,7 +62,7 @@ struct NodeFiles {
       if let damage = directory.stateCorruption { throw damage }
       state = try openStore(directory.statePath, reserve)
       let summary = try StateSummary(of: state)
-      try checkProgram(summary.behaviourVersion)
+      try checkBehaviourVersion(summary.behaviourVersion)
       marker = summary.marker
     } catch let error as StorageError where error.isFull {
       throw error
@@ -70,7 +70,7 @@ struct NodeFiles {
       throw error
     } catch {
       storeCorruption = "\(error)"
-      state = try scratch(directory, reserve)
+      state = try openScratchStore(directory, reserve)
     }
     var (store, recovered) = try openLog(directory, settings, reserve, marker, log)
     if storeCorruption == nil, marker.applied.index < recovered.base.index {
@@ -86,7 +86,7 @@ struct NodeFiles {
   }
 
   /// Rejects a state that requires a newer binary.
-  private static func checkProgram(_ behaviour: UInt32) throws(BinaryTooOld) {
+  private static func checkBehaviourVersion(_ behaviour: UInt32) throws(BinaryTooOld) {
     let newest = Drills.newestBehaviour()
     guard behaviour <= newest else { throw BinaryTooOld(behaviour: behaviour, newest: newest) }
   }
@@ -102,12 +102,12 @@ struct NodeFiles {
     if let bytes = Drills.segmentBytes() { options.segmentBytes = bytes }
     var (store, recovered) = try directory.openLog(options: options)
     switch recovered.tail {
-    case .suspect(let place):
+    case .suspect(let location):
       let rest = try store.discardCorruptPrefix(below: marker.applied)
       log.error(
         rest != nil
-          ? "the log is damaged (\(place)) in a part that the state store covers; discarding that part"
-          : "the log is damaged (\(place)); keeping the intact entries and fetching the rest from peers"
+          ? "the log is damaged (\(location)) in a part that the state store covers; discarding that part"
+          : "the log is damaged (\(location)); keeping the intact entries and fetching the rest from peers"
       )
       do throws(StorageError) {
         recovered = try store.repair()
@@ -143,7 +143,7 @@ struct NodeFiles {
   }
 
   /// Opens a temporary empty store, used until a peer's snapshot arrives.
-  private static func scratch(
+  private static func openScratchStore(
     _ directory: DataDirectory, _ reserve: SpaceReserve
   ) throws -> StateStore {
     let path = directory.path + "/scratch"
@@ -152,9 +152,9 @@ struct NodeFiles {
   }
 
   /// Replaces an unusable store with a temporary empty one.
-  private mutating func distrust(_ damage: String) throws {
+  private mutating func discardStore(_ damage: String) throws {
     state.close()
-    state = try Self.scratch(directory, reserve)
+    state = try Self.openScratchStore(directory, reserve)
     storeCorruption = damage
     oldConfiguration = marker.configuration
     marker = .initial
@@ -170,7 +170,7 @@ struct NodeFiles {
     do {
       return try loadOnce(settings, genesis, log)
     } catch let damage as StateCorruption where storeCorruption == nil {
-      try distrust(damage.description)
+      try discardStore(damage.description)
       return try loadOnce(settings, genesis, log)
     }
   }
@@ -179,11 +179,11 @@ struct NodeFiles {
     _ settings: NodeSettings, _ genesis: ClusterGenesis, _ log: Logger
   ) throws -> LoadedState {
     let accounts = AccountRegister()
-    let side = ReadSide(state, marker, eventDays: settings.eventDays, accounts: accounts)
+    let loader = ReadModelLoader(state, marker, eventDays: settings.eventDays, accounts: accounts)
     // The store must stay open until the reader thread has finished.
-    defer { side.wait() }
+    defer { loader.wait() }
     let coordinator = try makeCoordinator(settings, genesis, log, accounts)
-    let (buffer, model) = try side.contents()
+    let (buffer, model) = try loader.contents()
     return LoadedState(coordinator: coordinator, buffer: buffer, model: model)
   }
 
@@ -226,7 +226,7 @@ struct NodeFiles {
     let base = storeCorruption == nil ? marker.applied.index : recovered.base.index
     let entries = try recovered.entries(after: base)
     if storeCorruption == nil, marker.genesisHash.isEmpty {
-      try genesis.checkBeginning(entries, directory.path, log)
+      try genesis.checkFirstEntries(entries, directory.path, log)
     }
     // The headers are placeholders, which the replica replaces.
     let requests = genesis.contents.commands.map {
@@ -241,8 +241,8 @@ struct NodeFiles {
       replica.retainedBytesMax = UInt64(bytes)
     }
     if let interval = Drills.hashInterval() { replica.hashInterval = UInt64(interval) }
-    if let silence = Drills.readerMilliseconds() {
-      replica.readReplicaTimeoutTicks = silence * 1000 / Int(CoreThread.tick)
+    if let timeout = Drills.readerMilliseconds() {
+      replica.readReplicaTimeoutTicks = timeout * 1000 / Int(CoreThread.tick)
     }
     replica.newestBehaviour = Drills.newestBehaviour()
     replica.mayBootstrap = settings.mayBootstrap && genesis.mayBootstrap

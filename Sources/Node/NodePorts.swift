@@ -25,7 +25,7 @@ struct NodePorts {
   private let client: ClientService
   private let addresses: AddressConnections
   /// `nil` without a mail server.
-  let letters: MailComposer?
+  let composer: MailComposer?
   let secretCheck: SecretCheck
 
   /// Binds the client, admin and peer ports.
@@ -50,21 +50,21 @@ struct NodePorts {
       own: settings.ownPeerAddress, others: settings.others)
     let known = try clusterSecrets(settings, files.directory.genesisHash, shared)
     let secrets = SecretBox(known, for: "api secrets")
-    let edge = edge(settings)
+    let gateway = gatewaySettings(settings)
     // Logins are disabled without a cluster secret, because user data could not be encrypted.
     let flow = settings.clusterSecrets.isEmpty ? nil : LoginFlow(vault: Vault(known))
     let venue = genesis.contents.clusterID
-    let letters = flow.flatMap { Self.letters(settings, $0.vault) }
-    let people = flow.flatMap {
-      CustomerService($0, settings: edge, venue: venue, letters: letters)
+    let composer = flow.flatMap { Self.mailComposer(settings, $0.vault) }
+    let customers = flow.flatMap {
+      CustomerService($0, settings: gateway, venue: venue, letters: composer)
     }
     let client = ClientService(
-      settings: edge, secrets: secrets, people: people, shared: shared, queues: queues)
-    api.door = flow.flatMap { door(settings, $0, venue) }
-    api.door?.letters = letters
+      settings: gateway, secrets: secrets, customers: customers, shared: shared, queues: queues)
+    api.door = flow.flatMap { operatorAuthenticator(settings, $0, venue) }
+    api.door?.letters = composer
     api.vault = flow?.vault
-    let addresses = AddressConnections(shares(settings))
-    let open = HTTPServer.Public(
+    let addresses = AddressConnections(connectionLimits(settings))
+    let features = HTTPServer.ClientFeatures(
       connections: addresses, upgrade: WebSocketUpgrade(client: client, shared: shared))
     let admin = AdminService(
       api: api, secrets: secrets, shared: shared, queues: queues,
@@ -77,18 +77,19 @@ struct NodePorts {
     let adminServer = try bind("admin", settings.adminListen) {
       try HTTPServer.bind(
         $0, group: group, loops: loops, connectionsMax: connections,
-        offer: HTTPServer.Offer(
+        options: HTTPServer.Options(
           service: admin, site: WebSite(settings.web, for: .operators, settings.adminLogin),
           certificate: certificate, proxies: { addresses.proxies }))
     }
-    let offer = HTTPServer.Offer(
-      service: client, site: WebSite(settings.web, for: .customers, edge.login),
+    let options = HTTPServer.Options(
+      service: client, site: WebSite(settings.web, for: .customers, gateway.login),
       certificate: certificate, proxies: { addresses.proxies })
     var clientServers: [HTTPServer] = []
     for address in [settings.clientListen, settings.sharedListen].compactMap({ $0 }) {
       let server = try bind("client", address) {
         try HTTPServer.bind(
-          $0, group: group, loops: loops, connectionsMax: connections, offer: offer, open: open,
+          $0, group: group, loops: loops, connectionsMax: connections, options: options,
+          features: features,
           isShared: !clientServers.isEmpty)
       }
       clientServers.append(server)
@@ -96,19 +97,19 @@ struct NodePorts {
     try bind("peer", settings.peerListen) { try peers.listen($0) }
     return NodePorts(
       clientServers: clientServers, adminServer: adminServer, admin: admin, peers: peers,
-      client: client, addresses: addresses, letters: letters,
+      client: client, addresses: addresses, composer: composer,
       secretCheck: SecretCheck(Vault(known), secrets))
   }
 
   /// Applies reloaded settings without resetting the rate limit counters.
-  func take(_ settings: NodeSettings) {
-    client.take(Self.edge(settings))
-    addresses.take(Self.shares(settings))
+  func apply(_ settings: NodeSettings) {
+    client.apply(Self.gatewaySettings(settings))
+    addresses.apply(Self.connectionLimits(settings))
     admin.take(settings)
   }
 
-  private static func shares(_ settings: NodeSettings) -> AddressConnections.Shares {
-    AddressConnections.Shares(
+  private static func connectionLimits(_ settings: NodeSettings) -> AddressConnections.Limits {
+    AddressConnections.Limits(
       http: settings.limits.connectionsPerAddress,
       streams: settings.limits.streamConnectionsPerAddress,
       proxies: settings.trustedProxies)
@@ -138,10 +139,10 @@ struct NodePorts {
   private static func hooks(
     _ queues: NodeQueues, _ shared: NodeShared, _ search: ClusterSearch
   ) -> PeerHooks {
-    let deafness = Drills.deafness()
+    let messageFilter = Drills.messageFilter()
     return PeerHooks(
       handshake: { shared.handshake.withLock { $0 } },
-      greet: { peer, bytes, connection, verdict in
+      authenticated: { peer, bytes, connection, verdict in
         guard let handshake = try? HandshakeMessage(decoding: bytes) else {
           return verdict("its handshake is malformed")
         }
@@ -149,12 +150,12 @@ struct NodePorts {
           handshake: handshake, peer: peer, connection: connection, verdict: verdict)
         queues.core.post(.greet(arrival))
       },
-      refused: { node, reason, handshake in
-        search.refused(by: node, reason, handshake)
+      rejected: { node, reason, handshake in
+        search.rejected(by: node, reason, handshake)
         queues.core.post(.refused(by: node, reason: reason))
       },
       receive: { node, connection, payload in
-        if let deafness, deafness.drops(node) { return }
+        if let messageFilter, messageFilter.drops(node) { return }
         var reader = ByteReader(payload)
         guard let message = try? PeerCodec.decode(&reader) else {
           shared.metrics.peerMessages.refused.add()
@@ -192,7 +193,7 @@ struct NodePorts {
   }
 
   /// Returns the operator authenticator; `nil` if the connection could be eavesdropped on.
-  private static func door(
+  private static func operatorAuthenticator(
     _ settings: NodeSettings, _ flow: LoginFlow, _ venue: String
   ) -> OperatorAuthenticator? {
     guard settings.adminLogin.isAllowed else { return nil }
@@ -202,19 +203,19 @@ struct NodePorts {
   }
 
   /// `nil` without a mail server.
-  private static func letters(_ settings: NodeSettings, _ vault: Vault) -> MailComposer? {
+  private static func mailComposer(_ settings: NodeSettings, _ vault: Vault) -> MailComposer? {
     guard settings.mail != nil, let site = settings.publicURL else { return nil }
     return MailComposer(venue: settings.web.name, site: site, vault: vault)
   }
 
-  private static func edge(_ settings: NodeSettings) -> GatewaySettings {
-    var edge = GatewaySettings()
-    if let weight = settings.limits.requestWeightPerMinute { edge.weightPerMinute = weight }
-    if let raw = settings.limits.rawRequestsPer5Minutes { edge.rawRequestsPer5Minutes = raw }
-    edge.socketsPer5Minutes = settings.limits.connectionAttemptsPer5Minutes
-    edge.messagesPerSecond = settings.limits.streamMessagesPerSecond
-    edge.login = settings.clientLogin
-    edge.publicURL = settings.publicURL
-    return edge
+  private static func gatewaySettings(_ settings: NodeSettings) -> GatewaySettings {
+    var gateway = GatewaySettings()
+    if let weight = settings.limits.requestWeightPerMinute { gateway.weightPerMinute = weight }
+    if let raw = settings.limits.rawRequestsPer5Minutes { gateway.rawRequestsPer5Minutes = raw }
+    gateway.socketsPer5Minutes = settings.limits.connectionAttemptsPer5Minutes
+    gateway.messagesPerSecond = settings.limits.streamMessagesPerSecond
+    gateway.login = settings.clientLogin
+    gateway.publicURL = settings.publicURL
+    return gateway
   }
 }

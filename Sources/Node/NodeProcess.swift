@@ -23,9 +23,9 @@ final class NodeProcess: Sendable {
   /// One event loop per core, within limits. Client connections are spread across them.
   private static let loopCount = min(max(2, System.coreCount), LoopState.loopsMax)
   /// The timeout for the leadership transfer, in microseconds.
-  private static let handingOver: Int64 = 2_000_000
+  private static let transferTimeout: Int64 = 2_000_000
   /// How long idle connections stay open for a final request, in microseconds.
-  private static let farewell: Int64 = 500_000
+  private static let idleGracePeriod: Int64 = 500_000
 
   let log: Logger
   let shared: NodeShared
@@ -79,7 +79,7 @@ final class NodeProcess: Sendable {
         loop: loop, index: index, metrics: shared.metrics, requests: shared.requests, feed: feed)
     }
     self.loops = loops
-    shared.requests.take(accessFile, slowMilliseconds: settings.logs.slowMilliseconds)
+    shared.requests.configure(accessFile, slowMilliseconds: settings.logs.slowMilliseconds)
     let archive = try ArchiveThreads(
       settings.history, cache: files.state.archiveCache, queues: queues, shared: shared,
       loops: loops)
@@ -93,7 +93,7 @@ final class NodeProcess: Sendable {
       loaded, files: files, peers: ports.peers, queues: queues,
       shared: shared, loops: loops, feed: feed,
       watch: DiskSpaceMonitor(reserve: files.reserve, queues: queues, shared: shared),
-      certificate: certificate, mail: (settings.mail, ports.letters),
+      certificate: certificate, mail: (settings.mail, ports.composer),
       history: (settings.history, archive), secretCheck: ports.secretCheck)
     queues.helper.post(.prepareSpare)
     for loop in loops { loop.startSweeping() }
@@ -121,17 +121,17 @@ final class NodeProcess: Sendable {
     ports.admin.beginStopping()
     for loop in loops { loop.announceShutdown() }
     queues.core.post(.drain)
-    handOver()
+    waitForLeadershipTransfer()
     for server in ports.clientServers { server.stop() }
     for loop in loops { loop.isDraining = true }
-    wait(until: min(end, SystemClock.monotonic() + Self.farewell)) { [self] in
+    wait(until: min(end, SystemClock.monotonic() + Self.idleGracePeriod)) { [self] in
       loops.allSatisfy { $0.openConnections == 0 }
     }
     for loop in loops { loop.closeIdle() }
     queues.core.post(.rejectWrites)
     wait(until: end) { [self] in loops.allSatisfy { $0.pendingRequests == 0 } }
     ports.adminServer.stop()
-    for loop in loops { loop.giveUp() }
+    for loop in loops { loop.failPendingRequests() }
     let isDone = threads.stop(
       queues, snapshotsUntil: max(end, SystemClock.monotonic() + 500_000))
     ports.peers.stop()
@@ -146,8 +146,8 @@ final class NodeProcess: Sendable {
   }
 
   /// Waits until another node is leader. Returns immediately if no peer is connected.
-  private func handOver() {
-    let end = SystemClock.monotonic() + Self.handingOver
+  private func waitForLeadershipTransfer() {
+    let end = SystemClock.monotonic() + Self.transferTimeout
     while SystemClock.monotonic() < end {
       let (role, leader) = shared.status.withLock { ($0.role, $0.leader) }
       let isAlone = ports.peers.connected.withLock { $0.isEmpty }
@@ -183,7 +183,7 @@ struct NodeThreads {
     peers: PeerNetwork,
     queues: NodeQueues, shared: NodeShared, loops: [LoopState], feed: StreamFeed,
     watch: DiskSpaceMonitor,
-    certificate: CertificateReloader?, mail: (settings: MailSettings?, letters: MailComposer?),
+    certificate: CertificateReloader?, mail: (settings: MailSettings?, composer: MailComposer?),
     history: (settings: HistorySettings, archive: ArchiveThreads), secretCheck: SecretCheck
   ) -> NodeThreads {
     let send: @Sendable ([Outgoing]) -> Void = { peers.send($0) }
@@ -204,7 +204,7 @@ struct NodeThreads {
     let signatures = SignatureThread(queues: queues, loops: loops)
     let vault = PasswordHashThread(queues: queues, loops: loops, metrics: shared.metrics)
     let mail = MailThread(
-      mail.settings, letters: mail.letters, queues: queues, shared: shared, loops: loops)
+      mail.settings, composer: mail.composer, queues: queues, shared: shared, loops: loops)
     let log = LogThread(shared: shared)
     history.archive.start()
     return NodeThreads(

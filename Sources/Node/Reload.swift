@@ -31,20 +31,20 @@ extension NodeProcess {
           && new.sources[name]?.text != earlier.sources[name]?.text
       }.map(\.rawValue)
     }
-    var taken = changed(since: old, isReloaded: true)
-    let waiting = changed(since: ports.admin.facts.settings, isReloaded: false)
-    if new.adminToken != old.adminToken { taken.append("the admin token") }
-    ports.take(new)
-    shared.requests.take(accessFile, slowMilliseconds: new.logs.slowMilliseconds)
+    var applied = changed(since: old, isReloaded: true)
+    let needRestart = changed(since: ports.admin.facts.settings, isReloaded: false)
+    if new.adminToken != old.adminToken { applied.append("the admin token") }
+    ports.apply(new)
+    shared.requests.configure(accessFile, slowMilliseconds: new.logs.slowMilliseconds)
     LogLine.isJSON.store(new.logs.isJSON, ordering: .relaxed)
     var logger = log
     logger.logLevel = new.logs.level
     settings.withLock { $0 = new }
     log.notice(
-      "settings reloaded: \(taken.isEmpty ? "no changes" : taken.joined(separator: ", "))")
-    if !waiting.isEmpty {
+      "settings reloaded: \(applied.isEmpty ? "no changes" : applied.joined(separator: ", "))")
+    if !needRestart.isEmpty {
       log.warning(
-        "these changes require a restart: \(waiting.joined(separator: ", "))")
+        "these changes require a restart: \(needRestart.joined(separator: ", "))")
     }
   }
 }

@@ -17,13 +17,13 @@ enum Restart {
 
   /// Asks the main thread to stop the node gracefully and restart it. Thread-safe.
   static func request() {
-    Shutdown.ask(for: .restart)
+    Shutdown.request(for: .restart)
     kill(getpid(), signal)
   }
 
   /// Re-executes the binary, which closes all files and sockets and releases locks.
   static func now() -> Never {
-    forgetRequests()
+    discardRestartSignals()
     closeOnExec()
     var arguments = CommandLine.arguments.map { strdup($0) }
     arguments.append(nil)
@@ -40,7 +40,7 @@ enum Restart {
   }
 
   /// Discards pending restart signals, which would survive the exec and trigger another restart.
-  private static func forgetRequests() {
+  private static func discardRestartSignals() {
     var signals = sigset_t()
     sigemptyset(&signals)
     sigaddset(&signals, signal)

@@ -29,20 +29,20 @@ enum Shutdown {
   static var wanted: Intent { Intent(rawValue: intent.load(ordering: .relaxed)) ?? .nothing }
 
   /// Records a request. Thread-safe.
-  static func ask(for intent: Intent) { Self.intent.max(intent.rawValue, ordering: .relaxed) }
+  static func request(for intent: Intent) { Self.intent.max(intent.rawValue, ordering: .relaxed) }
 
   private static let hasStarted = Atomic(false)
 
   /// Exits immediately on a stop signal until `wait` is called. No client is being served yet, and
   /// the next start recovers as after a crash.
-  static func watchStart(signals: sigset_t) {
-    var ends = signals
-    sigdelset(&ends, Restart.signal)
-    sigdelset(&ends, SIGHUP)
-    let asked = ends
+  static func exitOnSignalDuringStartup(signals: sigset_t) {
+    var stopSignals = signals
+    sigdelset(&stopSignals, Restart.signal)
+    sigdelset(&stopSignals, SIGHUP)
+    let watched = stopSignals
     _ = WorkerThread.start("start") {
       while !hasStarted.load(ordering: .relaxed) {
-        guard let received = next(of: asked, within: 50_000_000) else { continue }
+        guard let received = next(of: watched, within: 50_000_000) else { continue }
         guard hasStarted.load(ordering: .relaxed) else { _exit(0) }
         // Start-up has finished meanwhile; pass the signal on to `wait`.
         kill(getpid(), received)
@@ -61,7 +61,7 @@ enum Shutdown {
       guard received == SIGHUP else { break }
       node.reload()
     }
-    ask(for: received == Restart.signal ? .restart : .stop)
+    request(for: received == Restart.signal ? .restart : .stop)
     sigdelset(&signals, Restart.signal)
 
     let isDone = Atomic(false)
@@ -70,7 +70,7 @@ enum Shutdown {
     while !stop.join(until: SystemClock.monotonic() + 10_000) {
       if let received = next(of: signals) {
         guard wanted == .restart else { _exit(128 + received) }
-        ask(for: .stop)
+        request(for: .stop)
       }
       if SystemClock.monotonic() >= end {
         log.error(

@@ -30,7 +30,7 @@ enum ClusterState: String {
 
 extension NodeSettings {
   /// Returns the id stored in the data directory, or generates one.
-  static func readerID(
+  static func readReplicaID(
     _ directory: String, _ sources: SettingSources
   ) throws(SettingError) -> NodeID {
     if let value = sources[.id] {
@@ -56,7 +56,9 @@ extension NodeSettings {
   }
 
   /// Returns a read replica's own peer entry. Its listen address must be reachable by other nodes.
-  static func reader(_ id: NodeID, at own: NodeAddress) throws(SettingError) -> PeerAddress {
+  static func readReplicaEntry(_ id: NodeID, at own: NodeAddress) throws(SettingError)
+    -> PeerAddress
+  {
     guard !["0.0.0.0", "::"].contains(own.host) else {
       throw SettingError(
         "--peer-listen \(own): a read replica advertises this address to its peers, so it cannot be a wildcard"

@@ -26,35 +26,35 @@ struct ConfigCheck: ParsableCommand {
   @OptionGroup(visibility: .private) var flags: NodeFlags
 
   func run() throws {
-    var mistakes: [SettingError] = []
+    var errors: [SettingError] = []
     var settings: NodeSettings?
     do throws(SettingError) {
       let text = try SmallFile.readText(file, what: "configuration file")
       let sources = SettingSources(
-        file: file, text, flags: flags.values, environment: SettingSources.environment, &mistakes)
-      settings = Self.validate(sources, &mistakes)
+        file: file, text, flags: flags.values, environment: SettingSources.environment, &errors)
+      settings = Self.validate(sources, &errors)
     } catch {
-      mistakes.append(error)
+      errors.append(error)
     }
-    guard mistakes.isEmpty, let settings else {
-      for mistake in mistakes.sorted(by: { $0.line ?? .max < $1.line ?? .max }) {
-        Self.say(mistake.description)
+    guard errors.isEmpty, let settings else {
+      for problem in errors.sorted(by: { $0.line ?? .max < $1.line ?? .max }) {
+        Self.printLine(problem.description)
       }
       throw ExitCode(1)
     }
-    for line in settings.effectiveLines { Self.say(line) }
-    for warning in StartupCheck(settings).warnings { Self.say("warning: \(warning)") }
-    Self.say("\(file) is valid")
+    for line in settings.effectiveLines { Self.printLine(line) }
+    for warning in StartupCheck(settings).warnings { Self.printLine("warning: \(warning)") }
+    Self.printLine("\(file) is valid")
   }
 
-  private static func say(_ line: String) {
-    let bytes = Array("\(StderrLog.escaped(line))\n".utf8)
+  private static func printLine(_ line: String) {
+    let bytes = Array("\(LogLine.escaped(line))\n".utf8)
     _ = write(1, bytes, bytes.count)
   }
 
   /// Removes invalid settings one by one, so that a single run reports all of them. Returns the remaining settings.
   private static func validate(
-    _ all: SettingSources, _ mistakes: inout [SettingError]
+    _ all: SettingSources, _ errors: inout [SettingError]
   ) -> NodeSettings? {
     var sources = all
     var removed: [SettingName] = []
@@ -63,7 +63,7 @@ struct ConfigCheck: ParsableCommand {
       guard !removed.contains(where: { error.description.contains("--\($0.rawValue)") }) else {
         return
       }
-      mistakes.append(value.map { error.placed(at: $0) } ?? error)
+      errors.append(value.map { error.prefixed(at: $0) } ?? error)
     }
     while true {
       do throws(SettingError) {
@@ -71,9 +71,9 @@ struct ConfigCheck: ParsableCommand {
         for (name, error) in StartupCheck(settings).problems { report(error, at: sources[name]) }
         return settings
       } catch {
-        let blamed = sources.setting(blamedBy: error)
-        report(error, at: blamed?.value)
-        guard let name = blamed?.name else { return nil }
+        let cause = sources.setting(causing: error)
+        report(error, at: cause?.value)
+        guard let name = cause?.name else { return nil }
         sources.remove(name)
         removed.append(name)
       }
@@ -83,9 +83,9 @@ struct ConfigCheck: ParsableCommand {
 
 extension SettingError {
   /// Prefixes the message with the setting's origin, unless it already starts with it.
-  fileprivate func placed(at value: SettingValue) -> SettingError {
-    let isPlaced = description.hasPrefix(value.origin)
+  fileprivate func prefixed(at value: SettingValue) -> SettingError {
+    let hasOrigin = description.hasPrefix(value.origin)
     return SettingError(
-      isPlaced ? description : "\(value.origin): \(description)", line: value.line)
+      hasOrigin ? description : "\(value.origin): \(description)", line: value.line)
   }
 }

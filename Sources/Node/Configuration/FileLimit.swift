@@ -9,7 +9,7 @@ import Glibc
 enum FileLimit {
   private static let wanted: rlim_t = 65_536
   /// Descriptors reserved for the log, the state store, snapshots and peers.
-  private static let own = 1024
+  private static let reserved = 1024
 
   /// Raises the limit as far as allowed, because the usual default of 1024 is too low.
   ///
@@ -17,13 +17,13 @@ enum FileLimit {
   static func raise() -> Int {
     let files = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
     var limit = rlimit()
-    guard getrlimit(files, &limit) == 0 else { return own / 2 }
+    guard getrlimit(files, &limit) == 0 else { return reserved / 2 }
     var raised = limit
     raised.rlim_cur = max(limit.rlim_cur, min(limit.rlim_max, wanted))
     let isRaised = setrlimit(files, &raised) == 0
     // Cap an unlimited value so that later arithmetic cannot overflow.
     let open = min(Int(clamping: isRaised ? raised.rlim_cur : limit.rlim_cur), 1 << 30)
-    return open - min(own, open / 2)
+    return open - min(reserved, open / 2)
   }
 
   /// The current limit; 0 if it cannot be read.

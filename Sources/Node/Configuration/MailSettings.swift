@@ -25,9 +25,9 @@ struct MailSettings {
     }
     let text = PlainText.trimmed(value.text).lowercased()
     let scheme = ["smtp://", "smtps://"].first { text.hasPrefix($0) }
-    var place = text.dropFirst(scheme?.count ?? 0)
-    if place.last == "/" { place = place.dropLast() }
-    guard let scheme, let address = NodeAddress(String(place)), address.port > 0,
+    var authority = text.dropFirst(scheme?.count ?? 0)
+    if authority.last == "/" { authority = authority.dropLast() }
+    guard let scheme, let address = NodeAddress(String(authority)), address.port > 0,
       address.host.utf8.allSatisfy({ !"/?#@\\\"<>'%".utf8.contains($0) })
     else {
       throw SettingError(
@@ -88,7 +88,7 @@ struct MailSettings {
     switch (sources[.mailUser], sources[.mailPasswordFile]) {
     case (nil, nil): return nil
     case (let user?, let file?):
-      let text = try SmallFile.readOwnText(file.text, what: "mail password file")
+      let text = try SmallFile.readPrivateText(file.text, what: "mail password file")
       guard let password = text.lines.first.map({ PlainText.trimmed($0) }), !password.isEmpty else {
         throw SettingError("the mail password file \(file.text) is empty")
       }

@@ -156,7 +156,7 @@ struct NodeFlags: ParsableArguments {
       (.sharedListen, sharedListen), (.tlsCertificate, tlsCertificate), (.tlsKey, tlsKey),
       (.publicURL, publicURL),
     ]
-    let all = [own, limits.given, history.given, pages.given, mail.given, logs.given].joined()
+    let all = [own, limits.values, history.values, pages.values, mail.values, logs.values].joined()
     return Dictionary(uniqueKeysWithValues: all.compactMap { pair in pair.1.map { (pair.0, $0) } })
   }
 }
@@ -179,7 +179,7 @@ struct HistoryFlags: ParsableArguments {
     help: "The size in MiB at which a history file moves to --history-archive (default: 1024).")
   var historyArchiveMib: String?
 
-  var given: [(SettingName, String?)] {
+  var values: [(SettingName, String?)] {
     [
       (.historyDays, historyDays), (.historyArchive, historyArchive),
       (.historyArchiveSize, historyArchiveMib),
@@ -223,7 +223,7 @@ struct LimitFlags: ParsableArguments {
       """)
   var trustedProxies: String?
 
-  var given: [(SettingName, String?)] {
+  var values: [(SettingName, String?)] {
     [
       (.requestWeight, requestWeightPerMinute), (.rawRequests, rawRequests),
       (.connectionAttempts, connectionAttempts), (.connections, connectionsPerAddress),
@@ -262,7 +262,7 @@ struct WebFlags: ParsableArguments {
       """)
   var nodeUrls: String?
 
-  var given: [(SettingName, String?)] {
+  var values: [(SettingName, String?)] {
     [
       (.web, web), (.webFolder, webDir), (.webVendorFolder, webVendorDir), (.webName, webName),
       (.webLogo, webLogo), (.nodeURLs, nodeUrls),
@@ -301,7 +301,7 @@ struct MailFlags: ParsableArguments {
       """)
   var mailHeloName: String?
 
-  var given: [(SettingName, String?)] {
+  var values: [(SettingName, String?)] {
     [
       (.mailURL, mailURL), (.mailFrom, mailFrom), (.mailUser, mailUser),
       (.mailPasswordFile, mailPasswordFile), (.mailCAFile, mailCAFile),
@@ -331,7 +331,7 @@ struct LogFlags: ParsableArguments {
       """)
   var slowMs: String?
 
-  var given: [(SettingName, String?)] {
+  var values: [(SettingName, String?)] {
     [
       (.logLevel, logLevel), (.logFormat, logFormat), (.accessLog, accessLog), (.slow, slowMs),
     ]

@@ -71,7 +71,7 @@ struct NodeSettings {
     guard !dataDirectory.isEmpty else { throw SettingError("--data-dir is empty") }
     let state = try ClusterState(sources)
     mayBootstrap = state == .new
-    id = try state == .reader ? Self.readerID(dataDirectory, sources) : Self.nodeID(sources)
+    id = try state == .reader ? Self.readReplicaID(dataDirectory, sources) : Self.nodeID(sources)
     clientListen = try Self.address(.clientListen, "127.0.0.1:8081", sources)
     peerListen = try Self.address(.peerListen, "127.0.0.1:9081", sources)
     adminListen = try Self.address(.adminListen, "127.0.0.1:7081", sources)
@@ -144,9 +144,9 @@ struct NodeSettings {
       throw SettingError(
         "--peer-listen \(peerListen) is reachable from other machines: set --cluster-secret-file")
     }
-    if let far = peers.first(where: { !$0.address.isLoopback }) {
+    if let remote = peers.first(where: { !$0.address.isLoopback }) {
       throw SettingError(
-        "peer \(far.id) at \(far.address) is on another machine: set --cluster-secret-file")
+        "peer \(remote.id) at \(remote.address) is on another machine: set --cluster-secret-file")
     }
   }
 
@@ -160,12 +160,14 @@ struct NodeSettings {
     return token
   }
 
-  /// - Parameter standIn: the placeholder used when `config check` validates a partial file.
+  /// - Parameter placeholder: the placeholder used when `config check` validates a partial file.
   private static func required(
-    _ name: SettingName, _ sources: SettingSources, orElse standIn: String? = nil
+    _ name: SettingName, _ sources: SettingSources, orElse placeholder: String? = nil
   ) throws(SettingError) -> SettingValue {
     guard let value = sources[name] else {
-      if sources.isPartial, let standIn { return SettingValue(text: standIn, origin: "default") }
+      if sources.isPartial, let placeholder {
+        return SettingValue(text: placeholder, origin: "default")
+      }
       throw SettingError("--\(name.rawValue) is missing (or \(name.variable))")
     }
     return value
@@ -182,9 +184,9 @@ struct NodeSettings {
   }
 
   private static func address(
-    _ name: SettingName, _ standard: String, _ sources: SettingSources
+    _ name: SettingName, _ fallback: String, _ sources: SettingSources
   ) throws(SettingError) -> NodeAddress {
-    let value = sources[name] ?? SettingValue(text: standard, origin: "default")
+    let value = sources[name] ?? SettingValue(text: fallback, origin: "default")
     guard let address = NodeAddress(value.text) else {
       throw SettingError("\(value.origin): '\(value.text)' is not host:port")
     }
@@ -219,7 +221,7 @@ struct NodeSettings {
     guard found.count <= Configuration.votersMax else {
       throw SettingError("\(value.origin): at most \(Configuration.votersMax) nodes are allowed")
     }
-    if id.isReader { found.append(try reader(id, at: own)) }
+    if id.isReader { found.append(try readReplicaEntry(id, at: own)) }
     guard found.contains(where: { $0.id == id }) else {
       throw SettingError("\(value.origin): node \(id) (--id) is not among the peers")
     }

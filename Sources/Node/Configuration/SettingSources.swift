@@ -114,21 +114,21 @@ struct SettingSources {
   ) throws(SettingError) {
     var merged = Self.merge(flags, environment)
     if let file = merged[.config] {
-      var mistakes: [SettingError] = []
-      let parsed = Self.parse(try readFile(file.text), file: file.text, &mistakes)
-      if let first = mistakes.min(by: { $0.line ?? 0 < $1.line ?? 0 }) { throw first }
-      merged.merge(parsed) { stronger, _ in stronger }
+      var errors: [SettingError] = []
+      let parsed = Self.parse(try readFile(file.text), file: file.text, &errors)
+      if let first = errors.min(by: { $0.line ?? 0 < $1.line ?? 0 }) { throw first }
+      merged.merge(parsed) { preferred, _ in preferred }
     }
     values = merged
   }
 
-  /// Merges the sources for `config check`: invalid lines are added to `mistakes` and skipped.
+  /// Merges the sources for `config check`: invalid lines are added to `errors` and skipped.
   init(
     file: String, _ text: PlainText, flags: [SettingName: String], environment: [String: String],
-    _ mistakes: inout [SettingError]
+    _ errors: inout [SettingError]
   ) {
-    let parsed = Self.parse(text, file: file, &mistakes)
-    values = Self.merge(flags, environment).merging(parsed) { stronger, _ in stronger }
+    let parsed = Self.parse(text, file: file, &errors)
+    values = Self.merge(flags, environment).merging(parsed) { preferred, _ in preferred }
     isPartial = true
   }
 
@@ -160,16 +160,16 @@ struct SettingSources {
   mutating func remove(_ name: SettingName) { values[name] = nil }
 
   /// Finds the setting that an error refers to, by origin, flag or value.
-  func setting(blamedBy error: SettingError) -> (name: SettingName, value: SettingValue)? {
+  func setting(causing error: SettingError) -> (name: SettingName, value: SettingValue)? {
     let text = error.description
-    let signs: [(SettingName, SettingValue) -> String] = [
+    let markers: [(SettingName, SettingValue) -> String] = [
       { $1.origin + ":" }, { $1.origin + " " }, { name, _ in "--\(name.rawValue) " }, { $1.text },
     ]
     let all = SettingName.allCases.compactMap { name in values[name].map { (name: name, value: $0) }
     }
-    for sign in signs {
+    for marker in markers {
       let named = all.filter {
-        sign($0.name, $0.value).utf8.count > 3 && text.contains(sign($0.name, $0.value))
+        marker($0.name, $0.value).utf8.count > 3 && text.contains(marker($0.name, $0.value))
       }
       if let found = named.max(by: { $0.value.text.utf8.count < $1.value.text.utf8.count }) {
         return found
@@ -179,29 +179,29 @@ struct SettingSources {
   }
 
   private static func parse(
-    _ text: PlainText, file: String, _ mistakes: inout [SettingError]
+    _ text: PlainText, file: String, _ errors: inout [SettingError]
   ) -> [SettingName: SettingValue] {
     var found: [SettingName: SettingValue] = [:]
     var wrong: [PlainText.Failure] = []
     let lines = SettingLine.all(in: text, wrong: &wrong)
-    mistakes += wrong.map { SettingError("\(file) \($0)", line: $0.line) }
+    errors += wrong.map { SettingError("\(file) \($0)", line: $0.line) }
     for line in lines {
-      let place = "\(file) line \(line.number)"
-      func refuse(_ reason: String) {
-        mistakes.append(SettingError("\(place): \(reason)", line: line.number))
+      let origin = "\(file) line \(line.number)"
+      func reject(_ reason: String) {
+        errors.append(SettingError("\(origin): \(reason)", line: line.number))
       }
       guard let name = SettingName(rawValue: line.key), name != .config else {
         let known = SettingName.allCases.filter { $0 != .config }.map(\.rawValue)
-        let meant =
+        let suggestion =
           SpellingSuggestion.to(line.key, among: known).map { "; did you mean '\($0)'?" } ?? ""
-        refuse("unknown setting '\(line.key)'\(meant)")
+        reject("unknown setting '\(line.key)'\(suggestion)")
         continue
       }
       guard found[name] == nil else {
-        refuse("'\(line.key)' is given twice")
+        reject("'\(line.key)' is given twice")
         continue
       }
-      found[name] = SettingValue(text: line.value, origin: place, line: line.number)
+      found[name] = SettingValue(text: line.value, origin: origin, line: line.number)
     }
     return found
   }

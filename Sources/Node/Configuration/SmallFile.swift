@@ -30,7 +30,7 @@ enum SmallFile {
   /// Reads a token of 16 to 1024 bytes: the trimmed first line of a file that only its owner can
   /// read.
   static func readToken(_ path: String, what: String) throws(SettingError) -> [UInt8] {
-    let bytes = try readOwn(path, what: what)
+    let bytes = try readPrivate(path, what: what)
     let words: String
     do throws(PlainText.Failure) {
       words = try PlainText(bytes).firstNonBlankLine()
@@ -43,7 +43,7 @@ enum SmallFile {
   /// Reads a secret like `readToken`. Older versions used the raw bytes of the first line; if those
   /// differ, for example because of a byte-order mark, they are returned as a second secret.
   static func readSecret(_ path: String, what: String) throws(SettingError) -> [[UInt8]] {
-    let bytes = try readOwn(path, what: what)
+    let bytes = try readPrivate(path, what: what)
     let line = bytes.prefix { $0 != 0x0A && $0 != 0x0D }.drop { $0 == 0x20 || $0 == 0x09 }
     let raw = Array(line.reversed().drop { $0 == 0x20 || $0 == 0x09 }.reversed())
     guard let text = try? PlainText(bytes).firstNonBlankLine() else {
@@ -64,8 +64,8 @@ enum SmallFile {
   }
 
   /// Reads a text file that only its owner can read.
-  static func readOwnText(_ path: String, what: String) throws(SettingError) -> PlainText {
-    let bytes = try readOwn(path, what: what)
+  static func readPrivateText(_ path: String, what: String) throws(SettingError) -> PlainText {
+    let bytes = try readPrivate(path, what: what)
     do throws(PlainText.Failure) {
       return try PlainText(bytes)
     } catch {
@@ -73,7 +73,7 @@ enum SmallFile {
     }
   }
 
-  private static func readOwn(_ path: String, what: String) throws(SettingError) -> [UInt8] {
+  private static func readPrivate(_ path: String, what: String) throws(SettingError) -> [UInt8] {
     let descriptor = try open(path, what: what)
     defer { close(descriptor) }
     var status = stat()

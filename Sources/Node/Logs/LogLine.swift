@@ -3,6 +3,7 @@
 // Invariant: control characters are escaped, so input cannot forge a line.
 // Not here: writing lines (StderrLog, LogThread).
 
+import Glibc
 import Support
 import Synchronization
 
@@ -18,18 +19,18 @@ enum LogLine {
 
   /// Formats a server log line and adds it to `recent`.
   static func message(
-    time: Int64, level: String, label: String, _ text: String, _ marks: [(String, String)]
+    time: Int64, level: String, label: String, _ text: String, _ metadata: [(String, String)]
   ) -> [UInt8] {
     let line: [UInt8]
     if isJSON.load(ordering: .relaxed) {
       line = object(
-        [("time", StderrLog.timestamp(time)), ("level", level), ("message", text)] + marks)
+        [("time", timestamp(time)), ("level", level), ("message", text)] + metadata)
     } else {
-      var words = StderrLog.timestamp(time) + " " + level
+      var words = timestamp(time) + " " + level
       words += String(repeating: " ", count: max(0, 7 - level.count))
-      words += " " + label + ": " + StderrLog.escaped(text)
-      for (key, value) in marks {
-        words += " " + StderrLog.escaped(key) + "=" + StderrLog.escaped(value)
+      words += " " + label + ": " + escaped(text)
+      for (key, value) in metadata {
+        words += " " + escaped(key) + "=" + escaped(value)
       }
       line = Array(words.utf8)
     }
@@ -42,15 +43,15 @@ enum LogLine {
 
   /// Formats an access log line.
   static func access(time: Int64, _ fields: [(String, String)]) -> [UInt8] {
-    let stamp = StderrLog.timestamp(time)
+    let stamp = timestamp(time)
     if isJSON.load(ordering: .relaxed) { return object([("time", stamp)] + fields) + [0x0A] }
-    let words = fields.map { "\($0.0)=\(word($0.1))" }.joined(separator: " ")
+    let words = fields.map { "\($0.0)=\(escapedField($0.1))" }.joined(separator: " ")
     return Array("\(stamp) \(words)\n".utf8)
   }
 
   /// Escapes a value, including spaces, so that it stays one field.
-  private static func word(_ text: String) -> String {
-    StderrLog.escaped(text).split(separator: " ", omittingEmptySubsequences: false)
+  private static func escapedField(_ text: String) -> String {
+    escaped(text).split(separator: " ", omittingEmptySubsequences: false)
       .joined(separator: "\\x20")
   }
 
@@ -70,5 +71,34 @@ enum LogLine {
       }
     }
     return writer.bytes
+  }
+
+  /// Control characters (line ends among them) become `\xNN`; the text is cut at 2000 bytes.
+  static func escaped(_ text: String) -> String {
+    var out: [UInt8] = []
+    let digits = Array("0123456789abcdef".utf8)
+    for byte in text.utf8.prefix(2000) {
+      if byte < 0x20 || byte == 0x7F {
+        out += [0x5C, 0x78, digits[Int(byte >> 4)], digits[Int(byte & 15)]]
+      } else {
+        out.append(byte)
+      }
+    }
+    return String(decoding: out, as: UTF8.self)
+  }
+
+  /// ISO 8601 with milliseconds, in UTC.
+  static func timestamp(_ micros: Int64) -> String {
+    var seconds = time_t(micros / 1_000_000)
+    var parts = tm()
+    gmtime_r(&seconds, &parts)
+    func pad(_ value: Int32, _ width: Int) -> String {
+      let text = String(value)
+      return String(repeating: "0", count: max(0, width - text.count)) + text
+    }
+    let milliseconds = Int32(micros % 1_000_000 / 1000)
+    return "\(pad(parts.tm_year + 1900, 4))-\(pad(parts.tm_mon + 1, 2))-\(pad(parts.tm_mday, 2))"
+      + "T\(pad(parts.tm_hour, 2)):\(pad(parts.tm_min, 2)):\(pad(parts.tm_sec, 2))"
+      + ".\(pad(milliseconds, 3))Z"
   }
 }

@@ -18,8 +18,8 @@ struct AccessFile: Sendable {
   init(_ path: String) throws(SettingError) {
     self.path = path
     // Open without blocking, because a pipe with no reader would stall start-up.
-    let way = O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK
-    descriptor = path == "-" ? 1 : open(path, way, 0o640)
+    let flags = O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK
+    descriptor = path == "-" ? 1 : open(path, flags, 0o640)
     guard descriptor >= 0 else {
       throw SettingError("cannot write the access log \(path): \(String(cString: strerror(errno)))")
     }
@@ -34,7 +34,7 @@ struct AccessFile: Sendable {
 /// The thread that writes the access log.
 final class LogThread: @unchecked Sendable {  // used by its own thread only, after `init`
   /// Microseconds between batches, which limits wake-ups to 50 per second.
-  private static let pause: UInt32 = 20_000
+  private static let interval: UInt32 = 20_000
 
   private let shared: NodeShared
   private var file: AccessFile?
@@ -51,8 +51,8 @@ final class LogThread: @unchecked Sendable {  // used by its own thread only, af
       var isStopping = false
       for event in events {
         switch event {
-        case .access(let note): add(note)
-        case .slow(let order): tell(order)
+        case .access(let record): add(record)
+        case .slow(let order): logSlowOrder(order)
         case .file(let next):
           write()
           file?.close()
@@ -63,7 +63,7 @@ final class LogThread: @unchecked Sendable {  // used by its own thread only, af
       events.removeAll(keepingCapacity: true)
       write()
       if isStopping { return }
-      usleep(Self.pause)
+      usleep(Self.interval)
     }
   }
 
@@ -94,35 +94,35 @@ final class LogThread: @unchecked Sendable {  // used by its own thread only, af
       "cannot write the access log \(file.path): \(reason); requests are still served")
   }
 
-  private func add(_ note: AccessRecord) {
+  private func add(_ record: AccessRecord) {
     guard file != nil else { return }
     let directory = shared.catalog.withLock { $0.directory }
-    let account = note.apiKey.flatMap { directory.key(named: $0) }
+    let account = record.apiKey.flatMap { directory.key(named: $0) }
       .flatMap { directory.account($0.account) }
     var fields: [(String, String)] = [
-      ("address", note.address.ip?.description ?? "-"), ("method", Self.plain(note.method)),
-      ("path", Self.plain(note.path)), ("status", "\(note.status)"),
-      ("ms", Self.milliseconds(note.end - note.start)),
+      ("address", record.address.ip?.description ?? "-"), ("method", Self.redacted(record.method)),
+      ("path", Self.redacted(record.path)), ("status", "\(record.status)"),
+      ("ms", Self.milliseconds(record.end - record.start)),
     ]
     if let account { fields.append(("account", account.name)) }
-    if let request = note.request { fields.append(("request", request.short)) }
-    lines += LogLine.access(time: note.time, fields)
+    if let request = record.request { fields.append(("request", request.short)) }
+    lines += LogLine.access(time: record.time, fields)
     count += 1
   }
 
   /// Redacts path segments that may be credentials, such as listen keys: long ones that are not
   /// stream or file names.
-  private static func plain(_ path: String) -> String {
+  private static func redacted(_ path: String) -> String {
     let words = path.prefix(200).split(separator: "/", omittingEmptySubsequences: false)
     return words.map { word in
       word.utf8.count > 30 && !word.contains("@") && !word.contains(".") ? "..." : String(word)
     }.joined(separator: "/")
   }
 
-  private func tell(_ order: SlowOrder) {
+  private func logSlowOrder(_ order: SlowOrder) {
     let stages = order.stages
     let ends = [
-      ("received", stages.taken), ("forwarded", stages.logged), ("synced", stages.synced),
+      ("received", stages.received), ("forwarded", stages.logged), ("synced", stages.synced),
       ("committed", stages.committed), ("applied", stages.applied), ("answered", order.end),
     ]
     var before = order.start
@@ -130,11 +130,13 @@ final class LogThread: @unchecked Sendable {  // used by its own thread only, af
       defer { before = end }
       return "\(name) \(Self.milliseconds(end - before))"
     }
-    var marks: Logger.Metadata = ["request": "\(stages.request.short)", "index": "\(stages.index)"]
-    if let id = order.order { marks["order"] = "\(id.value)" }
+    var metadata: Logger.Metadata = [
+      "request": "\(stages.request.short)", "index": "\(stages.index)",
+    ]
+    if let id = order.order { metadata["order"] = "\(id.value)" }
     shared.log.warning(
       "slow order: \(Self.milliseconds(order.end - order.start)) ms (\(parts.joined(separator: ", ")))",
-      metadata: marks)
+      metadata: metadata)
   }
 
   private static func milliseconds(_ time: Int64) -> String { "\(Double(max(0, time)) / 1000)" }

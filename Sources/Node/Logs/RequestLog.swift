@@ -53,34 +53,34 @@ enum RequestEvent: Sendable {
 
 /// The queue of request records. Thread-safe.
 final class RequestLog: Sendable {
-  private let writes = Atomic(false)
-  private let slowest = Atomic<Int64>(0)
+  private let isEnabled = Atomic(false)
+  private let slowThreshold = Atomic<Int64>(0)
   /// The number of dropped lines.
   let lost = Counter()
   let queue = Inbox<RequestEvent>(capacity: 16_384)
 
   /// Whether the access log is enabled.
-  var isOn: Bool { writes.load(ordering: .relaxed) }
+  var isOn: Bool { isEnabled.load(ordering: .relaxed) }
   /// The slow order threshold; 0 disables it.
-  var slowMicroseconds: Int64 { slowest.load(ordering: .relaxed) }
+  var slowMicroseconds: Int64 { slowThreshold.load(ordering: .relaxed) }
 
   /// Sets the access log and the slow order threshold.
-  func take(_ file: AccessFile?, slowMilliseconds: Int) {
+  func configure(_ file: AccessFile?, slowMilliseconds: Int) {
     queue.post(.file(file))
-    writes.store(file != nil, ordering: .relaxed)
-    slowest.store(Int64(slowMilliseconds) * 1000, ordering: .relaxed)
+    isEnabled.store(file != nil, ordering: .relaxed)
+    slowThreshold.store(Int64(slowMilliseconds) * 1000, ordering: .relaxed)
   }
 
   /// Records a completed request.
-  func end(_ note: AccessRecord, _ status: Int) {
-    note.status = status
-    note.end = SystemClock.monotonic()
-    note.time = SystemClock.wall()
-    if !queue.offer(.access(note)) { lost.add() }
+  func record(_ access: AccessRecord, _ status: Int) {
+    access.status = status
+    access.end = SystemClock.monotonic()
+    access.time = SystemClock.wall()
+    if !queue.offer(.access(access)) { lost.add() }
   }
 
   /// Records an order if it was slow.
-  func judge(_ stages: OrderStages, _ outcome: WriteOutcome, since start: Int64) {
+  func recordIfSlow(_ stages: OrderStages, _ outcome: WriteOutcome, since start: Int64) {
     let end = SystemClock.monotonic()
     let limit = slowMicroseconds
     guard limit > 0, end - start > limit else { return }

@@ -30,41 +30,12 @@ struct StderrLog: LogHandler {
 
   func log(event: LogEvent) {
     let all = metadata.merging(event.metadata ?? [:]) { _, newer in newer }
-    let marks = all.sorted { $0.key < $1.key }.map { ($0.key, $0.value.description) }
+    let metadata = all.sorted { $0.key < $1.key }.map { ($0.key, $0.value.description) }
     var bytes = LogLine.message(
       time: SystemClock.wall(), level: event.level.rawValue, label: label,
-      event.message.description, marks)
+      event.message.description, metadata)
     bytes.withUnsafeMutableBytes { p in
       _ = Glibc.write(2, p.baseAddress, p.count)
     }
-  }
-
-  /// Control characters (line ends among them) become `\xNN`; the text is cut at 2000 bytes.
-  static func escaped(_ text: String) -> String {
-    var out: [UInt8] = []
-    let digits = Array("0123456789abcdef".utf8)
-    for byte in text.utf8.prefix(2000) {
-      if byte < 0x20 || byte == 0x7F {
-        out += [0x5C, 0x78, digits[Int(byte >> 4)], digits[Int(byte & 15)]]
-      } else {
-        out.append(byte)
-      }
-    }
-    return String(decoding: out, as: UTF8.self)
-  }
-
-  /// ISO 8601 with milliseconds, in UTC.
-  static func timestamp(_ micros: Int64) -> String {
-    var seconds = time_t(micros / 1_000_000)
-    var parts = tm()
-    gmtime_r(&seconds, &parts)
-    func pad(_ value: Int32, _ width: Int) -> String {
-      let text = String(value)
-      return String(repeating: "0", count: max(0, width - text.count)) + text
-    }
-    let milliseconds = Int32(micros % 1_000_000 / 1000)
-    return "\(pad(parts.tm_year + 1900, 4))-\(pad(parts.tm_mon + 1, 2))-\(pad(parts.tm_mday, 2))"
-      + "T\(pad(parts.tm_hour, 2)):\(pad(parts.tm_min, 2)):\(pad(parts.tm_sec, 2))"
-      + ".\(pad(milliseconds, 3))Z"
   }
 }

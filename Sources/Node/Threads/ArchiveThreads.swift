@@ -18,10 +18,10 @@ final class ArchiveThreads: Sendable {
   /// The timeout per block in seconds. Two attempts fit within the request timeout.
   private static let fetchTimeout = 4.0
   /// The minimum interval between logged failures, in microseconds.
-  private static let logPause: Int64 = 10_000_000
+  private static let logInterval: Int64 = 10_000_000
 
   /// `nil` if no archive is configured.
-  private let place: (bucket: S3Bucket, prefix: String)?
+  private let destination: (bucket: S3Bucket, prefix: String)?
   private let cache: ArchiveCache
   private let queues: NodeQueues
   private let shared: NodeShared
@@ -31,7 +31,7 @@ final class ArchiveThreads: Sendable {
   }
   private let stores = Inbox<ArchiveObject>(capacity: 1)
   /// The monotonic time from which the next failure is logged.
-  private let nextLine = Atomic<Int64>(0)
+  private let nextLogTime = Atomic<Int64>(0)
 
   /// - Throws: if the region, endpoint or credentials of the bucket are missing or invalid.
   init(
@@ -39,31 +39,32 @@ final class ArchiveThreads: Sendable {
     loops: [LoopState]
   ) throws(SettingError) {
     (self.cache, self.queues, self.shared, self.loops) = (cache, queues, shared, loops)
-    place = try settings.archiveBucket()
+    destination = try settings.archiveBucket()
   }
 
   /// Starts the threads if an archive is configured. They write no files, so shutdown does not wait
   /// for them.
   func start() {
-    guard place != nil else { return }
-    for inbox in fetches { serve(inbox) { self.answer($0.query, with: $0.block) } }
+    guard destination != nil else { return }
+    for inbox in fetches { serve(inbox) { self.fetchBlock($0.query, with: $0.block) } }
     serve(stores) { self.queues.snapshots.post(.archived(isStored: self.write($0))) }
   }
 
   /// Fetches a block into the cache and retries the query, or rejects the query.
   func fetch(_ block: ArchiveBlock, for query: Query) {
-    guard place != nil else {
-      tell("a query needs old history from an archive, and this node has no --history-archive")
-      return refuse(query, ServiceReply.archiveAway)
+    guard destination != nil else {
+      reportFailure(
+        "a query needs old history from an archive, and this node has no --history-archive")
+      return reject(query, ServiceReply.archiveUnavailable)
     }
     guard query.blocksMissed < Self.blocksMax else {
-      return refuse(query, ServiceReply.tooScattered)
+      return reject(query, ServiceReply.tooManyArchiveBlocks)
     }
     var query = query
     query.blocksMissed += 1
     // Queries for the same block share a thread, so it is fetched only once.
     let inbox = fetches[Int(block.hashValue.magnitude % UInt(fetches.count))]
-    if !inbox.offer((block, query)) { refuse(query, ServiceReply.overloaded) }
+    if !inbox.offer((block, query)) { reject(query, ServiceReply.overloaded) }
   }
 
   /// Uploads an object and reports the result to the snapshot thread.
@@ -80,16 +81,16 @@ final class ArchiveThreads: Sendable {
     }
   }
 
-  private func answer(_ query: Query, with block: ArchiveBlock) {
-    guard let place else { return }
+  private func fetchBlock(_ query: Query, with block: ArchiveBlock) {
+    guard let destination else { return }
     // The event loop has already reported the timeout to the client.
     guard SystemClock.monotonic() < query.until else {
-      return tell("a query for old history timed out waiting for the archive")
+      return reportFailure("a query for old history timed out waiting for the archive")
     }
-    var bucket = place.bucket
+    var bucket = destination.bucket
     bucket.timeoutSeconds = Self.fetchTimeout
     bucket.retry.attemptsMax = min(bucket.retry.attemptsMax, 2)
-    let key = place.prefix + block.object
+    let key = destination.prefix + block.object
     do {
       if !cache.has(block) {
         let bytes = try bucket.read(key, at: block.offset, count: block.length)
@@ -97,15 +98,15 @@ final class ArchiveThreads: Sendable {
         try cache.keep(block, bytes)
         shared.metrics.archive.fetched.add()
       }
-      if !queues.publisher.offer(.query(query)) { refuse(query, ServiceReply.overloaded) }
+      if !queues.publisher.offer(.query(query)) { reject(query, ServiceReply.overloaded) }
     } catch {
-      tell("old history cannot be fetched: \(error)")
-      refuse(query, ServiceReply.archiveAway)
+      reportFailure("old history cannot be fetched: \(error)")
+      reject(query, ServiceReply.archiveUnavailable)
     }
   }
 
   private func write(_ object: ArchiveObject) -> Bool {
-    guard let (bucket, prefix) = place else { return false }
+    guard let (bucket, prefix) = destination else { return false }
     let key = prefix + object.name
     do {
       // Objects are named by their hash, so overwriting is harmless and repairs corruption.
@@ -116,21 +117,21 @@ final class ArchiveThreads: Sendable {
       shared.metrics.archive.bytesStored.add(UInt64(object.bytes.count))
       return true
     } catch {
-      tell("cannot archive old history: \(error)")
+      reportFailure("cannot archive old history: \(error)")
       return false
     }
   }
 
-  private func refuse(_ query: Query, _ response: Response) {
+  private func reject(_ query: Query, _ response: Response) {
     loops[LoopState.index(of: query.ticket)].deliver([.response(query.ticket, response)])
   }
 
   /// Counts a failure. Logging is rate limited, because any client can query old trades.
-  private func tell(_ failure: String) {
+  private func reportFailure(_ failure: String) {
     shared.metrics.archive.failures.add()
     let now = SystemClock.monotonic()
-    guard now >= nextLine.load(ordering: .relaxed) else { return }
-    nextLine.store(now + Self.logPause, ordering: .relaxed)
+    guard now >= nextLogTime.load(ordering: .relaxed) else { return }
+    nextLogTime.store(now + Self.logInterval, ordering: .relaxed)
     shared.log.error("\(failure)")
   }
 }

@@ -18,7 +18,7 @@ enum BootEvent: Sendable {
 /// The thread that writes the `lives` file, off the order path.
 final class BootThread: Sendable {
   /// The interval between updates of the directory's age, in microseconds.
-  private static let pause: Int64 = 60_000_000
+  private static let interval: Int64 = 60_000_000
 
   private let file: BootFile
   private let queues: NodeQueues
@@ -33,19 +33,19 @@ final class BootThread: Sendable {
   /// Runs until `.stop`.
   func run() {
     var batch: [BootEvent] = []
-    var next = SystemClock.monotonic() + Self.pause
+    var next = SystemClock.monotonic() + Self.interval
     while true {
       queues.boots.take(into: &batch, until: next)
       do {
         for event in batch {
           switch event {
           case .keep(let boots): try file.keep(boots)
-          case .then(let goOn): goOn()
+          case .then(let completion): completion()
           case .stop: return
           }
         }
         if SystemClock.monotonic() >= next {
-          next += Self.pause
+          next += Self.interval
           queues.core.post(.older(try file.grow()))
         }
       } catch {

@@ -14,17 +14,17 @@ struct DiskSpaceMonitor: Sendable {
   let queues: NodeQueues
   let shared: NodeShared
   /// The polling interval in microseconds.
-  private static let pause: Int64 = 250_000
+  private static let interval: Int64 = 250_000
   /// The time allowed for discarded data to free its space, in microseconds.
   private static let reclaimInterval: Int64 = 2_000_000
   /// The interval between counts of open files, in microseconds.
-  private static let countPause: Int64 = 10_000_000
+  private static let countInterval: Int64 = 10_000_000
 
   /// Runs until `.stop`.
   func run() {
     var stop: [WatchEvent] = []
     var isLow = false
-    var askAt: Int64 = 0
+    var reclaimAt: Int64 = 0
     var countAt: Int64 = 0
     while stop.isEmpty {
       if let report = try? reserve.check() {
@@ -34,16 +34,16 @@ struct DiskSpaceMonitor: Sendable {
           queues.core.post(.space(isLow: isLow))
         }
         let now = SystemClock.monotonic()
-        if report.freeBytes < 2 * reserve.lowBytes, now >= askAt {
-          askAt = now + Self.reclaimInterval
+        if report.freeBytes < 2 * reserve.lowBytes, now >= reclaimAt {
+          reclaimAt = now + Self.reclaimInterval
           queues.publisher.post(.makeSpace)
         }
       }
       if SystemClock.monotonic() >= countAt {
-        countAt = SystemClock.monotonic() + Self.countPause
+        countAt = SystemClock.monotonic() + Self.countInterval
         shared.openFiles.store(FileLimit.open, ordering: .relaxed)
       }
-      queues.watch.take(into: &stop, until: SystemClock.monotonic() + Self.pause)
+      queues.watch.take(into: &stop, until: SystemClock.monotonic() + Self.interval)
     }
   }
 }

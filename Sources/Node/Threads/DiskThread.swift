@@ -24,11 +24,11 @@ struct DiskThread: Sendable {
   private static let spareEveryBytes = min(1 << 20, flushEveryBytes)
   /// The interval between segment removals, in microseconds. Removing a large backlog at once would
   /// stall writes for seconds on all nodes.
-  private static let compactPause: Int64 = 60_000
+  private static let compactInterval: Int64 = 60_000
   /// The retry interval while the disk is full, in microseconds.
-  private static let fullPause: Int64 = 100_000
+  private static let retryInterval: Int64 = 100_000
   /// The payload limit of one group. A larger write forms its own group.
-  private static let portionBytes = 4 << 20
+  private static let groupBytesMax = 4 << 20
 
   /// Runs until `.stop`, first writing everything queued if there is space.
   func run() {
@@ -39,11 +39,11 @@ struct DiskThread: Sendable {
     var compactUpTo: LogIndex?
     var compactAt: Int64 = 0
     // Whether the log's suspect marker should be cleared.
-    var isWhole = false
+    var isRepaired = false
     while true {
       var wakeAt = compactUpTo == nil ? nil : compactAt
-      if !writes.isEmpty || isWhole {
-        wakeAt = min(wakeAt ?? .max, SystemClock.monotonic() + Self.fullPause)
+      if !writes.isEmpty || isRepaired {
+        wakeAt = min(wakeAt ?? .max, SystemClock.monotonic() + Self.retryInterval)
       }
       queues.disk.take(into: &batch, until: wakeAt)
       var stopping = false
@@ -51,16 +51,16 @@ struct DiskThread: Sendable {
         switch event {
         case .write(let write): writes.append(write)
         case .compact(let index): compactUpTo = index
-        case .clearSuspect: isWhole = true
+        case .clearSuspect: isRepaired = true
         case .stop: stopping = true
         }
       }
       batch.removeAll(keepingCapacity: true)
       persistAll(&writes)
-      if isWhole, clearSuspect() { isWhole = false }
+      if isRepaired, clearSuspect() { isRepaired = false }
       if let wanted = compactUpTo, !stopping, SystemClock.monotonic() >= compactAt {
         if !compactSome(upTo: wanted) { compactUpTo = nil }
-        compactAt = SystemClock.monotonic() + Self.compactPause
+        compactAt = SystemClock.monotonic() + Self.compactInterval
       }
       let total = store.bytesWritten
       shared.logBytes.store(total, ordering: .relaxed)
@@ -82,7 +82,7 @@ struct DiskThread: Sendable {
       var bytes = 0
       let rest = writes.firstIndex { write in
         bytes += write.entries.reduce(0) { $0 + $1.payload.count }
-        return bytes > Self.portionBytes
+        return bytes > Self.groupBytesMax
       }
       let count = max(1, rest ?? writes.count)
       guard persist(Array(writes[..<count])) else { return }
@@ -165,8 +165,8 @@ struct HelperThread: Sendable {
   func run() {
     var batch: [HelperEvent] = []
     var retryAt: Int64?
-    var scrub = Scrub(log: store, state: state, shared: shared)
-    var scrubAt = SystemClock.monotonic() + Scrub.pause
+    var scrub = Scrubber(log: store, state: state, shared: shared)
+    var scrubAt = SystemClock.monotonic() + Scrubber.interval
     var flush = false
     while true {
       queues.helper.take(into: &batch, until: min(retryAt ?? .max, scrubAt))
@@ -192,7 +192,7 @@ struct HelperThread: Sendable {
       if stopping { return }
       if SystemClock.monotonic() >= scrubAt {
         scrub.step()
-        scrubAt = SystemClock.monotonic() + Scrub.pause
+        scrubAt = SystemClock.monotonic() + Scrubber.interval
       }
     }
   }

@@ -24,9 +24,9 @@ struct HistoryMover {
 
   private enum Work {
     case move(HistoryFileWriter)
-    case forget(HistoryFileWriter)
+    case delete(HistoryFileWriter)
     /// Merging history files; `nil` until the next merge is chosen.
-    case join(HistoryFileWriter?)
+    case merge(HistoryFileWriter?)
     case archive(ArchiveWriter)
   }
 
@@ -42,12 +42,12 @@ struct HistoryMover {
   private let period: Int64
   /// `nil` until the first check after start-up.
   private var lastPeriod: Int64?
-  private var past = ArchivableRows(before: 0)
+  private var archivable = ArchivableRows(before: 0)
   private var work: Work?
   /// When the current move began.
   private var since: Int64 = 0
   /// Whether a deletion or upload is in progress on another thread.
-  private var waits = false
+  private var isWaiting = false
   /// The rows deleted since the last compaction.
   private var deleted: (count: Int, from: [UInt8], upTo: [UInt8]) = (0, [], [])
 
@@ -63,7 +63,7 @@ struct HistoryMover {
   }
 
   /// Whether `step` has something to do now.
-  var isBusy: Bool { work != nil && !waits }
+  var isBusy: Bool { work != nil && !isWaiting }
 
   /// Starts moving old rows if a new period has begun.
   mutating func startIfDue() {
@@ -77,26 +77,26 @@ struct HistoryMover {
     defer { lastPeriod = now }
     // Skip the first period, so that nodes started together do not move rows together.
     if lastPeriod == nil { return }
-    past = ArchivableRows(before: (now - periods) * period)
+    archivable = ArchivableRows(before: (now - periods) * period)
     attempt { try $0.move() }
   }
 
   /// Does a few milliseconds of work.
   mutating func step() {
     guard isBusy, let work else { return }
-    attempt { try $0.goOn(work) }
+    attempt { try $0.advance(work) }
   }
 
   /// Called when the store has deleted a batch of rows.
-  mutating func forgotten() { waits = false }
+  mutating func rowsDeleted() { isWaiting = false }
 
   /// Called when an upload finishes. A failed file is retried in the next period.
   mutating func archived(_ isStored: Bool) {
-    waits = false
+    isWaiting = false
     if !isStored { work = nil }
   }
 
-  private mutating func goOn(_ now: Work) throws {
+  private mutating func advance(_ now: Work) throws {
     switch now {
     case .move(let copy):
       if try copy.step() { return }
@@ -105,36 +105,36 @@ struct HistoryMover {
         shared.log.notice(
           "\(copy.count) rows of old history were copied out of the state store in \(took) ms")
       }
-      work = .forget(copy)
-    case .forget(let copy):
+      work = .delete(copy)
+    case .delete(let copy):
       let rows = try copy.take(Self.rowsMax)
       if deleted.count >= Self.compactedRows || rows.isEmpty { compact() }
       if let first = rows.first, let last = rows.last {
         if deleted.count == 0 { deleted.from = first.key }
         deleted.count += rows.count
         deleted.upTo = last.key
-        waits = true
+        isWaiting = true
         usleep(Self.pause)
         queues.publisher.post(.forget(rows))
       } else if copy.isFull {
         try move()
       } else {
-        work = .join(nil)
+        work = .merge(nil)
       }
-    case .join(let copy?):
-      if try !copy.step() { work = .join(nil) }
-    case .join(nil):
+    case .merge(let copy?):
+      if try !copy.step() { work = .merge(nil) }
+    case .merge(nil):
       shared.historyBytes.store(state.historyBytes, ordering: .relaxed)
       work = try state.mergeHistory { shared.hasCapacity(toFlush: $0 + Self.spareBytes) }
-        .map { .join($0) }
+        .map { .merge($0) }
       guard work == nil, let bytesMin = archivedBytesMin else { return }
       work = try state.archiveHistory(bytesMin: bytesMin, series: ArchivableRows.series)
         .map { .archive($0) }
-    case .archive(let writer): try goOn(writer)
+    case .archive(let writer): try advance(writer)
     }
   }
 
-  private mutating func goOn(_ writer: ArchiveWriter) throws {
+  private mutating func advance(_ writer: ArchiveWriter) throws {
     // With many small accounts the index is a good part of the file.
     guard shared.hasCapacity(toFlush: Self.spareBytes) else {
       work = nil
@@ -144,11 +144,11 @@ struct HistoryMover {
     switch try writer.step() {
     case .goOn: break
     case .store(let object):
-      waits = true
+      isWaiting = true
       archive.store(object)
     case .done:
       shared.log.notice("a history file of \(writer.fileBytes) bytes was archived")
-      work = .join(nil)
+      work = .merge(nil)
     }
   }
 
@@ -160,14 +160,14 @@ struct HistoryMover {
   /// Starts moving the remaining old rows.
   private mutating func move() throws {
     // Without space to move rows, still try archiving, which needs less space and frees some.
-    work = .join(nil)
+    work = .merge(nil)
     let bytes = min(state.fileBytes, StateStoreOptions().historyFileBytes)
     guard shared.hasCapacity(toFlush: bytes + Self.spareBytes) else {
       return shared.log.warning("not enough disk space to move old history out of the state store")
     }
     since = SystemClock.monotonic()
-    let past = past
-    work = .move(try state.moveToHistory { try past.next(in: $0) })
+    let archivable = archivable
+    work = .move(try state.moveToHistory { try archivable.next(in: $0) })
   }
 
   /// Runs `body`. After a failure the work is retried in the next period.

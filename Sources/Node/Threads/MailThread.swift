@@ -19,17 +19,17 @@ final class MailThread: Sendable {
   /// Whether the previous accepted mail had a warning. Repeated warnings are not logged.
   private let hasWarned = Atomic(false)
   /// `nil` if email or user logins are disabled.
-  private let letters: MailComposer?
+  private let composer: MailComposer?
   private let queues: NodeQueues
   private let shared: NodeShared
   private let loops: [LoopState]
 
   init(
-    _ settings: MailSettings?, letters: MailComposer?, queues: NodeQueues, shared: NodeShared,
+    _ settings: MailSettings?, composer: MailComposer?, queues: NodeQueues, shared: NodeShared,
     loops: [LoopState]
   ) {
     smtp = settings.map { (SMTPClient($0.server), $0.sender) }
-    self.letters = letters
+    self.composer = composer
     self.queues = queues
     self.shared = shared
     self.loops = loops
@@ -42,12 +42,12 @@ final class MailThread: Sendable {
   func run() {
     var outbox = Outbox()
     var batch: [MailEvent] = []
-    var trail = letters.map {
+    var auditMailer = composer.map {
       AuditMailer($0, queues: queues, shared: shared, loop: loops[0])
     }
     while true {
       var pause = outbox.due.map { max(0, $0 - shared.clusterTime) }
-      if trail != nil { pause = min(pause ?? .max, Self.second) }
+      if auditMailer != nil { pause = min(pause ?? .max, Self.second) }
       queues.mail.take(into: &batch, until: pause.map { SystemClock.monotonic() + $0 })
       for event in batch {
         switch event {
@@ -59,7 +59,8 @@ final class MailThread: Sendable {
           if outcome == .taken { outbox.wake() }
           loops[LoopState.index(of: ticket)].deliver([.mailed(ticket, receipt)])
         case .trail(let page):
-          for mail in trail?.take(page) ?? [] where !outbox.add(mail, at: shared.clusterTime) {
+          for mail in auditMailer?.receive(page) ?? []
+          where !outbox.add(mail, at: shared.clusterTime) {
             shared.metrics.mailsLost.add()
           }
         }
@@ -68,35 +69,35 @@ final class MailThread: Sendable {
       if let mail = outbox.next(at: shared.clusterTime), send(mail, of: &outbox),
         mail.record != nil
       {
-        trail?.tellGivenUp(mail, at: shared.clusterTime)
+        auditMailer?.recordUndeliverable(mail, at: shared.clusterTime)
       }
-      follow(&trail, &outbox)
+      follow(&auditMailer, &outbox)
       shared.mailsWaiting.store(outbox.count, ordering: .relaxed)
     }
   }
 
-  private func follow(_ trail: inout AuditMailer?, _ outbox: inout Outbox) {
+  private func follow(_ auditMailer: inout AuditMailer?, _ outbox: inout Outbox) {
     guard shared.status.withLock({ $0.role == .leader }) else {
-      trail?.leave()
+      auditMailer?.reset()
       return outbox.dropRecords()
     }
     let newest = shared.catalog.withLock { $0 }.directory.trail?.number ?? 0
-    if newest > 0 { trail?.go(outbox, newest: newest, at: shared.clusterTime) }
+    if newest > 0 { auditMailer?.advance(outbox, newest: newest, at: shared.clusterTime) }
   }
 
   /// Sends a queued email. Returns whether it was abandoned.
   private func send(_ mail: Mail, of outbox: inout Outbox) -> Bool {
     let (outcome, receipt) = send(mail)
     let reason = receipt.redactedFailure ?? ""
-    let isGivenUp = outbox.note(outcome, of: mail, at: shared.clusterTime)
+    let isAbandoned = outbox.note(outcome, of: mail, at: shared.clusterTime)
     switch outcome {
     case .taken: shared.metrics.mailsSent.add()
     case .away: shared.log.warning("email delivery is delayed: \(reason)")
     case .refused:
-      if isGivenUp { shared.metrics.mailsLost.add() }
+      if isAbandoned { shared.metrics.mailsLost.add() }
       shared.log.notice("the mail server rejected an email: \(reason)")
     }
-    return isGivenUp
+    return isAbandoned
   }
 
   private func send(_ mail: Mail) -> (MailOutcome, MailReceipt) {

@@ -43,10 +43,10 @@ enum SnapshotResult: Sendable {
 
 /// The thread for slow snapshot work, off the order path.
 final class SnapshotThread: @unchecked Sendable {  // used by its own thread only, after `init`
-  private static let kept = 2
+  private static let retainedCount = 2
   private static let newestBehaviour = Drills.newestBehaviour()
   /// The interval between scrubs of snapshot files, in microseconds.
-  private static let scrubPause: Int64 = 10_000_000
+  private static let scrubInterval: Int64 = 10_000_000
 
   private let files: NodeFiles
   private let queues: NodeQueues
@@ -54,7 +54,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private let loops: [LoopState]
   private var store: SnapshotStore?
   private var incoming: IncomingState?
-  private var wanted: [Wanted] = []
+  private var pending: [PendingRequest] = []
   /// The snapshots reported to the replica. An operator's snapshot can have the same index but
   /// different files.
   private var offered: [Snapshot] = []
@@ -65,7 +65,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private var history: HistoryMover?
 
   /// A pending request for a snapshot.
-  private struct Wanted {
+  private struct PendingRequest {
     /// The operator's ticket; `nil` for the replica.
     var ticket: UInt64?
     /// The snapshots that peers were fetching at the time of the request.
@@ -92,17 +92,17 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     // Lower this thread's priority: verification can take seconds and must not delay clients.
     setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 10)
     var batch: [SnapshotEvent] = []
-    var scrubAt = SystemClock.monotonic() + Self.scrubPause
+    var scrubAt = SystemClock.monotonic() + Self.scrubInterval
     while true {
       queues.snapshots.take(into: &batch, until: history?.isBusy == true ? 0 : scrubAt)
       for event in batch {
         switch event {
-        case .save(let ticket, let inUse): ask(Wanted(ticket: ticket, inUse: inUse))
+        case .save(let ticket, let inUse): enqueue(PendingRequest(ticket: ticket, inUse: inUse))
         case .copy(let step, let ticket): copy(step, ticket)
-        case .writtenOut: makeForAll()
-        case .forgotten: history?.forgotten()
+        case .writtenOut: makeForPendingRequests()
+        case .forgotten: history?.rowsDeleted()
         case .archived(let isStored): history?.archived(isStored)
-        case .effect(let effect, let inUse): carryOut(effect, inUse)
+        case .effect(let effect, let inUse): execute(effect, inUse)
         case .stop: return
         }
       }
@@ -111,7 +111,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       if SystemClock.monotonic() >= scrubAt {
         scrub()
         history?.startIfDue()
-        scrubAt = SystemClock.monotonic() + Self.scrubPause
+        scrubAt = SystemClock.monotonic() + Self.scrubInterval
       }
     }
   }
@@ -129,9 +129,9 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     }
   }
 
-  private func carryOut(_ effect: SnapshotEffect, _ inUse: [EntryID]) {
+  private func execute(_ effect: SnapshotEffect, _ inUse: [EntryID]) {
     switch effect {
-    case .make: ask(Wanted(inUse: inUse))
+    case .make: enqueue(PendingRequest(inUse: inUse))
     case .read(let peer, let transfer, let snapshot, let chunk):
       let bytes = read(snapshot, chunk)
       shared.metrics.snapshots.bytesSent.add(UInt64(bytes?.count ?? 0))
@@ -150,29 +150,29 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   // MARK: Making and serving
 
   /// Queues a request and has the publisher write its buffered rows to the store first.
-  private func ask(_ who: Wanted) {
-    wanted.append(who)
+  private func enqueue(_ request: PendingRequest) {
+    pending.append(request)
     queues.publisher.post(.writeOut)
   }
 
   /// Creates one snapshot for all pending requests.
-  private func makeForAll() {
-    guard !wanted.isEmpty else { return }
-    let made: Result<Snapshot, any Error> = Result { try make(wanted.flatMap(\.inUse)) }
+  private func makeForPendingRequests() {
+    guard !pending.isEmpty else { return }
+    let made: Result<Snapshot, any Error> = Result { try make(pending.flatMap(\.inUse)) }
     if case .failure(let error) = made { shared.log.error("cannot create a snapshot: \(error)") }
-    for who in wanted {
-      switch (who.ticket, made) {
+    for request in pending {
+      switch (request.ticket, made) {
       case (let ticket?, .success(let snapshot)):
         saved = [snapshot.applied]
         shared.metrics.snapshotSaved.store(SystemClock.wall(), ordering: .relaxed)
-        answer(
+        respond(
           ticket,
           .saved(
             SavedSnapshot(
               directory: snapshot.directory, number: snapshot.number, node: files.directory.node,
               index: snapshot.applied.index.value, bytes: UInt64(snapshot.manifest.bytes))))
       case (let ticket?, .failure(let error)):
-        answer(ticket, .ended(.refused("cannot create a snapshot: \(error)")))
+        respond(ticket, .ended(.refused("cannot create a snapshot: \(error)")))
       case (nil, .success(let snapshot)):
         offered.removeAll { !(store?.snapshots.contains($0) ?? false) }
         offered.append(snapshot)
@@ -180,16 +180,16 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       case (nil, .failure): report(.makeFailed)
       }
     }
-    wanted.removeAll()
+    pending.removeAll()
   }
 
-  private func answer(_ ticket: UInt64, _ outcome: ControlOutcome) {
+  private func respond(_ ticket: UInt64, _ outcome: ControlOutcome) {
     loops[LoopState.index(of: ticket)].deliver([.control(ticket, outcome)])
   }
 
   private func copy(_ step: SnapshotCopyStep, _ ticket: UInt64) {
     do throws(CopyRejection) {
-      let bytes = try copies.take(step, of: store, at: SystemClock.monotonic())
+      let bytes = try copies.perform(step, of: store, at: SystemClock.monotonic())
       if case .done = step {
         shared.metrics.backupSaved.store(SystemClock.wall(), ordering: .relaxed)
       }
@@ -197,7 +197,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       answer.type = "application/octet-stream"
       loops[LoopState.index(of: ticket)].deliver([.response(ticket, answer)])
     } catch {
-      answer(ticket, .ended(.refused(error.reason)))
+      respond(ticket, .ended(.refused(error.reason)))
     }
   }
 
@@ -223,7 +223,9 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
 
   /// Creates a snapshot of the current state.
   private func make(_ inUse: [EntryID]) throws -> Snapshot {
-    if let distrust { throw SettingError("the state of this node must not be used: \(distrust)") }
+    if let fenceReason {
+      throw SettingError("the state of this node must not be used: \(fenceReason)")
+    }
     // A snapshot starts with a flush.
     guard shared.hasCapacity(toFlush: files.state.memory.memtables) else {
       throw SettingError("the disk is full")
@@ -237,7 +239,8 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       }
       return SnapshotContents(summary)
     }
-    try snapshots.removeOld(keeping: Self.kept, inUse: inUse + saved + copies.inUse(at: start))
+    try snapshots.removeOld(
+      keeping: Self.retainedCount, inUse: inUse + saved + copies.inUse(at: start))
     let took = SystemClock.monotonic() - start
     shared.metrics.snapshots.made.add()
     shared.metrics.snapshots.bytes.add(UInt64(snapshot.manifest.bytes))
@@ -282,7 +285,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       )
       report(.began(missing: missing))
     } catch {
-      giveUp("\(error)")
+      failInstall("\(error)")
     }
   }
 
@@ -297,7 +300,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     do {
       while let next = try writeNext() { report(next) }
     } catch {
-      giveUp("\(error)")
+      failInstall("\(error)")
     }
   }
 
@@ -327,12 +330,12 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   private func finish() {
     guard let state = incoming else { return report(.installFailed) }
     do {
-      try removeWrong()
+      try removeDivergedSnapshots()
       try state.install.finish { SnapshotContents(try StateSummary(recounting: $0)) }
     } catch {
       if state.install.isSwapped { Fatal.disk(shared.log, "\(error)") }
       try? state.install.discard()
-      return giveUp("\(error)")
+      return failInstall("\(error)")
     }
     let took = (SystemClock.monotonic() - state.since) / 1000
     shared.log.notice("the snapshot is installed after \(took) ms; restarting to load it")
@@ -343,17 +346,17 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
 
   /// Removes the snapshots of a diverged state, which have valid checksums but may hold wrong
   /// balances. Snapshots of a corrupt store are detected by their checksums instead.
-  private func removeWrong() throws {
-    guard files.storeCorruption == nil, let distrust else { return }
+  private func removeDivergedSnapshots() throws {
+    guard files.storeCorruption == nil, let fenceReason else { return }
     let snapshots = try opened()
     let count = snapshots.snapshots.count
     guard count > 0 else { return }
     try snapshots.removeOld(keeping: 0)
     shared.log.warning(
-      "removed \(count) snapshots that may contain the diverged state: \(distrust)")
+      "removed \(count) snapshots that may contain the diverged state: \(fenceReason)")
   }
 
-  private func giveUp(_ reason: String) {
+  private func failInstall(_ reason: String) {
     shared.log.error("the snapshot cannot be installed: \(reason)")
     incoming = nil
     report(.installFailed)
@@ -362,7 +365,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   // MARK: Helpers
 
   /// The reason why the state is fenced, from the replica's latest status.
-  private var distrust: String? { shared.status.withLock { $0.fence } }
+  private var fenceReason: String? { shared.status.withLock { $0.fence } }
 
   private func opened() throws -> SnapshotStore {
     if let store { return store }

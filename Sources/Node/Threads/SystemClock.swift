@@ -12,7 +12,7 @@ enum SystemClock {
   /// Returns the time since 1970.
   static func wall() -> Int64 { read(CLOCK_REALTIME) + (drill?.offset ?? 0) }
 
-  private static let drill = Drills.wrongClock()
+  private static let drill = Drills.clockSkew()
 
   private static func read(_ clock: clockid_t) -> Int64 {
     var time = timespec()

@@ -14,9 +14,9 @@ struct ActionRunner: Sendable {
   let queues: NodeQueues
   let metrics: Metrics
 
-  /// Runs `action` and responds through `reply`. After a barrier, `again` retries the request.
+  /// Runs `action` and responds through `reply`. After a barrier, `retry` retries the request.
   func run(
-    _ action: Action, _ reply: ReplySlot, on loop: LoopState, again: @escaping () -> Void
+    _ action: Action, _ reply: ReplySlot, on loop: LoopState, retry: @escaping () -> Void
   ) {
     switch action {
     case .respond(let response): reply.send(response)
@@ -25,43 +25,45 @@ struct ActionRunner: Sendable {
         return reply.send(render(.overloaded))
       }
       metrics.submitted.add()
-      if loop.requests.isOn { reply.connection.name(reply.number, command.header.requestID) }
+      if loop.requests.isOn {
+        reply.connection.setRequestID(reply.number, command.header.requestID)
+      }
       let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
       loop.offer(event, to: queues.core, orElse: .outcome(ticket, .overloaded))
     case .read(let linearizable, let answer):
-      ask(answer, linearizable, .read(reply), on: loop)
+      startRead(answer, linearizable, .read(reply), on: loop)
     case .barrier:
-      ask(nil, true, .barrier(reply, again), on: loop)
-    case .check(let signature, let then, let refusal):
-      let waiting = LoopState.Waiting.check(reply) { [unowned loop] holds in
-        if !holds { return reply.send(refusal) }
-        run(then, reply, on: loop, again: again)
+      startRead(nil, true, .barrier(reply, retry), on: loop)
+    case .check(let signature, let then, let rejection):
+      let waiting = LoopState.Waiting.check(reply) { [unowned loop] isValid in
+        if !isValid { return reply.send(rejection) }
+        run(then, reply, on: loop, retry: retry)
       }
-      guard let ticket = loop.issue(waiting) else { return loop.overload(waiting) }
+      guard let ticket = loop.issue(waiting) else { return loop.rejectOverloaded(waiting) }
       if !queues.signatures.offer(.check(signature, ticket: ticket)) {
-        loop.withdraw(.response(ticket, ServiceReply.overloaded))
+        loop.completeUnqueued(.response(ticket, ServiceReply.overloaded))
       }
-    case .submit, .look, .hash, .mail: take(action, reply, on: loop, again: again)
+    case .submit, .look, .hash, .mail: runStep(action, reply, on: loop, retry: retry)
     }
   }
 
   /// Runs one step of a multi-step action, then the action that it yields.
-  private func take(
-    _ step: Action, _ reply: ReplySlot, on loop: LoopState, again: @escaping () -> Void
+  private func runStep(
+    _ step: Action, _ reply: ReplySlot, on loop: LoopState, retry: @escaping () -> Void
   ) {
-    let goOn: (Action) -> Void = { [unowned loop] next in
-      run(next, reply, on: loop, again: again)
+    let resume: (Action) -> Void = { [unowned loop] next in
+      run(next, reply, on: loop, retry: retry)
     }
     switch step {
     case .submit(let command, let then):
-      guard let ticket = loop.issue(.submit { goOn(then($0)) }) else {
-        return goOn(then(.overloaded))
+      guard let ticket = loop.issue(.submit { resume(then($0)) }) else {
+        return resume(then(.overloaded))
       }
       metrics.submitted.add()
       let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
       loop.offer(event, to: queues.core, orElse: .outcome(ticket, .overloaded))
     case .look(let then, let failure):
-      let waiting = LoopState.Waiting.look(reply, goOn, failure: failure)
+      let waiting = LoopState.Waiting.look(reply, resume, failure: failure)
       guard let ticket = loop.issue(waiting) else { return reply.send(failure) }
       let query = Query(
         ticket: ticket, answer: .next(then), isLinearizable: true,
@@ -69,15 +71,15 @@ struct ActionRunner: Sendable {
       loop.offer(.read(query), to: queues.core, orElse: .readFailed(ticket))
     case .mail(let mail, isAwaited: false, let then):
       if !queues.mail.offer(.send(mail)) { metrics.mailsLost.add() }
-      goOn(then(MailReceipt()))
+      resume(then(MailReceipt()))
     case .mail(let mail, isAwaited: true, let then):
-      guard let ticket = loop.issue(.mail { goOn(then($0)) }, timeout: LoopState.mailTimeout)
-      else { return goOn(then(MailReceipt(failure: "this node is busy"))) }
+      guard let ticket = loop.issue(.mail { resume(then($0)) }, timeout: LoopState.mailTimeout)
+      else { return resume(then(MailReceipt(failure: "this node is busy"))) }
       if !queues.mail.offer(.sendNow(mail, ticket: ticket)) {
-        loop.withdraw(.mailed(ticket, MailReceipt(failure: "the email queue is full")))
+        loop.completeUnqueued(.mailed(ticket, MailReceipt(failure: "the email queue is full")))
       }
     case .hash(let job, let then, let failure):
-      let waiting = LoopState.Waiting.hash(reply, { goOn(then($0)) }, failure: failure)
+      let waiting = LoopState.Waiting.hash(reply, { resume(then($0)) }, failure: failure)
       guard let ticket = loop.issue(waiting) else { return reply.send(failure) }
       queues.vault.post(.hash(job, ticket: ticket))
     default: preconditionFailure("not a step of a multi-step action")
@@ -99,30 +101,30 @@ struct ActionRunner: Sendable {
       orElse: .response(ticket, ServiceReply.overloaded))
   }
 
-  /// Submits the audit record `note`, then runs `control` once its outcome is known.
+  /// Submits the audit record `record`, then runs `control` once its outcome is known.
   func run(
-    _ control: ControlRequest, after note: Request, _ reply: ReplySlot, on loop: LoopState
+    _ control: ControlRequest, after record: Request, _ reply: ReplySlot, on loop: LoopState
   ) {
-    let goOn: (WriteOutcome) -> Void = { [unowned loop] _ in run(control, reply, on: loop) }
-    guard let ticket = loop.issue(.submit(goOn)) else {
+    let resume: (WriteOutcome) -> Void = { [unowned loop] _ in run(control, reply, on: loop) }
+    guard let ticket = loop.issue(.submit(resume)) else {
       return reply.send(ServiceReply.overloaded)
     }
     loop.offer(
-      .submit(Submission(ticket: ticket, request: note)), to: queues.core,
+      .submit(Submission(ticket: ticket, request: record)), to: queues.core,
       orElse: .outcome(ticket, .overloaded))
   }
 
-  private func ask(
+  private func startRead(
     _ answer: (@Sendable (ReadModel) -> Response)?, _ linearizable: Bool,
     _ waiting: LoopState.Waiting, on loop: LoopState
   ) {
-    guard let ticket = loop.issue(waiting) else { return loop.overload(waiting) }
+    guard let ticket = loop.issue(waiting) else { return loop.rejectOverloaded(waiting) }
     let until = SystemClock.monotonic() + LoopState.requestTimeout
     let query = Query(
       ticket: ticket, answer: answer.map { .response($0) } ?? .passage,
       isLinearizable: linearizable, until: until)
-    let refusal = Delivery.response(ticket, ServiceReply.overloaded)
-    if linearizable { return loop.offer(.read(query), to: queues.core, orElse: refusal) }
-    if !queues.publisher.offer(.query(query)) { loop.withdraw(refusal) }
+    let rejection = Delivery.response(ticket, ServiceReply.overloaded)
+    if linearizable { return loop.offer(.read(query), to: queues.core, orElse: rejection) }
+    if !queues.publisher.offer(.query(query)) { loop.completeUnqueued(rejection) }
   }
 }

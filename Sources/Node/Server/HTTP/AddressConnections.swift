@@ -16,7 +16,7 @@ final class AddressConnections: Sendable {
   }
 
   /// The per-address limits.
-  struct Shares: Sendable {
+  struct Limits: Sendable {
     var http: Int
     var streams: Int
     /// The load balancers in front of the port.
@@ -24,24 +24,24 @@ final class AddressConnections: Sendable {
   }
 
   fileprivate let open = Mutex<[String: Open]>([:])
-  private let shares: Mutex<Shares>
+  private let limits: Mutex<Limits>
 
-  init(_ shares: Shares) { self.shares = Mutex(shares) }
+  init(_ limits: Limits) { self.limits = Mutex(limits) }
 
   /// Sets the limits for new connections. Open connections are unaffected.
-  func take(_ shares: Shares) { self.shares.withLock { $0 = shares } }
+  func apply(_ limits: Limits) { self.limits.withLock { $0 = limits } }
 
-  fileprivate var streamsMax: Int { shares.withLock { $0.streams } }
-  var proxies: TrustedProxies { shares.withLock { $0.proxies } }
+  fileprivate var streamsMax: Int { limits.withLock { $0.streams } }
+  var proxies: TrustedProxies { limits.withLock { $0.proxies } }
 
   /// Counts a new connection. Returns `nil` if its address group is at the limit.
   func admit(_ address: ClientAddress) -> ConnectionPermit? {
     let permit = ConnectionPermit(address, self)
-    return permit.belong(to: address) ? permit : nil
+    return permit.attribute(to: address) ? permit : nil
   }
 
   fileprivate func count(_ group: String) -> Bool {
-    let httpMax = shares.withLock { $0.http }
+    let httpMax = limits.withLock { $0.http }
     return open.withLock { open in
       guard open[group]?.http ?? 0 < httpMax else { return false }
       open[group, default: Open()].http += 1
@@ -75,7 +75,7 @@ final class ConnectionPermit: Sendable {
   var address: String { client.group }
 
   /// Whether the connection comes from a trusted proxy.
-  var isOfProxy: Bool {
+  var isFromProxy: Bool {
     let proxies = all.proxies
     return !proxies.isEmpty && proxies.contains(client)
   }
@@ -86,7 +86,7 @@ final class ConnectionPermit: Sendable {
   }
 
   /// Attributes an uncounted connection to `address`. Returns `false` if that is at the limit.
-  func belong(to address: ClientAddress) -> Bool {
+  func attribute(to address: ClientAddress) -> Bool {
     state.withLock { state in
       guard state.kind == .uncounted else { return true }
       state.address = address

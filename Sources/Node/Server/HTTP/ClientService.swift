@@ -12,7 +12,7 @@ import Synchronization
 /// Serves `/api/v3`, `/sapi` and the WebSocket API.
 final class ClientService: HTTPService {
   /// The parts that are replaced when the settings are reloaded.
-  private final class Rules: Sendable {
+  private final class APIs: Sendable {
     let api: RESTAPI
     let webSocketAPI: WebSocketAPI
     let settings: GatewaySettings
@@ -24,25 +24,25 @@ final class ClientService: HTTPService {
     }
   }
 
-  private let present: Mutex<Rules>
-  private var rules: Rules { present.withLock { $0 } }
+  private let current: Mutex<APIs>
+  private var apis: APIs { current.withLock { $0 } }
   private let sockets = AttemptLimiter()
   private let secrets: SecretBox
   private let limiters: LimiterShards
   private let shared: NodeShared
   private let runner: ActionRunner
   /// `nil` if login is disabled.
-  private let people: CustomerService?
+  private let customers: CustomerService?
   /// Limits attempts to guess passwords and codes.
-  private let tries: LimiterShards
+  private let loginAttempts: LimiterShards
 
   init(
-    settings: GatewaySettings, secrets: SecretBox, people: CustomerService?, shared: NodeShared,
+    settings: GatewaySettings, secrets: SecretBox, customers: CustomerService?, shared: NodeShared,
     queues: NodeQueues
   ) {
-    self.people = people
-    tries = LimiterShards(settings.tries)
-    present = Mutex(Rules(settings))
+    self.customers = customers
+    loginAttempts = LimiterShards(settings.tries)
+    current = Mutex(APIs(settings))
     self.secrets = secrets
     limiters = LimiterShards(settings)
     self.shared = shared
@@ -50,58 +50,58 @@ final class ClientService: HTTPService {
   }
 
   /// Applies new limits.
-  func take(_ settings: GatewaySettings) {
-    let rules = Rules(settings)
-    present.withLock { $0 = rules }
-    limiters.take(settings)
-    tries.take(settings.tries)
+  func apply(_ settings: GatewaySettings) {
+    let apis = APIs(settings)
+    current.withLock { $0 = apis }
+    limiters.apply(settings)
+    loginAttempts.apply(settings.tries)
   }
 
-  var messagesPerSecond: Int { rules.settings.messagesPerSecond }
+  var messagesPerSecond: Int { apis.settings.messagesPerSecond }
 
   /// Counts a WebSocket connection attempt. Returns `false` if the address is over its limit.
   func admitSocket(of address: String) -> Bool {
     sockets.admit(
-      address, at: SystemClock.monotonic(), limit: rules.settings.socketsPer5Minutes)
+      address, at: SystemClock.monotonic(), limit: apis.settings.socketsPer5Minutes)
   }
 
   func handle(_ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool) {
-    if request.path.hasPrefix(HTTPRequest.castlePrefix), !rules.api.hasRoute(request.path) {
-      return handlePerson(request, reply, on: loop, isRetry: isRetry)
+    if request.path.hasPrefix(HTTPRequest.castlePrefix), !apis.api.hasRoute(request.path) {
+      return handleCustomer(request, reply, on: loop, isRetry: isRetry)
     }
     // Read before the catalog, so that the catalog is at least as recent.
     let showsMarket = shared.showsMarket.load(ordering: .acquiring)
     let catalog = shared.catalog.withLock { $0 }
     let time = shared.clusterTime
-    let api = rules.api
+    let api = apis.api
     let action = limiters.with(request.address.group) { limiter in
       api.handle(
         request, catalog: catalog, secrets: secrets, time: time, limiter: &limiter,
         isRetry: isRetry)
     }
-    runner.run(showsMarket ? action : Self.withoutMarket(action), reply, on: loop) { [self] in
+    runner.run(showsMarket ? action : Self.whileCatchingUp(action), reply, on: loop) { [self] in
       handle(request, reply, on: loop, isRetry: true)
     }
   }
 
   /// Serves `/castle/v1/`.
-  private func handlePerson(
+  private func handleCustomer(
     _ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool
   ) {
-    guard let people else {
+    guard let customers else {
       return reply.send(CustomerService.refusal)
     }
     let catalog = shared.catalog.withLock { $0 }
     let group = request.address.group
     let action = limiters.with(group) { limiter in
-      tries.with(group) { tries in
-        people.handle(
+      loginAttempts.with(group) { tries in
+        customers.handle(
           request, catalog: catalog, secrets: secrets, time: shared.clusterTime, limiter: &limiter,
           tries: &tries, isRetry: isRetry)
       }
     }
     runner.run(action, reply, on: loop) { [self] in
-      handlePerson(request, reply, on: loop, isRetry: true)
+      handleCustomer(request, reply, on: loop, isRetry: true)
     }
   }
 
@@ -121,10 +121,10 @@ final class ClientService: HTTPService {
     _ listenKey: String, from address: ClientAddress
   ) -> (account: AccountID, permit: UserDataPermit)? {
     let catalog = shared.catalog.withLock { $0 }
-    guard let note = ListenKey(listenKey, secrets),
-      let key = catalog.directory.credential(note.key), key.allows(address.ip)
+    guard let decoded = ListenKey(listenKey, secrets),
+      let key = catalog.directory.credential(decoded.key), key.allows(address.ip)
     else { return nil }
-    let permit = UserDataPermit(.listenKey(listenKey), key: key.id, end: note.end)
+    let permit = UserDataPermit(.listenKey(listenKey), key: key.id, end: decoded.end)
     return permit.holds(catalog, at: shared.clusterTime) ? (key.account, permit) : nil
   }
 
@@ -138,10 +138,10 @@ final class ClientService: HTTPService {
   ) throws(APIError) -> WebSocketAPISession {
     let time = shared.clusterTime
     let person = try browser.flatMap { headers throws(APIError) in
-      try rules.webSocketAPI.login(headers)
+      try apis.webSocketAPI.login(headers)
     }
     let session = try WebSocketAPISession(query: query, address: address, person: person, at: time)
-    let refusal = limiters.with(address.group) { limiter in
+    let rejection = limiters.with(address.group) { limiter in
       do throws(APIError) {
         try limiter.admit(address.group, at: time)
         try limiter.use(WebSocketAPI.connectionWeight, address.group, at: time)
@@ -150,7 +150,7 @@ final class ClientService: HTTPService {
         return error
       }
     }
-    if let refusal { throw refusal }
+    if let rejection { throw rejection }
     return session
   }
 
@@ -162,13 +162,13 @@ final class ClientService: HTTPService {
     let showsMarket = shared.showsMarket.load(ordering: .acquiring)
     let catalog = shared.catalog.withLock { $0 }
     let time = shared.clusterTime
-    let webSocketAPI = rules.webSocketAPI
+    let webSocketAPI = apis.webSocketAPI
     let action = limiters.with(sender.address.group) { limiter in
       webSocketAPI.handle(
         request, of: sender, catalog: catalog, secrets: secrets, time: time, limiter: &limiter,
         isRetry: isRetry)
     }
-    runner.run(showsMarket ? action : Self.withoutMarket(action), reply, on: loop) { [self] in
+    runner.run(showsMarket ? action : Self.whileCatchingUp(action), reply, on: loop) { [self] in
       handle(request, of: sender, reply, on: loop, isRetry: true)
     }
   }
@@ -181,29 +181,29 @@ final class ClientService: HTTPService {
     let address = session.sender.address.group
     let used = limiters.with(address) { $0.charge(answer.weight, address, at: time) }
     return session.end(
-      number, answer, at: time, used: used, weightMax: rules.settings.weightPerMinute)
+      number, answer, at: time, used: used, weightMax: apis.settings.weightPerMinute)
   }
 
   /// Adapts an action for a node that has not caught up. Responses based on local state, including
   /// unknown symbol errors, become 503. Writes, linearizable reads and rate limits are unaffected.
-  private static func withoutMarket(_ action: Action) -> Action {
+  private static func whileCatchingUp(_ action: Action) -> Action {
     var weight = 0
     switch action {
     case .read(linearizable: false, _): break
     case .check(let signature, let then, let refusal):
-      return .check(signature, then: withoutMarket(then), refusal: refusal)
+      return .check(signature, then: whileCatchingUp(then), refusal: refusal)
     case .respond(let response) where response.status != 418 && response.status != 429:
       weight = response.weight
     default: return action
     }
-    var refusal = ServiceReply.behind
-    refusal.weight = weight
-    return .respond(refusal)
+    var rejection = ServiceReply.catchingUp
+    rejection.weight = weight
+    return .respond(rejection)
   }
 
   func finish(_ answer: Response, address: ClientAddress) -> HTTPResponse {
     let time = shared.clusterTime
-    let api = rules.api
+    let api = apis.api
     return limiters.with(address.group) { limiter in
       api.finish(answer, address: address, time: time, limiter: &limiter)
     }

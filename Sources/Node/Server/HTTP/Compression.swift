@@ -16,7 +16,7 @@ import Wire
 enum Compression {
   /// Smaller responses gain nothing from compression.
   private static let bytesMin = 8 << 10
-  private static let answersMax = 16
+  private static let pendingMax = 16
   private static let waiting = Atomic<Int>(0)
   private static let thread: NIOThreadPool = {
     let pool = NIOThreadPool(numberOfThreads: 1)
@@ -25,7 +25,7 @@ enum Compression {
   }()
 
   /// Returns whether the client accepts gzip (RFC 9110, 12.5.3).
-  static func isTaken(_ headers: HTTPHeaders) -> Bool {
+  static func acceptsGzip(_ headers: HTTPHeaders) -> Bool {
     headers[canonicalForm: "accept-encoding"].contains {
       let parts = $0.lowercased().split { $0 == ";" || $0 == " " }
       return parts.first == "gzip"
@@ -41,8 +41,8 @@ enum Compression {
   static func compress(
     _ response: HTTPResponse, for headers: HTTPHeaders, on loop: any EventLoop
   ) -> EventLoopFuture<HTTPResponse>? {
-    guard response.body.count >= bytesMin, isTaken(headers) else { return nil }
-    guard waiting.add(1, ordering: .relaxed).newValue <= answersMax else {
+    guard response.body.count >= bytesMin, acceptsGzip(headers) else { return nil }
+    guard waiting.add(1, ordering: .relaxed).newValue <= pendingMax else {
       waiting.subtract(1, ordering: .relaxed)
       return nil
     }

@@ -29,13 +29,13 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     case idle
     case body(HTTPRequestHead, [UInt8])
     /// The connection is closing; further input is ignored.
-    case refused
+    case rejected
   }
 
   /// The decoder's output.
-  private enum Arrival {
+  private enum Input {
     case part(HTTPServerRequestPart)
-    case refusal(Int)
+    case rejection(Int)
   }
 
   private struct Slot {
@@ -47,7 +47,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     var sender: ClientAddress
     var response: HTTPResponse?
     /// Set if the access log is enabled.
-    var note: AccessRecord?
+    var record: AccessRecord?
   }
 
   private let service: any HTTPService
@@ -55,29 +55,29 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   private let site: WebSite?
   private unowned let loop: LoopState
   /// Controls the flow of bytes to the decoder.
-  var gate: ArrivalGate?
+  var gate: BackpressureGate?
   /// Enables WebSocket upgrades; `nil` allows only HTTP.
-  var door: HTTPServer.Door?
+  var upgradeContext: HTTPServer.UpgradeContext?
   /// The current request offers an upgrade, so the decoder will stop after it.
-  private var isOffer = false
+  private var offersUpgrade = false
   private var hasStopped = false
   /// The client has half-closed the connection.
-  private var isLast = false
+  private var isInputClosed = false
   private var context: ChannelHandlerContext?
   private var reading = Reading.idle
   private var slots = CircularBuffer<Slot>()
   private var firstSlot: UInt64 = 0
-  private var parked = CircularBuffer<Arrival>()
+  private var parked = CircularBuffer<Input>()
   /// Set on the client port only.
   private let permit: ConnectionPermit?
   /// The client's address.
   var address = ClientAddress("")
   private var needsFlush = false
-  private var readHeld = false
+  private var isReadPending = false
   private var isReading = false
   private var isResuming = false
   /// Whether back-pressure has paused the current request since its timer started.
-  private var wasHolding = false
+  private var wasPaused = false
 
   /// When the first byte of the current request arrived; `nil` between requests.
   private(set) var requestStart: Int64?
@@ -106,7 +106,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     self.context = nil
     // Break the reference cycles.
     gate = nil
-    door = nil
+    upgradeContext = nil
     loop.remove(self)
   }
 
@@ -127,16 +127,16 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   }
 
   /// Whether decoding is paused.
-  var isHolding: Bool { !parked.isEmpty || isFull }
+  var isPaused: Bool { !parked.isEmpty || isFull }
 
   /// Whether further input is ignored.
-  var isRefused: Bool {
-    if case .refused = reading { true } else { false }
+  var isRejected: Bool {
+    if case .rejected = reading { true } else { false }
   }
 
   /// Ignores all further input.
   private func stopReading() {
-    reading = .refused
+    reading = .rejected
     requestStart = nil
     parked.removeAll()
   }
@@ -153,33 +153,33 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     isReading = true
     let part = Self.unwrapInboundIn(data)
     switch part {
-    case .head(let head): isOffer = HTTPHeadCheck.stopsDecoder(head)
-    case .end: hasStopped = isOffer
+    case .head(let head): offersUpgrade = HTTPHeadCheck.stopsDecoder(head)
+    case .end: hasStopped = offersUpgrade
     case .body: break
     }
-    arrive(.part(part))
+    receive(.part(part))
   }
 
   /// Returns `true` once after the decoder has stopped at an upgrade offer that was not accepted.
-  func takeStop() -> Bool {
+  func consumeDecoderStop() -> Bool {
     defer { hasStopped = false }
     return hasStopped && context != nil
   }
 
-  private func arrive(_ arrival: Arrival) {
-    if isRefused { return }
-    if isHolding { return parked.append(arrival) }
-    take(arrival)
+  private func receive(_ input: Input) {
+    if isRejected { return }
+    if isPaused { return parked.append(input) }
+    process(input)
   }
 
-  private func take(_ arrival: Arrival) {
-    switch arrival {
-    case .refusal(let status): refuse(status)
-    case .part(let part): take(part)
+  private func process(_ input: Input) {
+    switch input {
+    case .rejection(let status): reject(status)
+    case .part(let part): process(part)
     }
   }
 
-  private func take(_ part: HTTPServerRequestPart) {
+  private func process(_ part: HTTPServerRequestPart) {
     switch part {
     case .head(let head): begin(head)
     case .body(let buffer): add(buffer)
@@ -188,13 +188,13 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   }
 
   private func begin(_ head: HTTPRequestHead) {
-    if isRefused { return }
+    if isRejected { return }
     var head = head
     if !head.uri.hasPrefix("/") { head.uri = HTTPHeadCheck.originForm(of: head.uri) }
-    if let status = HTTPHeadCheck.refusal(of: head) { return refuse(Int(status.code)) }
+    if let status = HTTPHeadCheck.rejection(of: head) { return reject(Int(status.code)) }
     if head.headers.contains(name: "expect") {
       guard head.headers["expect"].map({ $0.lowercased() }) == ["100-continue"] else {
-        return refuse(417)
+        return reject(417)
       }
       if slots.isEmpty, let context {
         let response = HTTPResponseHead(version: .http1_1, status: .continue)
@@ -206,14 +206,14 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   /// Returns a request's client address, honouring X-Forwarded-For from trusted proxies.
   private func sender(_ headers: HTTPHeaders) -> ClientAddress {
-    guard let permit, permit.isOfProxy else { return address }
+    guard let permit, permit.isFromProxy else { return address }
     return permit.sender(forwarded: headers["x-forwarded-for"])
   }
 
   private func add(_ buffer: ByteBuffer) {
     guard case .body(let head, var bytes) = reading else { return }
     reading = .idle
-    guard bytes.count + buffer.readableBytes <= HTTPLimits.bodyBytes else { return refuse(413) }
+    guard bytes.count + buffer.readableBytes <= HTTPLimits.bodyBytes else { return reject(413) }
     bytes.append(contentsOf: buffer.readableBytesView)
     reading = .body(head, bytes)
   }
@@ -227,32 +227,32 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     let path = question.map { String(head.uri[..<$0]) } ?? head.uri
     let query = question.map { Array(head.uri.utf8[$0...].dropFirst()) } ?? []
     let sender = sender(headers)
-    var refusal: Response?
+    var rejection: Response?
     // Any request may be an upgrade, because clients reuse idle connections for WebSockets.
-    if headers.contains(name: "upgrade"), slots.isEmpty, let door, let permit {
-      switch door.upgrade.judge(
+    if headers.contains(name: "upgrade"), slots.isEmpty, let upgradeContext, let permit {
+      switch upgradeContext.upgrade.evaluate(
         head, path: path, query: query, from: sender, permit, on: loop)
       {
       case .accepted(let session, let accept):
-        if let note = note(head, path, sender) { loop.requests.end(note, 101) }
-        return becomeWebSocket(session, accept, door, of: permit.address)
-      case .refused(let answer): refusal = answer
+        if let record = accessRecord(head, path, sender) { loop.requests.record(record, 101) }
+        return becomeWebSocket(session, accept, upgradeContext, of: permit.address)
+      case .rejected(let answer): rejection = answer
       case nil: break
       }
     }
     // After a non-standard upgrade offer the decoder's state is unknown, so close the connection.
-    let isClear = !headers.contains(name: "upgrade") || HTTPHeadCheck.stopsDecoder(head)
-    let page = refusal == nil ? site?.answer(head, path: path) : nil
+    let isDecoderUsable = !headers.contains(name: "upgrade") || HTTPHeadCheck.stopsDecoder(head)
+    let page = rejection == nil ? site?.response(to: head, path: path) : nil
     // Close after a missing page, so that a retry can reach another node that may have it.
-    let keepAlive = head.isKeepAlive && refusal == nil && isClear && page?.status != 404
+    let keepAlive = head.isKeepAlive && rejection == nil && isDecoderUsable && page?.status != 404
     let number = firstSlot + UInt64(slots.count)
     slots.append(
       Slot(
         keepAlive: keepAlive, omitBody: head.method == .HEAD,
         headers: head.method == .GET ? headers : nil, sender: sender,
-        note: note(head, path, sender)))
+        record: accessRecord(head, path, sender)))
     if !keepAlive { stopReading() }
-    if let refusal { return answer(number, refusal) }
+    if let rejection { return respond(number, rejection) }
     if let page { return complete(number, page) }
     var request = HTTPRequest(
       method: head.method == .HEAD ? "GET" : head.method.rawValue, path: path, query: query,
@@ -268,7 +268,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   /// Creates an access log record. Returns `nil` if the log is off, and on the admin port, which
   /// has the audit log.
-  private func note(
+  private func accessRecord(
     _ head: HTTPRequestHead, _ path: String, _ sender: ClientAddress
   ) -> AccessRecord? {
     guard loop.requests.isOn, permit != nil else { return nil }
@@ -277,14 +277,14 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       apiKey: head.headers.first(name: "x-mbx-apikey"))
   }
 
-  func name(_ number: UInt64, _ request: RequestID) {
+  func setRequestID(_ number: UInt64, _ request: RequestID) {
     guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return }
-    slots[offset: Int(number - firstSlot)].note?.request = request
+    slots[offset: Int(number - firstSlot)].record?.request = request
   }
 
   /// Responds with 101 and switches the pipeline to WebSocket, passing on any undecoded bytes.
   private func becomeWebSocket(
-    _ session: any WebSocketSession, _ accept: String, _ door: HTTPServer.Door,
+    _ session: any WebSocketSession, _ accept: String, _ upgradeContext: HTTPServer.UpgradeContext,
     of address: String
   ) {
     guard let context, let gate else { return }
@@ -294,7 +294,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     head.headers.add(name: "Sec-WebSocket-Accept", value: accept)
     context.writeAndFlush(Self.wrapOutboundOut(.head(head)), promise: nil)
     let pipeline = context.pipeline.syncOperations
-    _ = pipeline.removeHandler(door.encoder)
+    _ = pipeline.removeHandler(upgradeContext.encoder)
     let socket = WebSocketConnection(session, loop: loop, address: address)
     do {
       try pipeline.addHandler(socket, position: .after(self))
@@ -302,14 +302,14 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       return context.close(promise: nil)
     }
     _ = pipeline.removeHandler(gate)
-    _ = pipeline.removeHandler(door.decoder)
+    _ = pipeline.removeHandler(upgradeContext.decoder)
     _ = pipeline.removeHandler(self)
   }
 
   func errorCaught(context: ChannelHandlerContext, error: any Error) {
     switch error {
-    case HTTPParserError.headerOverflow: arrive(.refusal(431))
-    case is HTTPParserError: arrive(.refusal(400))
+    case HTTPParserError.headerOverflow: receive(.rejection(431))
+    case is HTTPParserError: receive(.rejection(400))
     default: context.close(promise: nil)
     }
   }
@@ -318,29 +318,29 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     guard event as? ChannelEvent == .inputClosed else {
       return context.fireUserInboundEventTriggered(event)
     }
-    isLast = true
-    if !isBusy, !isRefused { context.close(promise: nil) }
+    isInputClosed = true
+    if !isBusy, !isRejected { context.close(promise: nil) }
   }
 
   /// Sends an error after the pending responses, then closes the connection.
-  private func refuse(_ status: Int) {
-    if isRefused { return }
+  private func reject(_ status: Int) {
+    if isRejected { return }
     stopReading()
     loop.metrics.refusedRequests.add()
     let number = firstSlot + UInt64(slots.count)
     // A malformed request has no method or path.
-    let note =
+    let record =
       loop.requests.isOn && permit != nil
       ? AccessRecord(method: "-", path: "-", address: address, apiKey: nil) : nil
-    slots.append(Slot(keepAlive: false, omitBody: false, sender: address, note: note))
-    complete(number, HTTPResponse(ServiceReply.refusal(status)))
+    slots.append(Slot(keepAlive: false, omitBody: false, sender: address, record: record))
+    complete(number, HTTPResponse(ServiceReply.rejection(status)))
     flushIfNeeded()
   }
 
   // MARK: Responses
 
   /// Accepts the service's response to request `number`.
-  func answer(_ number: UInt64, _ answer: Response) {
+  func respond(_ number: UInt64, _ answer: Response) {
     guard number >= firstSlot, number - firstSlot < UInt64(slots.count) else { return }
     let slot = slots[offset: Int(number - firstSlot)]
     let response = service.finish(answer, address: slot.sender)
@@ -370,9 +370,9 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     guard let context else { return }
     lastActive = SystemClock.monotonic()
     loop.metrics.count(status: response.status)
-    if let note = slot.note { loop.requests.end(note, response.status) }
+    if let record = slot.record { loop.requests.record(record, response.status) }
     // During shutdown or after a half-close, close the connection with its last response.
-    let keepAlive = slot.keepAlive && (isBusy || !loop.isDraining && !isLast)
+    let keepAlive = slot.keepAlive && (isBusy || !loop.isDraining && !isInputClosed)
     var head = HTTPResponseHead(
       version: .http1_1, status: HTTPResponseStatus(statusCode: response.status))
     head.headers.add(name: "Date", value: loop.clock.header)
@@ -418,8 +418,8 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
 
   /// Reads from the socket only while more requests can be accepted.
   func read(context: ChannelHandlerContext) {
-    if isHolding || gate?.isEmpty == false {
-      readHeld = true
+    if isPaused || gate?.isEmpty == false {
+      isReadPending = true
     } else {
       context.read()
     }
@@ -431,20 +431,20 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     isResuming = true
     var moved = true
     while moved {
-      while !isFull, let next = parked.popFirst() { take(next) }
-      moved = !isHolding && gate?.forward() == true
+      while !isFull, let next = parked.popFirst() { process(next) }
+      moved = !isPaused && gate?.forward() == true
     }
     isResuming = false
     // Restart the request timer only after back-pressure, which is not the client's fault.
-    if isHolding {
-      wasHolding = true
-    } else if wasHolding {
-      wasHolding = false
+    if isPaused {
+      wasPaused = true
+    } else if wasPaused {
+      wasPaused = false
       if requestStart != nil { requestStart = SystemClock.monotonic() }
     }
     if needsFlush { loop.flushLater(self) }
-    guard readHeld, !isHolding, gate?.isEmpty != false, let context else { return }
-    readHeld = false
+    guard isReadPending, !isPaused, gate?.isEmpty != false, let context else { return }
+    isReadPending = false
     context.read()
   }
 

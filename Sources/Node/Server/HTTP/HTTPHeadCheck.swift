@@ -59,7 +59,7 @@ enum HTTPHeadCheck {
   }
 
   /// Returns the status to reject the request with, or `nil` if it is valid.
-  static func refusal(of head: HTTPRequestHead) -> HTTPResponseStatus? {
+  static func rejection(of head: HTTPRequestHead) -> HTTPResponseStatus? {
     guard head.version == .http1_1 || head.version == .http1_0 else {
       return .httpVersionNotSupported
     }
@@ -74,10 +74,10 @@ enum HTTPHeadCheck {
     guard head.uri.hasPrefix("/"), head.uri.utf8.allSatisfy({ $0 > 0x20 && $0 != 0x7F }) else {
       return .badRequest
     }
-    return bodyRefusal(of: head)
+    return bodyRejection(of: head)
   }
 
-  private static func bodyRefusal(of head: HTTPRequestHead) -> HTTPResponseStatus? {
+  private static func bodyRejection(of head: HTTPRequestHead) -> HTTPResponseStatus? {
     let lengths = head.headers["content-length"]
     let encodings = head.headers["transfer-encoding"]
     if !encodings.isEmpty {

@@ -1,6 +1,6 @@
 // A listening HTTP port and the pipelines of its connections.
 //
-//   bytes -> (ProxyGate) -> (TLS) -> ArrivalGate -> RequestDecoder -> HTTPConnection
+//   bytes -> (ProxyGate) -> (TLS) -> BackpressureGate -> RequestDecoder -> HTTPConnection
 //
 // After a WebSocket upgrade, a WebSocketConnection replaces all handlers after TLS.
 //
@@ -20,7 +20,7 @@ struct HTTPServer {
   private let channel: any Channel
 
   /// The service and options of a port.
-  struct Offer: Sendable {
+  struct Options: Sendable {
     var service: any HTTPService
     var site: WebSite?
     /// `nil` disables TLS.
@@ -34,13 +34,13 @@ struct HTTPServer {
   }
 
   /// The features that only the client port has.
-  struct Public: Sendable {
+  struct ClientFeatures: Sendable {
     var connections: AddressConnections
     var upgrade: WebSocketUpgrade
   }
 
   /// What a connection needs to become a WebSocket.
-  struct Door {
+  struct UpgradeContext {
     let upgrade: WebSocketUpgrade
     let encoder: HTTPResponseEncoder
     let decoder: ByteToMessageHandler<RequestDecoder>
@@ -54,14 +54,14 @@ struct HTTPServer {
   ///   - isShared: whether other processes listen on the same port.
   static func bind(
     _ address: NodeAddress, group: any EventLoopGroup, loops: [LoopState], connectionsMax: Int,
-    offer: Offer, open: Public? = nil, isShared: Bool = false
+    options: Options, features: ClientFeatures? = nil, isShared: Bool = false
   ) throws -> HTTPServer {
     let byLoop = Dictionary(uniqueKeysWithValues: loops.map { (ObjectIdentifier($0.loop), $0) })
     // Reserve connections for operators, so that a flood on the client port cannot lock them out.
-    let reserved = open == nil ? HTTPLimits.operatorConnections : 0
+    let reserved = features == nil ? HTTPLimits.operatorConnections : 0
     let httpMax = (min(HTTPLimits.connections, connectionsMax) + reserved) / loops.count
     let allMax = (connectionsMax + reserved) / loops.count
-    let crowd = OverLimitResponder(connections: connectionsMax)
+    let overLimit = OverLimitResponder(connections: connectionsMax)
     let reusePort = NIOBSDSocket.Option(rawValue: SO_REUSEPORT)
     let bootstrap = ServerBootstrap(group: group)
       .serverChannelOption(.backlog, value: 1024)
@@ -70,7 +70,7 @@ struct HTTPServer {
       .childChannelOption(.tcpOption(.tcp_nodelay), value: 1)
       .childChannelOption(.maxMessagesPerRead, value: 4)
       // Without TLS, a client may half-close the connection and still wait for its responses.
-      .childChannelOption(.allowRemoteHalfClosure, value: offer.certificate == nil)
+      .childChannelOption(.allowRemoteHalfClosure, value: options.certificate == nil)
       .childChannelInitializer { channel in
         channel.eventLoop.makeCompletedFuture {
           guard let loop = byLoop[ObjectIdentifier(channel.eventLoop)] else {
@@ -78,12 +78,12 @@ struct HTTPServer {
           }
           guard loop.openConnections < httpMax,
             loop.openConnections + loop.streams.count < allMax
-          else { return try refuse(channel, crowd, offer) }
-          guard let open else { return try configure(channel, loop, offer, nil, nil) }
-          guard let permit = admit(open, channel, loop) else {
-            return try refuse(channel, crowd, offer)
+          else { return try reject(channel, overLimit, options) }
+          guard let features else { return try configure(channel, loop, options, nil, nil) }
+          guard let permit = admit(features, channel, loop) else {
+            return try reject(channel, overLimit, options)
           }
-          try configure(channel, loop, offer, permit, open.upgrade)
+          try configure(channel, loop, options, permit, features.upgrade)
         }
       }
     return HTTPServer(channel: try bootstrap.bind(host: address.host, port: address.port).wait())
@@ -91,10 +91,10 @@ struct HTTPServer {
 
   /// Counts the connection for its address; `nil` if the address has too many.
   private static func admit(
-    _ open: Public, _ channel: any Channel, _ loop: LoopState
+    _ features: ClientFeatures, _ channel: any Channel, _ loop: LoopState
   ) -> ConnectionPermit? {
     guard
-      let permit = open.connections.admit(
+      let permit = features.connections.admit(
         ClientAddress(channel.remoteAddress?.ipAddress ?? ""))
     else {
       loop.metrics.connectionsRefused.add()
@@ -105,43 +105,46 @@ struct HTTPServer {
   }
 
   /// Rejects a connection over the limit with 429.
-  private static func refuse(_ channel: any Channel, _ crowd: OverLimitResponder, _ offer: Offer)
+  private static func reject(
+    _ channel: any Channel, _ overLimit: OverLimitResponder, _ options: Options
+  )
     throws
   {
-    if let certificate = offer.certificate {
+    if let certificate = options.certificate {
       let pipeline = channel.pipeline.syncOperations
-      if offer.isFromProxy(channel) { try pipeline.addHandler(ProxyGate { _ in true }) }
+      if options.isFromProxy(channel) { try pipeline.addHandler(ProxyGate { _ in true }) }
       try pipeline.addHandler(TLSGate { certificate.context })
     }
-    try crowd.refuse(channel)
+    try overLimit.reject(channel)
   }
 
   private static func configure(
-    _ channel: any Channel, _ loop: LoopState, _ offer: Offer, _ permit: ConnectionPermit?,
+    _ channel: any Channel, _ loop: LoopState, _ options: Options, _ permit: ConnectionPermit?,
     _ upgrade: WebSocketUpgrade?
   ) throws {
     let connection = HTTPConnection(
-      service: offer.service, site: offer.site, loop: loop, permit: permit)
-    let gate = ArrivalGate(connection)
+      service: options.service, site: options.site, loop: loop, permit: permit)
+    let gate = BackpressureGate(connection)
     connection.gate = gate
     let encoder = HTTPResponseEncoder()
     let decoder = ByteToMessageHandler(
-      RequestDecoder { [weak connection] in connection?.takeStop() ?? false })
+      RequestDecoder { [weak connection] in connection?.consumeDecoderStop() ?? false })
     let pipeline = channel.pipeline.syncOperations
-    if permit?.isOfProxy ?? offer.isFromProxy(channel) {
+    if permit?.isFromProxy ?? options.isFromProxy(channel) {
       try pipeline.addHandler(
         ProxyGate { [unowned connection] client in
           connection.address = client
-          if permit?.belong(to: client) ?? true { return true }
+          if permit?.attribute(to: client) ?? true { return true }
           loop.metrics.connectionsRefused.add()
           return false
         })
     }
-    if let certificate = offer.certificate {
+    if let certificate = options.certificate {
       try pipeline.addHandler(TLSGate { certificate.context })
     }
     if let upgrade {
-      connection.door = Door(upgrade: upgrade, encoder: encoder, decoder: decoder)
+      connection.upgradeContext = UpgradeContext(
+        upgrade: upgrade, encoder: encoder, decoder: decoder)
     }
     try pipeline.addHandlers([gate, encoder, decoder, connection])
   }

@@ -22,7 +22,7 @@ final class LimiterShards: Sendable {
   }
 
   /// Applies new limits without resetting the counters.
-  func take(_ settings: GatewaySettings) {
+  func apply(_ settings: GatewaySettings) {
     for shard in shards { shard.limiter.withLock { $0.settings = Self.share(of: settings) } }
   }
 

@@ -77,12 +77,12 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   private var stages: OrderStages?
   private let index: UInt64
   private var nextTicket: UInt64 = 1
-  private var waiting: [UInt64: (until: Int64, what: Waiting)] = [:]
+  private var waiting: [UInt64: (until: Int64, continuation: Waiting)] = [:]
   private var connections: [ObjectIdentifier: HTTPConnection] = [:]
   private var dirty: [any ResponseSink] = []
   private var flushScheduled = false
   /// This iteration's events for the core thread, each with its result if the queue is full.
-  private var offers: [(event: CoreEvent, refusal: Delivery)] = []
+  private var offers: [(event: CoreEvent, rejection: Delivery)] = []
   private let draining = Atomic<Bool>(false)
   private let openCount = Atomic<Int>(0)
   private let waitingCount = Atomic<Int>(0)
@@ -148,39 +148,39 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   // MARK: Tickets
 
   /// Registers a pending request and returns its ticket, or `nil` if too many are pending.
-  func issue(_ what: Waiting, timeout: Int64 = requestTimeout) -> UInt64? {
+  func issue(_ continuation: Waiting, timeout: Int64 = requestTimeout) -> UInt64? {
     guard waiting.count < Self.ticketsMax else { return nil }
     let ticket = nextTicket << Self.indexBits | index
     nextTicket += 1
-    waiting[ticket] = (SystemClock.monotonic() + timeout, what)
+    waiting[ticket] = (SystemClock.monotonic() + timeout, continuation)
     waitingCount.store(waiting.count, ordering: .relaxed)
     return ticket
   }
 
   /// Batches events for the core thread until the end of this iteration, so that pipelined orders
   /// share a log entry and a wake-up.
-  func offer(_ event: CoreEvent, to core: Inbox<CoreEvent>, orElse refusal: Delivery) {
-    offers.append((event, refusal))
+  func offer(_ event: CoreEvent, to core: Inbox<CoreEvent>, orElse rejection: Delivery) {
+    offers.append((event, rejection))
     guard offers.count == 1 else { return }
     loop.execute { [self] in
       let all = self.offers
       self.offers.removeAll(keepingCapacity: true)
       let taken = core.offer(contentsOf: all.map(\.event))
-      for offer in all[taken...] { self.take(offer.refusal) }
+      for offer in all[taken...] { self.complete(offer.rejection) }
     }
   }
 
   /// Completes a ticket whose work could not be queued.
-  func withdraw(_ delivery: Delivery) { take(delivery) }
+  func completeUnqueued(_ delivery: Delivery) { complete(delivery) }
 
   /// Rejects a request for which no ticket was available.
-  func overload(_ what: Waiting) {
-    switch what {
+  func rejectOverloaded(_ continuation: Waiting) {
+    switch continuation {
     case .write(let slot, let render): slot.send(render(.overloaded))
     case .read(let slot), .barrier(let slot, _), .check(let slot, _), .control(let slot):
       slot.send(ServiceReply.overloaded)
-    case .submit(let goOn): goOn(.overloaded)
-    case .mail(let goOn): goOn(MailReceipt(failure: "this node is busy"))
+    case .submit(let resume): resume(.overloaded)
+    case .mail(let resume): resume(MailReceipt(failure: "this node is busy"))
     case .look(let slot, _, let failure), .hash(let slot, _, let failure): slot.send(failure)
     }
   }
@@ -189,7 +189,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   func deliver(_ deliveries: [Delivery]) {
     guard !deliveries.isEmpty else { return }
     loop.execute { [self] in
-      for delivery in deliveries { self.take(delivery) }
+      for delivery in deliveries { self.complete(delivery) }
       self.flushDirty()
     }
   }
@@ -200,7 +200,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     loop.execute { [self] in
       let waiting = self.published.take()
       self.streams.deliver(waiting.messages)
-      self.streams.cut(waiting.lost)
+      self.streams.disconnectSubscribers(of: waiting.lost)
       self.flushDirty()
     }
   }
@@ -215,7 +215,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
       userDataBytes.wrappingSubtract(bytes, ordering: .relaxed)
       let (lost, revocations) = (Set(batch.messages.map(\.key)), batch.revocations)
       return loop.execute { [self] in
-        self.streams.cut(lost)
+        self.streams.disconnectSubscribers(of: lost)
         for (_, revocation) in revocations { self.streams.revoke(revocation) }
       }
     }
@@ -239,41 +239,41 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
   }
 
-  private func take(_ delivery: Delivery) {
+  private func complete(_ delivery: Delivery) {
     if case .stages(_, let stages) = delivery {
       self.stages = stages
       return
     }
     defer { stages = nil }
-    guard let (_, what) = waiting.removeValue(forKey: delivery.ticket) else { return }
+    guard let (_, continuation) = waiting.removeValue(forKey: delivery.ticket) else { return }
     waitingCount.store(waiting.count, ordering: .relaxed)
-    switch (what, delivery) {
+    switch (continuation, delivery) {
     case (.write(let slot, let render), .outcome(_, let outcome)):
       slot.send(render(outcome))
-      if let stages { requests.judge(stages, outcome, since: slot.start) }
+      if let stages { requests.recordIfSlow(stages, outcome, since: slot.start) }
     case (.write(let slot, _), .response(_, let response)): slot.send(response)
     case (.read(let slot), .response(_, let response)): slot.send(response)
     case (.barrier(let slot, _), .response(_, let response)): slot.send(response)
     case (.check(let slot, _), .response(_, let response)): slot.send(response)
-    case (.check(_, let goOn), .checked(_, let holds)): goOn(holds)
+    case (.check(_, let resume), .checked(_, let isValid)): resume(isValid)
     case (.control(let slot), .control(_, let outcome)): slot.send(AdminAPI.response(outcome))
     case (.control(let slot), .response(_, let response)): slot.send(response)
-    case (.barrier(_, let again), .barrier): again()
-    case (.submit(let goOn), .outcome(_, let outcome)): goOn(outcome)
-    case (.submit(let goOn), .response): goOn(.overloaded)
-    case (.look(_, let goOn, _), .next(_, let action)): goOn(action)
-    case (.hash(_, let goOn, _), .hashed(_, let hash)): goOn(hash)
-    case (.mail(let goOn), .mailed(_, let receipt)): goOn(receipt)
-    default: fail(what)
+    case (.barrier(_, let retry), .barrier): retry()
+    case (.submit(let resume), .outcome(_, let outcome)): resume(outcome)
+    case (.submit(let resume), .response): resume(.overloaded)
+    case (.look(_, let resume, _), .next(_, let action)): resume(action)
+    case (.hash(_, let resume, _), .hashed(_, let hash)): resume(hash)
+    case (.mail(let resume), .mailed(_, let receipt)): resume(receipt)
+    default: fail(continuation)
     }
   }
 
-  private func fail(_ what: Waiting) {
-    switch what {
+  private func fail(_ continuation: Waiting) {
+    switch continuation {
     case .write(let slot, let render): slot.send(render(.unknown))
     case .control(let slot): slot.send(AdminAPI.response(.ended(.unknown)))
-    case .submit(let goOn): goOn(.unknown)
-    case .mail(let goOn): goOn(MailReceipt(failure: "the mail server timed out"))
+    case .submit(let resume): resume(.unknown)
+    case .mail(let resume): resume(MailReceipt(failure: "the mail server timed out"))
     case .look(let slot, _, let failure), .hash(let slot, _, let failure): slot.send(failure)
     case .read(let slot), .barrier(let slot, _), .check(let slot, _):
       slot.send(ServiceReply.readFailed)
@@ -293,7 +293,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     for connection in Array(connections.values) {
       if let since = connection.blockedSince, now - since > HTTPLimits.writeMicroseconds {
         connection.close()
-      } else if let start = connection.requestStart, !connection.isHolding,
+      } else if let start = connection.requestStart, !connection.isPaused,
         now - start > HTTPLimits.requestMicroseconds
       {
         connection.close()
@@ -303,8 +303,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
     let late = waiting.filter { $0.value.until < now }
     for ticket in late.keys.sorted() {
-      guard let (_, what) = waiting.removeValue(forKey: ticket) else { continue }
-      fail(what)
+      guard let (_, continuation) = waiting.removeValue(forKey: ticket) else { continue }
+      fail(continuation)
     }
     waitingCount.store(waiting.count, ordering: .relaxed)
     streams.sweep(now: now)
@@ -312,10 +312,12 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   }
 
   /// Fails all pending requests with an unknown outcome, at the end of a shutdown.
-  func giveUp() {
+  func failPendingRequests() {
     loop.execute { [self] in
       for ticket in self.waiting.keys.sorted() {
-        if let (_, what) = self.waiting.removeValue(forKey: ticket) { self.fail(what) }
+        if let (_, continuation) = self.waiting.removeValue(forKey: ticket) {
+          self.fail(continuation)
+        }
       }
       self.waitingCount.store(0, ordering: .relaxed)
       self.flushDirty()

@@ -20,16 +20,16 @@ final class OverLimitResponder: Sendable {
   /// Responds to the channel's first bytes with 429.
   ///
   /// - Throws: if too many rejections are in progress, which closes the channel.
-  func refuse(_ channel: any Channel) throws {
+  func reject(_ channel: any Channel) throws {
     guard clients.add(1, ordering: .relaxed).newValue <= clientsMax else {
       clients.subtract(1, ordering: .relaxed)
       throw ChannelError.eof
     }
     channel.closeFuture.whenComplete { [self] _ in clients.subtract(1, ordering: .relaxed) }
-    try channel.pipeline.syncOperations.addHandler(Refusal())
+    try channel.pipeline.syncOperations.addHandler(RejectionHandler())
   }
 
-  private final class Refusal: ChannelInboundHandler {
+  private final class RejectionHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 

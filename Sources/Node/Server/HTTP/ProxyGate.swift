@@ -12,15 +12,17 @@ final class ProxyGate: ChannelInboundHandler {
   typealias InboundOut = ByteBuffer
 
   /// Receives the client address; returning `false` closes the connection.
-  private let found: (ClientAddress) -> Bool
+  private let onClientAddress: (ClientAddress) -> Bool
   /// Bytes buffered until it is clear whether they start with a header.
   private var first = ByteBuffer()
-  private var isPassed = false
+  private var isHeaderDone = false
 
-  init(_ found: @escaping (ClientAddress) -> Bool) { self.found = found }
+  init(_ onClientAddress: @escaping (ClientAddress) -> Bool) {
+    self.onClientAddress = onClientAddress
+  }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    if isPassed { return context.fireChannelRead(data) }
+    if isHeaderDone { return context.fireChannelRead(data) }
     var buffer = Self.unwrapInboundIn(data)
     first.writeBuffer(&buffer)
     switch ProxyHeader(Array(first.readableBytesView.prefix(ProxyHeader.bytesMax))) {
@@ -29,9 +31,9 @@ final class ProxyGate: ChannelInboundHandler {
     case .absent: break
     case .present(let length, let source):
       first.moveReaderIndex(forwardBy: length)
-      if let source, !found(ClientAddress(source)) { return context.close(promise: nil) }
+      if let source, !onClientAddress(ClientAddress(source)) { return context.close(promise: nil) }
     }
-    isPassed = true
+    isHeaderDone = true
     let rest = first
     first = ByteBuffer()
     if rest.readableBytes > 0 { context.fireChannelRead(Self.wrapInboundOut(rest)) }

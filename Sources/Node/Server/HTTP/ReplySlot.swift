@@ -8,15 +8,15 @@ import Schema
 /// A connection that accepts asynchronous responses. Confined to its event loop.
 protocol ResponseSink: AnyObject {
   /// Accepts the response to request `number`.
-  func answer(_ number: UInt64, _ answer: Response)
+  func respond(_ number: UInt64, _ answer: Response)
   /// Sends what was written since the last flush.
   func flushIfNeeded()
   /// Records the id of the write that request `number` became, for the access log.
-  func name(_ number: UInt64, _ request: RequestID)
+  func setRequestID(_ number: UInt64, _ request: RequestID)
 }
 
 extension ResponseSink {
-  func name(_ number: UInt64, _ request: RequestID) {}
+  func setRequestID(_ number: UInt64, _ request: RequestID) {}
 }
 
 /// A pending request.
@@ -36,6 +36,6 @@ struct ReplySlot {
   /// Sends the response. Must be called once, on the connection's event loop.
   func send(_ answer: Response) {
     times?.add(since: start)
-    connection.answer(number, answer)
+    connection.respond(number, answer)
   }
 }

@@ -7,7 +7,7 @@ import Gateway
 /// Fixed error responses.
 enum ServiceReply {
   /// Returns the response to a request rejected during parsing.
-  static func refusal(_ status: Int) -> Response {
+  static func rejection(_ status: Int) -> Response {
     let text =
       switch status {
       case 404: "Not found."
@@ -28,7 +28,7 @@ enum ServiceReply {
       "Server is currently overloaded with other requests. Please try again in a few minutes."))
 
   /// The node is still catching up. Clients treat -1001 as transient.
-  static let behind = Response.error(
+  static let catchingUp = Response.error(
     APIError(
       503, -1001,
       "This server has not caught up with the market yet. Please try again, or ask another one.",
@@ -53,14 +53,14 @@ enum ServiceReply {
       retryAfter: 1))
 
   /// The query needs the history archive, which is unreachable or returned invalid data.
-  static let archiveAway = Response.error(
+  static let archiveUnavailable = Response.error(
     APIError(
       503, -1001,
       "Old orders and trades cannot be read now. Please try again later, or ask for newer ones.",
       retryAfter: 10))
 
   /// The query needs more archive blocks than one query may fetch.
-  static let tooScattered = Response.error(
+  static let tooManyArchiveBlocks = Response.error(
     APIError(
       400, -1127,
       "Lookup interval is too big for history that is so old. Ask for one symbol, and with a smaller limit."

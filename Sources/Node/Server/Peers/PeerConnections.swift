@@ -22,14 +22,14 @@ struct PeerHooks: Sendable {
   var handshake: @Sendable () -> [UInt8]
   /// Reports an authenticated handshake. `connection` is `nil` on the dialling end. Call `verdict`
   /// from any thread, with `nil` to accept the peer or a reason to reject it.
-  var greet:
+  var authenticated:
     @Sendable (
       _ from: PeerAddress, _ handshake: [UInt8], _ connection: UInt64?,
       _ verdict: @escaping @Sendable (String?) -> Void
     ) -> Void
   /// Reports a failed outbound handshake. If the peer rejected this node, `handshake` may hold its
   /// authenticated handshake.
-  var refused: @Sendable (_ by: NodeID, _ reason: String, _ handshake: [UInt8]?) -> Void
+  var rejected: @Sendable (_ by: NodeID, _ reason: String, _ handshake: [UInt8]?) -> Void
   var receive: @Sendable (_ from: NodeID, _ connection: UInt64, _ payload: [UInt8]) -> Void
   /// The other side closed an accepted connection.
   var lost: @Sendable (_ from: NodeID, _ connection: UInt64) -> Void
@@ -54,7 +54,7 @@ final class AcceptedPeer: ChannelInboundHandler {
 
   private enum State {
     case challenged
-    case judged
+    case awaitingAdmission
     case open(NodeID, PeerLane)
     case closed
   }
@@ -86,50 +86,51 @@ final class AcceptedPeer: ChannelInboundHandler {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let payload = Self.unwrapInboundIn(data)
     switch state {
-    case .challenged: judge(payload, context)
+    case .challenged: verify(payload, context)
     case .open(let node, .consensus): peers.hooks.receive(node, connection, payload)
     case .open(let node, .bulk):
       // Drop bulk messages once the peer's consensus connection is gone.
       if let connection = network?.connection(of: node) {
         peers.hooks.receive(node, connection, payload)
       }
-    case .judged: fail(PeerError("it sent data before the handshake completed"), context)
+    case .awaitingAdmission: fail(PeerError("it sent data before the handshake completed"), context)
     case .closed: break
     }
   }
 
-  private func judge(_ payload: [UInt8], _ context: ChannelHandlerContext) {
+  private func verify(_ payload: [UInt8], _ context: ChannelHandlerContext) {
     let call: PeerHandshake.Call
-    let said: PeerIntroduction
+    let introduction: PeerIntroduction
     do {
       let fingerprint = fingerprint(context)
       call = try PeerHandshake.read(
         call: payload, nonce: nonce, fingerprint: fingerprint, secrets: peers.secrets)
       network?.forgetPending(context.channel)
       if let tls = peers.tls, fingerprint.isEmpty, tls.isRequired() {
-        return refuse("it calls without TLS: its version is too old", call, context)
+        return reject("it calls without TLS: its version is too old", call, context)
       }
       guard call.to == peers.id else {
-        return refuse("this is node \(peers.id), you called node \(call.to)", call, context)
+        return reject("this is node \(peers.id), you called node \(call.to)", call, context)
       }
-      said = try PeerIntroduction(decoding: call.handshake)
+      introduction = try PeerIntroduction(decoding: call.handshake)
     } catch {
       return fail(error, context)
     }
-    state = .judged
-    if said.lane == .bulk {
-      let isWelcome = network?.connection(of: call.from) != nil
+    state = .awaitingAdmission
+    if introduction.lane == .bulk {
+      let isAccepted = network?.connection(of: call.from) != nil
       return finish(
-        call, said, isWelcome ? nil : "a bulk connection requires an open consensus connection",
+        call, introduction,
+        isAccepted ? nil : "a bulk connection requires an open consensus connection",
         context)
     }
     let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
     let loop = context.eventLoop
-    let from = PeerAddress(id: call.from, address: said.address)
-    peers.hooks.greet(from, said.handshake, connection) { reason in
+    let from = PeerAddress(id: call.from, address: introduction.address)
+    peers.hooks.authenticated(from, introduction.handshake, connection) { reason in
       loop.execute {
         let (handler, context) = bound.value
-        handler.finish(call, said, reason, context)
+        handler.finish(call, introduction, reason, context)
       }
     }
   }
@@ -143,34 +144,35 @@ final class AcceptedPeer: ChannelInboundHandler {
   }
 
   private func finish(
-    _ call: PeerHandshake.Call, _ said: PeerIntroduction, _ reason: String?,
+    _ call: PeerHandshake.Call, _ introduction: PeerIntroduction, _ reason: String?,
     _ context: ChannelHandlerContext
   ) {
-    guard case .judged = state, let network else {
+    guard case .awaitingAdmission = state, let network else {
       // The peer was accepted but has already disconnected.
-      if reason == nil, said.lane == .consensus { peers.hooks.lost(call.from, connection) }
+      if reason == nil, introduction.lane == .consensus { peers.hooks.lost(call.from, connection) }
       return
     }
-    if let reason { return refuse(reason, call, context) }
+    if let reason { return reject(reason, call, context) }
     timeout?.cancel()
     decoder.limit = PeerFrame.payloadBytesMax
-    state = .open(call.from, said.lane)
-    switch said.lane {
+    state = .open(call.from, introduction.lane)
+    switch introduction.lane {
     case .consensus:
       network.accepted(call.from, context.channel, connection)
-      network.learn(PeerAddress(id: call.from, address: said.address), book: said.book)
+      network.learn(
+        PeerAddress(id: call.from, address: introduction.address), book: introduction.book)
     case .bulk: network.acceptedBulk(call.from, context.channel)
     }
-    let handshake = network.introduction(said.lane).encoded
+    let handshake = network.introduction(introduction.lane).encoded
     send(PeerHandshake.welcome(call, handshake: handshake), context)
   }
 
-  private func refuse(
+  private func reject(
     _ reason: String, _ call: PeerHandshake.Call, _ context: ChannelHandlerContext
   ) {
-    network?.logRefusal(of: call.from, reason)
+    network?.logRejection(of: call.from, reason)
     if let handshake = network?.introduction(.consensus).encoded {
-      send(PeerHandshake.refusal(reason, call, handshake: handshake), context)
+      send(PeerHandshake.rejection(reason, call, handshake: handshake), context)
     }
     state = .closed
     context.close(promise: nil)
@@ -191,7 +193,7 @@ final class AcceptedPeer: ChannelInboundHandler {
 
   private func fail(_ error: any Error, _ context: ChannelHandlerContext) {
     if case .closed = state { return }
-    network?.logUnproven(context.remoteAddress, error)
+    network?.logUnauthenticated(context.remoteAddress, error)
     context.close(promise: nil)
   }
 
@@ -211,7 +213,7 @@ final class DialledPeer: ChannelInboundHandler {
     case waiting
     case securing(challenge: [UInt8])
     case called(nonces: [UInt8])
-    case judged
+    case awaitingAdmission
     case open
     case closed
   }
@@ -262,19 +264,21 @@ final class DialledPeer: ChannelInboundHandler {
     case .called(let nonces):
       let handshake = try PeerHandshake.read(
         welcome: payload, nonces: nonces, from: peers.id, to: to.id, secret: secret)
-      let said = try PeerIntroduction(decoding: handshake)
-      state = .judged
-      if lane == .bulk { return finish(said, nil, context) }
+      let introduction = try PeerIntroduction(decoding: handshake)
+      state = .awaitingAdmission
+      if lane == .bulk { return finish(introduction, nil, context) }
       let bound = NIOLoopBound((self, context), eventLoop: context.eventLoop)
       let loop = context.eventLoop
-      peers.hooks.greet(PeerAddress(id: to.id, address: said.address), said.handshake, nil) {
+      peers.hooks.authenticated(
+        PeerAddress(id: to.id, address: introduction.address), introduction.handshake, nil
+      ) {
         reason in
         loop.execute {
           let (handler, context) = bound.value
-          handler.finish(said, reason, context)
+          handler.finish(introduction, reason, context)
         }
       }
-    case .judged, .open: throw PeerError("it sent data on a send-only connection")
+    case .awaitingAdmission, .open: throw PeerError("it sent data on a send-only connection")
     case .closed: break
     }
   }
@@ -318,13 +322,13 @@ final class DialledPeer: ChannelInboundHandler {
   }
 
   private func finish(
-    _ said: PeerIntroduction, _ reason: String?, _ context: ChannelHandlerContext
+    _ introduction: PeerIntroduction, _ reason: String?, _ context: ChannelHandlerContext
   ) {
-    guard case .judged = state else { return }
+    guard case .awaitingAdmission = state else { return }
     if let reason { return fail(PeerError("this node refuses it: \(reason)"), context) }
     timeout?.cancel()
     state = .open
-    link?.ready(context.channel, said)
+    link?.ready(context.channel, introduction)
   }
 
   func channelInactive(context: ChannelHandlerContext) {
@@ -339,9 +343,9 @@ final class DialledPeer: ChannelInboundHandler {
   private func fail(_ error: any Error, _ context: ChannelHandlerContext) {
     if error is PeerError || error is PeerRejection {
       link?.logFailure("\(error)")
-      let said = (error as? PeerRejection)?.said
-      if let said { link?.learn(of: said.book) }
-      peers.hooks.refused(to.id, "\(error)", said?.handshake)
+      let introduction = (error as? PeerRejection)?.introduction
+      if let introduction { link?.learn(of: introduction.book) }
+      peers.hooks.rejected(to.id, "\(error)", introduction?.handshake)
     } else if error is NIOSSLError {
       link?.logFailure("TLS failed: \(error)")
     }

@@ -28,7 +28,7 @@ import Wire
 struct PeerRejection: Error, CustomStringConvertible {
   var reason: String
   /// The peer's authenticated introduction; `nil` from older versions, which send none.
-  var said: PeerIntroduction?
+  var introduction: PeerIntroduction?
 
   var description: String { "it refuses us: \(reason)" }
 }
@@ -44,7 +44,7 @@ struct PeerSecret: Sendable {
     (secrets.isEmpty ? [Array("castle: no cluster secret".utf8)] : secrets).map { PeerSecret($0) }
   }
 
-  func code(_ label: StaticString, _ nonces: [UInt8], _ fields: [UInt8]) -> [UInt8] {
+  func mac(_ label: StaticString, _ nonces: [UInt8], _ fields: [UInt8]) -> [UInt8] {
     let text = label.withUTF8Buffer { Array($0) }
     return key.sign(text[...], [0], nonces[...], fields[...])
   }
@@ -57,8 +57,8 @@ enum PeerHandshake {
   static let nonceBytes = 32
   /// The nonce suffix that offers TLS, like the marker in RFC 8446, 4.1.3. A random match has
   /// probability 2^-64.
-  private static let offer = Array("TLS 1.3?".utf8)
-  private static let codeBytes = 32
+  private static let tlsMarker = Array("TLS 1.3?".utf8)
+  private static let macBytes = 32
   private static let handshakeBytesMax = 64 << 10
 
   /// The dialler's verified handshake message.
@@ -73,12 +73,12 @@ enum PeerHandshake {
 
   /// A nonce for a challenge.
   static func nonce(offersTLS: Bool) -> [UInt8] {
-    offersTLS ? Random.bytes(nonceBytes - offer.count) + offer : Random.bytes(nonceBytes)
+    offersTLS ? Random.bytes(nonceBytes - tlsMarker.count) + tlsMarker : Random.bytes(nonceBytes)
   }
 
   /// Returns whether the challenge offers TLS.
   static func offersTLS(_ challenge: [UInt8]) -> Bool {
-    challenge.suffix(offer.count) == offer[...]
+    challenge.suffix(tlsMarker.count) == tlsMarker[...]
   }
 
   static func challenge(nonce: [UInt8]) -> [UInt8] {
@@ -105,7 +105,7 @@ enum PeerHandshake {
     writer.u16(version)
     writer.raw(nonce)
     writer.raw(fields)
-    writer.raw(secret.code("dial", nonces, fields))
+    writer.raw(secret.mac("dial", nonces, fields))
     return (writer.bytes, nonces)
   }
 
@@ -120,10 +120,10 @@ enum PeerHandshake {
     let from = NodeID(try reader.u64())
     let to = NodeID(try reader.u64())
     let handshake = try reader.blob32(limit: handshakeBytesMax)
-    let code = try reader.raw(codeBytes)
+    let mac = try reader.raw(macBytes)
     try reader.finish()
     let fields = fields(from: from, to: to, handshake: handshake)
-    let known = secrets.first { ConstantTime.equal(code, $0.code("dial", nonces, fields)) }
+    let known = secrets.first { ConstantTime.equal(mac, $0.mac("dial", nonces, fields)) }
     guard let known else { throw PeerError("it does not know the cluster secret") }
     return Call(from: from, to: to, nonces: nonces, handshake: handshake, secret: known)
   }
@@ -134,19 +134,19 @@ enum PeerHandshake {
     var writer = ByteWriter(capacity: 64 + handshake.count)
     writer.u8(1)
     writer.blob32(handshake)
-    writer.raw(call.secret.code("accept", call.nonces, fields))
+    writer.raw(call.secret.mac("accept", call.nonces, fields))
     return writer.bytes
   }
 
   /// Encodes a rejection, sent only to authenticated callers. The hello lists the acceptor's peers
   /// so that the caller can reach the leader, which must see it before an operator can add it.
-  static func refusal(_ reason: String, _ call: Call, handshake: [UInt8]) -> [UInt8] {
+  static func rejection(_ reason: String, _ call: Call, handshake: [UInt8]) -> [UInt8] {
     let fields = fields(from: call.from, to: call.to, handshake: handshake)
     var writer = ByteWriter(capacity: 600 + handshake.count)
     writer.u8(0)
     writer.text(String(decoding: reason.utf8.prefix(500), as: UTF8.self))
     writer.blob32(handshake)
-    writer.raw(call.secret.code("refuse", call.nonces, fields))
+    writer.raw(call.secret.mac("refuse", call.nonces, fields))
     return writer.bytes
   }
 
@@ -159,13 +159,13 @@ enum PeerHandshake {
     let reason = isWelcome ? "" : try reader.text()
     if !isWelcome, reader.left == 0 { throw PeerRejection(reason: reason) }
     let handshake = try reader.blob32(limit: handshakeBytesMax)
-    let code = try reader.raw(codeBytes)
+    let mac = try reader.raw(macBytes)
     try reader.finish()
     let fields = fields(from: from, to: to, handshake: handshake)
-    guard ConstantTime.equal(code, secret.code(isWelcome ? "accept" : "refuse", nonces, fields))
+    guard ConstantTime.equal(mac, secret.mac(isWelcome ? "accept" : "refuse", nonces, fields))
     else { throw PeerError("it does not know the cluster secret") }
     guard isWelcome else {
-      throw PeerRejection(reason: reason, said: try PeerIntroduction(decoding: handshake))
+      throw PeerRejection(reason: reason, introduction: try PeerIntroduction(decoding: handshake))
     }
     return handshake
   }

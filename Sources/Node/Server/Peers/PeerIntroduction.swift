@@ -74,7 +74,7 @@ struct PeerIntroduction {
   private static func address(_ reader: inout ByteReader) throws -> NodeAddress {
     let text = try reader.text()
     guard let address = NodeAddress(text) else {
-      throw PeerError("'\(StderrLog.escaped(text))' is not host:port")
+      throw PeerError("'\(LogLine.escaped(text))' is not host:port")
     }
     return address
   }

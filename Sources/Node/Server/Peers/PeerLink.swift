@@ -89,12 +89,12 @@ final class PeerLink {
       }
       .connect(host: peer.address.host, port: peer.address.port)
       .whenFailure { error in
-        bound.value.logFailure("cannot connect: \(Self.plain(error))")
+        bound.value.logFailure("cannot connect: \(Self.describe(error))")
         bound.value.redial()
       }
   }
 
-  private static func plain(_ error: any Error) -> String {
+  private static func describe(_ error: any Error) -> String {
     guard let connection = error as? NIOConnectionError else { return "\(error)" }
     guard let first = connection.connectionErrors.first?.error else { return "no such host" }
     return (first as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(first)"
@@ -110,7 +110,7 @@ final class PeerLink {
     backoff = min(backoff * 2, Self.backoffMax)
   }
 
-  func ready(_ channel: any Channel, _ said: PeerIntroduction) {
+  func ready(_ channel: any Channel, _ introduction: PeerIntroduction) {
     self.channel = channel
     backoff = Self.backoffMin
     lastFailure = ""
@@ -119,7 +119,7 @@ final class PeerLink {
       held = []
       return send(waiting)
     }
-    network.learn(PeerAddress(id: peer.id, address: said.address), book: said.book)
+    network.learn(PeerAddress(id: peer.id, address: introduction.address), book: introduction.book)
     network.connected.withLock { _ = $0.insert(peer.id) }
     let isEncrypted =
       (try? channel.pipeline.syncOperations.handler(type: NIOSSLClientHandler.self)) != nil

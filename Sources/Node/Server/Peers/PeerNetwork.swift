@@ -34,8 +34,8 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   private var pending: [any Channel] = []
   private var nextConnection: UInt64 = 1
   private var server: (any Channel)?
-  private var lastRefusal: [NodeID: String] = [:]
-  private var unprovenLog = UnprovenPeerLog()
+  private var lastRejection: [NodeID: String] = [:]
+  private var unauthenticatedLog = UnauthenticatedPeerLog()
   /// Which nodes this one can send to; readable from any thread.
   let connected = Mutex<Set<NodeID>>([])
   /// The last known address of each node; readable from any thread.
@@ -46,7 +46,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     self.context = context
     self.own = PeerAddress(id: context.id, address: own)
     book = PeerDirectory(own: context.id, configured: others)
-    follow()
+    syncLinks()
   }
 
   /// Binds the listener. Blocking; before the loop is busy.
@@ -72,7 +72,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     nextConnection += 1
     let pipeline = channel.pipeline.syncOperations
     if let tls = context.tls {
-      try pipeline.addHandler(TLSGate(takesPlain: true) { tls.certificate.accepting })
+      try pipeline.addHandler(TLSGate(allowsPlaintext: true) { tls.certificate.accepting })
     }
     try pipeline.addHandlers([ByteToMessageHandler(decoder), handler])
   }
@@ -113,12 +113,12 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   private func change(_ body: (inout PeerDirectory<NodeAddress>) -> Void) {
     let before = book
     body(&book)
-    if book != before { follow() }
+    if book != before { syncLinks() }
   }
 
   /// Matches the links to the address book. A dropped peer's inbound connection is closed too, so
   /// that it reconnects and learns why it is rejected.
-  private func follow() {
+  private func syncLinks() {
     for (id, link) in links where !book.isDialled(id) {
       link.stop()
       links[id] = nil
@@ -172,7 +172,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   func connection(of node: NodeID) -> UInt64? { inbound[node]?.connection }
 
   func accepted(_ node: NodeID, _ channel: any Channel, _ connection: UInt64) {
-    lastRefusal[node] = nil
+    lastRejection[node] = nil
     if let old = inbound.updateValue((channel, connection), forKey: node) {
       old.channel.close(promise: nil)
     }
@@ -191,14 +191,16 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   func forgetPending(_ channel: any Channel) { pending.removeAll { $0 === channel } }
 
   /// Logs a rejection unless it repeats the previous reason.
-  func logRefusal(of node: NodeID, _ reason: String) {
-    guard lastRefusal.updateValue(reason, forKey: node) != reason else { return }
+  func logRejection(of node: NodeID, _ reason: String) {
+    guard lastRejection.updateValue(reason, forKey: node) != reason else { return }
     context.log.warning("refused node \(node): \(reason)")
   }
 
   /// Logs a protocol violation. Rate limited, because anyone can connect.
-  func logUnproven(_ address: SocketAddress?, _ error: any Error) {
-    guard unprovenLog.mayName(address?.ipAddress ?? "", SystemClock.monotonic()) else { return }
+  func logUnauthenticated(_ address: SocketAddress?, _ error: any Error) {
+    guard unauthenticatedLog.shouldLog(address?.ipAddress ?? "", SystemClock.monotonic()) else {
+      return
+    }
     let place = address?.description ?? "unknown"
     context.log.info("peer connection from \(place) closed: \(error)")
   }

@@ -12,10 +12,10 @@ import Synchronization
 /// The certificate for new connections. Thread-safe.
 final class CertificateReloader: Sendable {
   /// The polling interval in microseconds.
-  private static let pause: Int64 = 1_000_000
+  private static let interval: Int64 = 1_000_000
 
   /// The `stat` results of both files, used to detect changes.
-  private struct Stamp: Equatable {
+  private struct FileState: Equatable {
     private var numbers: [Int] = []
 
     init(_ files: TLSFiles) {
@@ -33,16 +33,16 @@ final class CertificateReloader: Sendable {
     }
   }
 
-  private enum Call {
+  private enum Event {
     case reload, stop
   }
 
   private let files: TLSFiles
   private let log: Logger
-  private let queue = Inbox<Call>(capacity: 1)
+  private let queue = Inbox<Event>(capacity: 1)
   private let current: Mutex<ServerCertificate>
   private let failed = Atomic<Bool>(false)
-  private let first: Stamp
+  private let first: FileState
 
   /// Loads the certificate and key. Blocking.
   ///
@@ -51,11 +51,12 @@ final class CertificateReloader: Sendable {
     self.files = files
     self.log = log
     // Taken before loading, so that a concurrent change triggers a reload.
-    first = Stamp(files)
+    first = FileState(files)
     let certificate = try ServerCertificate(files)
     current = Mutex(certificate)
-    if let flaw = certificate.flaw(at: Self.now) {
-      log.warning("the TLS certificate \(files.certificate) \(flaw): clients will reject it")
+    if let validityProblem = certificate.validityProblem(at: Self.now) {
+      log.warning(
+        "the TLS certificate \(files.certificate) \(validityProblem): clients will reject it")
     }
   }
 
@@ -70,17 +71,17 @@ final class CertificateReloader: Sendable {
 
   /// Runs until `stop`.
   func run() {
-    var calls: [Call] = []
+    var events: [Event] = []
     var (loaded, last) = (first, first)
     while true {
-      queue.take(into: &calls, until: SystemClock.monotonic() + Self.pause)
-      if calls.contains(.stop) { return }
-      let isAsked = !calls.isEmpty
-      calls.removeAll()
-      let seen = Stamp(files)
+      queue.take(into: &events, until: SystemClock.monotonic() + Self.interval)
+      if events.contains(.stop) { return }
+      let isRequested = !events.isEmpty
+      events.removeAll()
+      let seen = FileState(files)
       // The two files are rarely replaced atomically, so wait until both are stable for one
       // interval.
-      if isAsked || seen == last && seen != loaded {
+      if isRequested || seen == last && seen != loaded {
         loaded = seen
         load()
       }
@@ -98,12 +99,14 @@ final class CertificateReloader: Sendable {
     do throws(SettingError) {
       let new = try ServerCertificate(files)
       let now = Self.now
-      if let flaw = new.flaw(at: now), current.withLock({ $0.flaw(at: now) }) == nil {
-        throw SettingError("the TLS certificate \(files.certificate) \(flaw)")
+      if let validityProblem = new.validityProblem(at: now),
+        current.withLock({ $0.validityProblem(at: now) }) == nil
+      {
+        throw SettingError("the TLS certificate \(files.certificate) \(validityProblem)")
       }
       current.withLock { $0 = new }
       failed.store(false, ordering: .relaxed)
-      let end = StderrLog.timestamp(new.end * 1_000_000).prefix(10)
+      let end = LogLine.timestamp(new.end * 1_000_000).prefix(10)
       log.notice("new connections use the reloaded TLS certificate, which expires on \(end)")
     } catch {
       failed.store(true, ordering: .relaxed)

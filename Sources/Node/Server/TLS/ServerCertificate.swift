@@ -41,13 +41,13 @@ struct ServerCertificate: Sendable {
   }
 
   /// Returns why clients would reject the certificate at `now` (seconds since 1970), if they would.
-  func flaw(at now: Int64) -> String? {
+  func validityProblem(at now: Int64) -> String? {
     if now >= end { return "expired on \(Self.day(end))" }
     return now < begin ? "is not valid until \(Self.day(begin))" : nil
   }
 
   private static func day(_ seconds: Int64) -> String {
-    String(StderrLog.timestamp(seconds * 1_000_000).prefix(10))
+    String(LogLine.timestamp(seconds * 1_000_000).prefix(10))
   }
 
   private static func chain(_ path: String) throws(SettingError) -> [NIOSSLCertificate] {
@@ -60,7 +60,7 @@ struct ServerCertificate: Sendable {
   }
 
   private static func key(_ path: String) throws(SettingError) -> NIOSSLPrivateKey {
-    let text = try SmallFile.readOwnText(path, what: "TLS key")
+    let text = try SmallFile.readPrivateText(path, what: "TLS key")
     guard let key = try? NIOSSLPrivateKey(bytes: text.bytes, format: .pem) else {
       throw SettingError("the TLS key \(path) contains no private key in unencrypted PEM format")
     }

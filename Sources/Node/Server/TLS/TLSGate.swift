@@ -1,7 +1,7 @@
 // Detects whether a connection starts with TLS. Other connections are rejected with a plain HTTP
 // error or passed through.
 //
-// Invariant: unless `takesPlain` is set, later handlers never see unencrypted input.
+// Invariant: unless `allowsPlaintext` is set, later handlers never see unencrypted input.
 // Not here: certificates (CertificateReloader), the preceding PROXY header (ProxyGate).
 
 import NIOCore
@@ -16,22 +16,22 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
   /// The first byte of a TLS connection: the handshake record type.
   static let handshake: UInt8 = 22
 
-  private let takesPlain: Bool
+  private let allowsPlaintext: Bool
   private let context: () -> NIOSSLContext
-  private var isRefused = false
+  private var isRejected = false
 
   /// - Parameters:
-  ///   - takesPlain: whether connections without TLS are allowed.
+  ///   - allowsPlaintext: whether connections without TLS are allowed.
   ///   - context: called when the client starts TLS, which may be long after it connects.
-  init(takesPlain: Bool = false, _ context: @escaping () -> NIOSSLContext) {
-    self.takesPlain = takesPlain
+  init(allowsPlaintext: Bool = false, _ context: @escaping () -> NIOSSLContext) {
+    self.allowsPlaintext = allowsPlaintext
     self.context = context
   }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let buffer = Self.unwrapInboundIn(data)
-    guard !isRefused, let first = buffer.readableBytesView.first else { return }
-    guard first == Self.handshake || takesPlain else { return refuse(context) }
+    guard !isRejected, let first = buffer.readableBytesView.first else { return }
+    guard first == Self.handshake || allowsPlaintext else { return reject(context) }
     let pipeline = context.pipeline.syncOperations
     if first == Self.handshake {
       do {
@@ -47,8 +47,8 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
   }
 
   /// Sends an unencrypted HTTP error and closes the connection.
-  private func refuse(_ context: ChannelHandlerContext) {
-    isRefused = true
+  private func reject(_ context: ChannelHandlerContext) {
+    isRejected = true
     let body = #"{"code":-1000,"msg":"This port speaks TLS: use https:// or wss://."}"#
     let text =
       "HTTP/1.1 400 Bad Request\r\nContent-Type: application/json\r\n"

@@ -42,11 +42,11 @@ struct WebFile {
   /// Returns the response to a request with the given headers.
   ///
   /// - Parameter isSecure: whether the exchange is served only over TLS, which enables HSTS.
-  /// - Parameter mayBeKept: whether the URL includes a content hash and can be cached forever.
-  func answer(_ request: HTTPHeaders, _ isSecure: Bool, mayBeKept: Bool) -> HTTPResponse {
+  /// - Parameter isImmutable: whether the URL includes a content hash and can be cached forever.
+  func response(to request: HTTPHeaders, _ isSecure: Bool, isImmutable: Bool) -> HTTPResponse {
     var headers = [
       ("Content-Type", type), ("ETag", tag),
-      ("Cache-Control", mayBeKept ? "public, max-age=31536000, immutable" : "no-cache"),
+      ("Cache-Control", isImmutable ? "public, max-age=31536000, immutable" : "no-cache"),
       ("Vary", "Accept-Encoding"), ("Content-Security-Policy", Self.policy),
       ("X-Content-Type-Options", "nosniff"), ("Referrer-Policy", "no-referrer"),
       ("Cross-Origin-Opener-Policy", "same-origin"),
@@ -58,7 +58,7 @@ struct WebFile {
     if known.contains(where: { $0 == tag || $0 == "W/" + tag || $0 == "*" }) {
       return HTTPResponse(status: 304, headers: headers, body: [])
     }
-    guard !compressed.isEmpty, Compression.isTaken(request) else {
+    guard !compressed.isEmpty, Compression.acceptsGzip(request) else {
       return HTTPResponse(status: 200, headers: headers, body: bytes)
     }
     headers.append(("Content-Encoding", "gzip"))

@@ -25,7 +25,7 @@ final class WebSite: Sendable {
     /// The file served at `/`.
     var entry: String { self == .customers ? "index.html" : "operator.html" }
 
-    func mayHave(_ name: String) -> Bool { self == .operators || !name.contains("operator") }
+    func mayAccess(_ name: String) -> Bool { self == .operators || !name.contains("operator") }
 
     /// The page's entry script.
     var main: String { self == .customers ? "js/main.js" : "js/operator/main.js" }
@@ -68,7 +68,7 @@ final class WebSite: Sendable {
     self.audience = audience
     isSecure = login == .secure
     folder = settings.folder
-    let own = contents.filter { audience.mayHave($0.key) }
+    let own = contents.filter { audience.mayAccess($0.key) }
     let scripts = Self.imported(by: audience.main, in: own)
     files = Dictionary(
       uniqueKeysWithValues: own.map {
@@ -78,21 +78,25 @@ final class WebSite: Sendable {
   }
 
   /// Returns the response, or `nil` if the request is not for the web interface.
-  func answer(_ head: HTTPRequestHead, path: String) -> HTTPResponse? {
+  func response(to head: HTTPRequestHead, path: String) -> HTTPResponse? {
     guard path == "/" || path.hasPrefix("/web/") || path == "/castle/v1/web",
       head.method == .GET || head.method == .HEAD
     else { return nil }
-    if path == "/" { return file(audience.entry)?.answer(head.headers, isSecure, mayBeKept: false) }
-    if path == "/castle/v1/web" { return about.answer(head.headers, isSecure, mayBeKept: false) }
+    if path == "/" {
+      return file(audience.entry)?.response(to: head.headers, isSecure, isImmutable: false)
+    }
+    if path == "/castle/v1/web" {
+      return about.response(to: head.headers, isSecure, isImmutable: false)
+    }
     let name = path.dropFirst("/web/".count)
     if name == Self.boot {
-      return file(Self.boot)?.answer(head.headers, isSecure, mayBeKept: false)
+      return file(Self.boot)?.response(to: head.headers, isSecure, isImmutable: false)
     }
     guard name.hasPrefix(build + "/"), let file = file(String(name.dropFirst(build.count + 1)))
     else {
       return WebFile.missing
     }
-    return file.answer(head.headers, isSecure, mayBeKept: folder == nil)
+    return file.response(to: head.headers, isSecure, isImmutable: folder == nil)
   }
 
   private func file(_ name: String) -> WebFile? {
@@ -100,7 +104,7 @@ final class WebSite: Sendable {
     let isPlain = name.split(separator: "/", omittingEmptySubsequences: false).allSatisfy {
       !$0.isEmpty && !$0.hasPrefix(".")
     }
-    guard isPlain, audience.mayHave(name),
+    guard isPlain, audience.mayAccess(name),
       let bytes = try? SmallFile.read("\(folder)/\(name)", what: "page")
     else { return nil }
     return WebFile(name, name == audience.entry ? Self.complete(bytes, build, []) : bytes)

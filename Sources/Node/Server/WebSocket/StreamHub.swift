@@ -149,10 +149,10 @@ final class StreamHub {
   }
 
   /// Closes the connections subscribed to streams that lost messages.
-  func cut(_ lost: Set<StreamKey>) {
+  func disconnectSubscribers(of lost: Set<StreamKey>) {
     for key in lost {
       guard let all = subscribers[key] else { continue }
-      for connection in Array(all.values) { connection.cutForLoad() }
+      for connection in Array(all.values) { connection.disconnectForOverload() }
     }
   }
 
@@ -169,6 +169,6 @@ final class StreamHub {
 
   /// Closes every connection after its pending requests complete.
   func closeAll(reason: String) {
-    for connection in Array(connections.values) { connection.leave(reason: reason) }
+    for connection in Array(connections.values) { connection.closeWhenIdle(reason: reason) }
   }
 }

@@ -12,7 +12,7 @@ extension ClientService {
   private static var activeMax: Int { 1_000 }
 
   /// Executes a subscription request and returns its response.
-  func answer(
+  func execute(
     _ request: UserDataRequest, _ users: UserDataStreams, unit: TimeUnit,
     on connection: WebSocketConnection
   ) -> Response {

@@ -15,12 +15,12 @@ final class UserDataStreams {
   private struct Listener {
     var subscription: UserDataSubscription
     /// Wraps an event in this API's message format.
-    let form: (UserDataPermit.Origin, [UInt8]) -> [UInt8]
+    let wrap: (UserDataPermit.Origin, [UInt8]) -> [UInt8]
     /// Whether a page request is pending.
-    var waits = false
+    var isPagePending = false
 
     func text(_ event: [UInt8]) -> [UInt8] {
-      subscription.permits.last.map { form($0.origin, event) } ?? event
+      subscription.permits.last.map { wrap($0.origin, event) } ?? event
     }
   }
 
@@ -49,20 +49,20 @@ final class UserDataStreams {
   var numbers: [Int] { listeners.keys.sorted() }
 
   /// Starts a subscription. Returns `false` if the account is already subscribed or a limit closed
-  /// the connection. `form` wraps each event for sending.
+  /// the connection. `wrap` wraps each event for sending.
   func begin(
     _ number: Int, _ subscription: UserDataSubscription, on connection: WebSocketConnection,
-    form: @escaping (UserDataPermit.Origin, [UInt8]) -> [UInt8]
+    wrap: @escaping (UserDataPermit.Origin, [UInt8]) -> [UInt8]
   ) -> Bool {
     guard !listeners.values.contains(where: { $0.subscription.account == subscription.account })
     else { return false }
-    listeners[number] = Listener(subscription: subscription, form: form)
+    listeners[number] = Listener(subscription: subscription, wrap: wrap)
     next = number + 1
     // Subscribe before reading the first page, so that no event is missed in between.
     guard connection.subscribe(subscription.streamKey) else { return false }
     // Revocations are published only for subscribed accounts, so one may have been missed since the caller's check.
     revokeEnded([number], on: connection)
-    ask(number, on: connection)
+    requestPage(number, on: connection)
     return true
   }
 
@@ -84,18 +84,18 @@ final class UserDataStreams {
   }
 
   /// Revokes the permits that match `isOver` and ends streams that have none left. Notifies the
-  /// client if `isTold`.
+  /// client if `notifiesClient`.
   func revoke(
-    _ some: [Int]? = nil, isTold: Bool = true, on connection: WebSocketConnection,
+    _ some: [Int]? = nil, notifiesClient: Bool = true, on connection: WebSocketConnection,
     _ isOver: (UserDataPermit) -> Bool
   ) {
     for number in some ?? numbers {
       guard var listener = listeners[number] else { continue }
       let gone = listener.subscription.revoke(isOver)
-      if isTold {
+      if notifiesClient {
         for origin in gone.map(\.origin) {
           let event = origin.ending(at: shared.clusterTime, listener.subscription.unit)
-          connection.send(listener.form(origin, event))
+          connection.send(listener.wrap(origin, event))
         }
       }
       let isOver = listener.subscription.permits.isEmpty
@@ -133,16 +133,16 @@ final class UserDataStreams {
       return connection.close(CloseCode.tryAgainLater, "This server is cut off from its cluster")
     }
     revokeEnded(numbers, on: connection)
-    for number in numbers { ask(number, on: connection) }
+    for number in numbers { requestPage(number, on: connection) }
   }
 
   // MARK: Pages
 
-  private func ask(_ number: Int, on connection: WebSocketConnection) {
-    guard let listener = listeners[number], listener.subscription.isBehind, !listener.waits,
+  private func requestPage(_ number: Int, on connection: WebSocketConnection) {
+    guard let listener = listeners[number], listener.subscription.isBehind, !listener.isPagePending,
       connection.isWritable
     else { return }
-    listeners[number]?.waits = true
+    listeners[number]?.isPagePending = true
     let slot = ReplySlot(connection: connection, number: Self.firstPage + UInt64(number))
     let page = Action.read(linearizable: true, answer: listener.subscription.nextPage)
     runner.run(page, slot, on: connection.loop) {}
@@ -151,11 +151,11 @@ final class UserDataStreams {
   /// Handles a replay page. If the position that the client requested is unavailable, the stream
   /// ends with an error. If the client merely fell behind, the connection is closed, because events
   /// must not be skipped.
-  func take(_ page: Response, _ request: UInt64, on connection: WebSocketConnection) {
+  func receivePage(_ page: Response, _ request: UInt64, on connection: WebSocketConnection) {
     let number = Int(request - Self.firstPage)
     guard var listener = listeners[number] else { return }
-    listeners[number]?.waits = false
-    listener.waits = false
+    listeners[number]?.isPagePending = false
+    listener.isPagePending = false
     // `sweep` retries after a transient error.
     if page.status >= 500 { return }
     do throws(UserDataSubscription.PageFailure) {
@@ -163,9 +163,9 @@ final class UserDataStreams {
       listeners[number] = listener
       // Pages are bounded, and the next one is requested only while the client keeps reading.
       for event in events { connection.send(listener.text(Array(event))) }
-      ask(number, on: connection)
+      requestPage(number, on: connection)
     } catch {
-      guard listener.subscription.isClaimed else { return connection.cutSlow() }
+      guard listener.subscription.isClaimed else { return connection.disconnectSlowClient() }
       connection.send(error.answer.body)
       end(number, on: connection)
     }

@@ -15,7 +15,7 @@ final class WebSocketAPISocket: WebSocketSession {
   private let client: ClientService
   let users: UserDataStreams
   /// The access log records of pending requests, by request number.
-  private var notes: [UInt64: AccessRecord] = [:]
+  private var records: [UInt64: AccessRecord] = [:]
 
   init(_ session: WebSocketAPISession, client: ClientService) {
     self.session = session
@@ -35,7 +35,7 @@ final class WebSocketAPISocket: WebSocketSession {
     let sender = session.sender
     checkLogon(on: connection)
     let number = session.begin(request)
-    if connection.loop.requests.isOn { notes[number] = note(request) }
+    if connection.loop.requests.isOn { records[number] = accessRecord(request) }
     let reply = ReplySlot(
       connection: connection, number: number, times: connection.loop.metrics.requestTimes)
     client.handle(request, of: sender, reply, on: connection.loop)
@@ -49,27 +49,29 @@ final class WebSocketAPISocket: WebSocketSession {
   }
 
   /// Creates an access log record with the request's method and the connection's path.
-  private func note(_ request: WebSocketRequest) -> AccessRecord {
+  private func accessRecord(_ request: WebSocketRequest) -> AccessRecord {
     AccessRecord(
       method: request.method.isEmpty ? "-" : String(request.method.prefix(100)), path: "/ws-api/v3",
       address: session.sender.address, apiKey: request.apiKey ?? session.sender.apiKey)
   }
 
-  func name(_ number: UInt64, _ request: RequestID) { notes[number]?.request = request }
+  func setRequestID(_ number: UInt64, _ request: RequestID) { records[number]?.request = request }
 
   /// Control frames are not rate limited on this API.
   func receivedControlFrame(on connection: WebSocketConnection) {}
 
-  func answer(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection) {
-    if number >= UserDataStreams.firstPage { return users.take(answer, number, on: connection) }
+  func respond(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection) {
+    if number >= UserDataStreams.firstPage {
+      return users.receivePage(answer, number, on: connection)
+    }
     // This node may have applied the revocation only while the request waited for the log.
     if answer.status == 401 { checkLogon(on: connection) }
     var answer = answer
     if answer.status == 200, let request = session.userData(number) {
-      answer = client.answer(request, users, unit: session.sender.unit, on: connection)
+      answer = client.execute(request, users, unit: session.sender.unit, on: connection)
     }
-    if let note = notes.removeValue(forKey: number) {
-      connection.loop.requests.end(note, answer.status)
+    if let record = records.removeValue(forKey: number) {
+      connection.loop.requests.record(record, answer.status)
     }
     session.hasUserData = !users.numbers.isEmpty
     if let text = client.finish(answer, number, of: &session) {

@@ -14,9 +14,9 @@ import Schema
 /// Limits of WebSocket connections. Times in microseconds.
 enum WebSocketLimits {
   static let bufferedBytes = 1 << 20
-  static let pingEvery: Int64 = 20_000_000
-  static let pongWithin: Int64 = 60_000_000
-  static let life: Int64 = 24 * 3_600_000_000
+  static let pingInterval: Int64 = 20_000_000
+  static let pongTimeout: Int64 = 60_000_000
+  static let lifetime: Int64 = 24 * 3_600_000_000
   static let connectionsPerLoop = 8192
   /// Subscription limits per node and per address.
   static let subscriptions = 200_000
@@ -54,8 +54,8 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   private var context: ChannelHandlerContext?
   private var state = State.open
   private var reader = FrameReader()
-  private var isTaking = false
-  private var readHeld = false
+  private var isProcessing = false
+  private var isReadPending = false
   private let opened = SystemClock.monotonic()
   private var lastPing: Int64
   private var lastPong: Int64
@@ -124,12 +124,12 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   /// Sends pings, and closes the connection after a pong timeout or 24 hours.
   func sweep(now: Int64) {
     guard !isClosing else { return }
-    if now - opened > WebSocketLimits.life { return leave(reason: "24 hours are over") }
+    if now - opened > WebSocketLimits.lifetime { return closeWhenIdle(reason: "24 hours are over") }
     session.sweep(on: self)
-    if lastPing > lastPong, now - lastPong > WebSocketLimits.pongWithin {
-      return cut(CloseCode.policy, "No pong")
+    if lastPing > lastPong, now - lastPong > WebSocketLimits.pongTimeout {
+      return disconnect(CloseCode.policy, "No pong")
     }
-    if now - lastPing >= WebSocketLimits.pingEvery {
+    if now - lastPing >= WebSocketLimits.pingInterval {
       lastPing = now
       pingPayload = Array(String(SystemClock.wall() / 1000).utf8)
       write(.ping, pingPayload)
@@ -143,11 +143,11 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
       return context.close(promise: nil)
     }
     bytes.withUnsafeReadableBytes { reader.append($0) }
-    takeMessages()
+    processMessages()
   }
 
   /// Whether reading is paused.
-  private var isHolding: Bool {
+  private var isPaused: Bool {
     switch state {
     case .open: session.isFull || context?.channel.isWritable == false
     case .leaving: true
@@ -155,19 +155,19 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     }
   }
 
-  private func takeMessages() {
-    guard !isTaking else { return }
-    isTaking = true
-    while !isHolding, let message = reader.next() {
-      if isClosing { closed(message) } else { take(message) }
+  private func processMessages() {
+    guard !isProcessing else { return }
+    isProcessing = true
+    while !isPaused, let message = reader.next() {
+      if isClosing { closed(message) } else { process(message) }
     }
-    isTaking = false
-    guard readHeld, !isHolding, let context else { return }
-    readHeld = false
+    isProcessing = false
+    guard isReadPending, !isPaused, let context else { return }
+    isReadPending = false
     context.read()
   }
 
-  private func take(_ message: FrameReader.Message) {
+  private func process(_ message: FrameReader.Message) {
     switch message {
     case .text(let text): session.receive(text, on: self)
     case .ping(let payload):
@@ -198,11 +198,11 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
 
   /// Reads from the socket only while reading is not paused.
   func read(context: ChannelHandlerContext) {
-    if isHolding { readHeld = true } else { context.read() }
+    if isPaused { isReadPending = true } else { context.read() }
   }
 
   func channelWritabilityChanged(context: ChannelHandlerContext) {
-    takeMessages()
+    processMessages()
     if isWritable, !isClosing { session.sweep(on: self) }
     context.fireChannelWritabilityChanged()
   }
@@ -210,16 +210,18 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   // MARK: Outbound
 
   /// Passes a response to the session.
-  func answer(_ number: UInt64, _ answer: Response) {
+  func respond(_ number: UInt64, _ answer: Response) {
     guard !isClosing else { return }
-    session.answer(number, answer, on: self)
+    session.respond(number, answer, on: self)
     if case .leaving(let reason) = state, !session.isBusy {
       return close(CloseCode.goingAway, reason)
     }
-    takeMessages()
+    processMessages()
   }
 
-  func name(_ number: UInt64, _ request: RequestID) { session.name(number, request) }
+  func setRequestID(_ number: UInt64, _ request: RequestID) {
+    session.setRequestID(number, request)
+  }
 
   /// Sends a text message.
   func send(_ text: [UInt8]) { write(.text, text) }
@@ -229,8 +231,8 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     guard !isClosing, let context else { return }
     // Flush first: unflushed data does not show that the client is slow.
     if !hasCapacity { flushIfNeeded() }
-    guard hasCapacity else { return cutSlow() }
-    passOn(context)
+    guard hasCapacity else { return disconnectSlowClient() }
+    writeOutgoing(context)
     context.write(Self.wrapOutboundOut(frame), promise: nil)
     flushLater()
   }
@@ -258,7 +260,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     loop.flushLater(self)
   }
 
-  private func passOn(_ context: ChannelHandlerContext) {
+  private func writeOutgoing(_ context: ChannelHandlerContext) {
     guard outgoing.readableBytes > 0 else { return }
     context.write(Self.wrapOutboundOut(outgoing), promise: nil)
     outgoing = ByteBuffer()
@@ -267,7 +269,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   func flushIfNeeded() {
     guard needsFlush, let context else { return }
     needsFlush = false
-    passOn(context)
+    writeOutgoing(context)
     context.flush()
   }
 
@@ -276,7 +278,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   /// Subscribes to a stream. At the subscription limit, closes the connection and returns `false`.
   @discardableResult func subscribe(_ key: StreamKey) -> Bool {
     if loop.streams.subscribe(self, key) { return true }
-    cut(CloseCode.tryAgainLater, "Too many subscriptions")
+    disconnect(CloseCode.tryAgainLater, "Too many subscriptions")
     return false
   }
 
@@ -285,25 +287,25 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   // MARK: Closing
 
   /// Closes the connection after a policy violation.
-  func cut(_ code: UInt16, _ reason: String) {
+  func disconnect(_ code: UInt16, _ reason: String) {
     loop.metrics.streams.cutPolicy.add()
     close(code, reason)
   }
 
   /// Closes the connection of a slow client whose missed messages cannot be replayed.
-  func cutSlow() {
+  func disconnectSlowClient() {
     loop.metrics.streams.cutSlow.add()
     close(CloseCode.policy, "Too slow")
   }
 
   /// Closes the connection because the node is overloaded and dropped messages for it.
-  func cutForLoad() {
+  func disconnectForOverload() {
     loop.metrics.streams.cutSlow.add()
     close(CloseCode.tryAgainLater, "This server is overloaded")
   }
 
   /// Stops accepting requests and closes the connection once the pending ones complete.
-  func leave(reason: String) {
+  func closeWhenIdle(reason: String) {
     guard isOpen else { return }
     guard session.isBusy else { return close(CloseCode.goingAway, reason) }
     state = .leaving(reason: reason)
@@ -314,7 +316,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
     guard !isClosing else { return }
     end()
     finish(ServerFrame.closing(code, reason)) { _ in }
-    takeMessages()
+    processMessages()
   }
 
   private func finish(_ payload: [UInt8], _ next: @escaping @Sendable (any Channel) -> Void) {

@@ -25,9 +25,9 @@ protocol WebSocketSession: AnyObject {
   /// Called for each ping or pong frame.
   func receivedControlFrame(on connection: WebSocketConnection)
   /// Accepts the response to request `number`.
-  func answer(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection)
+  func respond(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection)
   /// Records the id of the write that request `number` became, for the access log.
-  func name(_ number: UInt64, _ request: RequestID)
+  func setRequestID(_ number: UInt64, _ request: RequestID)
   /// Returns the frame to send for a stream message, or `nil` to skip it.
   func frame(of message: StreamFrames, on connection: WebSocketConnection) -> ByteBuffer?
   /// Checks for expired subscriptions. Called once a second.
@@ -37,7 +37,7 @@ protocol WebSocketSession: AnyObject {
 }
 
 extension WebSocketSession {
-  func name(_ number: UInt64, _ request: RequestID) {}
+  func setRequestID(_ number: UInt64, _ request: RequestID) {}
 }
 
 /// The frames of a stream message, each encoded once for all subscribers.
@@ -80,23 +80,23 @@ final class MarketStreams: WebSocketSession {
   }
 
   func receive(_ text: [UInt8], on connection: WebSocketConnection) {
-    obey(session.receive(text, time: SystemClock.monotonic()), connection)
+    execute(session.receive(text, time: SystemClock.monotonic()), connection)
   }
 
   func receivedControlFrame(on connection: WebSocketConnection) {
-    obey(session.receivedControlFrame(time: SystemClock.monotonic()), connection)
+    execute(session.receivedControlFrame(time: SystemClock.monotonic()), connection)
   }
 
-  private func obey(_ outputs: [StreamSession.Output], _ connection: WebSocketConnection) {
+  private func execute(_ outputs: [StreamSession.Output], _ connection: WebSocketConnection) {
     for output in outputs {
       switch output {
       case .subscribe(let key) where key.isListenKey: listen(key.name, on: connection)
       case .subscribe(let key): guard connection.subscribe(key) else { return }
       case .unsubscribe(let key) where key.isListenKey:
-        users.revoke(isTold: false, on: connection) { $0.origin == .listenKey(key.name) }
+        users.revoke(notifiesClient: false, on: connection) { $0.origin == .listenKey(key.name) }
       case .unsubscribe(let key): connection.unsubscribe(key)
       case .send(let text): connection.send(text)
-      case .close(let code, let reason): return connection.cut(code, reason)
+      case .close(let code, let reason): return connection.disconnect(code, reason)
       }
     }
   }
@@ -109,22 +109,22 @@ final class MarketStreams: WebSocketSession {
     guard let (account, permit) = client.permit(name, from: address) else {
       // Report an invalid key as expired, so that the client does not wait forever.
       let origin = UserDataPermit.Origin.listenKey(name)
-      return connection.send(form(origin, origin.ending(at: SystemClock.wall(), session.unit)))
+      return connection.send(wrap(origin, origin.ending(at: SystemClock.wall(), session.unit)))
     }
     if users.add(permit, to: account) { return }
     let user = UserDataSubscription(
       account: account, permit: permit, unit: session.unit, after: after)
-    _ = users.begin(users.next, user, on: connection) { [unowned self] in form($0, $1) }
+    _ = users.begin(users.next, user, on: connection) { [unowned self] in wrap($0, $1) }
   }
 
-  private func form(_ origin: UserDataPermit.Origin, _ event: [UInt8]) -> [UInt8] {
+  private func wrap(_ origin: UserDataPermit.Origin, _ event: [UInt8]) -> [UInt8] {
     guard session.combined, case .listenKey(let name) = origin else { return event }
     return StreamMessage(key: StreamKey(name: name, unit: session.unit), payload: event).combined()
   }
 
   /// Replay pages are the only asynchronous responses in this session.
-  func answer(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection) {
-    users.take(answer, number, on: connection)
+  func respond(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection) {
+    users.receivePage(answer, number, on: connection)
   }
 
   func frame(of message: StreamFrames, on connection: WebSocketConnection) -> ByteBuffer? {

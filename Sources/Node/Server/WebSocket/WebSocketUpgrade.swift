@@ -12,14 +12,14 @@ struct WebSocketUpgrade: Sendable {
   enum Verdict {
     /// `accept`: the value of `Sec-WebSocket-Accept`.
     case accepted(any WebSocketSession, accept: String)
-    case refused(Response)
+    case rejected(Response)
   }
 
   let client: ClientService
   let shared: NodeShared
 
   /// Evaluates a request. Returns `nil` if it is not an upgrade to a WebSocket endpoint.
-  func judge(
+  func evaluate(
     _ head: HTTPRequestHead, path: String, query: [UInt8], from address: ClientAddress,
     _ permit: ConnectionPermit, on loop: LoopState
   ) -> Verdict? {
@@ -34,21 +34,24 @@ struct WebSocketUpgrade: Sendable {
       else { return nil }
       session = found
     } catch {
-      return .refused(.error(error))
+      return .rejected(.error(error))
     }
-    if let refusal = Self.refusal(of: head) { return .refused(refusal) }
+    if let rejection = Self.rejection(of: head) { return .rejected(rejection) }
     guard let key = head.headers.first(name: "sec-websocket-key"),
       let accept = ServerFrame.accept(key: key)
     else {
-      return .refused(.error(APIError(400, -1000, "Sec-WebSocket-Key must be 16 bytes in base64.")))
+      return .rejected(
+        .error(APIError(400, -1000, "Sec-WebSocket-Key must be 16 bytes in base64.")))
     }
-    guard shared.showsMarket.load(ordering: .relaxed) else { return .refused(ServiceReply.behind) }
+    guard shared.showsMarket.load(ordering: .relaxed) else {
+      return .rejected(ServiceReply.catchingUp)
+    }
     // A WebSocket belongs to a single client even if a proxy opened the connection.
-    guard loop.streams.count < WebSocketLimits.connectionsPerLoop, permit.belong(to: address),
+    guard loop.streams.count < WebSocketLimits.connectionsPerLoop, permit.attribute(to: address),
       client.admitSocket(of: permit.address), permit.becomeStream()
     else {
       loop.metrics.streams.cutPolicy.add()
-      return .refused(ServiceReply.tooManyConnections)
+      return .rejected(ServiceReply.tooManyConnections)
     }
     return .accepted(session, accept: accept)
   }
@@ -68,7 +71,7 @@ struct WebSocketUpgrade: Sendable {
       client: client, address: address)
   }
 
-  private static func refusal(of head: HTTPRequestHead) -> Response? {
+  private static func rejection(of head: HTTPRequestHead) -> Response? {
     guard head.method == .GET else {
       return .error(APIError(405, -1020, "A WebSocket upgrade requires GET."))
     }

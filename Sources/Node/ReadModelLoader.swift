@@ -9,7 +9,7 @@ import Schema
 import Storage
 
 /// Loads the publisher's initial state in the background.
-final class ReadSide: @unchecked Sendable {  // `result` is read after its writer has ended
+final class ReadModelLoader: @unchecked Sendable {  // `result` is read after its writer has ended
   private var result: Result<(buffer: StoreBuffer, model: ReadModel), any Error>?
   private var thread: WorkerThread?
 

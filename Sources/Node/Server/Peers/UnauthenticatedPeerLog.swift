@@ -5,19 +5,21 @@
 // Not here: the message (PeerConnections), rejections of authenticated peers (PeerNetwork).
 
 /// The addresses logged recently.
-struct UnprovenPeerLog {
+struct UnauthenticatedPeerLog {
   private static let addressesMax = 64
   /// Microseconds.
-  private static let pause: Int64 = 60_000_000
-  private var named: [String: Int64] = [:]
+  private static let interval: Int64 = 60_000_000
+  private var lastLogged: [String: Int64] = [:]
 
   /// Returns whether `address` may be logged, and if so records it. `now` is in monotonic
   /// microseconds.
-  mutating func mayName(_ address: String, _ now: Int64) -> Bool {
-    if let last = named[address], now - last < Self.pause { return false }
-    if named.count >= Self.addressesMax { named = named.filter { now - $0.value < Self.pause } }
-    guard named.count < Self.addressesMax else { return false }
-    named[address] = now
+  mutating func shouldLog(_ address: String, _ now: Int64) -> Bool {
+    if let last = lastLogged[address], now - last < Self.interval { return false }
+    if lastLogged.count >= Self.addressesMax {
+      lastLogged = lastLogged.filter { now - $0.value < Self.interval }
+    }
+    guard lastLogged.count < Self.addressesMax else { return false }
+    lastLogged[address] = now
     return true
   }
 }

@@ -9,9 +9,9 @@ import Raft
 import Storage
 
 /// The background scrubber. Runs on the helper thread.
-struct Scrub {
+struct Scrubber {
   /// The interval between steps, in microseconds.
-  static let pause: Int64 = 1_000_000
+  static let interval: Int64 = 1_000_000
   private static let bytes = 256 << 10
 
   private let log: LogStore
@@ -20,7 +20,7 @@ struct Scrub {
   private var segments = LogScrubCursor()
   private var rows = StateScrubCursor()
   /// Whether corruption has been reported, which ends scrubbing.
-  private var isOver = false
+  private var isFinished = false
 
   init(log: LogStore, state: StateStore, shared: NodeShared) {
     self.log = log
@@ -30,7 +30,7 @@ struct Scrub {
 
   /// Checks the next portion of the log and the store.
   mutating func step() {
-    guard !isOver else { return }
+    guard !isFinished else { return }
     shared.metrics.scrubbedBytes.add(UInt64(Self.bytes))
     if let damage = log.scrub(&segments, bytes: Self.bytes).first {
       shared.log.error("the log is damaged (\(damage)); restarting to repair it")
@@ -55,7 +55,7 @@ struct Scrub {
       shared.log.error("the state store is damaged (\(damage)); restarting without it")
       return restart()
     }
-    isOver = true
+    isFinished = true
     shared.log.error(
       """
       the state store is damaged (\(damage)), and no other node has a copy: after a stop, this node needs \
@@ -64,7 +64,7 @@ struct Scrub {
   }
 
   private mutating func restart() {
-    isOver = true
+    isFinished = true
     Restart.request()
   }
 }

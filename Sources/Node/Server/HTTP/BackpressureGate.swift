@@ -7,7 +7,7 @@
 import NIOCore
 
 /// The first handler of an HTTP pipeline.
-final class ArrivalGate: ChannelInboundHandler, RemovableChannelHandler {
+final class BackpressureGate: ChannelInboundHandler, RemovableChannelHandler {
   typealias InboundIn = ByteBuffer
   typealias InboundOut = ByteBuffer
 
@@ -17,7 +17,7 @@ final class ArrivalGate: ChannelInboundHandler, RemovableChannelHandler {
   private var context: ChannelHandlerContext?
   private var waiting = CircularBuffer<ByteBuffer>()
   /// The client has half-closed. The event is forwarded after the last buffered byte.
-  private var endWaits = false
+  private var isEndOfInputPending = false
 
   init(_ connection: HTTPConnection) { self.connection = connection }
 
@@ -34,7 +34,7 @@ final class ArrivalGate: ChannelInboundHandler, RemovableChannelHandler {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     connection.bytesArrived()
     waiting.append(Self.unwrapInboundIn(data))
-    while !connection.isHolding, let slice = next() {
+    while !connection.isPaused, let slice = next() {
       context.fireChannelRead(Self.wrapInboundOut(slice))
     }
   }
@@ -43,13 +43,13 @@ final class ArrivalGate: ChannelInboundHandler, RemovableChannelHandler {
     guard event as? ChannelEvent == .inputClosed else {
       return context.fireUserInboundEventTriggered(event)
     }
-    endWaits = true
-    tellEnd()
+    isEndOfInputPending = true
+    forwardEndOfInput()
   }
 
-  private func tellEnd() {
-    guard endWaits, waiting.isEmpty, let context else { return }
-    endWaits = false
+  private func forwardEndOfInput() {
+    guard isEndOfInputPending, waiting.isEmpty, let context else { return }
+    isEndOfInputPending = false
     context.fireUserInboundEventTriggered(ChannelEvent.inputClosed)
   }
 
@@ -58,12 +58,12 @@ final class ArrivalGate: ChannelInboundHandler, RemovableChannelHandler {
     guard let context, let slice = next() else { return false }
     context.fireChannelRead(Self.wrapInboundOut(slice))
     context.fireChannelReadComplete()
-    tellEnd()
+    forwardEndOfInput()
     return true
   }
 
   private func next() -> ByteBuffer? {
-    if connection.isRefused { waiting.removeAll() }
+    if connection.isRejected { waiting.removeAll() }
     while !waiting.isEmpty {
       let first = waiting.startIndex
       let length = min(Self.slice, waiting[first].readableBytes)
@@ -81,7 +81,7 @@ final class ArrivalGate: ChannelInboundHandler, RemovableChannelHandler {
     context: ChannelHandlerContext, removalToken: ChannelHandlerContext.RemovalToken
   ) {
     while let slice = next() { context.fireChannelRead(Self.wrapInboundOut(slice)) }
-    tellEnd()
+    forwardEndOfInput()
     context.leavePipeline(removalToken: removalToken)
   }
 }
