@@ -74,7 +74,7 @@ struct NodeFiles {
     }
     var (store, recovered) = try openLog(directory, settings, reserve, marker, log)
     if storeCorruption == nil, marker.applied.index < recovered.base.index {
-      storeCorruption = "the state store ends at \(marker.applied), and the log begins after it"
+      storeCorruption = "the state store ends at \(marker.applied), before the start of the log"
     }
     if storeCorruption == nil {
       recovered = try store.fit(to: marker.applied)

@@ -38,7 +38,7 @@ struct NodePorts {
     certificate: CertificateReloader?
   ) throws -> NodePorts {
     guard var api = AdminAPI(token: settings.adminToken) else {
-      preconditionFailure("the settings were not checked")
+      preconditionFailure("the settings were not validated")
     }
     let peers = PeerNetwork(
       loop: loops[0].loop,
@@ -116,15 +116,15 @@ struct NodePorts {
   }
 
   private static func bind<Bound>(
-    _ what: String, _ address: NodeAddress, _ body: (NodeAddress) throws -> Bound
+    _ name: String, _ address: NodeAddress, _ body: (NodeAddress) throws -> Bound
   ) throws -> Bound {
     do {
       return try body(address)
     } catch let error as IOError {
       let reason = String(cString: strerror(error.errnoCode))
-      throw SettingError("cannot listen for \(what)s on \(address): \(reason)")
+      throw SettingError("cannot open the \(name) port \(address): \(reason)")
     } catch {
-      throw SettingError("cannot listen for \(what)s on \(address): \(error)")
+      throw SettingError("cannot open the \(name) port \(address): \(error)")
     }
   }
 

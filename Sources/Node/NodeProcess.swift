@@ -1,4 +1,4 @@
-// Assembles a node, starts it and shuts it down gracefully.
+// Assembles a node, starts it and performs its graceful shutdown.
 //
 //   start:  files -> replica -> ports -> threads -> peers
 //   stop:   transfer leadership -> stop accepting -> drain -> core -> disk -> publisher -> flush

@@ -18,7 +18,7 @@ final class ReadModelLoader: @unchecked Sendable {  // `result` is read after it
   init(
     _ state: StateStore, _ marker: AppliedMarker, eventDays: Int, accounts: AccountRegister
   ) {
-    thread = WorkerThread.start("read side") { [self] in
+    thread = WorkerThread.start("model loader") { [self] in
       let applied = marker.applied.index.value
       let buffer = StoreBuffer(state, writtenUpTo: applied)
       result = Result {

@@ -1,4 +1,4 @@
-// Reloads the settings on SIGHUP and applies those that need no restart.
+// Hot reload: rereads the configuration on SIGHUP and applies the settings that need no restart.
 //
 // Invariant: invalid settings are logged and change nothing.
 // Not here: the list of reloadable settings (SettingName), certificates (CertificateReloader).

@@ -1,4 +1,4 @@
-// Handles the signals that stop or restart the process.
+// Handles the signals for graceful shutdown (SIGTERM, SIGINT), restart and hot reload (SIGHUP).
 //
 // Invariants:
 //   * one thread receives all signals and no stop signal is lost: one that arrives after the last

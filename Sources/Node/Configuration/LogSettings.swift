@@ -31,7 +31,7 @@ struct LogSettings {
   private static func isJSON(_ sources: SettingSources) throws(SettingError) -> Bool {
     guard let value = sources[.logFormat] else { return false }
     guard ["text", "json"].contains(value.text) else {
-      throw SettingError("\(value.origin): '\(value.text)' is neither text nor json")
+      throw SettingError("\(value.origin): '\(value.text)' is not a log format (text, json)")
     }
     return value.text == "json"
   }

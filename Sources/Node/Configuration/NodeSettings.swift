@@ -160,7 +160,7 @@ struct NodeSettings {
     return token
   }
 
-  /// - Parameter placeholder: the placeholder used when `config check` validates a partial file.
+  /// - Parameter placeholder: the value used when `config check` validates a partial file.
   private static func required(
     _ name: SettingName, _ sources: SettingSources, orElse placeholder: String? = nil
   ) throws(SettingError) -> SettingValue {
@@ -178,7 +178,7 @@ struct NodeSettings {
     let first = sources[.peers]?.text.prefix { $0 != "=" }
     let value = try required(.id, sources, orElse: first.map { String($0) } ?? "1")
     guard let number = UInt64(value.text), number > 0 else {
-      throw SettingError("\(value.origin): '\(value.text)' is not a node id (a number above 0)")
+      throw SettingError("\(value.origin): '\(value.text)' is not a node id (a positive integer)")
     }
     return NodeID(number)
   }
@@ -212,11 +212,11 @@ struct NodeSettings {
       else { throw SettingError("\(value.origin): '\(item)' is not id=host:port") }
       found.append(PeerAddress(id: NodeID(number), address: address))
     }
-    guard Set(found.map(\.id)).count == found.count else {
-      throw SettingError("\(value.origin): a node id is given twice")
+    if let id = firstDuplicate(found.map(\.id)) {
+      throw SettingError("\(value.origin): node id \(id) is given twice")
     }
-    guard Set(found.map(\.address)).count == found.count else {
-      throw SettingError("\(value.origin): an address is given twice")
+    if let address = firstDuplicate(found.map(\.address)) {
+      throw SettingError("\(value.origin): address \(address) is given twice")
     }
     guard found.count <= Configuration.votersMax else {
       throw SettingError("\(value.origin): at most \(Configuration.votersMax) nodes are allowed")
@@ -226,6 +226,11 @@ struct NodeSettings {
       throw SettingError("\(value.origin): node \(id) (--id) is not among the peers")
     }
     return found.sorted { $0.id < $1.id }
+  }
+
+  private static func firstDuplicate<Item: Hashable>(_ items: [Item]) -> Item? {
+    var seen: Set<Item> = []
+    return items.first { !seen.insert($0).inserted }
   }
 
   private static func zone(_ sources: SettingSources) throws(SettingError) -> String {

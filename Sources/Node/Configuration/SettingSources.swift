@@ -2,7 +2,7 @@
 //
 // Invariant: a setting has the same name everywhere: `--data-dir`, `EXNODE_DATA_DIR`, `data-dir =
 // ...`.
-// Not here: validation (NodeSettings), file syntax (Wire's SettingLine).
+// Not here: validation (NodeSettings), file syntax (Support's SettingLine).
 
 import Glibc
 import Support

@@ -1,6 +1,6 @@
 // Reads configuration and secret files, enforcing a size limit and, for secrets, file permissions.
 //
-// Not here: text decoding (Wire's PlainText), the data directory (Storage).
+// Not here: text decoding (Support's PlainText), the data directory (Storage).
 
 import Glibc
 import Support

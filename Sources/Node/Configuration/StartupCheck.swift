@@ -26,7 +26,7 @@ struct StartupCheck {
       guard let other = listeners[..<index].first(where: listener.overlaps) else { continue }
       let message =
         "--\(other.setting.rawValue) \(other.address) and --\(listener.setting.rawValue) "
-        + "\(listener.address) use the same port; give each its own"
+        + "\(listener.address) use the same port; change one of them"
       let isGiven = settings.sources[listener.setting] != nil
       found.append((isGiven ? listener.setting : other.setting, SettingError(message)))
     }

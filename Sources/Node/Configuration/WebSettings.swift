@@ -23,7 +23,7 @@ struct WebSettings {
   init(_ sources: SettingSources) throws(SettingError) {
     if let value = sources[.web] {
       guard ["on", "off"].contains(value.text) else {
-        throw SettingError("\(value.origin): '\(value.text)' is neither on nor off")
+        throw SettingError("\(value.origin): '\(value.text)' is not valid; use 'on' or 'off'")
       }
       isOn = value.text == "on"
     }

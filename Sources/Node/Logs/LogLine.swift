@@ -73,7 +73,7 @@ enum LogLine {
     return writer.bytes
   }
 
-  /// Control characters (line ends among them) become `\xNN`; the text is cut at 2000 bytes.
+  /// Truncates the text to 2000 bytes and escapes control characters, including newlines, as `\xNN`.
   static func escaped(_ text: String) -> String {
     var out: [UInt8] = []
     let digits = Array("0123456789abcdef".utf8)
@@ -87,7 +87,7 @@ enum LogLine {
     return String(decoding: out, as: UTF8.self)
   }
 
-  /// ISO 8601 with milliseconds, in UTC.
+  /// Formats microseconds since 1970 as ISO 8601 in UTC, with milliseconds.
   static func timestamp(_ micros: Int64) -> String {
     var seconds = time_t(micros / 1_000_000)
     var parts = tm()

@@ -54,7 +54,7 @@ final class ArchiveThreads: Sendable {
   func fetch(_ block: ArchiveBlock, for query: Query) {
     guard destination != nil else {
       reportFailure(
-        "a query needs old history from an archive, and this node has no --history-archive")
+        "a query needs archived history, but this node has no --history-archive")
       return reject(query, ServiceReply.archiveUnavailable)
     }
     guard query.blocksMissed < Self.blocksMax else {
@@ -85,7 +85,7 @@ final class ArchiveThreads: Sendable {
     guard let destination else { return }
     // The event loop has already reported the timeout to the client.
     guard SystemClock.monotonic() < query.until else {
-      return reportFailure("a query for old history timed out waiting for the archive")
+      return reportFailure("a history query timed out waiting for the archive")
     }
     var bucket = destination.bucket
     bucket.timeoutSeconds = Self.fetchTimeout
@@ -94,13 +94,13 @@ final class ArchiveThreads: Sendable {
     do {
       if !cache.has(block) {
         let bytes = try bucket.read(key, at: block.offset, count: block.length)
-        guard let bytes else { throw BucketFailure("the archive lacks the object \(key)") }
+        guard let bytes else { throw BucketFailure("the archive has no object \(key)") }
         try cache.keep(block, bytes)
         shared.metrics.archive.fetched.add()
       }
       if !queues.publisher.offer(.query(query)) { reject(query, ServiceReply.overloaded) }
     } catch {
-      reportFailure("old history cannot be fetched: \(error)")
+      reportFailure("cannot fetch archived history: \(error)")
       reject(query, ServiceReply.archiveUnavailable)
     }
   }

@@ -2,7 +2,7 @@
 //
 // Invariants: only the leader sends notifications. It records its progress in the log every
 // `progressInterval` records, so a leader change repeats at most that many, with the same Message-ID.
-// Not here: email texts (Gateway's Notices), sending (MailThread).
+// Not here: email texts (CustomerAPI's Notices), sending (MailThread).
 
 import CustomerAPI
 import Gateway

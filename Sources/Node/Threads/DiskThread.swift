@@ -1,4 +1,4 @@
-// Makes log writes durable. Writes that queue during one sync are committed as the next group.
+// Makes log writes durable with group commit: writes that queue during one fsync form the next group.
 //
 // Invariants: groups are written in order. A failed write or sync exits the process, because the
 // disk's contents are then unknown. A full disk is detected before writing, and the thread waits
@@ -226,7 +226,7 @@ struct HelperThread: Sendable {
       guard fetch.after < base.index else {
         // The segment is corrupt. Without a repair the follower would wait forever.
         shared.log.error(
-          "cannot read entries for node \(fetch.follower) (\(error)); restarting to repair its log"
+          "cannot read entries for node \(fetch.follower) (\(error)); restarting to repair the log"
         )
         return Restart.request()
       }
@@ -249,7 +249,7 @@ struct HelperThread: Sendable {
       return .entries(page.encoded)
     } catch {
       shared.log.error("cannot read entries for an operator (\(error))")
-      return .ended(.refused("this node cannot read its log; ask another one"))
+      return .ended(.refused("this node cannot read its log; try another node"))
     }
   }
 

@@ -1,8 +1,8 @@
 // Sends the node's emails one at a time.
 //
 // Invariants: only this thread blocks on the mail server; without one, nothing is sent.
-// Not here: notifications from the audit log (AuditMailer), queueing and retries (Gateway's Outbox),
-// email texts (Gateway's MailComposer).
+// Not here: notifications from the audit log (AuditMailer), queueing and retries (CustomerAPI's Outbox),
+// email texts (CustomerAPI's MailComposer).
 
 import CustomerAPI
 import Gateway

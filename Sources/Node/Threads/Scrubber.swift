@@ -1,5 +1,5 @@
-// Slowly rereads old log segments and the state store, to find corruption while other nodes can
-// still repair it.
+// Background scrubbing: slowly rereads old log segments and the state store, to find corruption
+// while other nodes can still repair it.
 //
 // Invariant: it requests at most one restart. Start-up then repairs the log or fetches a peer's
 // state.

@@ -216,7 +216,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       }
       return bytes
     } catch {
-      shared.log.error("a snapshot cannot be read: \(error)")
+      shared.log.error("cannot read a snapshot: \(error)")
       return nil
     }
   }
@@ -235,7 +235,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     let snapshot = try snapshots.make(of: files.state) { rows in
       let summary = try StateSummary(of: rows)
       guard !summary.marker.genesisHash.isEmpty else {
-        throw SettingError("nothing is stored yet")
+        throw SettingError("the state store is still empty")
       }
       return SnapshotContents(summary)
     }
@@ -246,7 +246,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
     shared.metrics.snapshots.bytes.add(UInt64(snapshot.manifest.bytes))
     shared.metrics.snapshots.microseconds.add(UInt64(took))
     shared.log.notice(
-      "snapshot of index \(snapshot.applied.index): \(snapshot.manifest.bytes) bytes, \(took / 1000) ms"
+      "created a snapshot at index \(snapshot.applied.index): \(snapshot.manifest.bytes) bytes, \(took / 1000) ms"
     )
     return snapshot
   }
@@ -338,7 +338,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
       return failInstall("\(error)")
     }
     let took = (SystemClock.monotonic() - state.since) / 1000
-    shared.log.notice("the snapshot is installed after \(took) ms; restarting to load it")
+    shared.log.notice("installed the snapshot in \(took) ms; restarting to load it")
     incoming = nil
     history = nil
     Restart.request()
@@ -357,7 +357,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   }
 
   private func failInstall(_ reason: String) {
-    shared.log.error("the snapshot cannot be installed: \(reason)")
+    shared.log.error("cannot install the snapshot: \(reason)")
     incoming = nil
     report(.installFailed)
   }

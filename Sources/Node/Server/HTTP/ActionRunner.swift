@@ -14,7 +14,7 @@ struct ActionRunner: Sendable {
   let queues: NodeQueues
   let metrics: Metrics
 
-  /// Runs `action` and responds through `reply`. After a barrier, `retry` retries the request.
+  /// Runs `action` and responds through `reply`. `retry` is called after a barrier.
   func run(
     _ action: Action, _ reply: ReplySlot, on loop: LoopState, retry: @escaping () -> Void
   ) {
@@ -101,7 +101,7 @@ struct ActionRunner: Sendable {
       orElse: .response(ticket, ServiceReply.overloaded))
   }
 
-  /// Submits the audit record `record`, then runs `control` once its outcome is known.
+  /// Submits an audit record, then runs `control` once its outcome is known.
   func run(
     _ control: ControlRequest, after record: Request, _ reply: ReplySlot, on loop: LoopState
   ) {

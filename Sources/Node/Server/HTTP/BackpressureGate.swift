@@ -1,4 +1,5 @@
-// Feeds the HTTP decoder in slices, and only while the connection can accept more requests.
+// HTTP backpressure: feeds the decoder in slices, and only while the connection can accept more
+// requests.
 //
 // A 64 KiB read can hold thousands of requests, which are much larger once decoded. Buffering raw
 // bytes is cheap, and bounded because the socket is not read while any are buffered.

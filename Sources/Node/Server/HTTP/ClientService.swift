@@ -1,6 +1,6 @@
 // Handles requests on the client port.
 //
-// Not here: API semantics (Gateway's RESTAPI and WebSocketAPI).
+// Not here: API semantics (BinanceAPI, CustomerAPI), CORS (BinanceAPI's CrossOrigin).
 
 import BinanceAPI
 import CustomerAPI

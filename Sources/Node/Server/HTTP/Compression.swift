@@ -1,4 +1,4 @@
-// Compresses large query responses with gzip if the client accepts it.
+// HTTP compression: gzips large query responses if the Accept-Encoding header allows it.
 //
 // Invariants: compression runs on its own thread, so it never delays an order. The queue is short;
 // when it is full, responses are sent uncompressed.

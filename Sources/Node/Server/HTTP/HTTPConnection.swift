@@ -1,4 +1,4 @@
-// One HTTP/1.1 connection. Assembles requests and sends the responses in request order.
+// One HTTP/1.1 connection. Handles keep-alive and pipelining, and responds in request order.
 //
 // Invariants: `slots` holds the pending requests, oldest first, at most `HTTPLimits.pipelined` plus
 // one rejection. A response is sent only after all earlier ones. Parts decoded while the connection
@@ -76,7 +76,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   private var isReadPending = false
   private var isReading = false
   private var isResuming = false
-  /// Whether back-pressure has paused the current request since its timer started.
+  /// Whether backpressure has paused the current request since its timer started.
   private var wasPaused = false
 
   /// When the first byte of the current request arrived; `nil` between requests.
@@ -414,7 +414,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     context.fireChannelReadComplete()
   }
 
-  // MARK: Back-pressure
+  // MARK: Backpressure
 
   /// Reads from the socket only while more requests can be accepted.
   func read(context: ChannelHandlerContext) {
@@ -435,7 +435,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
       moved = !isPaused && gate?.forward() == true
     }
     isResuming = false
-    // Restart the request timer only after back-pressure, which is not the client's fault.
+    // Restart the request timer only after backpressure, which is not the client's fault.
     if isPaused {
       wasPaused = true
     } else if wasPaused {

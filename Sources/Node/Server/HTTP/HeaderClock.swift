@@ -1,5 +1,5 @@
 // Caches the value of the `Date` header for one second.
-// Not here: date formatting (Gateway's CivilTime).
+// Not here: date formatting (Support's CivilTime).
 
 import Support
 

@@ -1,4 +1,4 @@
-// Per-address rate limiters, shared by all event loops.
+// Rate limiting per IP address, shared by all event loops.
 //
 // An address may have connections on several loops, so the counters cannot be per loop. Sharding by
 // address keeps lock contention low.

@@ -235,7 +235,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   /// Closes all streams because this node no longer has current data. Thread-safe.
   func endStreams() {
     loop.execute { [self] in
-      self.streams.closeAll(reason: "This server no longer follows the market")
+      self.streams.closeAll(reason: "Market data is unavailable on this server")
     }
   }
 

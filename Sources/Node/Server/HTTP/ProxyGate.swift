@@ -1,4 +1,5 @@
-// Strips the PROXY header from a trusted load balancer's connection and reports the client address.
+// The PROXY protocol (versions 1 and 2): strips the header from a trusted load balancer's
+// connection and reports the client address.
 //
 // Invariant: installed only for trusted proxies; input without a header passes through unchanged.
 // Not here: parsing the header and deciding trust (Gateway's TrustedProxies).

@@ -107,10 +107,12 @@ final class AcceptedPeer: ChannelInboundHandler {
         call: payload, nonce: nonce, fingerprint: fingerprint, secrets: peers.secrets)
       network?.forgetPending(context.channel)
       if let tls = peers.tls, fingerprint.isEmpty, tls.isRequired() {
-        return reject("it calls without TLS: its version is too old", call, context)
+        return reject(
+          "it connected without TLS, which this cluster requires: upgrade it", call, context)
       }
       guard call.to == peers.id else {
-        return reject("this is node \(peers.id), you called node \(call.to)", call, context)
+        return reject(
+          "this address belongs to node \(peers.id), not to node \(call.to)", call, context)
       }
       introduction = try PeerIntroduction(decoding: call.handshake)
     } catch {
@@ -257,7 +259,7 @@ final class DialledPeer: ChannelInboundHandler {
       guard let tls = peers.tls else { return try call(payload, [], context) }
       if PeerHandshake.offersTLS(payload) { return try secure(payload, tls, context) }
       guard !tls.isRequired() else {
-        throw PeerError("it does not support TLS: its version is too old")
+        throw PeerError("it does not support TLS, which this cluster requires: upgrade it")
       }
       try call(payload, [], context)
     case .securing: throw PeerError("it sent unencrypted data during the TLS handshake")
@@ -325,7 +327,7 @@ final class DialledPeer: ChannelInboundHandler {
     _ introduction: PeerIntroduction, _ reason: String?, _ context: ChannelHandlerContext
   ) {
     guard case .awaitingAdmission = state else { return }
-    if let reason { return fail(PeerError("this node refuses it: \(reason)"), context) }
+    if let reason { return fail(PeerError("this node rejected it: \(reason)"), context) }
     timeout?.cancel()
     state = .open
     link?.ready(context.channel, introduction)

@@ -21,7 +21,7 @@ enum PeerFrame {
 
   /// Appends a frame around `payload`.
   static func append(_ payload: [UInt8], to buffer: inout ByteBuffer) {
-    precondition(payload.count <= payloadBytesMax, "a peer message above 4 MiB")
+    precondition(payload.count <= payloadBytesMax, "a peer message exceeds 4 MiB")
     buffer.writeInteger(UInt32(payload.count))
     buffer.writeInteger(CRC32C.of(payload))
     buffer.writeBytes(payload)

@@ -30,7 +30,7 @@ struct PeerRejection: Error, CustomStringConvertible {
   /// The peer's authenticated introduction; `nil` from older versions, which send none.
   var introduction: PeerIntroduction?
 
-  var description: String { "it refuses us: \(reason)" }
+  var description: String { "it rejected this node: \(reason)" }
 }
 
 /// Computes MACs over handshake fields.
@@ -179,11 +179,13 @@ enum PeerHandshake {
   }
 
   private static func checkStart(_ reader: inout ByteReader) throws {
-    guard try reader.u32() == magic else { throw PeerError("it does not speak our protocol") }
+    guard try reader.u32() == magic else {
+      throw PeerError("it does not use the Castle peer protocol")
+    }
     let other = try reader.u16()
     guard other == version else {
       throw PeerError(
-        "it speaks version \(other) of the peer protocol, this node version \(version)")
+        "it uses peer protocol version \(other), but this node uses version \(version)")
     }
   }
 }

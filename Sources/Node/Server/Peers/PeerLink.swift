@@ -123,7 +123,7 @@ final class PeerLink {
     network.connected.withLock { _ = $0.insert(peer.id) }
     let isEncrypted =
       (try? channel.pipeline.syncOperations.handler(type: NIOSSLClientHandler.self)) != nil
-    let way = isEncrypted ? "by TLS" : "in plain"
+    let way = isEncrypted ? "by TLS" : "in plain text"
     context.log.info("connected to node \(peer.id) \(way) at \(peer.address)")
   }
 
@@ -132,7 +132,7 @@ final class PeerLink {
       channel = nil
       if lane == .bulk { return closedForBulk() }
       network.connected.withLock { _ = $0.remove(peer.id) }
-      if !stopped { context.log.info("connection to node \(peer.id) ended") }
+      if !stopped { context.log.info("connection to node \(peer.id) closed") }
     } else {
       failures += 1
     }
@@ -186,7 +186,8 @@ final class PeerLink {
     // Bulk senders retry on their own.
     guard lane == .consensus else { return }
     if dropped == 1 || dropped.isMultiple(of: 10_000) {
-      context.log.warning("node \(peer.id) reads too slowly, \(dropped) messages dropped so far")
+      context.log.warning(
+        "node \(peer.id) is reading too slowly; \(dropped) messages have been dropped")
     }
   }
 

@@ -193,7 +193,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   /// Logs a rejection unless it repeats the previous reason.
   func logRejection(of node: NodeID, _ reason: String) {
     guard lastRejection.updateValue(reason, forKey: node) != reason else { return }
-    context.log.warning("refused node \(node): \(reason)")
+    context.log.warning("rejected node \(node): \(reason)")
   }
 
   /// Logs a protocol violation. Rate limited, because anyone can connect.

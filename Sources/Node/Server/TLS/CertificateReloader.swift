@@ -1,4 +1,4 @@
-// Holds the current TLS certificate and reloads it when its files change.
+// Holds the current TLS certificate and hot reloads it when its files change.
 //
 // Invariants: new connections use the latest valid certificate and open ones keep theirs. An
 // unusable certificate or key only produces a log line and a metric.

@@ -49,7 +49,7 @@ final class TLSGate: ChannelInboundHandler, RemovableChannelHandler {
   /// Sends an unencrypted HTTP error and closes the connection.
   private func reject(_ context: ChannelHandlerContext) {
     isRejected = true
-    let body = #"{"code":-1000,"msg":"This port speaks TLS: use https:// or wss://."}"#
+    let body = #"{"code":-1000,"msg":"This port requires TLS: use https:// or wss://."}"#
     let text =
       "HTTP/1.1 400 Bad Request\r\nContent-Type: application/json\r\n"
       + "Content-Length: \(body.utf8.count)\r\nConnection: close\r\n\r\n\(body)"

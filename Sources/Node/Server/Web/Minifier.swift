@@ -4,6 +4,7 @@
 // after code and no string spans lines (checked in Tests/Web/unit).
 // Not here: compression (WebFile).
 
+/// The minifier for the embedded JavaScript and CSS files.
 enum Minifier {
   /// Returns the source without comment lines, blank lines and indentation.
   static func of(_ source: [UInt8]) -> [UInt8] {

@@ -2,7 +2,7 @@
 //
 // Invariants: confined to its event loop; every subscription is also counted in the node's
 // `StreamFeed`.
-// Not here: frames (WebSocketConnection), payloads (Gateway).
+// Not here: frames (WebSocketConnection), payloads (BinanceAPI).
 
 import BinanceAPI
 import Synchronization

@@ -1,6 +1,6 @@
 // Renders each stream message once and hands it to the event loops.
 //
-// Not here: subscribers (StreamHub), message formats (Gateway).
+// Not here: subscribers (StreamHub), message formats (BinanceAPI).
 
 import BinanceAPI
 import Market

@@ -7,6 +7,7 @@
 import BinanceAPI
 import Synchronization
 
+/// A bounded queue of stream messages. Thread-safe.
 final class StreamQueue: Sendable {
   /// The queue's contents.
   struct Waiting {

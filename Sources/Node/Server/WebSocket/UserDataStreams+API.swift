@@ -1,6 +1,6 @@
 // The WebSocket API's `userDataStream.*` and `session.subscriptions` methods.
 //
-// Not here: signatures and response formats (Gateway), event delivery (UserDataStreams).
+// Not here: signatures and response formats (BinanceAPI), event delivery (UserDataStreams).
 
 import BinanceAPI
 import Gateway

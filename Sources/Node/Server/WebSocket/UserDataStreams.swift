@@ -3,7 +3,7 @@
 // Invariants: an account is subscribed at most once. Missed events are replayed in pages, and live
 // events resume only after the replay catches up. A stream ends with a notice when its last permit
 // ends, and gets no event that follows the revocation in the log.
-// Not here: event formats (Gateway's UserDataRenderer), authorisation (the sessions).
+// Not here: event formats (BinanceAPI's UserDataRenderer), authorisation (the sessions).
 
 import BinanceAPI
 import Gateway
@@ -49,7 +49,7 @@ final class UserDataStreams {
   var numbers: [Int] { listeners.keys.sorted() }
 
   /// Starts a subscription. Returns `false` if the account is already subscribed or a limit closed
-  /// the connection. `wrap` wraps each event for sending.
+  /// the connection. `wrap` formats each event for sending.
   func begin(
     _ number: Int, _ subscription: UserDataSubscription, on connection: WebSocketConnection,
     wrap: @escaping (UserDataPermit.Origin, [UInt8]) -> [UInt8]
@@ -130,7 +130,7 @@ final class UserDataStreams {
     // Without a leader this node cannot learn of revocations.
     let leaderless = SystemClock.monotonic() - shared.leaderKnownAt.load(ordering: .relaxed)
     guard leaderless < Self.leaderlessTimeout else {
-      return connection.close(CloseCode.tryAgainLater, "This server is cut off from its cluster")
+      return connection.close(CloseCode.tryAgainLater, "This server lost contact with its cluster")
     }
     revokeEnded(numbers, on: connection)
     for number in numbers { requestPage(number, on: connection) }

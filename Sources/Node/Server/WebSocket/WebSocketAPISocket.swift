@@ -1,7 +1,7 @@
 // A WebSocket API connection. Passes requests to the client service and sends responses as they
 // complete.
 //
-// Not here: ids, logon and response formats (Gateway's WebSocketAPISession), frames
+// Not here: ids, logon and response formats (BinanceAPI's WebSocketAPISession), frames
 // (WebSocketConnection).
 
 import BinanceAPI

@@ -1,4 +1,4 @@
-// One WebSocket connection: framing, pings, back-pressure and closing.
+// One WebSocket connection: framing, pings, backpressure and closing.
 //
 // Invariants: stream data is buffered up to `WebSocketLimits.bufferedBytes`; a slower client is
 // disconnected rather than sent a gap (user data is replayed from the store instead). Reading
@@ -124,10 +124,12 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   /// Sends pings, and closes the connection after a pong timeout or 24 hours.
   func sweep(now: Int64) {
     guard !isClosing else { return }
-    if now - opened > WebSocketLimits.lifetime { return closeWhenIdle(reason: "24 hours are over") }
+    if now - opened > WebSocketLimits.lifetime {
+      return closeWhenIdle(reason: "Connection reached the 24-hour limit")
+    }
     session.sweep(on: self)
     if lastPing > lastPong, now - lastPong > WebSocketLimits.pongTimeout {
-      return disconnect(CloseCode.policy, "No pong")
+      return disconnect(CloseCode.policy, "Pong timeout")
     }
     if now - lastPing >= WebSocketLimits.pingInterval {
       lastPing = now
@@ -295,7 +297,7 @@ final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
   /// Closes the connection of a slow client whose missed messages cannot be replayed.
   func disconnectSlowClient() {
     loop.metrics.streams.cutSlow.add()
-    close(CloseCode.policy, "Too slow")
+    close(CloseCode.policy, "Client is reading too slowly")
   }
 
   /// Closes the connection because the node is overloaded and dropped messages for it.
