@@ -53,7 +53,7 @@ struct ConfigCheck: ParsableCommand {
   }
 
   /// Removes invalid settings one by one, so that a single run reports all of them. Returns the remaining settings.
-  private static func validate(
+  static func validate(
     _ all: SettingSources, _ errors: inout [SettingError]
   ) -> NodeSettings? {
     var sources = all

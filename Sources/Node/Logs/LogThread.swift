@@ -1,7 +1,7 @@
 // Writes the access log and logs slow orders.
 //
 // Invariant: only this thread blocks if the access log's pipe or disk is slow.
-// Not here: collecting the records (RequestLog).
+// Not here: collecting the records (RequestLog), their fields (RequestLogFormat).
 
 import Glibc
 import Logging
@@ -52,7 +52,7 @@ final class LogThread: @unchecked Sendable {  // used by its own thread only, af
       for event in events {
         switch event {
         case .access(let record): add(record)
-        case .slow(let order): logSlowOrder(order)
+        case .slow(let order): shared.log.warning("\(order.message)", metadata: order.metadata)
         case .file(let next):
           write()
           file?.close()
@@ -99,50 +99,7 @@ final class LogThread: @unchecked Sendable {  // used by its own thread only, af
     let directory = shared.catalog.withLock { $0.directory }
     let account = record.apiKey.flatMap { directory.key(named: $0) }
       .flatMap { directory.account($0.account) }
-    var fields: [(String, String)] = [
-      ("address", record.address.ip?.description ?? "-"), ("method", Self.redacted(record.method)),
-      ("path", Self.redacted(record.path)), ("status", "\(record.status)"),
-      ("ms", Self.milliseconds(record.end - record.start)),
-    ]
-    if let account { fields.append(("account", account.name)) }
-    if let request = record.request { fields.append(("request", request.short)) }
-    lines += LogLine.access(time: record.time, fields)
+    lines += LogLine.access(time: record.time, record.fields(account: account?.name))
     count += 1
   }
-
-  /// Redacts path segments that may be credentials, such as listen keys: long ones that are not
-  /// stream or file names.
-  private static func redacted(_ path: String) -> String {
-    let words = path.prefix(200).split(separator: "/", omittingEmptySubsequences: false)
-    return words.map { word in
-      word.utf8.count > 30 && !word.contains("@") && !word.contains(".") ? "..." : String(word)
-    }.joined(separator: "/")
-  }
-
-  private func logSlowOrder(_ order: SlowOrder) {
-    let stages = order.stages
-    let ends = [
-      ("received", stages.received), ("forwarded", stages.logged), ("synced", stages.synced),
-      ("committed", stages.committed), ("applied", stages.applied), ("answered", order.end),
-    ]
-    var before = order.start
-    let parts = ends.map { name, end in
-      defer { before = end }
-      return "\(name) \(Self.milliseconds(end - before))"
-    }
-    var metadata: Logger.Metadata = [
-      "request": "\(stages.request.short)", "index": "\(stages.index)",
-    ]
-    if let id = order.order { metadata["order"] = "\(id.value)" }
-    shared.log.warning(
-      "slow order: \(Self.milliseconds(order.end - order.start)) ms (\(parts.joined(separator: ", ")))",
-      metadata: metadata)
-  }
-
-  private static func milliseconds(_ time: Int64) -> String { "\(Double(max(0, time)) / 1000)" }
-}
-
-extension RequestID {
-  /// A prefix long enough to distinguish requests.
-  fileprivate var short: String { Hex.encode(words.0) }
 }

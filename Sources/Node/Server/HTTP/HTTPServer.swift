@@ -118,7 +118,8 @@ struct HTTPServer {
     try overLimit.reject(channel)
   }
 
-  private static func configure(
+  /// Adds the handlers of an accepted connection to its pipeline.
+  static func configure(
     _ channel: any Channel, _ loop: LoopState, _ options: Options, _ permit: ConnectionPermit?,
     _ upgrade: WebSocketUpgrade?
   ) throws {
