@@ -26,7 +26,10 @@ final class StreamQueue: Sendable {
     waiting.withLock { waiting in
       let isFirst = waiting.messages.isEmpty && waiting.lost.isEmpty
       for message in messages {
-        guard waiting.bytes + message.payload.count <= Self.bytesMax else {
+        // After a loss, a smaller message that still fits would reach subscribers behind a gap.
+        guard waiting.bytes + message.payload.count <= Self.bytesMax,
+          !waiting.lost.contains(message.key)
+        else {
           waiting.lost.insert(message.key)
           continue
         }
