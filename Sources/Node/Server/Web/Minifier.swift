@@ -8,32 +8,36 @@
 enum Minifier {
   /// Returns the source without comment lines, blank lines and indentation.
   static func of(_ source: [UInt8]) -> [UInt8] {
-    var lean: [UInt8] = []
-    lean.reserveCapacity(source.count)
-    var isComment = false
+    var output: [UInt8] = []
+    output.reserveCapacity(source.count)
+    var isInComment = false
     for whole in source.split(separator: UInt8(ascii: "\n")) {
-      let line = whole.drop { $0 == UInt8(ascii: " ") }
-      if isComment {
-        isComment = !ends(line)
-        continue
+      var line = whole.drop(while: isBlank)
+      if isInComment {
+        guard let rest = textAfterComment(line) else { continue }
+        isInComment = false
+        line = rest
       }
       if line.isEmpty || line.starts(with: "//".utf8) { continue }
       if line.starts(with: "/*".utf8) {
-        if ends(line) { continue }
-        isComment = !contains(line)
-        if isComment { continue }
+        let rest = textAfterComment(line.dropFirst(2))
+        isInComment = rest == nil
+        guard rest?.isEmpty == false else { continue }
       }
-      lean += line
-      lean.append(UInt8(ascii: "\n"))
+      output += line
+      output.append(UInt8(ascii: "\n"))
     }
-    return lean
+    return output
   }
 
-  private static func ends(_ line: ArraySlice<UInt8>) -> Bool {
-    line.suffix(2).elementsEqual("*/".utf8)
+  /// Returns the text after the first `*/`, without leading blanks; `nil` if there is no `*/`.
+  private static func textAfterComment(_ line: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
+    line.indices.dropLast()
+      .first { line[$0] == UInt8(ascii: "*") && line[$0 + 1] == UInt8(ascii: "/") }
+      .map { line[($0 + 2)...].drop(while: isBlank) }
   }
 
-  private static func contains(_ line: ArraySlice<UInt8>) -> Bool {
-    zip(line, line.dropFirst()).contains { $0 == UInt8(ascii: "*") && $1 == UInt8(ascii: "/") }
+  private static func isBlank(_ byte: UInt8) -> Bool {
+    byte == UInt8(ascii: " ") || byte == UInt8(ascii: "\r")
   }
 }
