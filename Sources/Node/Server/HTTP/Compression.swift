@@ -27,7 +27,7 @@ enum Compression {
   /// Returns whether the client accepts gzip (RFC 9110, 12.5.3).
   static func acceptsGzip(_ headers: HTTPHeaders) -> Bool {
     headers[canonicalForm: "accept-encoding"].contains {
-      let parts = $0.lowercased().split { $0 == ";" || $0 == " " }
+      let parts = $0.lowercased().split { $0 == ";" || $0.isWhitespace }
       return parts.first == "gzip"
         && !parts.contains {
           $0.hasPrefix("q=0") && $0.dropFirst(2).allSatisfy { "0.".contains($0) }
