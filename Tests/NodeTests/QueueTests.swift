@@ -1,0 +1,104 @@
+// QueueTests: the queues between threads, stream subscriptions and pending requests.
+
+import BinanceAPI
+import Gateway
+import NIOEmbedded
+import Testing
+
+@testable import exnode
+
+@Suite struct StreamQueueTests {
+  private let trades = StreamKey(name: "btcusdt@trade", unit: .millisecond)
+  private let depth = StreamKey(name: "btcusdt@depth", unit: .millisecond)
+
+  private func message(_ key: StreamKey, bytes: Int) -> StreamMessage {
+    StreamMessage(key: key, payload: [UInt8](repeating: 0, count: bytes))
+  }
+
+  @Test func `the event loop is woken once per batch and gets messages in order`() {
+    let queue = StreamQueue()
+    #expect(queue.add([message(trades, bytes: 1)]))
+    #expect(!queue.add([message(depth, bytes: 2), message(trades, bytes: 3)]))
+    #expect(queue.take().messages.map(\.payload.count) == [1, 2, 3])
+    #expect(queue.add([message(trades, bytes: 1)]))
+  }
+
+  @Test func `a stream that lost a message gets no later one, so it has no gap`() {
+    let queue = StreamQueue()
+    _ = queue.add([message(trades, bytes: StreamQueue.bytesMax - 10), message(depth, bytes: 11)])
+    _ = queue.add([message(depth, bytes: 1), message(trades, bytes: 2)])
+    let full = queue.take()
+    #expect(full.lost == [depth])
+    #expect(full.messages.map(\.key) == [trades, trades])
+    _ = queue.add([message(depth, bytes: 11)])
+    #expect(queue.take().messages.map(\.key) == [depth])
+  }
+
+  @Test func `opposite subscription changes cancel out`() {
+    let feed = StreamFeed()
+    #expect(feed.add(trades, for: "a") && feed.add(trades, for: "b") && feed.add(depth, for: "a"))
+    feed.remove(depth, for: "a")
+    #expect(feed.takeChanges() == [trades: 2])
+    feed.remove(trades, for: "a")
+    #expect(feed.takeChanges() == [trades: -1])
+    #expect(feed.count == 1)
+  }
+
+  @Test func `subscriptions are limited per address`() {
+    let feed = StreamFeed()
+    for _ in 0..<WebSocketLimits.subscriptionsPerAddress { _ = feed.add(trades, for: "a") }
+    #expect(!feed.add(depth, for: "a"))
+    #expect(feed.add(depth, for: "b"))
+    feed.remove(trades, for: "a")
+    #expect(feed.add(depth, for: "a"))
+  }
+}
+
+@Suite struct PendingRequestTests {
+  private final class Sink: ResponseSink {
+    var statuses: [Int] = []
+
+    func respond(_ number: UInt64, _ answer: Response) { statuses.append(answer.status) }
+    func flushIfNeeded() {}
+  }
+
+  /// Runs `body` with the ticket of a pending read, and returns the statuses of its responses.
+  private func statuses(_ body: (LoopState, UInt64) -> Void) throws -> [Int] {
+    let events = EmbeddedEventLoop()
+    let loop = LoopState(
+      loop: events, index: 5, metrics: Metrics(), requests: RequestLog(), feed: StreamFeed())
+    let sink = Sink()
+    let ticket = try #require(loop.issue(.read(ReplySlot(connection: sink, number: 0))))
+    #expect(LoopState.index(of: ticket) == 5)
+    body(loop, ticket)
+    events.run()
+    #expect(loop.pendingRequests == 0)
+    return sink.statuses
+  }
+
+  @Test func `a request gets exactly one response`() throws {
+    let sent = try statuses { loop, ticket in
+      loop.deliver([.response(ticket, Response(body: [])), .readFailed(ticket)])
+    }
+    #expect(sent == [200])
+  }
+
+  @Test func `a shutdown fails pending requests and ignores their late results`() throws {
+    let sent = try statuses { loop, ticket in
+      loop.failPendingRequests()
+      loop.deliver([.response(ticket, Response(body: []))])
+    }
+    #expect(sent == [503])
+  }
+
+  @Test func `a full inbox rejects offered items but accepts posted ones`() {
+    let inbox = Inbox<Int>(capacity: 2)
+    #expect(inbox.offer(contentsOf: [1, 2, 3]) == 2)
+    #expect(!inbox.offer(4))
+    inbox.post(5)
+    var batch: [Int] = []
+    inbox.take(into: &batch, until: 0)
+    #expect(batch == [1, 2, 5])
+    #expect(inbox.offer(6))
+  }
+}

@@ -1,0 +1,109 @@
+// SettingSourcesTests: flags, environment variables and the configuration file, and their precedence.
+
+import ArgumentParser
+import Support
+import Testing
+
+@testable import exnode
+
+@Suite struct SettingSourcesTests {
+  private func merge(
+    flags: [SettingName: String] = [:], environment: [String: String] = [:], file: String = ""
+  ) throws -> SettingSources {
+    let text = try PlainText(utf8(file))
+    var environment = environment
+    environment["EXNODE_CONFIG"] = "node.conf"
+    return try SettingSources(flags: flags, environment: environment) { _ in text }
+  }
+
+  /// Returns the errors that `exnode config check` finds in a file.
+  private func check(_ file: String) throws -> [SettingError] {
+    var errors: [SettingError] = []
+    _ = ConfigCheck.validate(try parseSources(file), &errors)
+    return errors
+  }
+
+  @Test func `a flag overrides the environment, which overrides the file`() throws {
+    let sources = try merge(
+      flags: [.id: "1"], environment: ["EXNODE_ID": "2", "EXNODE_DATA_DIR": "/env"],
+      file: "id = 3\ndata-dir = /file\nzone = a")
+    #expect(sources[.id] == SettingValue(text: "1", origin: "--id"))
+    #expect(sources[.dataDirectory] == SettingValue(text: "/env", origin: "EXNODE_DATA_DIR"))
+    #expect(sources[.zone] == SettingValue(text: "a", origin: "node.conf line 3", line: 3))
+    #expect(sources[.priority] == nil)
+  }
+
+  @Test func `an empty variable counts as unset, but an empty flag overrides the file`() throws {
+    #expect(try merge(environment: ["EXNODE_ZONE": ""], file: "zone = a")[.zone]?.text == "a")
+    #expect(try merge(flags: [.zone: ""], file: "zone = a")[.zone]?.text == "")
+  }
+
+  @Test func `every setting has a flag of the same name`() throws {
+    for name in SettingName.allCases {
+      let flags = try NodeFlags.parse(["--" + name.rawValue, "value"])
+      #expect(flags.values == [name: "value"])
+    }
+  }
+
+  @Test func `a variable name is the flag in upper case with underscores`() {
+    #expect(SettingName.rawRequests.variable == "EXNODE_RAW_REQUESTS_PER_5_MINUTES")
+  }
+
+  @Test func `a file may have a byte-order mark, CRLF, comments and upper-case keys`() throws {
+    let sources = try merge(file: "\u{FEFF}# node 1\r\nDATA_DIR = \"/a b\"  # data\r\n")
+    #expect(sources[.dataDirectory]?.text == "/a b")
+  }
+
+  @Test(arguments: [
+    ("data-dri = x", "node.conf line 1: unknown setting 'data-dri'; did you mean 'data-dir'?"),
+    ("id = 1\nID = 2", "node.conf line 2: 'id' is given twice"),
+    ("\njust words", "node.conf line 2: expected 'key = value'"),
+    ("qqqqqqqq = 1\njust words", "node.conf line 1: unknown setting 'qqqqqqqq'"),
+  ])
+  func `the first invalid line is reported with its number`(file: String, message: String) {
+    #expect(errorMessage { try merge(file: file) } == message)
+  }
+
+  @Test func `a configuration file cannot include another`() {
+    let message = errorMessage { try merge(file: "config = other.conf") }
+    #expect(message?.contains("unknown setting 'config'") == true)
+  }
+
+  @Test func `a missing required setting is named with its flag and variable`() {
+    let message = errorMessage { try NodeSettings(try merge()) }
+    #expect(message == "--data-dir is missing (or EXNODE_DATA_DIR)")
+  }
+
+  @Test func `the configuration check reports every invalid setting with its line`() throws {
+    let errors = try check("priority = 256\nzone = a\nlog-level = loud\nclient-listen = nowhere")
+    #expect(errors.compactMap(\.line).sorted() == [1, 3, 4])
+    #expect(errors.count == 3)
+  }
+
+  @Test func `the configuration check omits errors that only follow from another`() throws {
+    let errors = try check("history-archive = bucket\nhistory-archive-mib = 5")
+    #expect(errors.map(\.line) == [1])
+  }
+
+  @Test func `the configuration check finds listeners that share a port`() throws {
+    let errors = try check("client-listen = 0.0.0.0:7081")
+    #expect(errors.count == 1)
+    #expect(errors.first?.description.contains("use the same port") == true)
+    #expect(try check("client-listen = 127.0.0.2:7081").isEmpty)
+    #expect(try check("client-listen = 127.0.0.1:0\nadmin-listen = 127.0.0.1:0").isEmpty)
+  }
+
+  @Test func `effective settings show each value with its source`() throws {
+    let lines = try parseSettings("priority = 7").effectiveLines
+    #expect(lines.contains("priority = 7  # node.conf line 1"))
+    #expect(lines.contains("events-days = 7  # default"))
+    #expect(lines.contains("# zone is not set"))
+    #expect(lines.contains("# data-dir is not set: pass it when starting the node"))
+  }
+
+  @Test func `effective settings are a valid configuration file with the same values`() throws {
+    let lines = try parseSettings("").effectiveLines
+    let again = try parseSettings(lines.joined(separator: "\n")).effectiveLines
+    #expect(again.map { $0.prefix { $0 != "#" } } == lines.map { $0.prefix { $0 != "#" } })
+  }
+}

@@ -1,0 +1,105 @@
+// WebTests: the minifier, file lookup and caching headers of the web interface.
+
+import Gateway
+import NIOHTTP1
+import Support
+import TestSupport
+import Testing
+
+@testable import exnode
+
+@Suite struct MinifierTests {
+  @Test(arguments: [
+    ("// note\n\n  a();\n", "a();\n"),
+    ("/** one line */\n/*\n * several\n */\na();", "a();\n"),
+    ("go('https://a.example'); // note", "go('https://a.example'); // note\n"),
+    ("/** @type {T} */ (a).b();", "/** @type {T} */ (a).b();\n"),
+    ("/* a */ b(); /* c */", "/* a */ b(); /* c */\n"),
+    ("/* a\n */ b();\nc();", "b();\nc();\n"),
+    ("/* a\n */ \nb();", "b();\n"),
+    ("/* a\r\n */\r\nb();\r\n", "b();\r\n"),
+    ("/*/ a\n */\nb();", "b();\n"),
+    ("", ""),
+  ])
+  func `comment lines and indentation are removed, and code is kept`(
+    source: String, expected: String
+  ) {
+    #expect(string(Minifier.of(utf8(source))) == expected)
+  }
+}
+
+@Suite struct WebSiteTests {
+  private let script = utf8(String(repeating: "a();\n", count: 100))
+
+  private func site(_ file: String = "", for audience: WebSite.Audience = .customers) throws
+    -> WebSite
+  {
+    try #require(WebSite(try parseSettings(file).web, for: audience, .loopback))
+  }
+
+  private func get(_ path: String, _ site: WebSite, method: HTTPMethod = .GET) -> HTTPResponse? {
+    site.response(to: HTTPRequestHead(version: .http1_1, method: method, uri: path), path: path)
+  }
+
+  private func serve(_ headers: String, isSecure: Bool = false) -> HTTPResponse {
+    WebFile("js/a.js", script).response(to: httpHeaders(headers), isSecure, isImmutable: false)
+  }
+
+  @Test func `the page links to immutable files of its own build`() throws {
+    let site = try site("web-name = A \"B\"")
+    let page = try #require(get("/", site))
+    #expect(page.header("Cache-Control") == "no-cache")
+    let links = string(page.body).split(separator: "\"")
+    let main = String(
+      try #require(links.first { $0.hasPrefix("/web/") && $0.hasSuffix("main.js") }))
+    #expect(get(main, site)?.header("Cache-Control")?.contains("immutable") == true)
+    #expect(get(main.replacing("main.js", with: "operator/main.js"), site)?.status == 404)
+    let otherBuild = get("/web/0123456789abcdef/js/main.js", site)
+    #expect(otherBuild?.status == 404)
+    #expect(otherBuild?.header("Cache-Control") == "no-store")
+    #expect(get("/web/boot.js", site)?.header("Cache-Control") == "no-cache")
+    let about = try #require(get("/castle/v1/web", site))
+    #expect(string(about.body).contains(#""name":"A \"B\"""#))
+    #expect(get("/api/v3/ping", site) == nil)
+    #expect(get("/", site, method: .POST) == nil)
+  }
+
+  @Test func `a web directory serves no hidden, outside or operator files to customers`() throws {
+    let folder = TemporaryDirectory("web")
+    for name in ["a.js", ".hidden", "operator.html"] { try folder.write(name, script) }
+    let customers = try site("web-dir = \(folder.path)")
+    #expect(get("/web/folder/a.js", customers)?.body == script)
+    let parent = "../" + String(folder.path.split(separator: "/").last ?? "")
+    for name in [".hidden", "operator.html", parent + "/a.js", "/a.js", "none.js", ""] {
+      #expect(get("/web/folder/" + name, customers)?.status == 404, "\(name)")
+    }
+    #expect(get("/", try site("web-dir = \(folder.path)", for: .operators))?.body == script)
+  }
+
+  @Test func `the web interface can be turned off`() throws {
+    #expect(WebSite(try parseSettings("web = off").web, for: .customers, .loopback) == nil)
+  }
+
+  @Test func `a matching ETag gives 304`() throws {
+    let tag = try #require(serve("").header("ETag"))
+    for value in [tag, "W/" + tag, "\"other\", " + tag, "*"] {
+      let response = serve("If-None-Match: " + value)
+      #expect(response.status == 304 && response.body.isEmpty)
+    }
+    #expect(serve("If-None-Match: \"other\"").status == 200)
+  }
+
+  @Test func `a file is compressed only on request`() {
+    #expect(serve("").body == script)
+    let response = serve("Accept-Encoding: gzip")
+    #expect(response.header("Content-Encoding") == "gzip")
+    #expect(Gzip.expand(response.body, bytesMax: 1000) == script)
+  }
+
+  @Test func `files have security headers, with HSTS only over TLS`() {
+    #expect(serve("").header("Content-Type") == "text/javascript; charset=utf-8")
+    #expect(serve("").header("Content-Security-Policy")?.contains("frame-ancestors 'none'") == true)
+    #expect(serve("").header("Strict-Transport-Security") == nil)
+    #expect(serve("", isSecure: true).header("Strict-Transport-Security") != nil)
+  }
+}
