@@ -22,6 +22,34 @@ import Testing
     #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
+  /// A quoted path is relative to the root, `Sources` or `Tests`, and may omit `.swift`. It is
+  /// checked if its first component exists there, which excludes routes and data files.
+  @Test func `source paths quoted in Markdown files exist`() throws {
+    func exists(_ path: String) -> Bool {
+      FileManager.default.fileExists(atPath: Source.root + "/" + path)
+    }
+    var (violations, checked): ([String], Int) = ([], 0)
+    let quoted = try Regex(#"`(\w+/[\w/+.-]*)[` ]"#)
+    for file in Source.files([".md"]) where file.path != "CHANGELOG.md" {
+      for (number, line) in file.lines.enumerated() where line.contains("`") {
+        for match in line.matches(of: quoted) {
+          let path = String(match.output[1].substring ?? "")
+          let first = String(path.prefix { $0 != "/" })
+          // The demo and the packaging scripts create these two directories.
+          if ["data", "dist"].contains(first) || path.hasSuffix("...") { continue }
+          let bases = ["", "Sources/", "Tests/"].filter { exists($0 + first) }
+          if bases.isEmpty { continue }
+          checked += 1
+          if !bases.contains(where: { exists($0 + path) || exists($0 + path + ".swift") }) {
+            violations.append("\(file):\(number + 1): \(path) does not exist")
+          }
+        }
+      }
+    }
+    #expect(checked > 0)
+    #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
+  }
+
   @Test func `public types have doc comments`() {
     var violations: [String] = []
     let kinds = ["struct ", "enum ", "class ", "protocol ", "func "]
