@@ -176,7 +176,7 @@ func freePorts(_ count: Int) throws(BenchError) -> [Int] {
 }
 
 /// Returns the directory that contains this executable.
-func ownFolder() -> String {
+func executableDirectory() -> String {
   var buffer = [CChar](repeating: 0, count: 4096)
   let count = readlink("/proc/self/exe", &buffer, buffer.count - 1)
   guard count > 0 else { return "." }

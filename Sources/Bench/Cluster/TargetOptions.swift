@@ -76,7 +76,7 @@ struct TargetOptions: ParsableArguments {
   ) throws -> Cluster {
     let folder = "\(makeDataDirectory())/\(wallMilliseconds())"
     let spawned = try SpawnedCluster(
-      executable: exnode ?? ownFolder() + "/exnode", folder: folder, nodeCount: 3,
+      executable: exnode ?? executableDirectory() + "/exnode", folder: folder, nodeCount: 3,
       addedSyncMicroseconds: addedSyncUs, tls: tls)
     let cluster = Cluster(
       clients: spawned.clients, admins: spawned.admins, token: spawned.token, spawned: spawned,

@@ -58,7 +58,7 @@ struct MakeMarketCommand: ParsableCommand {
     var makers = symbols.split(separator: ",").map { MarketMaker(symbol: String($0), depth: depth) }
     var turn = 0
     while turns == 0 || turn < turns {
-      for i in makers.indices { makers[i].turn(signer, clients) }
+      for i in makers.indices { makers[i].step(signer, clients) }
       turn += 1
       usleep(UInt32(turnMs) * 1000)
     }

@@ -20,12 +20,12 @@ struct MarketMaker {
     var amount: Int64
   }
 
-  /// A side of the book. `away` is the direction from its best price to worse prices.
+  /// A side of the book. `outwardSign` is the direction from its best price to worse prices.
   private enum Side: String {
     case buy = "BUY"
     case sell = "SELL"
 
-    var away: Int64 { self == .buy ? -1 : 1 }
+    var outwardSign: Int64 { self == .buy ? -1 : 1 }
   }
 
   /// The number of iterations between reloads of the open orders, which other clients can fill.
@@ -34,21 +34,21 @@ struct MarketMaker {
 
   private let symbol: String
   private let depth: Int
-  private var random: Generator
+  private var random: Xorshift64
   private var middle: Int64
   private var drift: Int64 = 0
   private var preferred = 0
   private var turns = 0
   /// The number of decimal places in an amount.
   private var decimals = 3
-  private var knowsSteps = false
+  private var hasLoadedFilters = false
   /// The quotes per side, best first. The last is a wall too large for a demo customer to fill.
   private var quotes: [Side: [Quote]]?
 
   init(symbol: String, depth: Int) {
     self.symbol = symbol
     self.depth = depth
-    random = Generator(seed: UInt64(wallMilliseconds()) &+ UInt64(symbol.utf8.count))
+    random = Xorshift64(seed: UInt64(wallMilliseconds()) &+ UInt64(symbol.utf8.count))
     middle = symbol.hasPrefix("ETH") ? 2_600_00 : 60_000_00
   }
 
@@ -56,10 +56,10 @@ struct MarketMaker {
   private var pace: Int64 { max(2, middle / 150_000) }
 
   /// Moves the price slightly, trades the quotes that it reaches and refills both sides.
-  mutating func turn(_ signer: Signer, _ clients: [Client]) {
+  mutating func step(_ signer: Signer, _ clients: [Client]) {
     turns += 1
     if turns % Self.reloadInterval == 0 { quotes = nil }
-    guard var sides = quotes ?? standing(signer, clients) else { return }
+    guard var sides = quotes ?? loadQuotes(signer, clients) else { return }
     quotes = nil
     if random.below(200) == 0 { drift = Int64(random.below(Int(pace / 2) + 1)) - pace / 4 }
     middle = max(10_000, middle + drift + Int64(random.below(Int(4 * pace) + 1)) - 2 * pace)
@@ -78,7 +78,7 @@ struct MarketMaker {
   private mutating func trade(
     _ quotes: inout [Quote], _ side: Side, _ signer: Signer, _ clients: [Client]
   ) -> Bool {
-    let reached = quotes.prefix { ($0.price - middle) * side.away <= 0 }
+    let reached = quotes.prefix { ($0.price - middle) * side.outwardSign <= 0 }
     var amount = reached.reduce(0) { $0 + $1.amount }
     var limit = middle
     if reached.isEmpty {
@@ -108,20 +108,20 @@ struct MarketMaker {
     var wanted: [(price: Int64, amount: Int64)] = []
     let ladder = quotes.prefix { $0.amount < wall }
     var best = ladder.first?.price ?? middle
-    while wanted.count < Self.newQuotesMax, (best - middle) * side.away > pace {
-      let room = (best - middle) * side.away
-      best = middle + side.away * max(1, room - 1 - Int64(random.below(Int(2 * pace))))
+    while wanted.count < Self.newQuotesMax, (best - middle) * side.outwardSign > pace {
+      let distance = (best - middle) * side.outwardSign
+      best = middle + side.outwardSign * max(1, distance - 1 - Int64(random.below(Int(2 * pace))))
       wanted.append((best, size()))
     }
     var last = ladder.last?.price ?? best
     while ladder.count + wanted.count < depth {
-      last += side.away * (1 + Int64(random.below(Int(2 * pace))))
+      last += side.outwardSign * (1 + Int64(random.below(Int(2 * pace))))
       wanted.append((last, size()))
     }
     if ladder.count == quotes.count
-      || (quotes[quotes.count - 1].price - middle) * side.away < middle / 100
+      || (quotes[quotes.count - 1].price - middle) * side.outwardSign < middle / 100
     {
-      wanted.append((middle + side.away * middle / 30, wall))
+      wanted.append((middle + side.outwardSign * middle / 30, wall))
     }
     let orders = wanted.map { quote in
       signer.request(
@@ -129,19 +129,19 @@ struct MarketMaker {
         "symbol=\(symbol)&side=\(side.rawValue)&type=LIMIT&timeInForce=GTC"
           + "&quantity=\(text(quote.amount))&price=\(price(quote.price))")
     }
-    guard let answers = send(clients, orders) else { return false }
-    for (answer, quote) in zip(answers, wanted) {
-      guard ["NEW", "PARTIALLY_FILLED"].contains(answer["status"]?.text),
-        let id = answer["orderId"]?.integer
+    guard let responses = send(clients, orders) else { return false }
+    for (response, quote) in zip(responses, wanted) {
+      guard ["NEW", "PARTIALLY_FILLED"].contains(response["status"]?.text),
+        let id = response["orderId"]?.integer
       else { continue }
       quotes.append(Quote(id: id, price: quote.price, amount: quote.amount))
     }
-    quotes.sort { ($0.price - $1.price) * side.away < 0 }
-    return cut(&quotes, signer, clients)
+    quotes.sort { ($0.price - $1.price) * side.outwardSign < 0 }
+    return cancelExcess(&quotes, signer, clients)
   }
 
   /// Cancels the quotes beyond `depth`, except the last one.
-  private mutating func cut(
+  private mutating func cancelExcess(
     _ quotes: inout [Quote], _ signer: Signer, _ clients: [Client]
   ) -> Bool {
     guard quotes.count > depth + 1 else { return true }
@@ -172,8 +172,8 @@ struct MarketMaker {
   // MARK: Nodes
 
   /// Loads the maker's open orders from a node and resets the mid price from them.
-  private mutating func standing(_ signer: Signer, _ clients: [Client]) -> [Side: [Quote]]? {
-    guard knowsSteps || readSteps(clients) else { return nil }
+  private mutating func loadQuotes(_ signer: Signer, _ clients: [Client]) -> [Side: [Quote]]? {
+    guard hasLoadedFilters || readSteps(clients) else { return nil }
     let request = signer.request("GET", "/api/v3/openOrders", "symbol=\(symbol)")
     guard let orders = send(clients, [request])?.first?.elements else { return nil }
     var found: [Side: [Quote]] = [.buy: [], .sell: []]
@@ -186,7 +186,7 @@ struct MarketMaker {
       found[side]?.append(Quote(id: id, price: price, amount: all - done))
     }
     for side in [Side.buy, .sell] {
-      found[side]?.sort { ($0.price - $1.price) * side.away < 0 }
+      found[side]?.sort { ($0.price - $1.price) * side.outwardSign < 0 }
     }
     if let bid = found[.buy]?.first, let ask = found[.sell]?.first {
       middle = (bid.price + ask.price) / 2
@@ -202,7 +202,7 @@ struct MarketMaker {
     let step = filters.first { $0["filterType"]?.text == "LOT_SIZE" }?["stepSize"]?.text ?? ""
     let places = step.split(separator: ".").dropFirst().first?.prefix { $0 == "0" }.count
     decimals = min(6, max(3, (places ?? 2) + 1))
-    knowsSteps = true
+    hasLoadedFilters = true
     return true
   }
 
@@ -214,17 +214,17 @@ struct MarketMaker {
   /// Returns all responses, including rejections of single orders. Returns `nil` and switches to
   /// the next node if this one fails or rate-limits the client.
   private mutating func send(_ clients: [Client], _ requests: [[UInt8]]) -> [JSONValue]? {
-    var answers: [JSONValue] = []
-    for answer in clients[preferred].exchange(requests, timeout: .seconds(5)) {
-      guard case .success(let reply) = answer, reply.status < 500,
+    var responses: [JSONValue] = []
+    for response in clients[preferred].exchange(requests, timeout: .seconds(5)) {
+      guard case .success(let reply) = response, reply.status < 500,
         ![418, 429].contains(reply.status),
         let body = try? JSONValue.parse(reply.body)
       else {
         preferred = (preferred + 1) % clients.count
         return nil
       }
-      answers.append(body)
+      responses.append(body)
     }
-    return answers
+    return responses
   }
 }

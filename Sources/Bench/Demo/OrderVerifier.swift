@@ -33,7 +33,7 @@ struct OrderVerifier {
   private var acknowledged: [Int64] = []
   private var isBuying = false
   private var preferred = 0
-  private var lastAnswer = wallMilliseconds()
+  private var lastResponseAt = wallMilliseconds()
   /// The longest interval between acknowledgements, in milliseconds.
   private var longestGap: Int64 = 0
 
@@ -52,16 +52,16 @@ struct OrderVerifier {
       "POST", "/api/v3/order",
       "symbol=\(symbol)&side=\(isBuying ? "BUY" : "SELL")&type=MARKET&quantity=0.00020")
     for _ in 0..<(8 * nodes.count) {
-      let answer = nodes[preferred].client.call(request, timeout: .seconds(1))
-      guard case .success(let reply) = answer, reply.status < 500 else {
+      let response = nodes[preferred].client.call(request, timeout: .seconds(1))
+      guard case .success(let reply) = response, reply.status < 500 else {
         preferred = (preferred + 1) % nodes.count
         continue
       }
       guard reply.status == 200, let id = (try? JSONValue.parse(reply.body))?["orderId"]?.integer
       else { return }
       let now = wallMilliseconds()
-      if !acknowledged.isEmpty { longestGap = max(longestGap, now - lastAnswer) }
-      lastAnswer = now
+      if !acknowledged.isEmpty { longestGap = max(longestGap, now - lastResponseAt) }
+      lastResponseAt = now
       acknowledged.append(id)
       for at in nodes.indices { nodes[at].missing.append(id) }
       return

@@ -45,15 +45,15 @@ struct WitnessCommand: ParsableCommand {
       apiKey: try setting("CASTLE_API_KEY"), secret: try setting("CASTLE_SECRET_KEY"))
     let group = MultiThreadedEventLoopGroup(numberOfThreads: 1)
     let clients = addresses.map { Client($0, on: group.any()) }
-    var witness = OrderVerifier(signer: signer, symbol: symbol, clients: clients)
+    var verifier = OrderVerifier(signer: signer, symbol: symbol, clients: clients)
     while true {
       for _ in 0..<rate {
         let start = wallMilliseconds()
-        witness.place()
+        verifier.place()
         usleep(UInt32(max(0, 1000 / Int64(rate) - (wallMilliseconds() - start))) * 1000)
       }
-      witness.count()
-      try write(witness.json)
+      verifier.count()
+      try write(verifier.json)
     }
   }
 

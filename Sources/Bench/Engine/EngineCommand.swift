@@ -31,7 +31,7 @@ struct EngineCommand: ParsableCommand {
 
   func run() throws {
     var parts: [String] = []
-    var isRight = true
+    var isValid = true
     for _ in 0..<rounds {
       var run = try EngineRun(FlowF1(), pace: pace)
       try run.run(commands, batch: batch)
@@ -39,9 +39,9 @@ struct EngineCommand: ParsableCommand {
       try single.run(commands, batch: 1, latencies: true)
       let figures = run.figures
       if commands == FlowF1.operations {
-        isRight = isRight && figures.trades == FlowF1.trades && figures.volume == FlowF1.volume
+        isValid = isValid && figures.trades == FlowF1.trades && figures.volume == FlowF1.volume
       }
-      isRight = isRight && figures.trades == single.figures.trades
+      isValid = isValid && figures.trades == single.figures.trades
       parts.append(
         "{\"commandsPerCPUSecond\":\(Int(figures.perSecond)),\"trades\":\(figures.trades)"
           + ",\"volume\":\(figures.volume),\"p50ns\":\(single.figures.latency(0.5))"
@@ -50,9 +50,9 @@ struct EngineCommand: ParsableCommand {
           + Self.counts(figures) + "}")
     }
     print(
-      "{\"commands\":\(commands),\"batch\":\(batch),\"right\":\(isRight)"
+      "{\"commands\":\(commands),\"batch\":\(batch),\"right\":\(isValid)"
         + ",\"rounds\":[\(parts.joined(separator: ","))]}")
-    guard isRight else { throw ExitCode.failure }
+    guard isValid else { throw ExitCode.failure }
   }
 
   // Heap counts are available only when the counting library is preloaded (scripts/allocations.sh).

@@ -27,7 +27,7 @@ struct EngineFigures {
   var allocations: UInt64?
   var references: UInt64?
 
-  mutating func note(_ before: HeapCounter.Counts?, _ after: HeapCounter.Counts?) {
+  mutating func recordHeapCounts(_ before: HeapCounter.Counts?, _ after: HeapCounter.Counts?) {
     guard let before, let after else { return }
     allocations = (allocations ?? 0) + after.allocations - before.allocations
     references = (references ?? 0) + after.references - before.references
@@ -102,7 +102,7 @@ struct EngineRun<Stream: OrderStream>: ~Copyable {
     }
     machine.collectRows(into: &rows)
     figures.cpuSeconds += Double(EngineClock.threadTime() - before) / 1e9
-    figures.note(counted, HeapCounter.read())
+    figures.recordHeapCounts(counted, HeapCounter.read())
     figures.commands += chunk
     count()
     events.removeAll()

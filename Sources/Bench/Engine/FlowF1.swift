@@ -20,7 +20,7 @@ struct FlowF1 {
     case cancel(id: Int64)
   }
 
-  private var random = Generator(seed: 42)
+  private var random = Xorshift64(seed: 42)
   private var passive: [Int64] = []
   private var lastID: Int64 = 0
 

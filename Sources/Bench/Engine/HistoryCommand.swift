@@ -43,10 +43,10 @@ struct HistoryCommand: ParsableCommand {
     for order in 0..<Int64(orders / 2) { try run.trade(order) }
     try run.store.flush()
     let stored = run.store.fileBytes
-    let before = try run.ask()
+    let before = try run.measureQueries()
     let (rows, seconds) = try run.move()
     try run.store.flush()
-    let (fileBytes, after) = (run.store.historyBytes, try run.ask())
+    let (fileBytes, after) = (run.store.historyBytes, try run.measureQueries())
     let archived = try run.archive()
     print(
       "{\"orders\":\(orders),\"storeBytesPerOrder\":\(stored / orders)"
@@ -56,7 +56,7 @@ struct HistoryCommand: ParsableCommand {
         + ",\"before\":\(before),\"after\":\(after)"
         + ",\"archiveBytesPerOrder\":\(archived.bytes / orders)"
         + ",\"indexBytesPerOrder\":\(run.store.historyBytes / orders)"
-        + ",\"archiveCPUSeconds\":\(archived.seconds),\"archived\":\(try run.ask())}")
+        + ",\"archiveCPUSeconds\":\(archived.seconds),\"archived\":\(try run.measureQueries())}")
   }
 }
 
@@ -70,7 +70,7 @@ private struct HistoryRun {
   /// The time between orders, in microseconds.
   private let step: Int64
   private var stamp = Self.beginning
-  private var random = Generator(seed: 5)
+  private var random = Xorshift64(seed: 5)
   private var index: UInt64 = 1
   /// An in-memory stand-in for the archive.
   private var objects: [String: [UInt8]] = [:]
@@ -182,7 +182,7 @@ private struct HistoryRun {
   /// Returns JSON with the CPU microseconds per query and the blocks fetched per 100 queries. The
   /// queries are an account's latest 500 orders, 500 orders from a start time, and a page of 100
   /// orders across all markets before a given time.
-  func ask() throws -> String {
+  func measureQueries() throws -> String {
     let middle = Self.beginning + (stamp - Self.beginning) / 2
     var filter = HistoryFilter()
     filter.before = HistoryPosition(time: middle)

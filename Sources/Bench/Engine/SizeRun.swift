@@ -137,7 +137,7 @@ struct SizeRun: ~Copyable {
     // About 6,000 commands per second, which retains roughly a node's default of 400,000 outcomes.
     stamp += 165
     // The request ID is 32 pseudo-random bytes, like the SHA-256 of a real request.
-    var random = Generator(seed: number &* 0x9E37_79B9_7F4A_7C15)
+    var random = Xorshift64(seed: number &* 0x9E37_79B9_7F4A_7C15)
     let id = RequestID(random.next(), random.next(), random.next(), random.next())
     let header = CommandHeader(
       requestID: id, key: key, timestamp: key == .admin ? 0 : stamp, deadline: stamp + 5_000_000)

@@ -13,7 +13,7 @@ protocol OrderStream {
 extension FlowF1: OrderStream {}
 
 struct SteadyFlow: OrderStream {
-  private var random = Generator(seed: 7)
+  private var random = Xorshift64(seed: 7)
   /// A ring buffer of the latest resting order IDs. Zero marks an empty slot.
   private var ring: [Int64]
   private var oldest = 0

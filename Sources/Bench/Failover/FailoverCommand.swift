@@ -84,7 +84,7 @@ final class FailoverSession {
 
   func run(kills: Int, signal: Int32) throws {
     guard let spawned = cluster.spawned else { throw BenchError("failover requires spawned nodes") }
-    var random = Generator(seed: UInt64(wallMilliseconds()))
+    var random = Xorshift64(seed: UInt64(wallMilliseconds()))
     var progress = ProgressLine("failover", total: kills)
     for writer in writers { writer.start() }
     for kill in 0..<kills {
@@ -191,7 +191,7 @@ final class FailoverSession {
     try cluster.checkStateHashes()
     let gaps = gaps()
     let unknown = writers.reduce(0) { $0 + $1.log.unknown.count }
-    let refused = writers.flatMap { $0.log.refused }
+    let rejected = writers.flatMap { $0.log.rejected }
     let gapTexts = gaps.map { "\(($0 * 10).rounded() / 10)" }
     guard acknowledged.count > 100 * gaps.count else {
       throw BenchError("too few orders were acknowledged for a valid result")
@@ -202,7 +202,7 @@ final class FailoverSession {
       "gapMs":{"min":\(gaps.min() ?? 0),"median":\(median(gaps)),"max":\(gaps.max() ?? 0)},\
       "gapsMs":[\(gapTexts.joined(separator: ","))],\
       "acknowledged":\(acknowledged.count - executed.count),"lost":\(lost),\
-      "unknown":\(unknown),"unknownExecuted":\(executed.count),"refused":\(refused.count),\
+      "unknown":\(unknown),"unknownExecuted":\(executed.count),"refused":\(rejected.count),\
       "fileSystem":"\(cluster.spawned.map { fileSystem(of: $0.folder) } ?? "unknown")"}
       """
   }

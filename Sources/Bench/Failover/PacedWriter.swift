@@ -19,7 +19,7 @@ struct WriterLog: Sendable {
   /// The client IDs of orders that got no response, or a response that the outcome is unknown.
   var unknown: [String] = []
   /// Orders that were definitely not executed, because of overload, expiry or a missing leader.
-  var refused: [String] = []
+  var rejected: [String] = []
 }
 
 final class PacedWriter: @unchecked Sendable {  // bound to one event loop
@@ -69,12 +69,12 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
       case .success(let bound):
         self.connection = bound.value
         self.send()
-      case .failure: self.moveOn()
+      case .failure: self.failOver()
       }
     }
   }
 
-  private func moveOn() {
+  private func failOver() {
     connection?.close()
     connection = nil
     at = (at + 1) % addresses.count
@@ -83,7 +83,7 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
 
   private func send() {
     if let stopping { return stopping.succeed() }
-    guard let connection, connection.isOpen else { return moveOn() }
+    guard let connection, connection.isOpen else { return failOver() }
     sent += 1
     let clientID = "\(tag)-w\(number)-\(sent)"
     let side = (sent + number) % 2 == 0 ? "BUY" : "SELL"
@@ -92,13 +92,13 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
       "symbol=\(symbol)&side=\(side)&type=LIMIT&timeInForce=GTC&quantity=0.00100&price=60000.00"
         + "&newClientOrderId=\(clientID)&newOrderRespType=FULL")
     lastSent = .now()
-    connection.send(request, timeout: .seconds(12)) { self.answered(clientID, $0) }
+    connection.send(request, timeout: .seconds(12)) { self.handleResponse(clientID, $0) }
   }
 
-  private func answered(_ clientID: String, _ outcome: Result<HTTPReply, HTTPFailure>) {
+  private func handleResponse(_ clientID: String, _ outcome: Result<HTTPReply, HTTPFailure>) {
     guard case .success(let reply) = outcome else {
       log.unknown.append(clientID)
-      return moveOn()
+      return failOver()
     }
     let json = try? JSONValue.parse(reply.body)
     if reply.status == 200, let id = json?["orderId"]?.integer {
@@ -114,8 +114,8 @@ final class PacedWriter: @unchecked Sendable {  // bound to one event loop
     if code == -1007 || code == -1006 || code == -1000 || json == nil {
       log.unknown.append(clientID)
     } else {
-      log.refused.append("\(clientID): \(String(decoding: reply.body, as: UTF8.self))")
+      log.rejected.append("\(clientID): \(String(decoding: reply.body, as: UTF8.self))")
     }
-    moveOn()
+    failOver()
   }
 }

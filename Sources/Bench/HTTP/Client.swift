@@ -16,7 +16,7 @@ final class Client {
   private let loop: any EventLoop
   private var connections: [NIOLoopBound<Connection>] = []
   private let width: Int
-  private var turn = 0
+  private var nextConnection = 0
 
   init(_ address: NodeURL, on loop: any EventLoop, width: Int = 1) {
     self.address = address
@@ -32,8 +32,8 @@ final class Client {
     guard connect() else { return requests.map { _ in .failure(.closed) } }
     var futures: [EventLoopFuture<Result<HTTPReply, HTTPFailure>>] = []
     for request in requests {
-      let bound = connections[turn % connections.count]
-      turn += 1
+      let bound = connections[nextConnection % connections.count]
+      nextConnection += 1
       let promise = loop.makePromise(of: Result<HTTPReply, HTTPFailure>.self)
       loop.execute {
         bound.value.send(request, timeout: timeout) { promise.succeed($0) }

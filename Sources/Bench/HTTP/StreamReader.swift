@@ -66,7 +66,7 @@ final class StreamReader: ChannelInboundHandler {
   /// arrived.
   func barrier() -> EventLoopFuture<Void> {
     guard let channel, isOpen else {
-      return channel?.eventLoop.makeFailedFuture(HTTPFailure.closed) ?? never()
+      return channel?.eventLoop.makeFailedFuture(HTTPFailure.closed) ?? missingChannel()
     }
     let promise = channel.eventLoop.makePromise(of: Void.self)
     let id = nextID
@@ -79,7 +79,7 @@ final class StreamReader: ChannelInboundHandler {
     return promise.futureResult
   }
 
-  private func never() -> EventLoopFuture<Void> {
+  private func missingChannel() -> EventLoopFuture<Void> {
     preconditionFailure("the stream reader has not been added to a channel")
   }
 

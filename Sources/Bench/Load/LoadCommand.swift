@@ -181,14 +181,14 @@ final class LoadSession {
         Double(histogram.valueAtPercentile(percentile)) / 1000
       }
       return """
-        {"ordersPerSecond":\(rounded(Double(round.answered) / round.seconds)),\
+        {"ordersPerSecond":\(rounded(Double(round.responded) / round.seconds)),\
         "p50ms":\(ms(50)),"p90ms":\(ms(90)),"p99ms":\(ms(99)),"p999ms":\(ms(99.9)),\
         "maxms":\(Double(histogram.max) / 1000),"placed":\(round.placed),"fills":\(round.fills),\
         "cancelled":\(round.cancelled),"cancelledTooLate":\(round.cancelledTooLate),\
         "cpuSecondsPer1000":\(value(cpuPer1000, i)),"syncsPer1000":\(value(syncsPer1000, i))}
         """
     }
-    let rates = rounds.map { Double($0.answered) / $0.seconds }
+    let rates = rounds.map { Double($0.responded) / $0.seconds }
     let p99s = rounds.map { Double($0.latencyMicroseconds.valueAtPercentile(99)) / 1000 }
     let folder = cluster.spawned?.folder
     return """

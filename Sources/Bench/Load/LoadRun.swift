@@ -13,7 +13,7 @@ import NIOPosix
 /// The counters and latencies of one round.
 struct LoadResult: Sendable {
   var seconds = 0.0
-  var answered = 0
+  var responded = 0
   var placed = 0
   var traded = 0
   var fills = 0
@@ -35,7 +35,7 @@ struct AcknowledgedOrder: Sendable {
   var symbol: Int
   var id: Int64
   var clientID: String
-  var answeredAt = NIODeadline.now()
+  var respondedAt = NIODeadline.now()
 }
 
 final class LoadRun: @unchecked Sendable {  // confined to one event loop while running
@@ -109,12 +109,12 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
     }
     timer = loop.scheduleRepeatedTask(initialDelay: .zero, delay: .milliseconds(1)) {
       [weak self] _ in
-      self?.turn()
+      self?.tick()
     }
   }
 
   /// Runs every millisecond to send due requests, expire late ones and detect the end of the round.
-  private func turn() {
+  private func tick() {
     let now = NIODeadline.now()
     if let rate = plan.rate, now < measured.to {
       let elapsed = Double((now - started).nanoseconds) / 1e9
@@ -148,7 +148,7 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
     let all = "symbol=\(symbols[symbol])&\(parameters)"
     connection.order(method, all, by: signers[account]) { [self] outcome in
       outstanding -= 1
-      answer(intent, outcome, due: due)
+      handleResponse(intent, outcome, due: due)
       guard connection.isOpen else { return }
       if plan.rate == nil, NIODeadline.now() < measured.to {
         send(on: connection, due: .now())
@@ -162,7 +162,7 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
     }
   }
 
-  private func answer(
+  private func handleResponse(
     _ intent: Intent, _ outcome: Result<OrderResponse, HTTPFailure>, due: NIODeadline
   ) {
     let now = NIODeadline.now()
@@ -171,7 +171,7 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
     if due >= measured.from, due < measured.to {
       let micros = UInt64(max(0, (now - due).nanoseconds / 1000))
       result.latencyMicroseconds.record(micros)
-      result.answered += 1
+      result.responded += 1
     }
     switch intent {
     case .place(let account, let symbol, let clientID):
@@ -184,10 +184,10 @@ final class LoadRun: @unchecked Sendable {  // confined to one event loop while 
       if plan.keepsOrders {
         acknowledged.append(
           AcknowledgedOrder(
-            account: account, symbol: symbol, id: id, clientID: clientID, answeredAt: now))
+            account: account, symbol: symbol, id: id, clientID: clientID, respondedAt: now))
       }
       if json["status"]?.text == "NEW" || json["status"]?.text == "PARTIALLY_FILLED" {
-        flow.rests(RestingOrder(account: account, symbol: symbol, id: id))
+        flow.recordResting(RestingOrder(account: account, symbol: symbol, id: id))
       }
     case .cancel:
       if reply.status == 200, json["status"]?.text == "CANCELED" {

@@ -26,13 +26,13 @@ struct OrderFlow {
   static let symbols = 2
   private static let restingMax = 20_000
   private static let middleTicks = 6_000_000
-  private var random: Generator
+  private var random: Xorshift64
   private var resting: [RestingOrder] = []
   private var placed = 0
   private let tag: String
 
   init(seed: UInt64, tag: String) {
-    random = Generator(seed: seed)
+    random = Xorshift64(seed: seed)
     self.tag = tag
   }
 
@@ -67,7 +67,7 @@ struct OrderFlow {
   }
 
   /// Records that a placed order is resting on the book.
-  mutating func rests(_ order: RestingOrder) {
+  mutating func recordResting(_ order: RestingOrder) {
     if resting.count == Self.restingMax {
       resting[random.below(resting.count)] = order
     } else {

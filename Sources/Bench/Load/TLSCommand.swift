@@ -114,7 +114,7 @@ private struct Side {
       p99s.append(Double(latency.valueAtPercentile(99)) / 1000)
       return
     }
-    speeds.append(Double(run.result.answered) / run.result.seconds)
+    speeds.append(Double(run.result.responded) / run.result.seconds)
     self.cpu += [cpu].compactMap { $0 }
   }
 

@@ -35,7 +35,7 @@ struct ConsensusRun {
     replicas = (1...3).map { Voter($0, configuration) }
     while replicas[0].core.role != .leader {
       replicas[0].core.tick(&replicas[0].output)
-      settle()
+      runUntilIdle()
     }
   }
 
@@ -49,7 +49,7 @@ struct ConsensusRun {
         guard leader.core.propose(payload, .command, &leader.output) != nil else { break }
         proposed += 1
       }
-      settle()
+      runUntilIdle()
     }
     entries += count
     precondition(
@@ -61,12 +61,12 @@ struct ConsensusRun {
   mutating func tick(_ count: Int) {
     for _ in 0..<count {
       for replica in replicas { replica.core.tick(&replica.output) }
-      settle()
+      runUntilIdle()
     }
   }
 
   /// Delivers messages and completes writes until all replicas are idle.
-  private mutating func settle() {
+  private mutating func runUntilIdle() {
     var isBusy = true
     while isBusy {
       isBusy = false
@@ -75,12 +75,12 @@ struct ConsensusRun {
         for message in spare { replica.core.step(message, &replica.output) }
         if !spare.isEmpty { isBusy = true }
         spare.removeAll(keepingCapacity: true)
-        if carryOut(replica) { isBusy = true }
+        if processOutput(replica) { isBusy = true }
       }
     }
   }
 
-  private func carryOut(_ replica: Voter) -> Bool {
+  private func processOutput(_ replica: Voter) -> Bool {
     var isBusy = false
     for message in replica.output.messages { send(message) }
     if let last = replica.output.writes.last?.sequence {

@@ -45,7 +45,7 @@ struct RepairCommand: ParsableCommand {
     defer { cluster.spawned?.stop() }
     let session = try RepairSession(cluster: cluster, rate: rate)
     try session.fill(mebibytes: stateMib, seconds: fillSeconds)
-    try session.measureUsual(seconds: seconds)
+    try session.measureBaseline(seconds: seconds)
     try session.measureSnapshots(3)
     try session.measureReplacement()
     print(session.report)

@@ -39,7 +39,7 @@ final class RepairSession {
     let plan = LoadRun.Plan(
       rate: nil, connections: 128, seconds: seconds, warmUpSeconds: 0, keepsOrders: false)
     var progress = ProgressLine("fill (MiB)", total: mebibytes)
-    let result = try during(plan, nodes: [0, 1, 2]) {
+    let result = try underLoad(plan, nodes: [0, 1, 2]) {
       while monotonicSeconds() - start < seconds {
         let size = stateBytes() >> 20
         progress.show(min(size, mebibytes))
@@ -56,10 +56,10 @@ final class RepairSession {
   }
 
   /// Measures the baseline latency.
-  func measureUsual(seconds: Double) throws {
+  func measureBaseline(seconds: Double) throws {
     let before = pauses()
     let watch = StallDetector()
-    let result = try during(steady, nodes: [0, 1, 2]) { usleep(UInt32(seconds * 1e6)) }
+    let result = try underLoad(steady, nodes: [0, 1, 2]) { usleep(UInt32(seconds * 1e6)) }
     parts.append("\"usual\":{\(latency(result)),\(pauses(since: before)),\(watch.end())}")
   }
 
@@ -69,7 +69,7 @@ final class RepairSession {
     let before = pauses()
     let watch = StallDetector()
     var made: [String] = []
-    let result = try during(steady, nodes: [0, 1, 2]) {
+    let result = try underLoad(steady, nodes: [0, 1, 2]) {
       for _ in 0..<count {
         usleep(2_000_000)
         let start = monotonicSeconds()
@@ -103,7 +103,7 @@ final class RepairSession {
     spawned.nodes[victim].kill(SIGKILL)
     usleep(5_000_000)
     let watch = StallDetector()
-    let result = try during(steady, nodes: staying) {
+    let result = try underLoad(steady, nodes: staying) {
       let start = monotonicSeconds()
       let node = try spawned.addNode()
       node.process.lowerPriority()
@@ -148,7 +148,7 @@ final class RepairSession {
   }
 
   /// Runs `body` while some of the nodes are under load. Throws if any request fails.
-  private func during(
+  private func underLoad(
     _ plan: LoadRun.Plan, nodes: [Int], _ body: () throws -> Void
   ) throws -> LoadResult {
     rounds += 1
@@ -173,17 +173,17 @@ final class RepairSession {
       Double(histogram.valueAtPercentile(percentile)) / 1000
     }
     return """
-      "seconds":\(hundredths(result.seconds)),"orders":\(result.answered),"p50ms":\(ms(50)),\
+      "seconds":\(hundredths(result.seconds)),"orders":\(result.responded),"p50ms":\(ms(50)),\
       "p99ms":\(ms(99)),"maxms":\(Double(histogram.max) / 1000)
       """
   }
 
   /// Returns each node's count of apply pauses and of apply iterations longer than 10 ms.
   private func pauses() -> [(waits: Double, turns: Double)] {
-    (0..<3).map { i in (above(i, "apply_pause_seconds"), above(i, "apply_seconds")) }
+    (0..<3).map { i in (slowCount(i, "apply_pause_seconds"), slowCount(i, "apply_seconds")) }
   }
 
-  private func above(_ node: Int, _ name: String) -> Double {
+  private func slowCount(_ node: Int, _ name: String) -> Double {
     let all = cluster.metric("castle_\(name)_count", of: node) ?? 0
     return all - (cluster.metric("castle_\(name)_bucket{le=\"0.01\"}", of: node) ?? all)
   }

@@ -12,7 +12,7 @@ import Synchronization
 /// Monitors the machine from `init` until `end`.
 final class StallDetector: Sendable {
   /// The observed stalls and the threshold for counting one, in microseconds.
-  struct Seen: Sendable {
+  struct Stalls: Sendable {
     static let limit = 10_000
     var count = 0
     var longest = 0
@@ -21,7 +21,7 @@ final class StallDetector: Sendable {
   }
 
   private final class State: Sendable {
-    let value = Mutex((seen: Seen(), isOver: false))
+    let value = Mutex((seen: Stalls(), isOver: false))
   }
 
   private let pool = NIOThreadPool(numberOfThreads: 1)
@@ -40,7 +40,7 @@ final class StallDetector: Sendable {
         let late = Int((now - last) * 1e6) - 1000
         last = now
         let isOver = state.value.withLock { state in
-          if late > Seen.limit { state.seen.count += 1 }
+          if late > Stalls.limit { state.seen.count += 1 }
           state.seen.longest = max(state.seen.longest, late)
           return state.isOver
         }

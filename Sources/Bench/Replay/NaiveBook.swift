@@ -28,7 +28,7 @@ struct NaiveBook {
   }
 
   /// Executes an immediate-or-cancel order and returns its fills, best price first.
-  mutating func take(buy: Bool, price: Int64, quantity: Int64) -> [DepthLevel] {
+  mutating func executeIOC(buy: Bool, price: Int64, quantity: Int64) -> [DepthLevel] {
     var left = quantity
     var fills: [DepthLevel] = []
     while left > 0, let best = buy ? asks.first : bids.first {

@@ -54,10 +54,10 @@ final class Player {
   private let clients: [Client]
   private var preferred = 0
   private let fault: InjectedBug
-  private var faultLeft = 1
+  private var faultsRemaining = 1
   /// A counter for client order IDs. A resent order is recognised as a duplicate only if it has an
   /// ID.
-  private var ordersMade = 0
+  private var orderCounter = 0
 
   init(symbol: String, maker: Signer, taker: Signer, clients: [Client], fault: InjectedBug) {
     self.symbol = symbol
@@ -75,14 +75,14 @@ final class Player {
   /// Sends a recorded trade as the taker's IOC order and checks its fills against the naive book.
   func trade(price: Int64, quantity: Int64, buyerIsMaker: Bool) throws(BenchError) {
     let buy = !buyerIsMaker
-    let expected = naive.take(buy: buy, price: price, quantity: quantity)
+    let expected = naive.executeIOC(buy: buy, price: price, quantity: quantity)
     count(expected, price: price, quantity: quantity)
-    if fault == .ignoredTrade, faultLeft > 0, !expected.isEmpty {
-      faultLeft -= 1
+    if fault == .ignoredTrade, faultsRemaining > 0, !expected.isEmpty {
+      faultsRemaining -= 1
       return
     }
     let name = nextName()
-    let reply = try one(taker) { [symbol] in
+    let reply = try sendOne(taker) { [symbol] in
       $0.request(
         "POST", "/api/v3/order",
         "symbol=\(symbol)&side=\(buy ? "BUY" : "SELL")&type=LIMIT&timeInForce=IOC"
@@ -93,25 +93,25 @@ final class Player {
       throw BenchError(
         "the IOC at \(Decimal.text(price, scale: 8)) was rejected: \(message(reply))")
     }
-    var got: [DepthLevel] = []
+    var actual: [DepthLevel] = []
     for fill in fills {
       guard let price = units(fill["price"]), let quantity = units(fill["qty"]) else {
         throw BenchError("a fill without price or quantity")
       }
-      got.append(DepthLevel(price: price, quantity: quantity))
+      actual.append(DepthLevel(price: price, quantity: quantity))
     }
-    guard got == expected else {
-      throw BenchError("fills differ: the node \(got), the naive book \(expected)")
+    guard actual == expected else {
+      throw BenchError("fills differ: the node \(actual), the naive book \(expected)")
     }
-    for fill in got { taken(buy: !buy, fill) }
+    for fill in actual { recordFill(buy: !buy, fill) }
   }
 
   private func nextName() -> String {
-    ordersMade += 1
-    return "replay-\(ordersMade)"
+    orderCounter += 1
+    return "replay-\(orderCounter)"
   }
 
-  private func taken(buy: Bool, _ fill: DepthLevel) {
+  private func recordFill(buy: Bool, _ fill: DepthLevel) {
     touched[buy, default: []].insert(fill.price)
     guard var order = orders[buy, default: [:]][fill.price] else { return }
     order.remaining -= fill.quantity
@@ -163,12 +163,12 @@ final class Player {
 
   private func cancel(_ changes: [(buy: Bool, price: Int64, target: Int64)]) throws(BenchError) {
     var changes = changes
-    if fault == .droppedCancel, faultLeft > 0,
+    if fault == .droppedCancel, faultsRemaining > 0,
       let at = changes.firstIndex(where: { $0.target == 0 })
     {
       let dropped = changes.remove(at: at)
       orders[dropped.buy, default: [:]][dropped.price] = nil
-      faultLeft -= 1
+      faultsRemaining -= 1
     }
     let ids = changes.map { orders[$0.buy, default: [:]][$0.price]?.id ?? 0 }
     let replies = try all(
@@ -195,9 +195,9 @@ final class Player {
       maker,
       changes.map { [symbol] change in
         var quantity = change.target
-        if fault == .wrongQuantity, faultLeft > 0 {
+        if fault == .wrongQuantity, faultsRemaining > 0 {
           quantity += 1
-          faultLeft -= 1
+          faultsRemaining -= 1
         }
         let text = Decimal.text(quantity, scale: 8)
         let name = nextName()
@@ -222,7 +222,7 @@ final class Player {
 
   // MARK: Requests with retries
 
-  private func one(_ signer: Signer, _ make: @escaping (Signer) -> [UInt8]) throws(BenchError)
+  private func sendOne(_ signer: Signer, _ make: @escaping (Signer) -> [UInt8]) throws(BenchError)
     -> JSONValue
   {
     try all(signer, [make])[0]
@@ -233,24 +233,24 @@ final class Player {
     -> [JSONValue]
   {
     var requests = make.map { $0(signer) }
-    var answers = [JSONValue?](repeating: nil, count: make.count)
+    var responses = [JSONValue?](repeating: nil, count: make.count)
     var uncertain = Set<Int>()
     let end = monotonicSeconds() + 60
     while monotonicSeconds() < end {
-      let open = answers.indices.filter { answers[$0] == nil }
-      if open.isEmpty { return answers.compactMap { $0 } }
+      let open = responses.indices.filter { responses[$0] == nil }
+      if open.isEmpty { return responses.compactMap { $0 } }
       requestsSent += open.count
-      var moveOn = false
+      var failOver = false
       for (at, result) in zip(open, clients[preferred].exchange(open.map { requests[$0] })) {
         guard case .success(let reply) = result, let json = try? JSONValue.parse(reply.body),
-          let settled = settle(reply, json)
+          let settled = isFinal(reply, json)
         else {
-          moveOn = true
+          failOver = true
           uncertain.insert(at)
           continue
         }
         if settled {
-          answers[at] = json
+          responses[at] = json
         } else if uncertain.contains(at) {
           throw BenchError(
             "a request's outcome is unknown: its recvWindow expired before the retry")
@@ -258,14 +258,14 @@ final class Player {
           requests[at] = make[at](signer)
         }
       }
-      if moveOn { preferred = (preferred + 1) % clients.count }
+      if failOver { preferred = (preferred + 1) % clients.count }
     }
     throw BenchError("no definite response within 60 s")
   }
 
   /// Classifies a response. `true`: it is final. `false`: the request did not run and must be
   /// signed again. `nil`: the outcome is unknown, so the same bytes must be resent.
-  private func settle(_ reply: HTTPReply, _ json: JSONValue) -> Bool? {
+  private func isFinal(_ reply: HTTPReply, _ json: JSONValue) -> Bool? {
     if let index = reply.index { lastIndex = max(lastIndex, index) }
     if reply.status >= 500 { return nil }
     if json["code"]?.integer == -1021 { return false }

@@ -57,7 +57,7 @@ struct Recording {
       let start = first ?? time
       first = start
       if secondsMax > 0, time - start > Int64(secondsMax) * 1_000_000_000 { break }
-      guard take(json) else {
+      guard ingest(json) else {
         throw BenchError("\(path), line \(number): fields are missing or malformed")
       }
     }
@@ -65,15 +65,15 @@ struct Recording {
     guard !steps.isEmpty else { throw BenchError("\(path) holds no trades and no diffs") }
   }
 
-  private mutating func take(_ json: JSONValue) -> Bool {
-    if json["lastUpdateId"] != nil { return take(snapshot: json) }
+  private mutating func ingest(_ json: JSONValue) -> Bool {
+    if json["lastUpdateId"] != nil { return ingest(snapshot: json) }
     guard let stream = json["stream"]?.text, let data = json["data"] else { return false }
-    return take(stream: stream, data)
+    return ingest(stream: stream, data)
   }
 
   /// Inserts a depth snapshot after the diffs that it includes, regardless of when it was recorded.
   /// Removes the levels within its price range that it does not list.
-  private mutating func take(snapshot: JSONValue) -> Bool {
+  private mutating func ingest(snapshot: JSONValue) -> Bool {
     guard let last = snapshot["lastUpdateId"]?.integer, var bids = levels(snapshot["bids"]),
       var asks = levels(snapshot["asks"])
     else { return false }
@@ -95,7 +95,7 @@ struct Recording {
     return true
   }
 
-  private mutating func take(stream: String, _ data: JSONValue) -> Bool {
+  private mutating func ingest(stream: String, _ data: JSONValue) -> Bool {
     guard let name = data["s"]?.text else { return false }
     symbol = name
     if stream.hasSuffix("@trade") {

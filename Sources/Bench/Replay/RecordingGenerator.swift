@@ -10,7 +10,7 @@ import Support
 
 /// Writes a recording as text.
 struct RecordingGenerator {
-  private var random: Generator
+  private var random: Xorshift64
   private var book = NaiveBook()
   private var update: Int64 = 1_000_000
   private var time: Int64 = 1_700_000_000_000_000_000
@@ -21,7 +21,7 @@ struct RecordingGenerator {
   private let symbol: String
 
   init(seed: UInt64, symbol: String = "BTCUSDT") {
-    random = Generator(seed: seed)
+    random = Xorshift64(seed: seed)
     self.symbol = symbol
   }
 
@@ -48,7 +48,7 @@ struct RecordingGenerator {
     let reach = Int64(random.below(6) - 1) * tick
     let price = buy ? best.price + reach : best.price - reach
     let quantity = 1 + Int64(random.below(Int(min(best.quantity, 1 << 30)) * 2))
-    let fills = book.take(buy: buy, price: price, quantity: quantity)
+    let fills = book.executeIOC(buy: buy, price: price, quantity: quantity)
     // The next diff lists some of the fills. The player must restore the other levels itself.
     for fill in fills {
       let named = random.below(2) == 0

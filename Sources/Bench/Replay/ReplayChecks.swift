@@ -134,7 +134,7 @@ final class WatchedNode {
 /// Compares the nodes with the recording and counts the comparisons.
 struct ReplayChecks {
   private(set) var topsCompared = 0
-  private(set) var topsLeftOut = 0
+  private(set) var topsSkipped = 0
   private(set) var booksCompared = 0
   private var namedBids: Set<Int64> = []
   private var namedAsks: Set<Int64> = []
@@ -153,7 +153,7 @@ struct ReplayChecks {
     guard let wanted = recording.top(upTo: update), namedBids.contains(wanted.bid.price),
       namedAsks.contains(wanted.ask.price)
     else {
-      topsLeftOut += 1
+      topsSkipped += 1
       return
     }
     for node in nodes {

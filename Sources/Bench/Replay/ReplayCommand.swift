@@ -163,7 +163,7 @@ struct ReplayRun {
     let counts = player.counts
     return """
       {"symbol":"\(symbol)","diffs":\(diffs),"topsEqual":\(checks.topsCompared),\
-      "topsLeftOut":\(checks.topsLeftOut),"booksEqual":\(checks.booksCompared),\
+      "topsLeftOut":\(checks.topsSkipped),"booksEqual":\(checks.booksCompared),\
       "fills":\(counts.fills),"volume":"\(Decimal.text(counts.volume, scale: 8))",\
       "exact":\(counts.exact),"better":\(counts.better),"partial":\(counts.partial),\
       "none":\(counts.none),"requests":\(player.requestsSent),"openOrders":\(player.openOrders),\

@@ -87,7 +87,7 @@ private struct TransportResults {
   var cpu: [Double] = []
 
   mutating func add(_ result: LoadResult, _ cpu: Double?) {
-    speeds.append(Double(result.answered) / result.seconds)
+    speeds.append(Double(result.responded) / result.seconds)
     self.cpu += [cpu].compactMap { $0 }
   }
 

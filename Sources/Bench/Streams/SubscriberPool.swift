@@ -16,24 +16,24 @@ struct SubscriberPool {
   /// The maximum number of measured clients per stream.
   private static let sampleMax = 100
 
-  private let crowd: Subscribers
+  private let subscribers: Subscribers
   private let sample: Subscribers
 
   init(of address: NodeURL) {
-    crowd = Subscribers(of: address)
+    subscribers = Subscribers(of: address)
     sample = Subscribers(of: address)
   }
 
-  var count: Int { crowd.count + sample.count }
+  var count: Int { subscribers.count + sample.count }
 
   /// Connects `count` more clients to one stream. The measured ones are chosen at random, because a
   /// node serves some subscribers before others.
   func open(_ count: Int, of stream: String) throws(BenchError) {
-    try allowFiles(self.count + count + 256)
+    try raiseOpenFileLimit(self.count + count + 256)
     let measured = Set((0..<count).shuffled().prefix(Self.sampleMax))
-    crowd.begin(stream)
+    subscribers.begin(stream)
     sample.begin(stream)
-    for client in 0..<count { try (measured.contains(client) ? sample : crowd).open() }
+    for client in 0..<count { try (measured.contains(client) ? sample : subscribers).open() }
   }
 
   /// Reads incoming messages for the given time.
@@ -48,7 +48,7 @@ struct SubscriberPool {
     }
     // Give the crowd a lower priority than the node and the orders, but not the lowest possible.
     Self.changePriority(by: 7)
-    crowd.read(until: end, pause: 10_000)
+    subscribers.read(until: end, pause: 10_000)
     Self.changePriority(by: -7)
     try pool.syncShutdownGracefully()
   }
@@ -61,13 +61,13 @@ struct SubscriberPool {
 
   /// Returns whether all clients received the same diffs, with no gaps, up to this update ID.
   func isComplete(upTo update: Int64) -> Bool {
-    crowd.firsts.union(sample.firsts).count == 1
-      && crowd.isComplete(upTo: update) && sample.isComplete(upTo: update)
+    subscribers.firstUpdateIDs.union(sample.firstUpdateIDs).count == 1
+      && subscribers.isComplete(upTo: update) && sample.isComplete(upTo: update)
   }
 
   /// The totals for each stream. The delays come only from the measured clients.
   var tallies: [StreamTally] {
-    zip(crowd.tallies, sample.tallies).map { others, measured in
+    zip(subscribers.tallies, sample.tallies).map { others, measured in
       var all = measured
       all.messages += others.messages
       all.gaps += others.gaps
@@ -77,7 +77,7 @@ struct SubscriberPool {
   }
 
   /// Raises the open file limit, because each client needs a descriptor.
-  private func allowFiles(_ count: Int) throws(BenchError) {
+  private func raiseOpenFileLimit(_ count: Int) throws(BenchError) {
     let files = __rlimit_resource_t(RLIMIT_NOFILE.rawValue)
     var limit = rlimit()
     getrlimit(files, &limit)

@@ -79,17 +79,17 @@ final class Subscribers {
       throw failure("connect")
     }
     let count = max(0, recv(socket, &buffer, buffer.count, 0))
-    let answer = String(decoding: buffer[..<count], as: UTF8.self)
+    let response = String(decoding: buffer[..<count], as: UTF8.self)
     // No orders have been sent yet, so no frame follows the response head.
-    guard answer.hasPrefix("HTTP/1.1 101"), answer.hasSuffix("\r\n\r\n") else {
+    guard response.hasPrefix("HTTP/1.1 101"), response.hasSuffix("\r\n\r\n") else {
       throw BenchError(
-        "subscriber \(all.count + 1) could not open a WebSocket: '\(answer.prefix(200))'")
+        "subscriber \(all.count + 1) could not open a WebSocket: '\(response.prefix(200))'")
     }
     return socket
   }
 
   /// The distinct first update IDs that the clients received.
-  var firsts: Set<Int64> { Set(all.map(\.first)) }
+  var firstUpdateIDs: Set<Int64> { Set(all.map(\.first)) }
 
   /// Returns whether all clients received every diff up to this update ID.
   func isComplete(upTo update: Int64) -> Bool {
@@ -117,7 +117,7 @@ final class Subscribers {
       return
     }
     let bytes = all[at].rest + buffer[..<count]
-    let used = take(bytes, from: socket, &all[at], at: arrived)
+    let used = consumeFrames(bytes, from: socket, &all[at], at: arrived)
     all[at].rest = Array(bytes[used...])
   }
 
@@ -144,7 +144,7 @@ final class Subscribers {
   }
 
   /// Processes all complete frames and returns the number of bytes consumed.
-  private func take(
+  private func consumeFrames(
     _ bytes: [UInt8], from socket: Int32, _ client: inout Subscriber, at arrived: Int64
   ) -> Int {
     var at = 0
@@ -156,7 +156,7 @@ final class Subscribers {
       guard bytes.count >= start + length else { break }
       let payload = bytes[start..<start + length]
       switch bytes[at] {
-      case 0x81: note(payload, &client, at: arrived)
+      case 0x81: recordDiff(payload, &client, at: arrived)
       case 0x89:
         // An all-zero mask leaves the payload unchanged.
         let pong = [0x8A, 0x80 | UInt8(length), 0, 0, 0, 0] + payload
@@ -168,7 +168,8 @@ final class Subscribers {
     return at
   }
 
-  private func note(_ diff: ArraySlice<UInt8>, _ client: inout Subscriber, at arrived: Int64) {
+  private func recordDiff(_ diff: ArraySlice<UInt8>, _ client: inout Subscriber, at arrived: Int64)
+  {
     var rest = diff
     guard let end = Self.number("E", &rest), let first = Self.number("U", &rest),
       let last = Self.number("u", &rest), client.last == 0 || first == client.last + 1

@@ -1,6 +1,6 @@
-// Dialling: connects to a node, using TLS for https URLs.
+// Connect: connects to a node, using TLS for https URLs.
 //
-// Not here: the protocols on the connection (Connection, WebSocketOpening).
+// Not here: the protocols on the connection (Connection, WebSocketUpgrade).
 
 import Glibc
 import NIOCore

@@ -1,4 +1,4 @@
-// WebSocketOpening: connects to a node and upgrades the connection to a WebSocket.
+// WebSocketUpgrade: connects to a node and upgrades the connection to a WebSocket.
 //
 // Not here: the messages on it (StreamReader, APISocket).
 

@@ -1,7 +1,7 @@
-// Generator: a seeded xorshift64* generator (Vigna, 2014), which makes runs reproducible.
+// Xorshift64: a seeded xorshift64* generator (Vigna, 2014), which makes runs reproducible.
 
 /// A seeded pseudo-random number generator.
-struct Generator: RandomNumberGenerator {
+struct Xorshift64: RandomNumberGenerator {
   private var state: UInt64
 
   /// Replaces a seed of 0, which would produce only zeros.
