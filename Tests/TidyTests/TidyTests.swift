@@ -42,10 +42,9 @@ import Testing
     #expect(violations.isEmpty, "\(violations.joined(separator: "\n"))")
   }
 
-  @Test func `no type outside the engine has more than 30 stored properties`() {
+  @Test func `no type has more than 30 stored properties`() {
     var violations: [String] = []
-    for file in Source.files([".swift"], under: "Sources")
-    where !file.path.hasPrefix("Sources/Engine/") {
+    for file in Source.files([".swift"], under: "Sources") {
       var fields = 0
       for (number, line) in file.lines.enumerated() {
         if line == "}" { fields = 0 }
