@@ -9,6 +9,15 @@ enum RocksSettings {
   /// `ChecksumType::kXXH3` from rocksdb/table.h. The C header has no constant for it.
   private static let xxHash3: CChar = 4
 
+  /// Returns how close RocksDB is to delaying writes, from 0 to 1000. By default it compacts at 4
+  /// files in level 0, and delays writes at 20 files or 64 GiB of pending compaction. The debt is 0
+  /// in normal operation and reaches its maximum before either limit.
+  static func compactionDebt(levelZeroFiles: Int, pendingBytes: Int) -> Int {
+    let files = (levelZeroFiles - 8) * 1000 / (18 - 8)
+    let bytes = ((pendingBytes >> 30) - 8) * 1000 / (48 - 8)
+    return min(max(files, bytes, 0), 1000)
+  }
+
   /// Creates a block cache. The caller must destroy it.
   static func makeCache(bytes: Int) -> OpaquePointer {
     let options: OpaquePointer = rocksdb_lru_cache_options_create()

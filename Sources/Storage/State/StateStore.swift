@@ -310,9 +310,23 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
   /// The total size of the live table files.
   public var fileBytes: Int { property("rocksdb.live-sst-files-size") }
 
+  /// How close RocksDB is to delaying writes because compaction lags, from 0 to 1000.
+  public var compactionDebt: Int {
+    RocksSettings.compactionDebt(
+      levelZeroFiles: textProperty("rocksdb.num-files-at-level0"),
+      pendingBytes: property("rocksdb.estimate-pending-compaction-bytes"))
+  }
+
   var opened: OpaquePointer {
     guard let database else { preconditionFailure("the state store is closed") }
     return database
+  }
+
+  /// Reads a number that RocksDB reports only as text.
+  private func textProperty(_ name: String) -> Int {
+    guard let text = rocksdb_property_value(opened, name) else { return 0 }
+    defer { rocksdb_free(text) }
+    return Int(String(cString: text)) ?? 0
   }
 
   private func property(_ name: String) -> Int {

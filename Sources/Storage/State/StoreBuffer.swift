@@ -42,6 +42,9 @@ public final class StoreBuffer: RowReader {
   /// before this reaches `StateStoreOptions.writeBufferBytes`.
   public var unflushedBytes: Int { store.memory.memtables }
 
+  /// How close the store is to delaying writes, from 0 to 1000.
+  public var compactionDebt: Int { store.compactionDebt }
+
   /// - Parameter index: the log index that the store currently covers.
   public init(_ store: StateStore, writtenUpTo index: UInt64) {
     self.store = store
