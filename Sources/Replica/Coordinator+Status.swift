@@ -74,6 +74,8 @@ extension Coordinator {
     load.pendingReads = reads.count
     load.queuedCommands = queue.count
     load.duplicates = machine.duplicatesCount
+    load.admissionRate = throttle.admissionRate
+    load.storageDebt = throttle.debt
     (load.movements, load.movementsMax) = machine.movements
     load.commandsApplied = machine.commandsApplied
     load.duplicatesAnswered = machine.duplicatesAnswered

@@ -37,6 +37,7 @@ public struct Coordinator: ~Copyable {
 
   // Client requests.
   var reads: ReadTable
+  var throttle: WriteThrottle
   var pending: PendingTable
   var queue: ProposalQueue
   var forwarding: Forwarding
@@ -59,8 +60,6 @@ public struct Coordinator: ~Copyable {
   var reports: StateReports
   var server: SnapshotServer
   var client: SnapshotClient
-  /// Whether `Effects.rebuild` has already been emitted.
-  var hasRequestedRebuild = false
 
   /// The counters maintained here. `status` fills in the other fields.
   var load = ReplicaStatus.Load()
@@ -129,8 +128,8 @@ public struct Coordinator: ~Copyable {
         voteUnreadable: restored.voteUnreadable), seed: seed)
     origin = Origin(consensus.configuration, last: restored.entries.last, of: identity)
     clock = ClusterClock(voters: voters.count)
-    pending = PendingTable(
-      limit: settings.pendingMax, accountLimit: settings.pendingMax / settings.accountShare)
+    throttle = WriteThrottle(settings)
+    pending = PendingTable(limit: settings.pendingMax)
     queue = ProposalQueue(countMax: settings.queueMax, bytesMax: settings.queueBytesMax)
     applied = AppliedQueue(
       limit: settings.batchesOutstandingMax, weightMax: settings.changesOutstandingMax,
@@ -153,6 +152,7 @@ public struct Coordinator: ~Copyable {
     announceHealth(now, &effects)
     tickSnapshots(now, &effects)
     expireRequests(now, &effects)
+    updateThrottle(now)
     flush(now, &effects)
   }
 

@@ -49,6 +49,10 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
   case raisesLate
   /// Accepts a node whose data directory was rolled back.
   case takesOldDisks
+  /// Admits writes at full speed until the duplicate table is full.
+  case admitsUnpaced
+  /// Charges the cancels of all accounts to one allowance.
+  case sharesCancelReserve
 }
 
 extension Coordinator {
@@ -58,6 +62,7 @@ extension Coordinator {
     forwarding.injector = injector
     retention.injector = injector
     gate.injector = injector
+    throttle.injector = injector
     // This bug causes divergence only if some replicas have it and others do not.
     let isSpared = injector.bug == .raisesLate && forwarding.boot & 1 == 0
     machine.injector = isSpared ? BugInjector() : injector

@@ -28,12 +28,12 @@ public struct ReplicaSettings: Sendable {
   /// The maximum number of row changes and events in unstored batches. It limits their memory to
   /// about 100 MB.
   public var changesOutstandingMax = 500_000
-  /// The number of outcomes and reply bytes in the duplicate table at which new writes are
-  /// rejected.
+  /// The capacity of the duplicate table, in outcomes and reply bytes. Writes are paced so that it
+  /// does not fill.
   public var duplicatesMax = 400_000
   public var duplicateBytesMax = 128 << 20
-  /// One account may use at most 1/`accountShare` of the pending writes and of the duplicate table,
-  /// so that it cannot starve the others. The operator is exempt.
+  /// One account may use at most 1/`accountShare` of the pending writes, so that it cannot starve
+  /// the others. Its cancels have a reserve beyond that, and the operator is exempt.
   public var accountShare = 4
   /// A leader steps down if a log write takes longer than this. The default is one election
   /// timeout.

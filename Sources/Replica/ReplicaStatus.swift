@@ -72,6 +72,10 @@ public struct ReplicaStatus: Sendable {
     public var queuedCommands = 0
     /// The number of outcomes in the duplicate table.
     public var duplicates = 0
+    /// The writes per second that this node admits, or `nil` while writes are not paced.
+    public var admissionRate: Int?
+    /// How close storage is to blocking writes, from 0 to 1000.
+    public var storageDebt = 0
     /// The number of funds movements ever recorded, and the policy's limit.
     public var movements = 0
     public var movementsMax = 0
@@ -79,6 +83,8 @@ public struct ReplicaStatus: Sendable {
     public var entriesApplied: UInt64 = 0
     public var commandsApplied: UInt64 = 0
     public var duplicatesAnswered: UInt64 = 0
+    /// The writes of each class that were rejected for lack of capacity.
+    public var shed: [WriteClass: UInt64] = [:]
     /// Empty entries proposed only to advance the log's time.
     public var ticksProposed: UInt64 = 0
     /// Read index requests made by this node. Many reads can share one.

@@ -27,7 +27,7 @@ import Wire
   }
 
   @Test func `pending writes are handed over once, in order, and again in order after a rewind`() {
-    var table = PendingTable(limit: 100, accountLimit: 100)
+    var table = PendingTable(limit: 100)
     for number in 1...6 as ClosedRange<UInt64> {
       #expect(
         table.add(number, Self.request(number), of: .operator, since: 0, encode: { _ in [1] })
@@ -44,7 +44,7 @@ import Wire
   }
 
   @Test func `a repeated request shares one item, and all its tickets are answered`() {
-    var table = PendingTable(limit: 3, accountLimit: 3)
+    var table = PendingTable(limit: 3)
     #expect(table.add(1, Self.request(9), of: .operator, since: 0, encode: { _ in [1] }) == .new)
     #expect(
       table.add(2, Self.request(9), of: .operator, since: 0, encode: { _ in [1] }) == .attached)
@@ -58,7 +58,7 @@ import Wire
 
   @Test func `pending writes expire strictly after their deadline, and age by their first ticket`()
   {
-    var table = PendingTable(limit: 10, accountLimit: 10)
+    var table = PendingTable(limit: 10)
     _ = table.add(1, Self.request(1, deadline: 50), of: .operator, since: 5, encode: { _ in [] })
     _ = table.add(2, Self.request(2, deadline: 60), of: .operator, since: 6, encode: { _ in [] })
     #expect(table.expired(at: 50) == [])
@@ -69,7 +69,7 @@ import Wire
 
   @Test func `a random pending table behaves like a list`() {
     var random = SeededRandom(3)
-    var table = PendingTable(limit: 1 << 20, accountLimit: 1 << 20)
+    var table = PendingTable(limit: 1 << 20)
     var list: [(id: UInt64, sent: Bool)] = []
     var next: UInt64 = 0
     for _ in 0..<5000 {

@@ -14,7 +14,8 @@ private final class LoneNode {
   var coordinator: Coordinator
   var effects = Effects()
   var now = GreetingTests.now
-  private var number: UInt64 = 0
+  /// The number in the last request id.
+  var number: UInt64 = 0
 
   init(_ settings: ReplicaSettings) throws {
     coordinator = try Coordinator(
@@ -93,21 +94,30 @@ private final class LoneNode {
     [Command](repeating: .revokeKey(RevokeKey(apiKey: "unknown")), count: count)
   }
 
-  @Test func `an account that used up its share of the duplicate table is refused, and only it`()
-    throws
-  {
+  @Test func `an account that floods the duplicate table is shed, and only that account`() throws {
+    var settings = ReplicaSettings()
+    settings.duplicatesMax = 400
+    let node = try LoneNode(settings)
+    let flood = node.send(Self.work(400, 1001), Self.first)
+    #expect((180...260).contains(flood.replies) && flood.refused == 400 - flood.replies)
+    #expect(node.send(Self.work(3, 1002), Self.second) == (3, 0))
+    let load = node.coordinator.status(node.now).load
+    #expect(load.shed == [.cancel: UInt64(flood.refused)] && load.admissionRate != nil)
+    let free = 400 - node.coordinator.machine.duplicatesCount
+    #expect(node.send(Self.adminWork(free + 5), .admin) == (free, 5))
+    #expect(node.send(Self.work(1, 1002), Self.second) == (0, 1), "the table is full")
+  }
+
+  @Test func `a retry of an executed write gets its reply while new writes are shed`() throws {
     var settings = ReplicaSettings()
     settings.duplicatesMax = 80
     let node = try LoneNode(settings)
-    // The table also holds the outcomes of the genesis and of creating both accounts.
-    let before = node.coordinator.machine.duplicatesCount
-    #expect(node.send(Self.work(50, 1001), Self.first) == (20, 30))
-    #expect(node.send(Self.work(10, 1002), Self.second) == (10, 0))
-    #expect(node.coordinator.machine.duplicates(of: AccountID(1001)).count == 20)
-    let room = 80 - before - 30
-    #expect(node.send(Self.adminWork(room + 5), .admin) == (room, 5))
-    #expect(node.coordinator.machine.duplicatesCount == 80)
-    #expect(node.send(Self.work(1, 1002), Self.second) == (0, 1), "the table is full")
+    let before = node.number
+    #expect(node.send(Self.work(1, 1001), Self.first) == (1, 0))
+    node.send(Self.adminWork(100), .admin)
+    #expect(node.send(Self.work(1, 1001), Self.first) == (0, 1))
+    node.number = before
+    #expect(node.send(Self.work(1, 1001), Self.first) == (1, 0))
   }
 
   @Test func `a full table empties by itself, although nobody gets in to move the log's time`()
@@ -127,33 +137,35 @@ private final class LoneNode {
   }
 
   @Test
-  func `an account whose replies fill its share of the table's bytes is refused, and only it`()
+  func `an account whose replies fill the table's bytes is shed, and only that account`()
     throws
   {
     var settings = ReplicaSettings()
-    settings.duplicateBytesMax = 4096
+    settings.duplicatesMax = 4000
+    settings.duplicateBytesMax = 1000
     let node = try LoneNode(settings)
-    let answers = node.send(Self.work(1024, 1001), Self.first)
-    #expect(answers.refused > 0)
-    #expect(node.coordinator.machine.duplicates(of: AccountID(1001)).replyBytes >= 1024)
-    #expect(node.coordinator.machine.duplicates(of: AccountID(1001)).replyBytes < 1100)
-    #expect(node.send(Self.work(5, 1002), Self.second) == (5, 0))
+    #expect(node.send(Self.work(1000, 1001), Self.first).refused > 0)
+    #expect(node.coordinator.machine.duplicatesCount < 1000)
+    #expect((500..<875).contains(node.coordinator.machine.duplicateBytes))
+    #expect(node.send(Self.work(1, 1002), Self.second) == (1, 0))
     #expect(node.send(Self.adminWork(5), .admin) == (5, 0))
   }
 
-  @Test func `an account cannot take all the places of waiting writes`() throws {
+  @Test func `an account cannot fill the pending table, and can cancel beyond its share`() throws {
     var settings = ReplicaSettings()
     settings.pendingMax = 40
     let node = try LoneNode(settings)
-    node.submit(Self.work(30, 1001), Self.first)
+    node.submit(Self.adminWork(30), Self.first)
     #expect(node.takeAnswers() == (0, 20))
+    node.submit(Self.work(5, 1001), Self.first)
+    #expect(node.takeAnswers() == (0, 3))
     node.submit(Self.work(10, 1002), Self.second)
     #expect(node.takeAnswers() == (0, 0))
-    node.submit(Self.adminWork(25), .admin)
+    node.submit(Self.adminWork(23), .admin)
     #expect(node.takeAnswers() == (0, 5))
     for _ in 0..<5 { node.turn() }
     #expect(node.takeAnswers() == (40, 0))
-    #expect(node.coordinator.pending.tickets(of: AccountID(1001)) == 0)
+    #expect(node.coordinator.pending.backlog(of: AccountID(1001)).own == 0)
     node.submit(Self.work(10, 1001), Self.first)
     #expect(node.takeAnswers() == (0, 0), "the places are free again")
   }

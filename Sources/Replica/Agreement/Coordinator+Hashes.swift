@@ -70,8 +70,8 @@ extension Coordinator {
     guard let reason = reason(.damagedStore) ?? reason(.wrongState) else { return }
     updateCampaignPermission()
     abandon(&effects)
-    guard !hasRequestedRebuild else { return }
-    hasRequestedRebuild = true
+    guard !health.hasRequestedRebuild else { return }
+    health.hasRequestedRebuild = true
     effects.rebuild = reason
   }
 }

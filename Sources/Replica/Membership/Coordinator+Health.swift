@@ -17,8 +17,8 @@ extension Coordinator {
 
   // MARK: Inputs
 
-  /// Reports whether the disk is low on space. New writes are rejected while space is low on this
-  /// node or the leader. Reads continue.
+  /// Reports whether the disk is low on space. While space is low on this node or the leader,
+  /// only cancels and operator commands are admitted. Reads continue.
   public mutating func setSpace(isLow: Bool) { health.isSpaceLow = isLow }
 
   /// Starts a graceful shutdown. The node stops campaigning and retries a leadership transfer until
@@ -96,7 +96,7 @@ extension Coordinator {
     consensus.learnFitness(of: peer, health.fitness)
   }
 
-  /// Whether new writes are rejected because this node or the leader is low on disk space.
+  /// Whether new orders are rejected because this node or the leader is low on disk space.
   public var lacksSpace: Bool {
     health.isSpaceLow || consensus.leader.map { health.of($0).contains(.lowSpace) } ?? false
   }

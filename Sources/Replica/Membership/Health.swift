@@ -66,6 +66,8 @@ struct Health {
   var isResting = false
   /// Whether local clients are waiting for time-driven events.
   var watchesTime = false
+  /// Whether `Effects.rebuild` has already been emitted.
+  var hasRequestedRebuild = false
   var disk = DiskLatencyMonitor()
   private var peers: [(node: NodeID, health: NodeHealth)] = []
   private var announced: NodeHealth = []

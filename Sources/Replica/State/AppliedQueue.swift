@@ -27,6 +27,13 @@ struct AppliedQueue {
   }
 
   var hasCapacity: Bool { held.count + outstanding.count < limit && weight < weightMax }
+  /// The backlog as a storage debt. It rises from 0 at a quarter of either limit to its maximum at
+  /// seven eighths, so that admission slows down before `apply` pauses.
+  var debt: Int {
+    max(
+      WriteThrottle.debt(held.count + outstanding.count, in: limit / 4..<limit - limit / 8),
+      WriteThrottle.debt(weight, in: weightMax / 4..<weightMax - weightMax / 8))
+  }
   var heldCount: Int { held.count }
   var outstandingCount: Int { outstanding.count }
 

@@ -352,12 +352,25 @@ public struct StateMachine: ~Copyable {
         reply: ReplyCodec.encode(.done, at: marker.stamp)))
   }
 
-  /// Returns the account that owns `key`. An unknown key maps to the operator, who has no quota.
+  /// Returns the account that owns `key`. An unknown key maps to the operator, who is not paced.
   /// That is safe because the gateway rejects unknown keys.
   func account(of key: KeyID) -> AccountID { exchange.account(of: key) ?? .operator }
 
   /// Returns the account's usage of the duplicate table.
   func duplicates(of account: AccountID) -> DuplicateTable.Usage { duplicates.usage(of: account) }
+
+  /// The usage of the whole duplicate table.
+  var duplicatesUsage: DuplicateTable.Usage {
+    DuplicateTable.Usage(count: duplicates.count, replyBytes: duplicates.replyBytes)
+  }
+
+  /// The totals of all outcomes recorded since startup.
+  var duplicatesRecorded: DuplicateTable.Usage { duplicates.recorded }
+
+  /// Returns the outcomes that expire in the given second after the last entry's timestamp.
+  func duplicates(expiringIn seconds: Int) -> DuplicateTable.Usage {
+    duplicates.usage(expiringIn: seconds)
+  }
 
   /// The number of funds movements ever recorded, and the policy's limit.
   var movements: (count: Int, max: Int) {

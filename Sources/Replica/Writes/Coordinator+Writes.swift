@@ -67,9 +67,13 @@ extension Coordinator {
     // An undecodable command would permanently halt `apply` on every node. This check catches
     // anything that the gateway's field limits miss. The leader checks forwarded writes too
     // (`take`).
+    guard pending.contains(id) || (acceptsWrites && CommandCodec.reads(request)) else {
+      return refusal
+    }
     let account = machine.account(of: request.header.key)
-    guard pending.contains(id) || (acceptsWrites(from: account) && CommandCodec.reads(request))
-    else {
+    let write = WriteThrottle.Write(account: account, kind: .init(request.command, from: account))
+    guard hasCapacity(for: write, isRepetition: isRepetition) else {
+      load.shed[write.kind, default: 0] += 1
       return refusal
     }
     let added = pending.add(
@@ -82,27 +86,32 @@ extension Coordinator {
     return added == .full ? refusal : nil
   }
 
-  /// Returns whether to accept new writes from `account`.
-  ///
-  /// Each node enforces the account quota only for its own clients, so an account can exceed it by
-  /// the writes pending on other nodes. The leader does not check forwarded writes, because
-  /// rejecting one would block all writes queued behind it.
-  private func acceptsWrites(from account: AccountID) -> Bool {
-    guard !health.rejectsWrites, mayServe, !lacksSpace, machine.agreement.divided == nil,
-      machine.duplicatesCount + pending.count < settings.duplicatesMax,
-      machine.duplicateBytes < settings.duplicateBytesMax
-    else { return false }
-    guard account != .operator else { return true }
-    let usage = machine.duplicates(of: account)
-    let share = settings.accountShare
-    return usage.count + pending.tickets(of: account) < settings.duplicatesMax / share
-      && usage.replyBytes < settings.duplicateBytesMax / share
+  private var acceptsWrites: Bool {
+    !health.rejectsWrites && mayServe && machine.agreement.divided == nil
   }
 
-  /// Whether the duplicate table is full enough that an account could be over its quota.
-  var mayExceedQuota: Bool {
-    machine.duplicatesCount >= settings.duplicatesMax / settings.accountShare
-      || machine.duplicateBytes >= settings.duplicateBytesMax / settings.accountShare
+  /// Returns whether the throttle admits a write. A repetition needs no slot in the duplicate table.
+  ///
+  /// Each node throttles only its own clients. The leader does not throttle forwarded writes,
+  /// because rejecting one would block all writes queued behind it.
+  private mutating func hasCapacity(for write: WriteThrottle.Write, isRepetition: Bool) -> Bool {
+    guard throttle.mayQueue(write, pending.backlog(of: write.account)) else { return false }
+    return isRepetition
+      || throttle.admit(
+        write, table: machine.duplicatesUsage, own: machine.duplicates(of: write.account),
+        pending: pending.count, lacksSpace: lacksSpace)
+  }
+
+  /// Reports how close the state store is to stalling writes, from 0 (no debt) to 1000. Admission
+  /// slows down as the debt rises.
+  public mutating func setStoreDebt(_ debt: Int) { throttle.storeDebt = debt }
+
+  mutating func updateThrottle(_ now: Moment) {
+    guard throttle.isDue(now.monotonic) else { return }
+    throttle.update(
+      now.monotonic, table: machine.duplicatesUsage, recorded: machine.duplicatesRecorded,
+      nodes: consensus.configuration?.members.count ?? 1, publisherDebt: applied.debt,
+      expiring: { machine.duplicates(expiringIn: $0) })
   }
 
   // MARK: Flushing
@@ -203,7 +212,7 @@ extension Coordinator {
     // If an entry leaves countdown work unfinished, propose another once it has been applied.
     let endsCountdown =
       lastStamp <= machine.marker.stamp && machine.exchange.nextCountdown ?? .max <= stamp
-    let makesRoom = mayExceedQuota && moved >= Self.expiryPause
+    let makesRoom = moved >= Self.expiryPause && throttle.needsExpiry(machine.duplicatesUsage)
     let keepsTime = clock.lead > 0 && moved >= Self.aheadPause
     guard closesWindow || makesRoom || keepsTime || isWatched || endsCountdown,
       consensus.canPropose
@@ -272,6 +281,13 @@ extension Coordinator {
     }
   }
 
+  /// Whether the duplicate table is far beyond its limits. Followers stop admitting writes at the
+  /// limits, so this happens only if one of them is configured with much higher ones.
+  private var isTableOverrun: Bool {
+    machine.duplicatesCount + queue.inFlightCount >= settings.duplicatesMax + settings.queueMax
+      || machine.duplicateBytes / 2 >= settings.duplicateBytesMax
+  }
+
   private mutating func enqueue(
     _ requests: [[UInt8]], from peer: NodeID, _ now: Moment, _ effects: inout Effects
   ) {
@@ -285,9 +301,7 @@ extension Coordinator {
         let raise = BehaviourGate.Raise(request: id, version: set.version)
         if isDecidable, !agrees(to: raise, from: peer, now, &effects) { continue }
       }
-      guard isDecidable, machine.duplicatesCount + queue.inFlightCount < settings.duplicatesMax,
-        machine.duplicateBytes < settings.duplicateBytesMax, queue.add(id, bytes)
-      else {
+      guard isDecidable, !isTableOverrun, queue.add(id, bytes) else {
         return forwarding.interrupt(peer)
       }
     }

@@ -3,8 +3,8 @@
 //
 // Invariants:
 //   * The contents depend only on the log. An outcome is retained until the log's time passes its
-//     deadline plus `keep`. It is never evicted early; the leader rejects new writes before the
-//     table fills.
+//     deadline plus `keep`. It is never evicted early; nodes shed new writes before the table
+//     fills.
 //   * The outcomes of one entry share one or a few rows. A row is immutable and is deleted when its
 //     last outcome expires. Expired outcomes in a live row are recognised by their deadlines.
 //   * `hash` is the sum of all row hashes, including rows that are not stored yet.
@@ -12,7 +12,7 @@
 //   * Each record is in exactly one bucket of `wheel`, the one for its expiry second.
 //   * `usage` holds the totals of each account's records.
 // Not here: the memory layout (OutcomeMemory), the row format (OutcomeRows), when to look up a
-// request (StateMachine), and the limits on new writes (Coordinator).
+// request (StateMachine), and the limits on new writes (WriteThrottle).
 
 import Schema
 import Wire
@@ -43,9 +43,10 @@ struct DuplicateTable: ~Copyable {
   struct Bucket: BitwiseCopyable {
     var first: Int32 = -1
     var last: Int32 = -1
+    var usage = Usage()
   }
 
-  /// The number of an account's records, and the total size of their replies.
+  /// A number of records, and the total size of their replies.
   struct Usage: Equatable, BitwiseCopyable {
     var count = 0
     var replyBytes = 0
@@ -65,6 +66,8 @@ struct DuplicateTable: ~Copyable {
   private var usage = List<Usage>()
   /// The total size of all recorded replies.
   private(set) var replyBytes = 0
+  /// The totals of all records added since startup, including those that have expired.
+  private(set) var recorded = Usage()
   /// The sum of the row hashes.
   private(set) var hash: UInt128 = 0
 
@@ -186,6 +189,10 @@ struct DuplicateTable: ~Copyable {
     return index < usage.count ? usage[index] : Usage()
   }
 
+  /// Returns the records that expire in the given second after the last sweep. The result includes
+  /// the rare records that expire whole revolutions of the wheel later.
+  func usage(expiringIn seconds: Int) -> Usage { wheel[Self.bucket(swept + Int64(seconds))].usage }
+
   /// Records an outcome in a row of its own, unless it has already expired.
   mutating func put(_ id: RequestID, _ record: Record) {
     precondition(memory.find(id) < 0, "the outcome is already recorded")
@@ -255,6 +262,8 @@ struct DuplicateTable: ~Copyable {
     let bytes = Int(memory[slot].replyCount)
     let index = Int(memory[slot].account)
     replyBytes &+= bytes
+    recorded.count &+= 1
+    recorded.replyBytes &+= bytes
     while usage.count <= index { usage.append(Usage()) }
     let old = usage[index]
     usage[index] = Usage(count: old.count &+ 1, replyBytes: old.replyBytes &+ bytes)
@@ -266,6 +275,8 @@ struct DuplicateTable: ~Copyable {
     let last = wheel[bucket].last
     if last >= 0 { memory[last].next = slot } else { wheel[bucket].first = slot }
     wheel[bucket].last = slot
+    wheel[bucket].usage.count &+= 1
+    wheel[bucket].usage.replyBytes &+= Int(memory[slot].replyCount)
   }
 
   /// Removes the outcomes that have expired at `stamp`. Timestamps never decrease.

@@ -1,13 +1,13 @@
 // PendingTable: the local clients' writes that are waiting for an outcome, in arrival order.
 //
 // Invariants:
-//   * There are at most `limit` tickets in total, and `accountLimit` per account except the
-//     operator's.
+//   * There are at most `limit` tickets in total.
 //   * Each request id has one item, and every item is in `slots`.
 //   * `ticketsOf` counts the tickets of each account that has any.
 //   * Items are dispatched (to the leader or the local proposal queue) in order. Those before
 //     `cursor` have been dispatched since the last `rewind`.
-// Not here: tracking the leader, and deciding outcomes (Coordinator).
+// Not here: tracking the leader, deciding outcomes (Coordinator), and the share of each account
+// (WriteThrottle).
 
 import Schema
 
@@ -15,6 +15,7 @@ struct PendingTable {
   struct Item {
     var id: RequestID
     var account: AccountID
+    var isCancel: Bool
     var bytes: [UInt8]
     var deadline: Int64
     var tickets: [UInt64]
@@ -30,7 +31,6 @@ struct PendingTable {
   }
 
   let limit: Int
-  let accountLimit: Int
   private var items: [Item?] = []
   /// The slot number of `items[0]`. Slot numbers are never reused.
   private var first = 0
@@ -39,18 +39,19 @@ struct PendingTable {
   private var cursor = 0
   private var slots: [RequestID: Int] = [:]
   private(set) var tickets = 0
-  private var ticketsOf: [AccountID: Int] = [:]
+  private var ticketsOf: [AccountID: (all: Int, cancels: Int)] = [:]
 
-  init(limit: Int, accountLimit: Int) {
-    self.limit = limit
-    self.accountLimit = accountLimit
-  }
+  init(limit: Int) { self.limit = limit }
 
   /// The number of distinct requests. Each can have several tickets.
   var count: Int { slots.count }
 
-  /// Returns the number of tickets that an account has.
-  func tickets(of account: AccountID) -> Int { ticketsOf[account] ?? 0 }
+  /// Returns the ticket counts of the whole table and of `account`.
+  func backlog(of account: AccountID) -> WriteThrottle.Backlog {
+    let own = ticketsOf[account] ?? (0, 0)
+    return WriteThrottle.Backlog(
+      total: tickets, accounts: ticketsOf.count, own: own.all, ownCancels: own.cancels)
+  }
 
   func contains(_ id: RequestID) -> Bool { slots[id] != nil }
 
@@ -60,20 +61,21 @@ struct PendingTable {
     encode: (Request) -> [UInt8]
   ) -> Added {
     let id = request.header.requestID
-    let known = slots[id]
-    let owner = known.flatMap { items[$0 - first]?.account } ?? account
-    let share = owner == .operator ? limit : accountLimit
-    guard tickets < limit, tickets(of: owner) < share else { return .full }
-    tickets += 1
-    ticketsOf[owner, default: 0] += 1
-    if let slot = known {
+    guard tickets < limit else { return .full }
+    if let slot = slots[id],
+      let (owner, isCancel) = items[slot - first].map({ ($0.account, $0.isCancel) })
+    {
+      count(1, of: owner, isCancel: isCancel)
       items[slot - first]?.tickets.append(ticket)
       return .attached
     }
+    let isCancel = WriteClass(request.command).isCancel
+    count(1, of: account, isCancel: isCancel)
     slots[id] = first + items.count
     items.append(
       Item(
-        id: id, account: account, bytes: encode(request), deadline: request.header.deadline,
+        id: id, account: account, isCancel: isCancel, bytes: encode(request),
+        deadline: request.header.deadline,
         tickets: [ticket], since: since, handedOver: nil))
     return .new
   }
@@ -83,11 +85,16 @@ struct PendingTable {
     guard let slot = slots.removeValue(forKey: id) else { return [] }
     guard let item = items[slot - first] else { preconditionFailure("pending slot has no item") }
     items[slot - first] = nil
-    tickets -= item.tickets.count
-    let rest = tickets(of: item.account) - item.tickets.count
-    ticketsOf[item.account] = rest == 0 ? nil : rest
+    count(-item.tickets.count, of: item.account, isCancel: item.isCancel)
     trim()
     return item.tickets
+  }
+
+  private mutating func count(_ change: Int, of account: AccountID, isCancel: Bool) {
+    tickets += change
+    let old = ticketsOf[account] ?? (0, 0)
+    let new = (all: old.all + change, cancels: old.cancels + (isCancel ? change : 0))
+    ticketsOf[account] = new.all == 0 ? nil : new
   }
 
   /// Passes the undispatched items to `take` in order, until it returns `false`.

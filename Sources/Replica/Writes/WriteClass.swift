@@ -1,0 +1,38 @@
+// WriteClass: groups writes by their priority under overload.
+//
+// Not here: the admission rules for each class (WriteThrottle).
+
+import Schema
+
+/// The class of a write. Each account's classes are paced separately, so that its orders cannot
+/// crowd out its cancels, nor its single cancels a mass cancel.
+public enum WriteClass: String, CaseIterable, Sendable {
+  /// A new order, order list or cancel-replace.
+  case order
+  /// A cancel of one order or order list, or an amendment, which can only reduce an order.
+  case cancel
+  /// A mass cancel, or a change to the dead man's switch.
+  case massCancel = "mass_cancel"
+  /// Any other write from a customer.
+  case other
+  /// A write from an operator or from the node itself.
+  case `operator`
+
+  /// Classifies a command that `account` sent.
+  public init(_ command: Command, from account: AccountID) {
+    self = account == .operator ? .operator : Self(command)
+  }
+
+  /// Classifies a command that a customer sent.
+  public init(_ command: Command) {
+    switch command {
+    case .placeOrder, .placeOrderList, .cancelReplace: self = .order
+    case .cancelOrder, .cancelOrderList, .amendOrder: self = .cancel
+    case .cancelAllOrders, .setCountdown: self = .massCancel
+    default: self = .other
+    }
+  }
+
+  /// Whether the class may use the capacity that is reserved for cancels.
+  public var isCancel: Bool { self == .cancel || self == .massCancel }
+}
