@@ -66,6 +66,8 @@ package struct InjectableBug: Sendable {
     "replica:sendsContradicted": [.wrongState, .snapshot, .longAbsence, .lostStore],
     "replica:forwardsOvertake": [.reordering, .loss],
     "replica:takesOldDisks": [.oldDisk],
+    "replica:admitsUnpaced": [.overload],
+    "replica:sharesCancelReserve": [.overload],
   ]
 
   /// Bugs in code that simulations do not run. StorageTests catches them.

@@ -28,6 +28,12 @@ package struct SimOptions {
 
   package init() {}
 
+  /// Whether the seed runs with its own faults and without an injected bug.
+  var isStandard: Bool {
+    faults == nil && focus.isEmpty && !unsurvivable && !isShort && raftBug == nil
+      && replicaBug == nil && storageBug == nil
+  }
+
   func adjust(_ swarm: inout Swarm) {
     if let faults { swarm.faults = faults }
     swarm.faults += focus.filter { !swarm.faults.contains($0) }

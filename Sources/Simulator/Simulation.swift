@@ -13,7 +13,28 @@ package enum Simulation {
   /// The time allowed for healing, in addition to replicating the entire log to a new member.
   static let healingMax: Int64 = 40_000_000
 
+  /// One in this many seeds also runs the overload scenario.
+  static let overloadPeriod: UInt64 = 100
+
   package static func run(seed: UInt64, options: SimOptions = SimOptions()) -> SeedReport {
+    if options.focus.contains(.overload) || options.faults?.contains(.overload) == true {
+      return runOverload(seed: seed, options: options)
+    }
+    var report = runFaults(seed: seed, options: options)
+    guard report.failure == nil, seed % overloadPeriod == overloadPeriod - 1, options.isStandard
+    else { return report }
+    let overload = runOverload(seed: seed, options: options)
+    report.tally.faults[FaultKind.overload.position] += 1
+    return overload.failure == nil ? report : overload
+  }
+
+  private static func runOverload(seed: UInt64, options: SimOptions) -> SeedReport {
+    var scenario = OverloadScenario(seed: seed, options: options)
+    scenario.run()
+    return report(scenario.world)
+  }
+
+  private static func runFaults(seed: UInt64, options: SimOptions) -> SeedReport {
     let world = World(seed: seed, options: options)
     world.startAll()
     world.openClients()

@@ -25,6 +25,8 @@ package enum FaultKind: String, CaseIterable, Sendable {
   case lostDisk, oldDisk, lostStore, wrongState
   // Operators
   case transfer, stepDown, churn, snapshot, longAbsence
+  /// A flood of requests. It replaces all other faults (see `OverloadScenario`).
+  case overload
 
   /// The kind's index in `allCases` and in `Tally.faults`.
   var position: Int { Self.allCases.firstIndex(of: self) ?? 0 }
@@ -42,6 +44,8 @@ struct Swarm {
     var commandsPerEntry = 512
     /// The maximum number of applied batches waiting for a node's store.
     var batchesOutstanding = 1024
+    /// The capacity of the duplicate table.
+    var outcomesMax = ReplicaSettings().duplicatesMax
   }
 
   /// Snapshot frequency and transfer settings.
@@ -193,7 +197,7 @@ struct Swarm {
     let corruptions: [FaultKind] = [
       .bitRot, .misdirectedWrite, .lostDisk, .lostStore, .wrongState, .oldDisk,
     ]
-    var left = FaultKind.allCases.filter { !corruptions.contains($0) }
+    var left = FaultKind.allCases.filter { !corruptions.contains($0) && $0 != .overload }
     // Always include one fault that kills a process or deposes a leader.
     let first: [FaultKind] = [
       .crashPower, .crashLeader, .crashAfterOne, .shortReigns, .partition, .isolateLeader,
@@ -227,6 +231,7 @@ struct Swarm {
     settings.entriesPerBatchMax = batching.entriesPerBatch
     settings.commandsPerEntryMax = batching.commandsPerEntry
     settings.batchesOutstandingMax = batching.batchesOutstanding
+    settings.duplicatesMax = batching.outcomesMax
     settings.trailingBytes = trailingBytes
     settings.retainedBytesMax = max(retainedBytes, trailingBytes)
     settings.hashInterval = hashInterval

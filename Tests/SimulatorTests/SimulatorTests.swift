@@ -51,6 +51,22 @@ import Testing
     #expect(caught != nil, "\(name)")
   }
 
+  @Test func `a flood neither stops orders nor affects a quiet customer`() {
+    var options = SimOptions()
+    options.faults = [.overload]
+    let report = Simulation.run(seed: 0, options: options)
+    #expect(report.failure == nil, "\(String(describing: report.failure))")
+  }
+
+  @Test(arguments: [
+    ("replica:admitsUnpaced", "overload-freeze"), ("replica:sharesCancelReserve", "overload-quiet"),
+  ])
+  func `the overload scenario detects an injected bug`(name: String, check: String) throws {
+    var options = SimOptions()
+    try #require(InjectableBug.all.first { $0.name == name }).apply(to: &options)
+    #expect(Simulation.run(seed: 0, options: options).failure?.check == check)
+  }
+
   @Test func `a report survives its line`() {
     let report = Simulation.run(seed: 4)
     guard

@@ -90,6 +90,7 @@ extension World {
 
   private func strike(_ kind: FaultKind) -> Bool {
     switch kind {
+    case .overload: preconditionFailure("overload runs as a scenario of its own")
     case .crashPower, .crashProcess, .crashLeader, .crashAll, .crashAfterOne, .shortReigns,
       .pause, .pauseLeader, .transfer, .stepDown, .longAbsence, .churn, .snapshot, .wrongState:
       return strikeProcess(kind)
