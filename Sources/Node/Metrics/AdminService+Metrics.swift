@@ -55,7 +55,7 @@ extension AdminService {
         ),
         ("free_bytes", "Free space on the data directory's disk.", "\(freeBytes)"),
         (
-          "low_space", "1 while writes are rejected because disk space is low.",
+          "low_space", "1 while new orders are rejected because disk space is low.",
           spaceIsLow ? "1" : "0"
         ),
         (
@@ -64,7 +64,7 @@ extension AdminService {
         ),
         ("resident_bytes", "Resident memory.", "\(AdminService.residentBytes())"),
       ] + replicaGauges(status) + certificateGauges + timeGauges(status) + processGauges,
-      labelled: peerLines(status) + moneyLines,
+      labelled: peerLines(status) + shedLines(status) + moneyLines,
       linesLost: shared.requests.lost)
   }
 
@@ -86,6 +86,14 @@ extension AdminService {
         "\(status.load.duplicatesAnswered)"
       ),
       ("duplicates", "Outcomes in the duplicate table.", "\(status.load.duplicates)"),
+      (
+        "admission_rate", "Writes per second that this node admits; 0 while writes are not paced.",
+        "\(status.load.admissionRate ?? 0)"
+      ),
+      (
+        "storage_debt_ratio", "How close storage is to blocking writes, from 0 to 1.",
+        "\(Double(status.load.storageDebt) / 1000)"
+      ),
       (
         "movements", "Funds movements whose ids are retained for duplicate detection.",
         "\(status.load.movements)"
@@ -153,6 +161,15 @@ extension AdminService {
         certificate.hasFailed ? "1" : "0"
       ),
     ]
+  }
+
+  private func shedLines(_ status: ReplicaStatus) -> String {
+    let name = "castle_writes_shed_total"
+    return
+      "# HELP \(name) Writes rejected for lack of capacity, by class.\n# TYPE \(name) counter\n"
+      + WriteClass.allCases.map {
+        "\(name){class=\"\($0.rawValue)\"} \(status.load.shed[$0] ?? 0)\n"
+      }.joined()
   }
 
   private var moneyLines: String {

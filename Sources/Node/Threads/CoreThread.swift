@@ -96,6 +96,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       if ticked {
         if wrongState?.take() == true { coordinator.corruptState() }
         coordinator.watchTime(feed.isTimed)
+        coordinator.setStoreDebt(shared.compactionDebt.load(ordering: .relaxed))
         coordinator.tick(now, &effects)
         updateReadReplicas(now)
         nextTick = max(nextTick + Self.tick, now.monotonic + Self.tick / 2)

@@ -35,13 +35,15 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private var isPaused = false
   /// Pending queries, oldest first.
   private var backlog = CircularBuffer<Query>()
+  /// The store's compaction debt, and when it was last measured on the monotonic clock.
+  private var debt = (value: 0, measuredAt: Int64(0))
   private let wrongRow = Drills.wrongRow()
 
   /// The time spent on queries before checking for new batches, in microseconds.
   private static let answering: Int64 = 5000
   private static let backlogMax = 16_384
-  /// The retry interval while the disk is full, in microseconds.
-  private static let fullPause: Int64 = 100_000
+  /// The polling interval while the disk is full or compaction lags, in microseconds.
+  private static let pollInterval: Int64 = 100_000
 
   init(
     model: ReadModel, state: StoreBuffer, queues: NodeQueues, shared: NodeShared,
@@ -63,7 +65,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     var outgoing = Outgoing(loops: loops)
     while true {
       // Poll without blocking while queries are pending.
-      let retryAt = isPaused ? SystemClock.monotonic() + Self.fullPause : nil
+      let retryAt = isPaused || debt.value > 0 ? SystemClock.monotonic() + Self.pollInterval : nil
       queues.publisher.take(into: &batch, until: backlog.isEmpty ? retryAt : 0)
       var stopping = false
       for event in batch {
@@ -87,7 +89,17 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       if !stopping { checkSpace() }
       outgoing.deliver()
       if stopping { return }
+      measureDebt()
     }
+  }
+
+  /// Publishes the compaction debt, at most once per `pollInterval`. The core thread slows admission
+  /// accordingly, before RocksDB blocks this thread.
+  private func measureDebt() {
+    let now = SystemClock.monotonic()
+    guard now - debt.measuredAt >= Self.pollInterval else { return }
+    debt = (state.compactionDebt, now)
+    shared.compactionDebt.store(debt.value, ordering: .relaxed)
   }
 
   /// Processes pending events while there is space. During shutdown it does not wait for space: a
