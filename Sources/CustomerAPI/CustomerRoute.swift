@@ -61,7 +61,9 @@ struct CustomerRoute: RouteRow {
     user("POST", "factor/confirm", isAttempt: true) { call, user, _ in
       try call.confirmFactor(user)
     },
-    user("POST", "factor/codes", isAttempt: true) { call, user, _ in try call.drawCodes(user) },
+    user("POST", "factor/codes", isAttempt: true) { call, user, _ in
+      try call.regenerateRecoveryCodes(user)
+    },
     user("DELETE", "factor", isAttempt: true) { call, user, _ in try call.endFactor(user) },
     user("GET", "sessions") { call, user, _ in call.listSessions(user) },
     user("DELETE", "sessions") { call, user, _ in call.endSessions(.allBut(user.session.id), user)

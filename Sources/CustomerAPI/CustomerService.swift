@@ -2,7 +2,7 @@
 //
 // Invariants: API keys are not accepted, so a stolen key cannot affect a login; every read checks
 // the session again after a read index.
-// Not here: trading, which uses `/api/v3` with the same cookie (CallFrame).
+// Not here: trading, which uses `/api/v3` with the same cookie (RequestPipeline).
 
 import Gateway
 import Market
@@ -109,20 +109,20 @@ struct CustomerCall: Sendable {
       return try handler(self)
     case .user(let handler):
       guard let token = api.cookies.token(headers) else { throw UserError.login }
-      guard let visitor = visitor(token) else {
+      guard let user = authenticate(token) else {
         // Another node may have just opened the session.
         if !isRetry, catalog.directory.session(token.session) == nil { return .barrier }
         throw UserError.login
       }
       try api.site.check(request.method, headers, token)
-      let action = try handler(self, visitor, arguments)
-      guard visitor.session.isStale(at: time) else { return action }
-      return .submit(visitor.use(at: time)) { _ in action }
+      let action = try handler(self, user, arguments)
+      guard user.session.isStale(at: time) else { return action }
+      return .submit(user.use(at: time)) { _ in action }
     }
   }
 
   /// Returns the token's user, or `nil` if its session is not valid.
-  func visitor(_ token: SessionToken) -> AuthenticatedUser? {
+  func authenticate(_ token: SessionToken) -> AuthenticatedUser? {
     guard let session = catalog.directory.session(token.session), session.scope == .customer,
       token.opens(session), time < session.end,
       let person = catalog.directory.person(session.person)
@@ -134,11 +134,11 @@ struct CustomerCall: Sendable {
 
   /// Responds from the current state, if the session is still valid.
   func read(
-    _ visitor: AuthenticatedUser,
-    _ answer: @escaping @Sendable (ReadModel, Person) throws -> Response
+    _ user: AuthenticatedUser,
+    _ result: @escaping @Sendable (ReadModel, Person) throws -> Response
   ) -> Action {
-    look(visitor) { model, person in
-      var response = try answer(model, person)
+    look(user) { model, person in
+      var response = try result(model, person)
       response.index = model.appliedIndex
       return .respond(response)
     }
@@ -146,11 +146,11 @@ struct CustomerCall: Sendable {
 
   /// Continues with the current state, if the session is still valid.
   func look(
-    _ visitor: AuthenticatedUser, _ then: @escaping @Sendable (ReadModel, Person) throws -> Action
+    _ user: AuthenticatedUser, _ then: @escaping @Sendable (ReadModel, Person) throws -> Action
   ) -> Action {
     steps.look { [time] model in
       let directory = model.catalog.directory
-      guard let session = directory.session(visitor.session.id), time < session.end,
+      guard let session = directory.session(user.session.id), time < session.end,
         let person = directory.person(session.person)
       else { throw UserError.login }
       return try then(model, person)
@@ -159,21 +159,22 @@ struct CustomerCall: Sendable {
 
   /// Submits a command as the user. Requests with the same `Idempotency-Key` execute once.
   func write(
-    _ command: Command, _ visitor: AuthenticatedUser,
-    _ answer: @escaping @Sendable (Reply) -> Response
+    _ command: Command, _ user: AuthenticatedUser,
+    _ response: @escaping @Sendable (Reply) -> Response
   ) -> Action {
-    steps.submit(command, as: visitor.session.id, id: repeatedID(visitor.session.id)) { reply, _ in
-      .respond(answer(reply))
+    steps.submit(command, as: user.session.id, id: idempotentRequestID(user.session.id)) {
+      reply, _ in
+      .respond(response(reply))
     }
   }
 
   /// Submits a command whose response contains a newly generated secret. If it duplicates an
   /// earlier request, `isStored` finds a different secret, and an error is returned instead.
   func write(
-    _ command: Command, _ visitor: AuthenticatedUser, showing answer: Response,
+    _ command: Command, _ user: AuthenticatedUser, showing answer: Response,
     if isStored: @escaping @Sendable (ReadModel, Reply) throws -> Bool
   ) -> Action {
-    steps.submit(command, as: visitor.session.id, id: repeatedID(visitor.session.id)) {
+    steps.submit(command, as: user.session.id, id: idempotentRequestID(user.session.id)) {
       [steps] reply, _ in
       steps.look { model in
         guard try isStored(model, reply) else { throw UserError.shown }
@@ -182,7 +183,7 @@ struct CustomerCall: Sendable {
     }
   }
 
-  func repeatedID(_ session: KeyID) -> [UInt8]? {
+  func idempotentRequestID(_ session: KeyID) -> [UInt8]? {
     headers.idempotencyKey.map {
       SignedBytes(request, under: $0).requestID(
         key: session.value, method: request.method, path: request.path)

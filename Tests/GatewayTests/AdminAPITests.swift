@@ -81,7 +81,7 @@ private final class NoRows: RowReader {
 
   func response(_ action: Action) throws -> Response {
     guard case .respond(let response) = action else {
-      Issue.record("not answered at once: \(action)")
+      Issue.record("no immediate response: \(action)")
       throw CancellationError()
     }
     return response
@@ -103,13 +103,13 @@ private final class NoRows: RowReader {
     nil, "", "Bearer", "Bearer wrong", "Basic \(token)", "\(token)", "Bearer \(token)x",
     "Bearer \(token.dropLast())", "Bearer  ",
   ])
-  func `without the token nothing is told`(authorization: String?) throws {
-    let answer = try response(action("GET", "/admin/v1/status", authorization: authorization))
-    #expect(answer.status == 401)
-    #expect(try error(answer).contains("token"))
+  func `rejects requests without the token`(authorization: String?) throws {
+    let result = try response(action("GET", "/admin/v1/status", authorization: authorization))
+    #expect(result.status == 401)
+    #expect(try error(result).contains("token"))
   }
 
-  @Test func `short tokens are refused and white space around a token does not count`() throws {
+  @Test func `rejects a short token and ignores white space around a token`() throws {
     #expect(AdminAPI(token: Array("short".utf8)) == nil)
     #expect(AdminAPI(token: []) == nil)
     #expect(AdminAPI(token: Array("                        ".utf8)) == nil)
@@ -119,7 +119,7 @@ private final class NoRows: RowReader {
     #expect(api.authorizes(request))
   }
 
-  @Test func `the status has fixed names and full-length hashes`() throws {
+  @Test func `the status has stable keys and full-length hashes`() throws {
     let json = try JSONValue.parse(response(action("GET", "/admin/v1/status")).body)
     #expect(json["id"] == .number("2"))
     #expect(json["leader"] == .number("2"))
@@ -131,7 +131,7 @@ private final class NoRows: RowReader {
         == .null)
   }
 
-  @Test func `a new account gets a random key, and its secret is sealed`() throws {
+  @Test func `a new account gets a random key with an encrypted secret`() throws {
     let (request, render) = try write(action("POST", "/admin/v1/accounts", #"{"name":"bob"}"#))
     guard case .createAccount(let command) = request.command else {
       Issue.record("\(request.command)")
@@ -141,9 +141,9 @@ private final class NoRows: RowReader {
     #expect(command.limits == .standard)
     #expect(request.header.key == .admin && request.header.timestamp == 0)
     #expect(request.header.deadline == 1000 + AdminAPI.timeout)
-    let answer = render(.reply(.account(AccountID(1002), KeyID(2)), index: 9, stamp: 0))
-    #expect(answer.status == 200 && answer.header("X-Castle-Index") == "9")
-    let json = try JSONValue.parse(answer.body)
+    let response = render(.reply(.account(AccountID(1002), KeyID(2)), index: 9, stamp: 0))
+    #expect(response.status == 200 && response.header("X-Castle-Index") == "9")
+    let json = try JSONValue.parse(response.body)
     #expect(json["accountId"] == .number("1002"))
     #expect(json["apiKey"]?.text == command.apiKey && command.apiKey.count == 64)
     let secret = try #require(json["secretKey"]?.text)
@@ -152,7 +152,7 @@ private final class NoRows: RowReader {
     #expect(json["permissions"] == .array([.string("trade")]))
   }
 
-  @Test func `an account may be given permissions and limits`() throws {
+  @Test func `creates an account with permissions and limits`() throws {
     let body = """
       {"name":"b","permissions":["withdraw"],"limits":{"per10Seconds":1,"perDay":4294967295}}
       """
@@ -195,13 +195,13 @@ private final class NoRows: RowReader {
     ("assets", #"{"name":"btc"}"#, "A-Z"), ("assets", #"{"name":"A","scale":9}"#, "from 0 to 8"),
     ("keys/revoke", #"{"apiKey":""}"#, "apiKey"),
   ])
-  func `bad bodies get one sentence that names the offence`(
-    path: String, body: String, sentence: String
+  func `rejects an invalid body with an error that names the problem`(
+    path: String, body: String, message: String
   ) throws {
-    let answer = try response(action("POST", "/admin/v1/\(path)", body))
-    #expect(answer.status == 400)
-    let text = try error(answer)
-    #expect(text.contains(sentence), "\(text)")
+    let result = try response(action("POST", "/admin/v1/\(path)", body))
+    #expect(result.status == 400)
+    let text = try error(result)
+    #expect(text.contains(message), "\(text)")
   }
 
   @Test(arguments: [
@@ -212,28 +212,28 @@ private final class NoRows: RowReader {
     ("accounts/bob/limits", #"{"per10Seconds":1,"perDay":1}"#, "account: bob"),
     ("keys", #"{"account":7}"#, "account: 7"),
   ])
-  func `an unknown name costs one barrier before it is refused`(
-    path: String, body: String, sentence: String
+  func `retries an unknown name after one read barrier before rejecting it`(
+    path: String, body: String, message: String
   ) throws {
     let first = try action("POST", "/admin/v1/\(path)", body, isRetry: false)
     guard case .barrier = first else {
       Issue.record("\(first)")
       return
     }
-    let answer = try response(action("POST", "/admin/v1/\(path)", body))
-    #expect(answer.status == 404)
-    #expect(try error(answer).contains(sentence))
+    let result = try response(action("POST", "/admin/v1/\(path)", body))
+    #expect(result.status == 404)
+    #expect(try error(result).contains(message))
   }
 
   @Test(arguments: [#""alice""#, #""1001""#, "1001"])
-  func `a deposit reads the amount in the asset's scale`(account: String) throws {
+  func `parses a deposit amount at the asset's scale`(account: String) throws {
     let body = #"{"account":\#(account),"asset":"USDT","amount":"12.5","id":"tx-1"}"#
     let (request, render) = try write(action("POST", "/admin/v1/deposits", body))
     let funds = Funds(
       account: AccountID(1001), asset: AssetID(2), amount: 12_500_000, id: "tx-1")
     #expect(request.command == .deposit(funds))
-    let answer = render(.reply(.funds(free: 20_000_000, repeated: true), index: 1, stamp: 0))
-    let json = try JSONValue.parse(answer.body)
+    let response = render(.reply(.funds(free: 20_000_000, repeated: true), index: 1, stamp: 0))
+    let json = try JSONValue.parse(response.body)
     #expect(json["amount"]?.text == "12.50000000" && json["free"]?.text == "20.00000000")
     #expect(json["repeated"] == .bool(true))
     let (withdrawal, _) = try write(action("POST", "/admin/v1/withdrawals", body))
@@ -247,7 +247,7 @@ private final class NoRows: RowReader {
     #expect(first.header.requestID != second.header.requestID)
   }
 
-  @Test func `keys take the account's permissions by default and can be revoked`() throws {
+  @Test func `keys inherit the account's permissions by default and can be revoked`() throws {
     let (request, _) = try write(action("POST", "/admin/v1/keys", #"{"account":"alice"}"#))
     guard case .createKey(let command) = request.command else {
       Issue.record("\(request.command)")
@@ -258,7 +258,7 @@ private final class NoRows: RowReader {
     #expect(revoke.command == .revokeKey(RevokeKey(apiKey: "KEY")))
   }
 
-  @Test func `a key can have a public key, a label, addresses and an end`() throws {
+  @Test func `creates a key with a public key, a label, addresses and an expiry`() throws {
     let pem = PublicKeyTests.ed25519.pem.replacing("\n", with: "\\r\\n")
     let body = """
       {"account":"alice","publicKey":"\(pem)","label":" bot ","addresses":["10.1.2.3/8","::1"," ::1"],\
@@ -271,13 +271,13 @@ private final class NoRows: RowReader {
     }
     #expect(command.sealedSecret.isEmpty && command.terms.kind == .ed25519)
     #expect(command.terms.end == 1_924_992_000_000_000)
-    let answer = render(.reply(.key(KeyID(2)), index: 1, stamp: 0)).text
+    let response = render(.reply(.key(KeyID(2)), index: 1, stamp: 0)).text
     #expect(
-      answer.hasSuffix(
+      response.hasSuffix(
         """
         "kind":"ED25519","label":"bot","addresses":["10.0.0.0/8","::1/128"],"until":1924992000000000}
-        """), "\(answer)")
-    #expect(!answer.contains("secretKey"))
+        """), "\(response)")
+    #expect(!response.contains("secretKey"))
     let days = try write(action("POST", "/admin/v1/keys", #"{"account":"alice","days":2}"#)).0
     guard case .createKey(let plain) = days.command else { return }
     #expect(plain.terms == KeyTerms(end: 172_800_001_000) && !plain.sealedSecret.isEmpty)
@@ -299,17 +299,17 @@ private final class NoRows: RowReader {
           + #""1.1.1.9","1.1.1.10","1.1.1.11"]"#, "addresses can have at most 10 ranges"
       ),
     ])
-  func `terms of a key that cannot stand are refused with their cause`(
+  func `rejects invalid key options with the cause`(
     _ field: String, _ cause: String
   ) throws {
-    let answer = try response(action("POST", "/admin/v1/keys", #"{"account":"alice",\#(field)}"#))
-    #expect(answer.status == 400)
-    #expect(try error(answer).hasPrefix(cause), "\(answer.text)")
+    let result = try response(action("POST", "/admin/v1/keys", #"{"account":"alice",\#(field)}"#))
+    #expect(result.status == 400)
+    #expect(try error(result).hasPrefix(cause), "\(result.text)")
   }
 
   /// A longer key would encode, but no replica could decode the entry, so all of them would halt.
   @Test(arguments: [("K", 65), ("K", 128), ("\u{e9}", 33), ("K", 0)])
-  func `a key that no log entry can hold is refused before it is submitted`(
+  func `rejects a key too large for a log entry before submitting it`(
     _ letter: String, _ count: Int
   ) throws {
     let key = String(repeating: letter, count: count)
@@ -319,7 +319,7 @@ private final class NoRows: RowReader {
     #expect(try error(response) == "apiKey must have 1 to 64 bytes")
   }
 
-  @Test func `the longest key that is taken comes back from its bytes`() throws {
+  @Test func `the largest accepted key survives an encoding round trip`() throws {
     let key = String(repeating: "K", count: 64)
     let body = #"{"apiKey":"\#(key)"}"#
     let request = try write(action("POST", "/admin/v1/keys/revoke", body)).0
@@ -357,16 +357,16 @@ private final class NoRows: RowReader {
     (.reply(.rejected(.accountUnknown), index: 1, stamp: 0), 404),
     (.reply(.rejected(.amountInvalid), index: 1, stamp: 0), 400),
   ])
-  func `outcomes that are no success have a status and a sentence`(
+  func `every unsuccessful outcome has a status and a message`(
     outcome: WriteOutcome, status: Int
   ) throws {
     let body = #"{"account":"alice","asset":"BTC","amount":"1","id":"x"}"#
-    let answer = try write(action("POST", "/admin/v1/deposits", body)).1(outcome)
-    #expect(answer.status == status)
-    #expect(try error(answer).contains("not executed") == (status == 503))
+    let response = try write(action("POST", "/admin/v1/deposits", body)).1(outcome)
+    #expect(response.status == status)
+    #expect(try error(response).contains("not executed") == (status == 503))
   }
 
-  @Test func `a refused change of the members names its reason for programs`() throws {
+  @Test func `a rejected membership change has a machine-readable reason`() throws {
     guard
       case .control(.cluster(.promoteMember(NodeID(4)))) = try adminAction(
         "POST", "/admin/v1/members/promote", #"{"id":4}"#)
@@ -382,7 +382,7 @@ private final class NoRows: RowReader {
     #expect(plain.body == Array(#"{"error":"try again"}"#.utf8))
   }
 
-  @Test func `whoever carries a snapshot away stands in the trail first`() throws {
+  @Test func `audits a snapshot download before it starts`() throws {
     guard
       case .noted(let note, then: .copySnapshot(.manifest(snapshot: 5))) = try adminAction(
         "GET", "/admin/v1/snapshots/5/manifest"),
@@ -410,11 +410,11 @@ private final class NoRows: RowReader {
     ("POST", "/admin/v1/status", 405), ("GET", "/admin/v1/transfers", 405),
     ("DELETE", "/admin/v1/accounts", 405),
   ])
-  func `other paths and methods are refused`(method: String, path: String, status: Int) throws {
-    let answer = try response(action(method, path))
-    #expect(answer.status == status)
-    #expect(!(try error(answer)).isEmpty)
-    #expect((answer.header("Allow") != nil) == (status == 405))
+  func `rejects unknown paths and methods`(method: String, path: String, status: Int) throws {
+    let result = try response(action(method, path))
+    #expect(result.status == status)
+    #expect(!(try error(result)).isEmpty)
+    #expect((result.header("Allow") != nil) == (status == 405))
   }
 
   @Test func `lists and accounts are linearizable reads that never show a secret`() throws {
@@ -426,10 +426,10 @@ private final class NoRows: RowReader {
     var updates: [MarketUpdate] = []
     _ = model.fold(batch, into: &rows, updates: &updates)
     func read(_ path: String, query: String = "") throws -> JSONValue {
-      guard case .read(true, let answer) = try action("GET", path, query: query) else {
+      guard case .read(true, let result) = try action("GET", path, query: query) else {
         throw CancellationError()
       }
-      let response = answer(model)
+      let response = result(model)
       #expect(response.status == 200 && response.header("X-Castle-Index") == "7")
       return try JSONValue.parse(response.body)
     }

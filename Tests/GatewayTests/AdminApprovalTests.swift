@@ -11,37 +11,38 @@ import Wire
 @testable import Gateway
 
 @Suite struct AdminApprovalTests {
-  private let desk: OperatorDesk
+  private let admin: AdminFixture
   private let logins: [String: String]
 
   init() throws {
-    desk = try OperatorDesk()
+    admin = try AdminFixture()
     logins = [
-      "ann": try desk.enter("ann", "admin,treasury"), "ben": try desk.enter("ben", "admin"),
+      "ann": try admin.addOperator("ann", "admin,treasury"),
+      "ben": try admin.addOperator("ben", "admin"),
     ]
-    #expect(desk.post("networks", #"{"asset":"BTC","network":"BTC"}"#).status == 200)
-    #expect(desk.post("policy", #"{"others":1,"requiresPeople":true}"#).status == 200)
+    #expect(admin.post("networks", #"{"asset":"BTC","network":"BTC"}"#).status == 200)
+    #expect(admin.post("policy", #"{"others":1,"requiresPeople":true}"#).status == 200)
   }
 
   private func post(_ path: String, _ body: String = "{}", by name: String) throws -> Response {
-    desk.post(path, body, as: logins[name], code: try desk.code(of: name))
+    admin.post(path, body, as: logins[name], code: try admin.code(of: name))
   }
 
   private func approve(_ proposed: Response) throws {
     let number = try #require(field(proposed, "proposal"), "\(proposed.text)")
-    let answer = try post("proposals/\(number)/approve", by: "ben")
-    #expect(answer.text == #"{"number":\#(number)}"#)
+    let response = try post("proposals/\(number)/approve", by: "ben")
+    #expect(response.text == #"{"number":\#(number)}"#)
   }
 
   @Test func `only the proposer receives a service's token, which works after approval`() throws {
     let proposed = try post("services", #"{"name":"hot-1","role":"custody"}"#, by: "ann")
     #expect(proposed.status == 202)
     let token = try #require(field(proposed, "token"))
-    #expect(desk.get("withdrawals", as: token).status == 401)
-    let listed = desk.get("proposals", as: logins["ben"]).text
+    #expect(admin.get("withdrawals", as: token).status == 401)
+    let listed = admin.get("proposals", as: logins["ben"]).text
     #expect(listed.contains("roles=custody addresses=any login=hot-1") && !listed.contains(token))
     try approve(proposed)
-    #expect(field(desk.get("whoami", as: token), "name") == "hot-1")
+    #expect(field(admin.get("whoami", as: token), "name") == "hot-1")
   }
 
   @Test(arguments: [
@@ -51,13 +52,13 @@ import Wire
     let proposed = try post(path, body, by: "ann")
     let key = try #require(field(proposed, "apiKey"))
     let secret = try #require(field(proposed, "secretKey"))
-    let listed = desk.get("proposals", as: logins["ben"]).text
+    let listed = admin.get("proposals", as: logins["ben"]).text
     #expect(listed.contains("Name=alice") && !listed.contains(key) && !listed.contains(secret))
-    #expect(desk.venue.model.catalog.directory.key(named: key) == nil)
+    #expect(admin.venue.model.catalog.directory.key(named: key) == nil)
     try approve(proposed)
-    let stored = try #require(desk.venue.model.catalog.directory.key(named: key))
+    let stored = try #require(admin.venue.model.catalog.directory.key(named: key))
     #expect(
-      SecretBox(desk.secrets, for: "api secrets").open(stored.sealedSecret) == Array(secret.utf8))
+      SecretBox(admin.secrets, for: "api secrets").open(stored.sealedSecret) == Array(secret.utf8))
   }
 
   @Test func `a proposal shows the address, the account and the user`() throws {
@@ -68,7 +69,7 @@ import Wire
     ] {
       #expect(try post(path, body, by: "ann").status == 202)
     }
-    let listed = desk.get("proposals", as: logins["ben"]).text
+    let listed = admin.get("proposals", as: logins["ben"]).text
     for part in [
       #""command":"network.set""#, #"{"name":"sharedAddress","value":"ELSEWHERE","current":""}"#,
       "accountName=alice login=ada@example.com", "roles=treasury login=ben",
@@ -76,47 +77,47 @@ import Wire
     ] {
       #expect(listed.contains(part), "\(listed)")
     }
-    let audit = desk.get("audit", as: logins["ben"]).text
+    let audit = admin.get("audit", as: logins["ben"]).text
     #expect(audit.contains("sharedAddress=ELSEWHERE") && !audit.contains("ada@"))
   }
 
   @Test(arguments: [#""roles":["admin"]"#, #""account":"alice""#])
   func `only the inviter can print a pending invitation`(owner: String) throws {
     try approve(try post("people", #"{"name":"dan@example.com",\#(owner)}"#, by: "ann"))
-    #expect(desk.post("people/dan@example.com/link", as: logins["ben"]).status == 403)
-    #expect(field(desk.post("people/dan@example.com/link", as: logins["ann"]), "link") != nil)
+    #expect(admin.post("people/dan@example.com/link", as: logins["ben"]).status == 403)
+    #expect(field(admin.post("people/dan@example.com/link", as: logins["ann"]), "link") != nil)
   }
 
-  @Test func `the token cannot tell from an invitation who is a customer`() throws {
+  @Test func `invitations do not reveal customers to the admin token`() throws {
     #expect(
       try post("people", #"{"name":"ada@example.com","account":"new"}"#, by: "ann").status == 200)
     let responses = ["ada@example.com", "nobody@example.com"].map {
-      desk.post("people", #"{"name":"\#($0)","roles":["admin"]}"#)
+      admin.post("people", #"{"name":"\#($0)","roles":["admin"]}"#)
     }
     #expect(responses.map(\.status) == [403, 403] && responses[0].text == responses[1].text)
     #expect(try post("people/ben/lock", by: "ann").status == 200)
-    #expect(desk.post("people", #"{"name":"ben","roles":["admin"]}"#).status == 409)
+    #expect(admin.post("people", #"{"name":"ben","roles":["admin"]}"#).status == 409)
   }
 
   @Test func `one admin cannot take over the name of the fee account`() throws {
     #expect(try post("accounts", #"{"name":"fees"}"#, by: "ann").status == 409)
-    #expect(field(desk.get("accounts/fees", as: logins["ann"]), "accountId") == "2")
+    #expect(field(admin.get("accounts/fees", as: logins["ann"]), "accountId") == "2")
   }
 
-  @Test func `the token's invitation is accepted only after 24 hours`() throws {
+  @Test func `an invitation from the admin token can be accepted only after 24 hours`() throws {
     let body = #"{"name":"eve","roles":["admin"]}"#
-    #expect(desk.post("people", body).status == 403)
+    #expect(admin.post("people", body).status == 403)
     #expect(try post("people/ben/lock", by: "ann").status == 200)
-    let invited = desk.post("people", body)
+    let invited = admin.post("people", body)
     let link = try #require(field(invited, "link"), "\(invited.text)")
     let starts = try #require(field(invited, "starts").flatMap { Int64($0) })
-    #expect((starts - desk.venue.time + 1_000_000) / 3_600_000_000 == 24)
-    #expect(desk.post("people/eve/link", as: logins["ann"]).status == 403)
-    let early = desk.post(
-      "accept", #"{"token":"\#(link)","password":"\#(OperatorDesk.password)"}"#, as: nil)
+    #expect((starts - admin.venue.time + 1_000_000) / 3_600_000_000 == 24)
+    #expect(admin.post("people/eve/link", as: logins["ann"]).status == 403)
+    let early = admin.post(
+      "accept", #"{"token":"\#(link)","password":"\#(AdminFixture.password)"}"#, as: nil)
     #expect(early.status == 400 && early.text.contains("only from"), "\(early.text)")
-    desk.venue.time = starts
-    try desk.accept("eve", link)
-    #expect(field(desk.get("whoami", as: try desk.login("eve")), "name") == "eve")
+    admin.venue.time = starts
+    try admin.accept("eve", link)
+    #expect(field(admin.get("whoami", as: try admin.login("eve")), "name") == "eve")
   }
 }

@@ -34,7 +34,7 @@ import Wire
     #expect(confirmed.hash == high.hash && confirmed.text == high.text)
   }
 
-  @Test func `the standard genesis is the demonstration venue`() throws {
+  @Test func `the standard genesis describes the demo exchange`() throws {
     let genesis = try Genesis.read(Genesis.standard)
     #expect(genesis.clusterID == "castle-demo")
     #expect(genesis.hash == SHA256.of(Genesis.standard))
@@ -97,7 +97,9 @@ import Wire
       "symbols[0].discount is true, but the genesis names no discount asset"
     ),
   ])
-  func `a broken genesis is refused with its place`(json: String, expected: String) throws {
+  func `rejects an invalid genesis with the location of the error`(json: String, expected: String)
+    throws
+  {
     let line = try #require(reason(json))
     #expect(line.hasPrefix("genesis: ") && line.contains(expected), "\(line)")
   }
@@ -122,13 +124,13 @@ import Wire
     #expect(catalog.symbols.map(\.offersDiscount) == [false, false, true])
   }
 
-  @Test func `a genesis without symbols is enough`() {
+  @Test func `accepts a genesis without symbols`() {
     #expect(reason(#"{"clusterId":"bare"}"#) == nil)
   }
 
-  // MARK: One meaning, many files
+  // MARK: Equivalent files
 
-  private static let founding = """
+  private static let baseline = """
     {
       "clusterId": "other",
       "assets": [
@@ -147,12 +149,12 @@ import Wire
 
     """
 
-  private static let sameAsFounding: [(name: String, text: String)] = [
-    ("as it is written anew", founding),
-    ("a byte-order mark", "\u{FEFF}" + founding),
-    ("Windows' line ends", founding.split(separator: "\n").joined(separator: "\r\n")),
-    ("empty lines at the end", founding + "\n\n  \n"),
-    ("no-break spaces", founding.split(separator: " ").joined(separator: "\u{A0}")),
+  private static let equivalentFiles: [(name: String, text: String)] = [
+    ("as it is written anew", baseline),
+    ("a byte-order mark", "\u{FEFF}" + baseline),
+    ("Windows' line ends", baseline.split(separator: "\n").joined(separator: "\r\n")),
+    ("empty lines at the end", baseline + "\n\n  \n"),
+    ("no-break spaces", baseline.split(separator: " ").joined(separator: "\u{A0}")),
     (
       "comments and spare commas",
       """
@@ -176,14 +178,14 @@ import Wire
     ),
   ]
 
-  @Test(arguments: sameAsFounding.indices)
-  func `a genesis has one hash however it is written`(form: Int) throws {
-    let (name, text) = Self.sameAsFounding[form]
+  @Test(arguments: equivalentFiles.indices)
+  func `the genesis hash does not depend on formatting`(form: Int) throws {
+    let (name, text) = Self.equivalentFiles[form]
     let genesis = try Genesis.read(Array(text.utf8))
-    #expect(String(decoding: genesis.text, as: UTF8.self) == Self.founding, "\(name)")
+    #expect(String(decoding: genesis.text, as: UTF8.self) == Self.baseline, "\(name)")
     // The hash must match that of earlier versions, which hash the raw bytes of the file.
-    #expect(genesis.hash == SHA256.of(Self.founding.utf8))
-    #expect(genesis.commands == (try Genesis.read(Array(Self.founding.utf8))).commands)
+    #expect(genesis.hash == SHA256.of(Self.baseline.utf8))
+    #expect(genesis.commands == (try Genesis.read(Array(Self.baseline.utf8))).commands)
   }
 
   @Test(arguments: [
@@ -191,10 +193,10 @@ import Wire
     ("\"0.001\"", "\"0.002\""), ("true", "false"), ("\"0.75\"", "\"0.5\""),
     ("\"up\": \"2\"", "\"up\": \"3\""),
   ])
-  func `another meaning has another hash`(old: String, new: String) throws {
-    let changed = Self.founding.replacing(old, with: new)
-    #expect(changed != Self.founding)
-    #expect(try Genesis.read(Array(changed.utf8)).hash != SHA256.of(Self.founding.utf8))
+  func `a genesis with different contents has a different hash`(old: String, new: String) throws {
+    let changed = Self.baseline.replacing(old, with: new)
+    #expect(changed != Self.baseline)
+    #expect(try Genesis.read(Array(changed.utf8)).hash != SHA256.of(Self.baseline.utf8))
   }
 
   @Test(arguments: [
@@ -209,7 +211,7 @@ import Wire
     ("{\"clusterId\": \"a\\\"#b\"}", "genesis: clusterId must be"),
     ("{\n\u{0}}", "genesis: line 2: found a NUL byte: this is not a text file"),
   ])
-  func `what is no genesis is refused with the line`(text: String, expected: String) throws {
+  func `rejects a malformed genesis with the line number`(text: String, expected: String) throws {
     let line = try #require(reason(text))
     #expect(line.hasPrefix(expected), "\(line)")
   }

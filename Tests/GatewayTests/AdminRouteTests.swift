@@ -37,29 +37,29 @@ import Testing
   }
 
   @Test(arguments: ["custody", "identity"])
-  func `a service cannot tell who is a customer`(role: String) throws {
-    let desk = try OperatorDesk()
-    #expect(desk.post("people", #"{"name":"ada@example.com","account":"new"}"#).status == 200)
+  func `a service cannot find out who is a customer`(role: String) throws {
+    let admin = try AdminFixture()
+    #expect(admin.post("people", #"{"name":"ada@example.com","account":"new"}"#).status == 200)
     let token = try #require(
-      field(desk.post("services", #"{"name":"service","role":"\#(role)"}"#), "token"))
+      field(admin.post("services", #"{"name":"service","role":"\#(role)"}"#), "token"))
     for route in AdminRoute.all where route.privileges != nil && route.path != "logout" {
       let isUser = route.path.hasPrefix("people")
-      let answers = (isUser ? ["ada@example.com", "bob@example.com"] : ["alice", "bob"]).map {
+      let responses = (isUser ? ["ada@example.com", "bob@example.com"] : ["alice", "bob"]).map {
         let body =
           isUser && route.path != "people" ? "{}" : #"{"name":"\#($0)","account":"\#($0)"}"#
-        return desk.send(route.method, path(route, $0), body, as: token).status
+        return admin.send(route.method, path(route, $0), body, as: token).status
       }
-      #expect(answers[0] == answers[1], "\(route.method) \(route.path)")
+      #expect(responses[0] == responses[1], "\(route.method) \(route.path)")
     }
   }
 
   @Test func `an auditor changes nothing`() throws {
-    let desk = try OperatorDesk()
-    let auditor = try desk.enter("ann", "auditor")
+    let admin = try AdminFixture()
+    let auditor = try admin.addOperator("ann", "auditor")
     let own = ["logout", "people/{user}/end-sessions"]
     for route in AdminRoute.all where route.method == "POST" && route.privileges != nil {
       guard !own.contains(route.path) else { continue }
-      #expect(desk.post(path(route, "1"), as: auditor).status == 403, "\(route.path)")
+      #expect(admin.post(path(route, "1"), as: auditor).status == 403, "\(route.path)")
     }
   }
 

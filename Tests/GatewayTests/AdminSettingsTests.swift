@@ -13,18 +13,18 @@ import Testing
 
   /// Checks that a request produces the given command and response.
   private func expect(
-    _ path: String, _ body: String, _ command: Command, _ answer: String,
+    _ path: String, _ body: String, _ command: Command, _ result: String,
     reply: Reply = .done
   ) throws {
     let (request, render) = try api.write(api.action("POST", "/admin/v1/\(path)", body))
     #expect(request.command == command)
     #expect(request.header.key == .admin)
     let response = render(.reply(reply, index: 7, stamp: 0))
-    #expect(String(decoding: response.body, as: UTF8.self) == answer)
+    #expect(String(decoding: response.body, as: UTF8.self) == result)
     #expect(response.header("X-Castle-Index") == "7")
   }
 
-  @Test func `level, features, limits and discount become commands`() throws {
+  @Test func `builds commands for the behaviour version, features, limits and discount`() throws {
     try expect(
       "level", #"{"level":2}"#, .setBehaviour(SetBehaviour(version: 2)), #"{"level":2}"#)
     try expect(
@@ -51,7 +51,7 @@ import Testing
     #expect(Features.named.reduce(into: Features()) { $0.insert($1.feature) } == .all)
   }
 
-  @Test func `a symbol's filters change one by one`() throws {
+  @Test func `changes a symbol's filters individually`() throws {
     var filters = SymbolFilters(
       minPrice: 1, maxPrice: 10, tickSize: 1, minQuantity: 1, maxQuantity: 10, stepSize: 1)
     filters.minNotional = 5_000_000
@@ -84,7 +84,9 @@ import Testing
     }
   }
 
-  @Test func `self-trade prevention, commission and discount of a symbol become commands`() throws {
+  @Test func `builds commands for a symbol's self-trade prevention, commission and discount`()
+    throws
+  {
     try expect(
       "symbols/BTCUSDT/self-trade", #"{"allowed":["EXPIRE_TAKER","NONE"],"standard":"NONE"}"#,
       .setSelfTradeRules(
@@ -123,7 +125,7 @@ import Testing
       #"{"name":"BTCUSDT","status":"END_OF_DAY"}"#)
   }
 
-  @Test func `terms of commission end, from the level on that knows it`() throws {
+  @Test func `commission terms can expire from the behaviour version that supports it`() throws {
     try expect(
       "symbols/BTCUSDT/commission", #"{"account":"alice","none":true}"#,
       .setCommission(
@@ -131,12 +133,12 @@ import Testing
       #"{"symbol":"BTCUSDT","account":"alice","none":true}"#)
     let (_, render) = try api.write(
       api.action("POST", "/admin/v1/symbols/BTCUSDT/commission", #"{"none":true}"#))
-    let answer = render(.reply(.rejected(.invalidDefinition), index: 1, stamp: 0))
-    #expect(answer.status == 409)
-    #expect(try api.error(answer).hasPrefix("removing rates requires behaviour version 4"))
+    let response = render(.reply(.rejected(.invalidDefinition), index: 1, stamp: 0))
+    #expect(response.status == 409)
+    #expect(try api.error(response).hasPrefix("removing rates requires behaviour version 4"))
   }
 
-  @Test func `switches of an account and its place become commands`() throws {
+  @Test func `builds commands for an account's settings`() throws {
     try expect(
       "accounts/alice/discount", #"{"used":false}"#,
       .setAccountDiscount(SetAccountDiscount(account: AccountID(1001), isUsed: false)),
@@ -160,7 +162,7 @@ import Testing
     #expect(create.parent == AccountID(1001) && create.permissions == .transfer)
   }
 
-  @Test func `money moves by hand`() throws {
+  @Test func `builds commands for manual funds movements`() throws {
     let funds = Reply.funds(free: 500_000, repeated: false)
     try expect(
       "withdrawals/request",
@@ -266,12 +268,12 @@ import Testing
     ("withdrawals/forget", #"{"id":"a"}"#, "no such path"),
     ("symbols/BTCUSDT/colour", "{}", "no such path"),
   ])
-  func `a mistake is one sentence, and no command`(
-    path: String, body: String, sentence: String
+  func `invalid input returns one error and submits no command`(
+    path: String, body: String, message: String
   ) throws {
-    let answer = try api.response(api.action("POST", "/admin/v1/\(path)", body))
-    #expect((400...404).contains(answer.status))
-    #expect(try api.error(answer).contains(sentence))
+    let response = try api.response(api.action("POST", "/admin/v1/\(path)", body))
+    #expect((400...404).contains(response.status))
+    #expect(try api.error(response).contains(message))
   }
 
   @Test(arguments: [
@@ -280,15 +282,17 @@ import Testing
     (.levelRefused, 409, "this needs a newer behaviour version: 'exctl settings behaviour'"),
     (.featureRefused, 409, "this feature is disabled"),
   ])
-  func `a refusal is one sentence`(reason: Rejection, status: Int, sentence: String) throws {
+  func `a rejection returns a one-sentence error`(reason: Rejection, status: Int, message: String)
+    throws
+  {
     let (_, render) = try api.write(
       api.action("POST", "/admin/v1/withdrawals/approve", #"{"id":"a"}"#))
-    let answer = render(.reply(.rejected(reason), index: 1, stamp: 0))
-    #expect(answer.status == status)
-    #expect(try api.error(answer) == sentence)
+    let response = render(.reply(.rejected(reason), index: 1, stamp: 0))
+    #expect(response.status == status)
+    #expect(try api.error(response) == message)
   }
 
-  @Test func `withdrawals are listed by state and account, page by page`() throws {
+  @Test func `lists withdrawals by state and account, with paging`() throws {
     let venue = try Venue()
     let alice = try #require(venue.model.catalog.directory.account(named: "alice")?.id)
     let usdt = try #require(venue.model.catalog.asset(named: "USDT")?.id)
@@ -305,13 +309,13 @@ import Testing
     }
     func list(_ query: String) throws -> [String?] {
       guard
-        case .read(true, let answer) = try api.action(
+        case .read(true, let result) = try api.action(
           "GET", "/admin/v1/withdrawals", query: query)
       else {
         Issue.record("not a read")
         return []
       }
-      let response = answer(venue.model)
+      let response = result(venue.model)
       let json = try JSONValue.parse(response.body)
       let ids = json["withdrawals"]?.elements?.map { $0["id"]?.text } ?? []
       return ids + [json["next"]?.text]
@@ -328,15 +332,15 @@ import Testing
     #expect(try api.error(wrong).hasPrefix("state must be one of requested, approved"))
   }
 
-  @Test func `settings and a symbol are read as they are`() throws {
+  @Test func `returns the current settings and a symbol`() throws {
     let venue = try DiscountTests.venue()
     try venue.administer(.setFeatures([.icebergs]))
     func read(_ path: String) throws -> Response {
-      guard case .read(true, let answer) = try api.action("GET", "/admin/v1/\(path)") else {
+      guard case .read(true, let response) = try api.action("GET", "/admin/v1/\(path)") else {
         Issue.record("not a read")
         throw CancellationError()
       }
-      return answer(venue.model)
+      return response(venue.model)
     }
     let settings = try read("settings")
     #expect(field(settings, "level") == "1")

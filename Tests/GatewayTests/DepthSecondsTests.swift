@@ -24,7 +24,7 @@ import Wire
       bids: levels(bids).reversed(), asks: levels(asks), time: time)
   }
 
-  @Test func `the windows of a second are one diff with the last quantities`() {
+  @Test func `merges the windows of a second into one diff with the last quantities`() {
     var seconds = DepthSeconds()
     seconds.add(window(1...2, until: 5_100_000, bids: [9: 1, 7: 2], asks: [11: 3]))
     seconds.add(window(3...5, until: 6_000_000, bids: [8: 4, 7: 0], asks: [12: 5]))
@@ -38,7 +38,7 @@ import Wire
     #expect(seconds.diff(of: Self.symbol, until: 7_100_000) == nil)
   }
 
-  @Test func `each end of a second is told once, also after a long pause`() {
+  @Test func `publishes each second once, even after a long pause`() {
     var seconds = DepthSeconds()
     seconds.add(window(1...2, until: 5_100_000, bids: [9: 1]))
     #expect(Array(seconds.ends(from: 5_050_000, to: 5_299_999)) == [5_100_000, 5_200_000])
@@ -52,7 +52,7 @@ import Wire
     #expect(Array(seconds.ends(from: 0, to: 90_000_000_000)).isEmpty)
   }
 
-  @Test func `no diff spans windows that nobody listened to`() {
+  @Test func `no diff spans windows that had no subscribers`() {
     var seconds = DepthSeconds()
     seconds.add(window(1...2, until: 5_100_000, bids: [9: 1]))
     let later = window(7...8, until: 6_000_000, bids: [8: 1])
@@ -65,11 +65,11 @@ import Wire
   /// A client's local order book, maintained from depth updates.
   private struct Follower {
     var levels: [Int64: Int64] = [:]
-    var told: Int64 = 0
+    var lastUpdateID: Int64 = 0
   }
 
   @Test(arguments: [1, 2, 3] as [UInt64])
-  func `clients of both speeds and of all phases keep the same book`(seed: UInt64) {
+  func `clients of both speeds and all phases build the same book`(seed: UInt64) {
     var random = SeededRandom(seed)
     var seconds = DepthSeconds()
     var book: [Int64: Int64] = [:]
@@ -91,9 +91,10 @@ import Wire
       for end in seconds.ends(from: last, to: time) {
         guard let diff = seconds.diff(of: Self.symbol, until: end) else { continue }
         let phase = DepthSeconds.phase(endingAt: end)
-        #expect(diff.firstUpdateID == followers[phase].told + 1, "seed \(seed), phase \(phase)")
+        #expect(
+          diff.firstUpdateID == followers[phase].lastUpdateID + 1, "seed \(seed), phase \(phase)")
         #expect(diff.bids.map(\.price) == Set(diff.bids.map(\.price)).sorted(by: >))
-        followers[phase].told = diff.lastUpdateID
+        followers[phase].lastUpdateID = diff.lastUpdateID
         for level in diff.bids { followers[phase].levels[level.price] = level.quantity }
       }
       seconds.forget(upTo: time)
@@ -101,7 +102,7 @@ import Wire
     }
     #expect(id > 1000)
     for follower in followers {
-      #expect(follower.told == id && follower.levels == book, "seed \(seed)")
+      #expect(follower.lastUpdateID == id && follower.levels == book, "seed \(seed)")
     }
   }
 }

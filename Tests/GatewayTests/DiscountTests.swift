@@ -16,7 +16,7 @@ import Testing
     try venue.administer(
       .addSymbol(
         AddSymbol(
-          name: "BNBUSDT", base: "BNB", quote: "USDT", filters: Edge.btcusdt.filters,
+          name: "BNBUSDT", base: "BNB", quote: "USDT", filters: RESTFixture.btcusdt.filters,
           makerRate: 0, takerRate: 0)))
     let alice = try #require(venue.model.catalog.directory.account(named: "alice")?.id)
     try venue.administer(
@@ -31,7 +31,7 @@ import Testing
     return venue
   }
 
-  @Test func `the switch is told and set, and interest is never paid so`() throws {
+  @Test func `reads and sets the discount flag, and rejects the interest flag`() throws {
     let venue = try Self.venue()
     let off = "{\"spotBNBBurn\":false,\"interestBNBBurn\":false}"
     let on = "{\"spotBNBBurn\":true,\"interestBNBBurn\":false}"
@@ -56,23 +56,23 @@ import Testing
     ] {
       #expect(venue.send("POST", "/sapi/v1/bnbBurn", parameters).failure == failure)
     }
-    #expect(venue.send("GET", "/sapi/v1/bnbBurn").text == off, "a refused change changed something")
+    #expect(venue.send("GET", "/sapi/v1/bnbBurn").text == off, "a rejected change had an effect")
   }
 
-  @Test func `rates tell of the discount`() throws {
+  @Test func `commission rates include the discount`() throws {
     let venue = try Self.venue()
     _ = venue.send("POST", "/sapi/v1/bnbBurn", "spotBNBBurn=true")
     func discount(_ used: Bool, _ offered: Bool) -> String {
       "\"discount\":{\"enabledForAccount\":\(used),\"enabledForSymbol\":\(offered),"
         + "\"discountAsset\":\"BNB\",\"discount\":\"0.75000000\"}}"
     }
-    func rates(_ symbol: String, key: String = Edge.apiKey) -> String {
+    func rates(_ symbol: String, key: String = RESTFixture.apiKey) -> String {
       venue.send("GET", "/api/v3/account/commission", "symbol=\(symbol)", key: key).text
     }
     #expect(rates("BTCUSDT").hasSuffix(discount(true, true)))
     #expect(rates("BNBUSDT").hasSuffix(discount(true, false)))
     #expect(rates("BTCUSDT", key: Venue.bobKey).hasSuffix(discount(false, true)))
-    let test = VenueTests.sell + "&computeCommissionRates=true"
+    let test = TradingTests.sell + "&computeCommissionRates=true"
     #expect(
       venue.send("POST", "/api/v3/order/test", test).text
         == "{\"standardCommissionForOrder\":{\"maker\":\"0.00100000\",\"taker\":\"0.00150000\"},"
@@ -86,7 +86,7 @@ import Testing
           + "\"discountAsset\":null,\"discount\":\"0.00000000\"}}"))
   }
 
-  @Test func `an account sees its own terms wherever rates are told`() throws {
+  @Test func `every endpoint with commission rates shows the account's own terms`() throws {
     let venue = try Self.venue()
     let alice = try #require(venue.model.catalog.directory.account(named: "alice")?.id)
     let symbol = try #require(venue.model.catalog.symbol(named: "BTCUSDT")?.id)
@@ -95,7 +95,7 @@ import Testing
         .setCommission(
           AccountCommission(account: account, symbol: symbol, commission: commission)))
     }
-    func fees(_ key: String = Edge.apiKey) -> String {
+    func fees(_ key: String = RESTFixture.apiKey) -> String {
       venue.send("GET", "/sapi/v1/asset/tradeFee", key: key).text
     }
     let free =
@@ -117,7 +117,7 @@ import Testing
         special: CommissionRates(buyer: 4_000, seller: 5_000)))
     #expect(fees(Venue.bobKey) == fees("0.00020000", "0.00040000"))
     #expect(fees() == fees("0.00085000", "0.00116000"))
-    func rates(_ key: String = Edge.apiKey) -> String {
+    func rates(_ key: String = RESTFixture.apiKey) -> String {
       String(venue.send("GET", "/api/v3/account", key: key).text.prefix { $0 != "}" })
     }
     #expect(
@@ -134,24 +134,24 @@ import Testing
   }
 
   /// The queried node may not yet have applied a change made through another node.
-  @Test func `rates are read behind what was acknowledged`() throws {
+  @Test func `commission rates reflect acknowledged writes`() throws {
     let venue = try Self.venue()
     for path in ["/api/v3/account/commission", "/sapi/v1/asset/tradeFee", "/api/v3/account"] {
       let parameters = path == "/api/v3/account" ? "" : "symbol=BTCUSDT"
-      guard case .read(let linearizable, let answer) = venue.action("GET", path, parameters)
+      guard case .read(let linearizable, let response) = venue.action("GET", path, parameters)
       else {
-        Issue.record("\(path) is answered from what the edge remembers")
+        Issue.record("\(path) is served from the cached catalog")
         continue
       }
       #expect(linearizable)
       guard path == "/api/v3/account/commission" else { continue }
       _ = venue.send("POST", "/sapi/v1/bnbBurn", "spotBNBBurn=true")
-      #expect(answer(venue.model).text.contains("\"enabledForAccount\":true"))
+      #expect(response(venue.model).text.contains("\"enabledForAccount\":true"))
     }
   }
 
-  /// The edge parsed the order before the discount asset was set, and the engine accepted it after.
-  @Test func `a fill names an asset that commission was not paid in when the order came`() throws {
+  /// The gateway parsed the order before the discount asset was set, and the engine accepted it after.
+  @Test func `a fill names a commission asset that was chosen after the order arrived`() throws {
     let venue = try Self.venue()
     let discount = venue.model.catalog.discount
     _ = venue.send("POST", "/sapi/v1/bnbBurn", "spotBNBBurn=true")
@@ -167,7 +167,7 @@ import Testing
     #expect(field(taken, "fills", "0", "commissionAsset") == "BNB")
   }
 
-  @Test func `fills and trades carry the asset that was paid in`() throws {
+  @Test func `fills and trades carry the commission asset`() throws {
     let venue = try Self.venue()
     _ = venue.send("POST", "/sapi/v1/bnbBurn", "spotBNBBurn=true")
     _ = venue.send("POST", "/sapi/v1/bnbBurn", "spotBNBBurn=true", key: Venue.bobKey)

@@ -55,9 +55,9 @@ import Testing
     + "\"maxTrailingBelowDelta\":9999}],"
 
   func info(_ query: String = "") throws -> Response? {
-    var edge = Edge()
-    let action = edge.get("/api/v3/exchangeInfo", query)
-    return action.answered(try edge.model()) ?? action.response
+    var fixture = RESTFixture()
+    let action = fixture.get("/api/v3/exchangeInfo", query)
+    return action.result(from: try fixture.model()) ?? action.response
   }
 
   /// Returns the symbol names in the response to `query`.
@@ -66,7 +66,7 @@ import Testing
     return try JSONValue.parse(body)["symbols"]?.elements?.compactMap { $0["symbol"]?.text } ?? []
   }
 
-  @Test func `a symbol is shown with what works, and with the filters that clients need`() throws {
+  @Test func `shows a symbol's supported features and required filters`() throws {
     let response = try #require(try info("symbol=BTCUSDT"))
     #expect(
       response.text
@@ -79,7 +79,7 @@ import Testing
     #expect(response.header("X-Castle-Index") == "1")
   }
 
-  @Test func `the operator's switches, limits and rules are shown as they stand`() throws {
+  @Test func `shows the operator's current features, limits and rules`() throws {
     let venue = try Venue()
     var rules = SymbolRules()
     rules.percentPriceBid = PriceBand(up: 50_000, down: 2_000)
@@ -91,7 +91,7 @@ import Testing
     rules.maxOrderAmends = 7
     rules.maxPosition = 1_000_000_000
     rules.trailing = TrailingBounds(minAbove: 10, maxAbove: 2000, minBelow: 11, maxBelow: 2001)
-    var filters = Edge.btcusdt.filters
+    var filters = RESTFixture.btcusdt.filters
     filters.rules = rules
     let id = try #require(venue.model.catalog.symbol(named: "BTCUSDT")?.id)
     try venue.administer(.setSymbolFilters(SetSymbolFilters(symbol: id, filters: filters)))
@@ -133,27 +133,27 @@ import Testing
     }
   }
 
-  @Test func `a market lot is shown with any of its values`() throws {
+  @Test func `shows MARKET_LOT_SIZE if any of its values is set`() throws {
     let venue = try Venue()
     let id = try #require(venue.model.catalog.symbol(named: "BTCUSDT")?.id)
     #expect(!venue.get("/api/v3/exchangeInfo").text.contains("MARKET_LOT_SIZE"))
     for value: WritableKeyPath<SymbolFilters, Int64> in [
       \.marketMinQuantity, \.marketMaxQuantity, \.marketStepSize,
     ] {
-      var filters = Edge.btcusdt.filters
+      var filters = RESTFixture.btcusdt.filters
       filters[keyPath: value] = 100_000
       try venue.administer(.setSymbolFilters(SetSymbolFilters(symbol: id, filters: filters)))
       #expect(venue.get("/api/v3/exchangeInfo").text.contains("MARKET_LOT_SIZE"))
     }
   }
 
-  @Test func `the engine's own bounds are shown as the engine has them`() {
+  @Test func `the advertised built-in limits match the engine's`() {
     #expect(Int64(SymbolFiltersJSON.icebergPartsMax) == Exchange.icebergPartsMax)
     #expect(SymbolFiltersJSON.amendmentsMax == UInt32(Exchange.amendmentsMax))
     #expect(SymbolFiltersJSON.trailingDeltaMax == Exchange.trailingDeltaMax)
   }
 
-  @Test func `bounds that are off are printed as the largest number, not as zero`() throws {
+  @Test func `prints a disabled upper bound as the largest number, not as zero`() throws {
     let text = try #require(try info("symbol=LTCBTC")).text
     #expect(text.contains(Self.ltcbtcFilters))
   }
@@ -186,13 +186,14 @@ import Testing
     ("permissions=SP%20OT", "400 -1130 Data sent for parameter 'permissions' is not valid."),
     ("showPermissionSets=", "400 -1105 Parameter 'showPermissionSets' was empty."),
   ])
-  func `a bad selection is refused`(_ query: String, _ said: String) throws {
-    #expect(try info(query)?.failure == said)
+  func `rejects an invalid selection`(_ query: String, _ expected: String) throws {
+    #expect(try info(query)?.failure == expected)
   }
 
   @Test func `the configured weight limit is advertised`() throws {
-    var edge = Edge(settings: GatewaySettings(weightPerMinute: 1200, rawRequestsPer5Minutes: 6100))
-    let text = edge.get("/api/v3/exchangeInfo").answered(try edge.model())?.text ?? ""
+    var fixture = RESTFixture(
+      settings: GatewaySettings(weightPerMinute: 1200, rawRequestsPer5Minutes: 6100))
+    let text = fixture.get("/api/v3/exchangeInfo").result(from: try fixture.model())?.text ?? ""
     #expect(
       text.contains("\"REQUEST_WEIGHT\",\"interval\":\"MINUTE\",\"intervalNum\":1,\"limit\":1200"))
     #expect(

@@ -35,7 +35,7 @@ import Wire
     return messages
   }
 
-  @Test func `messages of every length come out as they went in, however they are cut`() {
+  @Test func `reads messages of every length, however the bytes are split`() {
     for count in [0, 1, 7, 8, 9, 125, 126, 127, 4000, FrameReader.messageBytesMax] {
       let payload = (0..<count).map { UInt8($0 % 96 + 32) }
       let bytes = Self.frame(0x81, payload) + Self.text("next")
@@ -46,14 +46,14 @@ import Wire
     }
   }
 
-  @Test func `fragments are one message, and control frames may come between them`() {
+  @Test func `joins fragments into one message, with control frames between them`() {
     let bytes =
       Self.frame(0x01, Array("a".utf8)) + Self.frame(0x89, [7]) + Self.frame(0x00, [0xC3])
       + Self.frame(0x80, [0xA9]) + Self.frame(0x8A, [])
     #expect(read(bytes) == [.ping([7]), .text(Array("a\u{E9}".utf8)), .pong([])])
   }
 
-  @Test func `a message has so many frames and no more, however empty they are`() {
+  @Test func `limits the frames per message, even if they are empty`() {
     let begun = Self.frame(0x01, [65])
     let more = (2..<FrameReader.fragmentsMax).flatMap { _ in Self.frame(0x00, []) }
     #expect(read(begun + more + Self.frame(0x80, [66])) == [.text([65, 66])])
@@ -77,8 +77,9 @@ import Wire
       ("a close code of nobody", frame(0x88, [0, 1]), 1002),
       ("a reason that is no text", frame(0x88, [3, 232, 0xFF]), 1007),
     ] as [(String, [UInt8], UInt16)])
-  func `a break of the protocol ends all with its code`(name: String, bytes: [UInt8], code: UInt16)
-  {
+  func `a protocol violation closes the connection with its code`(
+    name: String, bytes: [UInt8], code: UInt16
+  ) {
     let messages = read(bytes + Self.text("never read"))
     #expect(messages.count == 1, "\(name): \(messages)")
     guard case .failure(code, _)? = messages.first else {
@@ -87,7 +88,7 @@ import Wire
     }
   }
 
-  @Test func `a close frame has a code or none`() {
+  @Test func `reads a close frame with or without a code`() {
     #expect(read(Self.frame(0x88, [])) == [.close(code: nil)])
     #expect(read(Self.frame(0x88, [3, 232] + "bye".utf8)) == [.close(code: 1000)])
     #expect(read(Self.frame(0x88, [0x0F, 0xA0])) == [.close(code: 4000)])
@@ -102,7 +103,7 @@ import Wire
     }
   }
 
-  @Test func `the handshake is that of the RFC`() {
+  @Test func `the handshake matches the example in RFC 6455`() {
     #expect(
       ServerFrame.accept(key: "dGhlIHNhbXBsZSBub25jZQ==") == "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=")
     for key in [
@@ -112,7 +113,7 @@ import Wire
     }
   }
 
-  @Test func `heads tell the length in its shortest form`() {
+  @Test func `frame headers use the shortest length encoding`() {
     #expect(ServerFrame.head(.text, 125) == [0x81, 125])
     #expect(ServerFrame.head(.text, 126) == [0x81, 126, 0, 126])
     #expect(ServerFrame.head(.text, 65_536) == [0x81, 127, 0, 0, 0, 0, 0, 1, 0, 0])

@@ -43,14 +43,16 @@ import Testing
     }
 
     /// Returns the ids in a history response, in order.
-    func ids(_ path: String, _ parameters: String = "", key: String = Edge.apiKey) -> [String] {
-      let answer = venue.send("GET", path, parameters, key: key)
-      let entries = (try? JSONValue.parse(answer.body))?.elements ?? []
+    func ids(_ path: String, _ parameters: String = "", key: String = RESTFixture.apiKey)
+      -> [String]
+    {
+      let response = venue.send("GET", path, parameters, key: key)
+      let entries = (try? JSONValue.parse(response.body))?.elements ?? []
       return entries.map { $0["id"]?.text ?? "" }
     }
   }
 
-  @Test func `a withdrawal tells where it went, what it cost and when`() throws {
+  @Test func `a withdrawal shows its destination, fee and times`() throws {
     let bank = try Bank()
     try bank.run(.setBehaviour(SetBehaviour(version: Behaviour.keptNotes)))
     try bank.withdraw("w1", [(.approved, "seen"), (.sent, "0xabc"), (.confirmed, "")])
@@ -63,18 +65,18 @@ import Testing
         + "\"info\":\"\",\"confirmNo\":1,\"walletType\":0,\"txKey\":\"\"}]")
   }
 
-  @Test func `a withdrawal that the operator booked at once has its evidence`() throws {
+  @Test func `a withdrawal booked directly by an operator shows its evidence`() throws {
     let bank = try Bank()
     try bank.run(
       .withdraw(Funds(account: bank.alice, asset: bank.btc, amount: 100_000_000, id: "tx9")))
-    let answer = bank.venue.send("GET", Self.withdrawals)
-    #expect(field(answer, "0", "amount") == "1.00000000")
-    #expect(field(answer, "0", "transactionFee") == "0.00000000")
-    #expect(field(answer, "0", "txId") == "tx9")
-    #expect(field(answer, "0", "applyTime") == field(answer, "0", "completeTime"))
+    let response = bank.venue.send("GET", Self.withdrawals)
+    #expect(field(response, "0", "amount") == "1.00000000")
+    #expect(field(response, "0", "transactionFee") == "0.00000000")
+    #expect(field(response, "0", "txId") == "tx9")
+    #expect(field(response, "0", "applyTime") == field(response, "0", "completeTime"))
   }
 
-  @Test func `a deposit has Binance's form`() throws {
+  @Test func `a deposit has Binance's format`() throws {
     let bank = try Bank()
     try bank.run(
       .deposit(Funds(account: bank.alice, asset: bank.btc, amount: 150_000_000, id: "tx1")))
@@ -87,7 +89,7 @@ import Testing
   }
 
   /// Each kind of movement has its own id namespace, so all of these can use the id "x".
-  @Test func `money between accounts was neither deposited nor withdrawn`() throws {
+  @Test func `transfers between accounts are neither deposits nor withdrawals`() throws {
     let bank = try Bank()
     let funds = Funds(account: bank.bob, asset: bank.btc, amount: 100_000_000, id: "x")
     func transfer(_ id: String) throws {
@@ -108,7 +110,7 @@ import Testing
     #expect(bank.ids(Self.deposits, key: Venue.bobKey) == ["x", "bob-USDT", "bob-BTC"])
   }
 
-  @Test func `histories are newest first, and cut by coin, time and limit`() throws {
+  @Test func `histories are newest first and filtered by coin, time and limit`() throws {
     let bank = try Bank()
     for number in 1...3 {
       // The withdrawals are requested at :01, :04 and :07, and each is booked three seconds later.
@@ -119,13 +121,13 @@ import Testing
     #expect(bank.ids(Self.withdrawals, "limit=2") == ["w3", "w2"])
     #expect(bank.ids(Self.withdrawals, "coin=BTC") == ["w3", "w2", "w1"])
     #expect(bank.ids(Self.withdrawals, "coin=USDT") == [])
-    let second = Edge.start / 1000 + 4_000
+    let second = RESTFixture.start / 1000 + 4_000
     #expect(bank.ids(Self.withdrawals, "startTime=\(second)&endTime=\(second)") == ["w2"])
     #expect(bank.ids(Self.withdrawals, "startTime=\(second)&endTime=\(second - 1)") == [])
     #expect(bank.ids(Self.deposits, "coin=USDT") == ["alice-USDT"])
   }
 
-  @Test func `calendar times are right across leap years`() {
+  @Test func `calendar times are correct across leap years`() {
     for (seconds, text) in [
       (0, "1970-01-01 00:00:00"), (951_782_400, "2000-02-29 00:00:00"),
       (951_868_799, "2000-02-29 23:59:59"), (951_868_800, "2000-03-01 00:00:00"),

@@ -44,19 +44,19 @@ import Wire
   }
 
   @Test(arguments: [1, 2, 3, 4] as [UInt64])
-  func `malformed requests are answered, never trapped on`(_ seed: UInt64) throws {
+  func `malformed requests get a response and never trap`(_ seed: UInt64) throws {
     var generator = SeededRandom(seed)
-    var edge = Edge(
+    var fixture = RESTFixture(
       settings: GatewaySettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
-    let model = try edge.model(QueryTests.history)
+    let model = try fixture.model(QueryTests.history)
     let routes = RouteTable.all.sorted { $0.method + $0.path < $1.method + $1.path }
     for _ in 0..<3000 {
       guard let route = routes.randomElement(using: &generator) else { return }
       let request = HTTPRequest(
         method: route.method, path: route.path, query: Self.text(&generator),
-        body: Self.text(&generator), apiKey: Edge.apiKey)
-      let action = edge.handle(request)
-      let response = action.response ?? action.answered(model)
+        body: Self.text(&generator), apiKey: RESTFixture.apiKey)
+      let action = fixture.handle(request)
+      let response = action.response ?? action.result(from: model)
       let sent = "seed \(seed): \(route.method) \(route.path)?\(request.query) \(request.body)"
       if let response, response.status != 200 {
         #expect((400..<500).contains(response.status), "\(sent): \(response.failure)")
@@ -67,23 +67,24 @@ import Wire
   }
 
   @Test(arguments: [5, 6] as [UInt64])
-  func `signed nonsense is answered, never trapped on`(_ seed: UInt64) throws {
+  func `signed random parameters get a response and never trap`(_ seed: UInt64) throws {
     var generator = SeededRandom(seed)
-    var edge = Edge(
+    var fixture = RESTFixture(
       settings: GatewaySettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
-    let model = try edge.model(QueryTests.history)
+    let model = try fixture.model(QueryTests.history)
     let routes = RouteTable.all.sorted { $0.method + $0.path < $1.method + $1.path }
-    let signer = HMACKey(secret: Array(Edge.secret.utf8))
+    let signer = HMACKey(secret: Array(RESTFixture.secret.utf8))
     var accepted = 0
     for _ in 0..<3000 {
       guard let route = routes.randomElement(using: &generator) else { return }
-      var query = Array("timestamp=\(Edge.timestamp)&".utf8) + Self.text(&generator)
+      var query = Array("timestamp=\(RESTFixture.timestamp)&".utf8) + Self.text(&generator)
       query += Array("&signature=".utf8)
       let bytes = SignedBytes(query: query, body: [])
       query += Array(Hex.encode(signer.sign(bytes.parts)).utf8)
-      let action = edge.handle(
-        HTTPRequest(method: route.method, path: route.path, query: query, apiKey: Edge.apiKey))
-      let response = action.response ?? action.answered(model)
+      let action = fixture.handle(
+        HTTPRequest(
+          method: route.method, path: route.path, query: query, apiKey: RESTFixture.apiKey))
+      let response = action.response ?? action.result(from: model)
       if let response, response.status != 200 {
         #expect(
           (400..<500).contains(response.status), "seed \(seed): \(query): \(response.failure)")
@@ -94,7 +95,7 @@ import Wire
     #expect(accepted > 100, "seed \(seed): the generator makes only nonsense")
   }
 
-  @Test func `a request is the same request however its bytes are chopped`() {
+  @Test func `a request parses the same however its bytes are split`() {
     var generator = SeededRandom(7)
     for round in 0..<500 {
       let query = Self.text(&generator)

@@ -13,7 +13,7 @@ import Wire
     ("http://127.0.0.1:8081", "http://127.0.0.1:8081"), ("http://localhost:80", "http://localhost"),
     ("https://[2001:db8::1]", "https://[2001:db8::1]"),
   ])
-  func `a public URL is kept as browsers name an origin`(text: String, origin: String) {
+  func `normalises a public URL to a browser origin`(text: String, origin: String) {
     #expect(PublicURL(text)?.origin == origin)
     #expect(PublicURL(text)?.isSecure == origin.hasPrefix("https"))
   }
@@ -22,9 +22,9 @@ import Wire
     "", "castle.example", "ftp://castle.example", "https://", "https://a/shop", "https://a?b",
     "https://user@a", "https://a:0", "https://a b", "https://a#b", "https://::1", "https://a:x",
   ])
-  func `anything else is refused`(text: String) { #expect(PublicURL(text) == nil) }
+  func `rejects an invalid public URL`(text: String) { #expect(PublicURL(text) == nil) }
 
-  @Test func `persons log in where nobody on the way can read along`() throws {
+  @Test func `allows logins only over TLS or on loopback`() throws {
     let secure = try #require(PublicURL("https://castle.example"))
     let plain = try #require(PublicURL("http://castle.example"))
     let cases: [(listen: String, certificate: Bool, url: PublicURL?, access: LoginAccess)] = [

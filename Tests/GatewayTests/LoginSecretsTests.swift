@@ -35,13 +35,13 @@ import Wire
     (59, 287_082), (1_111_111_109, 81_804), (1_111_111_111, 50_471), (1_234_567_890, 5_924),
     (2_000_000_000, 279_037), (20_000_000_000, 353_130),
   ])
-  func `codes are those of RFC 6238`(seconds: Int64, code: UInt32) {
+  func `codes match the vectors of RFC 6238`(seconds: Int64, code: UInt32) {
     let factor = TOTP(secret: Array("12345678901234567890".utf8))
     #expect(factor.code(of: seconds / 30) == code)
     #expect(factor.step(of: code, at: seconds * 1_000_000) == seconds / 30)
   }
 
-  @Test func `a code counts half a minute before and after its time`() {
+  @Test func `accepts a code 30 seconds before and after its time`() {
     let factor = TOTP.draw()
     let step = Self.now / 30_000_000
     for (distance, counts) in [(-2, false), (-1, true), (0, true), (1, true), (2, false)] {
@@ -51,14 +51,14 @@ import Wire
   }
 
   @Test(arguments: ["123456", " 123 456 ", "123-456", "１２３４５６", "123\u{00A0}456\n", "١٢٣٤٥٦"])
-  func `digits are read as people give them`(typed: String) {
+  func `accepts codes in the forms that users type`(typed: String) {
     #expect(LoginCode(typed) == .digits(123_456))
   }
 
   @Test(arguments: ["", "12345", "1234567", "12345a", "abcd-efgh", "１２３４５"])
-  func `what is no code is none`(typed: String) { #expect(LoginCode(typed) == nil) }
+  func `rejects malformed codes`(typed: String) { #expect(LoginCode(typed) == nil) }
 
-  @Test func `each recovery code is found at its place, however it is typed`() throws {
+  @Test func `finds the index of each recovery code, however it is typed`() throws {
     let codes = RecoveryCodes.draw()
     #expect(codes.texts.count == 8 && Set(codes.texts).count == 8)
     for (place, text) in codes.texts.enumerated() {
@@ -69,14 +69,14 @@ import Wire
           Issue.record("\(typed) is no code")
           continue
         }
-        #expect(RecoveryCodes.place(of: code, in: codes.hashes) == UInt8(place))
+        #expect(RecoveryCodes.index(of: code, in: codes.hashes) == UInt8(place))
       }
     }
   }
 
   // MARK: Passwords
 
-  @Test func `a password fits its verifier, and nothing else does`() throws {
+  @Test func `only the correct password matches its verifier`() throws {
     let places = LoginConcurrencyLimit()
     let place = try #require(places.take(isKnown: false))
     let job = PasswordJob.fresh("correct horse, 7 batteries", place)
@@ -97,7 +97,7 @@ import Wire
     #expect(PasswordVerifier(stored: []) == nil)
   }
 
-  @Test func `half of the places are for devices that are known`() {
+  @Test func `reserves half of the login slots for known devices`() {
     let places = LoginConcurrencyLimit()
     var held = (0..<100).compactMap { _ in places.take(isKnown: false) }
     #expect(held.count == 32)
@@ -116,7 +116,7 @@ import Wire
     ("$unshine123456789", "common word"), ("123456789012!", "pattern"),
     ("Bitcoin#2026", "common word"),
   ])
-  func `bad passwords are refused in a sentence`(password: String, reason: String) throws {
+  func `rejects weak passwords with a reason`(password: String, reason: String) throws {
     let name = try #require(LoginName("ada.lovelace@example.com"))
     let objection = try #require(PasswordRules.objection(to: password, of: name))
     #expect(objection.contains(reason), "\(objection)")
@@ -126,14 +126,14 @@ import Wire
     "correct horse, 7 batteries", "пароль из слов", "  blanks count  ", "日本語のパスワードです。",
     "dragon#8274019365", "830572946158", "Tr0ub4dor&3xyz", "my password is long",
   ])
-  func `long ones are taken`(password: String) throws {
+  func `accepts long passwords`(password: String) throws {
     let name = try #require(LoginName("ada@example.com"))
     #expect(PasswordRules.objection(to: password, of: name) == nil)
   }
 
   // MARK: Names
 
-  @Test func `a name is one however it is typed`() throws {
+  @Test func `normalises login names and rejects malformed ones`() throws {
     let name = try #require(LoginName("ada@example.com"))
     #expect(LoginName(" Ada@Example.COM\n") == name)
     #expect(name.isMailAddress)
@@ -148,7 +148,7 @@ import Wire
 
   // MARK: Links
 
-  @Test func `a link counts until it ends or the credentials change`() throws {
+  @Test func `a link is valid until it expires or the credentials change`() throws {
     let person = Self.person()
     let token = Link(.password, for: person, at: Self.now).token(Self.vault)
     let link = try #require(
@@ -165,9 +165,9 @@ import Wire
     }
   }
 
-  // MARK: Seals
+  // MARK: Encryption
 
-  @Test func `what is sealed about a person opens with that person's key alone`() throws {
+  @Test func `personal data decrypts only with that user's key`() throws {
     let (seal, key) = PersonalDataCipher.draw(Self.vault)
     var profile = Profile(login: "ada@example.com")
     profile.name = "Ada \"the first\""
@@ -183,7 +183,7 @@ import Wire
 
   // MARK: Tokens and cookies
 
-  @Test func `a token opens its session and no other`() throws {
+  @Test func `a token matches only its own session`() throws {
     let secret = Random.bytes(SessionToken.secretBytes)
     let session = Session(
       id: KeyID(openedIn: 88), person: PersonID(7), scope: .customer,
@@ -197,7 +197,7 @@ import Wire
     #expect(SessionToken(String(repeating: "A", count: 43)) == nil)
   }
 
-  @Test func `a browser is known for the name that logged in there`() throws {
+  @Test func `a device cookie is valid only for the name that logged in`() throws {
     let (ada, bob) = (try #require(LoginName("ada")), try #require(LoginName("bob")))
     let cookie = DeviceCookie(for: ada, Self.vault)
     #expect(DeviceCookie(cookie.text, for: ada, Self.vault)?.subject == cookie.subject)
@@ -205,12 +205,13 @@ import Wire
     #expect(DeviceCookie(cookie.text, for: ada, Self.stranger) == nil)
   }
 
-  @Test func `cookies are for this host, and a planted twin is none`() throws {
+  @Test func `cookies are bound to the host, and duplicates are ignored`() throws {
     let cookies = try #require(Cookies(.secure))
     let token = SessionToken(session: KeyID(openedIn: 1), secret: Random.bytes(24))
-    let given = cookies.given(token, DeviceCookie(for: try #require(LoginName("ada")), Self.vault))
-    #expect(given.count == 2)
-    for (_, value) in given {
+    let loginHeaders = cookies.loginHeaders(
+      token, DeviceCookie(for: try #require(LoginName("ada")), Self.vault))
+    #expect(loginHeaders.count == 2)
+    for (_, value) in loginHeaders {
       for term in ["__Host-", "; Secure", "; HttpOnly", "; SameSite=Strict", "; Path=/"] {
         #expect(value.contains(term))
       }
@@ -220,13 +221,13 @@ import Wire
     #expect(cookies.token(BrowserHeaders(cookies: [sent, sent])) == nil)
     #expect(cookies.token(BrowserHeaders(cookies: ["castle=\(token.text)"])) == nil)
     #expect(
-      try #require(Cookies(.loopback)).given(
+      try #require(Cookies(.loopback)).loginHeaders(
         token, DeviceCookie(for: try #require(LoginName("ada")), Self.vault))[0].1.hasPrefix(
           "castle="))
     #expect(Cookies(.refused) == nil)
   }
 
-  @Test func `what a foreign page sends is refused`() throws {
+  @Test func `rejects cross-site requests`() throws {
     let site = SiteCheck(publicURL: PublicURL("https://castle.example"))
     let token = SessionToken(session: KeyID(openedIn: 1), secret: Random.bytes(24))
     let good = BrowserHeaders(
@@ -262,11 +263,11 @@ import Wire
     ("plain", "plain"), ("=1+1", "'=1+1"), ("+a", "'+a"), ("-a", "'-a"), ("@a", "'@a"),
     ("\ta", "'\ta"), ("a,b", "\"a,b\""), ("a\"b", "\"a\"\"b\""), ("", ""),
   ])
-  func `text in a statement stays text`(text: String, cell: String) {
+  func `statement text cannot become a spreadsheet formula`(text: String, cell: String) {
     #expect(StatementTable.cell(text) == cell)
   }
 
-  @Test func `a QR code has its three corners`() throws {
+  @Test func `a QR code has its three finder patterns`() throws {
     let code = try #require(QRCode(TOTP.draw().uri(venue: "castle", name: "ada@example.com")))
     #expect(code.rows.allSatisfy { $0.count == code.rows.count })
     #expect(code.rows[0].hasPrefix("1111111") && code.rows[0].hasSuffix("1111111"))

@@ -20,7 +20,7 @@ struct MailTests {
     return String(decoding: bytes, as: UTF8.self)
   }
 
-  @Test func `a mail in bytes`() {
+  @Test func `encodes an email`() {
     #expect(
       message("one\n\n.two") == """
         From: venue@castle.example\r
@@ -44,7 +44,7 @@ struct MailTests {
     #expect(parts[1].split(separator: "\r\n").allSatisfy { $0.utf8.count <= 76 })
   }
 
-  @Test func `while the server is away the next try comes later and later, up to an hour`() {
+  @Test func `backs off up to an hour while the server is unavailable`() {
     let box = TestBox()
     #expect(box.due == nil)
     #expect(box.add(mail("a"), at: 0) && box.add(mail("b"), at: 0))
@@ -66,7 +66,7 @@ struct MailTests {
     #expect(box.due == time + Self.minute)
   }
 
-  @Test func `a mail that is turned down holds up no other, and is given up after three tries`() {
+  @Test func `a rejected email does not block others and is dropped after three attempts`() {
     let box = TestBox()
     #expect(box.add(mail("bad", record: 1), at: 0) && box.add(mail("good", record: 2), at: 0))
     #expect(!box.note(.refused, of: mail("bad", record: 1), at: 0))
@@ -81,7 +81,7 @@ struct MailTests {
     #expect(box.count == 0 && box.firstRecord == nil)
   }
 
-  @Test func `who waits for a link goes first, and an old link is not sent`() {
+  @Test func `sends links first and drops expired ones`() {
     let box = TestBox()
     #expect(box.add(mail("notice", record: 1), at: 0) && box.add(mail("link", end: 5), at: 0))
     #expect(box.next(at: 4) == mail("link", end: 5))

@@ -8,30 +8,30 @@ import Testing
 @testable import Gateway
 
 @Suite struct MarketRouteTests {
-  private func ask(
+  private func call(
     _ path: String, _ query: String = "", timeUnit: String? = nil, later: Int64 = 0
   ) throws -> Response {
-    var edge = Edge()
-    edge.time = Edge.start + 3_000_000 + later
+    var fixture = RESTFixture()
+    fixture.time = RESTFixture.start + 3_000_000 + later
     let request = HTTPRequest(
       method: "GET", path: "/api/v3/\(path)", query: Array(query.utf8), timeUnit: timeUnit,
       address: ClientAddress("1.2.3.4"))
-    let action = edge.handle(request)
+    let action = fixture.handle(request)
     if case .read(let linearizable, _) = action { #expect(!linearizable) }
-    let model = try Edge().model(MarketScene.history)
-    return try #require(action.answered(model) ?? action.response)
+    let model = try RESTFixture().model(MarketScene.history)
+    return try #require(action.result(from: model) ?? action.response)
   }
 
   private func text(_ path: String, _ query: String = "") throws -> String {
-    let response = try ask(path, query)
+    let response = try call(path, query)
     #expect(response.status == 200)
     #expect(response.header("X-Castle-Index") == "4")
     return response.text
   }
 
-  // MARK: Golden answers
+  // MARK: Golden responses
 
-  @Test func `depth`() throws {
+  @Test func `depth lists the price levels`() throws {
     let full =
       "{\"lastUpdateId\":5,\"bids\":[[\"59990.00000000\",\"1.50000000\"]],"
       + "\"asks\":[[\"60010.00000000\",\"0.50000000\"]]}"
@@ -49,7 +49,7 @@ import Testing
       + "\"time\":1499827321600,\"isBuyerMaker\":false,\"isBestMatch\":true}"
   }
 
-  @Test func `trades and historicalTrades`() throws {
+  @Test func `trades and historicalTrades list trades`() throws {
     let trades = [
       Self.trade(1, "60000.00000000", "1.50000000", "90000.00000000"),
       Self.trade(2, "60000.00000000", "0.50000000", "30000.00000000"),
@@ -64,7 +64,7 @@ import Testing
     #expect(try text("historicalTrades", "symbol=BTCUSDT&limit=1") == "[\(trades[2])]")
   }
 
-  @Test func `aggTrades by id and by time`() throws {
+  @Test func `aggTrades selects by id and by time`() throws {
     let first =
       "{\"a\":1,\"p\":\"60000.00000000\",\"q\":\"2.00000000\",\"f\":1,\"l\":2,\"T\":1499827321600,"
       + "\"m\":false,\"M\":true}"
@@ -98,7 +98,7 @@ import Testing
       try text("klines", "symbol=BTCUSDT&interval=1d&timeZone=-1:30").hasPrefix("[[1499823000000,"))
   }
 
-  @Test func `avgPrice`() throws {
+  @Test func `avgPrice has Binance's fields`() throws {
     #expect(
       try text("avgPrice", "symbol=BTCUSDT")
         == "{\"mins\":5,\"price\":\"60002.00000000\",\"closeTime\":1499827321600}")
@@ -123,7 +123,7 @@ import Testing
     + "\"quoteVolume\":\"0.00000000\",\"openTime\":1499740920000,\"closeTime\":1499827322600,"
     + "\"firstId\":-1,\"lastId\":-1,\"count\":0}"
 
-  @Test func `ticker/24hr in both types`() throws {
+  @Test func `ticker/24hr supports FULL and MINI`() throws {
     #expect(try text("ticker/24hr", "symbol=BTCUSDT") == Self.dayTicker)
     #expect(try text("ticker/24hr", "symbol=BTCUSDT&type=FULL") == Self.dayTicker)
     #expect(try text("ticker/24hr", "symbol=LTCBTC&type=MINI") == Self.quietTicker)
@@ -133,7 +133,7 @@ import Testing
     #expect(all.hasPrefix("[\(Self.dayTicker),{\"symbol\":\"LTCBTC\","))
   }
 
-  @Test func `tickers of other spans say when they begin and end`() throws {
+  @Test func `tickers of other windows show their open and close times`() throws {
     let traded =
       "\"openPrice\":\"60000.00000000\",\"highPrice\":\"60010.00000000\","
       + "\"lowPrice\":\"60000.00000000\",\"lastPrice\":\"60010.00000000\","
@@ -157,15 +157,15 @@ import Testing
     let east = "\"openTime\":1499788800000,\"closeTime\":1499875199999"
     #expect(try text("ticker/tradingDay", "symbol=BTCUSDT&timeZone=8") == full + east + ids)
     for size in ["0m", "60m", "24h", "8d", "+1d", "1w", "d", "1.5h", "1D"] {
-      let said = try ask("ticker", "symbol=BTCUSDT&windowSize=\(size)").failure
-      #expect(said == "400 -1130 Data sent for parameter 'windowSize' is not valid.", "\(size)")
+      let expected = try call("ticker", "symbol=BTCUSDT&windowSize=\(size)").failure
+      #expect(expected == "400 -1130 Data sent for parameter 'windowSize' is not valid.", "\(size)")
     }
     for path in ["ticker", "ticker/tradingDay"] {
-      #expect(try ask(path).failure.hasPrefix("400 -1102 Param 'symbol' or 'symbols'"))
+      #expect(try call(path).failure.hasPrefix("400 -1102 Param 'symbol' or 'symbols'"))
     }
   }
 
-  @Test func `ticker/price and ticker/bookTicker for one, some and all`() throws {
+  @Test func `ticker/price and ticker/bookTicker support one, several and all symbols`() throws {
     let price = "{\"symbol\":\"BTCUSDT\",\"price\":\"60010.00000000\"}"
     let quiet = "{\"symbol\":\"LTCBTC\",\"price\":\"0.00000000\"}"
     #expect(try text("ticker/price", "symbol=BTCUSDT") == price)
@@ -180,25 +180,25 @@ import Testing
     #expect(try text("ticker/bookTicker").hasPrefix("[{\"symbol\":\"BTCUSDT\","))
   }
 
-  @Test func `times are microseconds if the header asks for them`() throws {
+  @Test func `times are in microseconds if the header requests them`() throws {
     let query = "symbol=BTCUSDT&interval=1m"
-    let candles = try ask("klines", query, timeUnit: "MICROSECOND").text
+    let candles = try call("klines", query, timeUnit: "MICROSECOND").text
     #expect(candles.hasPrefix("[[1499827320000000,"))
     #expect(candles.contains(",1499827379999999,"))
-    let trades = try ask("trades", "symbol=BTCUSDT&limit=1", timeUnit: "microsecond").text
+    let trades = try call("trades", "symbol=BTCUSDT&limit=1", timeUnit: "microsecond").text
     #expect(trades.contains("\"time\":1499827321600000,"))
   }
 
   @Test func `an idle market's candles and tickers follow the clock`() throws {
-    let candles = try ask("klines", "symbol=BTCUSDT&interval=1m&limit=2", later: 300_000_000).text
+    let candles = try call("klines", "symbol=BTCUSDT&interval=1m&limit=2", later: 300_000_000).text
     #expect(candles.hasPrefix("[[1499827560000,\"60010.00000000\",\"60010.00000000\","))
-    let ticker = try ask("ticker/24hr", "symbol=BTCUSDT", later: 90_000_000_000).text
+    let ticker = try call("ticker/24hr", "symbol=BTCUSDT", later: 90_000_000_000).text
     #expect(ticker.contains("\"count\":0"))
     #expect(ticker.contains("\"lastPrice\":\"60010.00000000\""))
     #expect(ticker.contains("\"prevClosePrice\":\"60010.00000000\""))
   }
 
-  // MARK: Refusals
+  // MARK: Rejections
 
   @Test(
     arguments: [
@@ -268,18 +268,18 @@ import Testing
         "400 -1220 The symbol's status does not match the requested symbolStatus."
       ),
     ] as [(String, String, String)])
-  func `a bad parameter gets Binance's code and words`(
+  func `an invalid parameter gets Binance's code and message`(
     path: String, query: String, expected: String
   ) throws {
-    #expect(try ask(path, query).failure == expected)
+    #expect(try call(path, query).failure == expected)
   }
 
-  @Test func `a store that fails is one clear error`() throws {
+  @Test func `a storage failure returns one clear error`() throws {
     struct Broken: Error {}
     let action = MarketRoutes.read { _ in throw Broken() }
-    let model = try Edge().model()
+    let model = try RESTFixture().model()
     #expect(
-      action.answered(model)?.failure
+      action.result(from: model)?.failure
         == "500 -1000 An unknown error occurred while processing the request.")
   }
 }

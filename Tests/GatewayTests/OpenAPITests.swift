@@ -32,7 +32,7 @@ import Testing
     }
   }
 
-  @Test func `it lists the routes of the table and no others`() {
+  @Test func `lists exactly the routes of the table`() {
     let paths = document["paths"]
     let listed = names(paths).flatMap { path in
       names(paths?[path]).map { "\($0.uppercased()) \(path)" }
@@ -40,7 +40,7 @@ import Testing
     #expect(listed.sorted() == routes.map { "\($0.method) \($0.path)" }.sorted())
   }
 
-  @Test func `an operation has the parameters of its route, and what signs it`() throws {
+  @Test func `an operation has its route's parameters and security scheme`() throws {
     for route in routes {
       let operation = document["paths"]?[route.path]?[route.method.lowercased()]
       let parameters = try #require(operation?["parameters"]?.elements)
@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func `every parameter has a form, and every served endpoint an answer`() {
+  @Test func `every parameter and every served response has a schema`() {
     for route in routes {
       let endpoint = route.operation.endpoint
       for name in route.operation.parameters {
@@ -66,11 +66,11 @@ import Testing
           ParameterSchemas.form("\(name)", of: endpoint) != nil, "ParameterSchemas lacks \(name)")
       }
       let isServed = endpoint != .unsupported && endpoint != .retired
-      #expect((endpoint.answer != nil) == isServed, "ResponseSchemas and \(endpoint)")
+      #expect((endpoint.responseSchema != nil) == isServed, "ResponseSchemas and \(endpoint)")
     }
   }
 
-  @Test func `every reference leads somewhere`() {
+  @Test func `every reference resolves`() {
     let targets = references(document)
     #expect(targets.count > 20)
     for target in targets {

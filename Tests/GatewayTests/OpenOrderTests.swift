@@ -29,7 +29,7 @@ private final class RepeatingRows: RowReader {
 }
 
 @Suite struct OpenOrderTests {
-  @Test func `open orders are listed to the last one, or refused, but never cut`() throws {
+  @Test func `lists all open orders or returns an error, but never truncates`() throws {
     let venue = try Venue()
     let order = "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.001&price=50000"
     #expect(venue.send("POST", "/api/v3/order", order).status == 200)
@@ -42,19 +42,19 @@ private final class RepeatingRows: RowReader {
       rows.count = count
       let listed = try model.openOrders(account.id, SymbolID(1), limit: most + 1)
       #expect(listed.count == count)
-      let answer = try answer(venue, model)
-      #expect(answer.status == 200)
-      #expect(answer.body.count(where: { $0 == UInt8(ascii: "{") }) == count)
-      #expect(answer.weight == (count <= 1000 ? 0 : (count - 1000) / 500))
+      let respond = try respond(venue, model)
+      #expect(respond.status == 200)
+      #expect(respond.body.count(where: { $0 == UInt8(ascii: "{") }) == count)
+      #expect(respond.weight == (count <= 1000 ? 0 : (count - 1000) / 500))
     }
     rows.count = most + 1
     #expect(
-      try answer(venue, model).failure
+      try respond(venue, model).failure
         == "400 -1101 Too many open orders for one response; send 'symbol' to list one symbol at a time."
     )
   }
 
-  private func answer(_ venue: Venue, _ model: ReadModel) throws -> Response {
-    try #require(venue.action("GET", "/api/v3/openOrders").answered(model))
+  private func respond(_ venue: Venue, _ model: ReadModel) throws -> Response {
+    try #require(venue.action("GET", "/api/v3/openOrders").result(from: model))
   }
 }

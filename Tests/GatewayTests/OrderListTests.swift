@@ -19,8 +19,8 @@ import Testing
     + "&pendingBelowTrailingDelta=100"
 
   func parsed(_ path: String, _ parameters: String) -> PlaceOrderList? {
-    var edge = Edge()
-    let action = edge.signed("POST", path, parameters)
+    var fixture = RESTFixture()
+    let action = fixture.signed("POST", path, parameters)
     guard case .placeOrderList(let list) = action.request?.command else { return nil }
     return list
   }
@@ -33,7 +33,7 @@ import Testing
           + "&belowStrategyId=4&belowStrategyType=1000000&selfTradePreventionMode=EXPIRE_MAKER"))
     #expect(list.kind == .oco)
     #expect(list.clientListID == ShortText("l1"))
-    #expect(list.account == Edge.account)
+    #expect(list.account == RESTFixture.account)
     try #require(list.legs.count == 2)
     #expect(list.legs[0].type == .limitMaker)
     #expect(list.legs[0].price == 61_000_000_000)
@@ -53,7 +53,7 @@ import Testing
     }
   }
 
-  @Test func `the old OCO form becomes the same list`() throws {
+  @Test func `the legacy OCO parameters build the same list`() throws {
     let old = "symbol=BTCUSDT&quantity=1&price=61000&stopPrice=59000&limitClientOrderId=x"
     let sell = try #require(parsed("/api/v3/order/oco", old + "&side=SELL"))
     #expect(sell.kind == .oco)
@@ -95,7 +95,7 @@ import Testing
     "symbol=BTCUSDT&side=\(side)&quantity=1&aboveType=\(above)&belowType=\(below)"
   }
 
-  static let bad: [(String, String, String)] = [
+  static let invalid: [(String, String, String)] = [
     ("oco", pair("SELL", "LIMIT", "STOP_LOSS"), "-1158 Order type not supported in OCO."),
     ("oco", pair("SELL", "LIMIT_MAKER", "MARKET"), "-1158 Order type not supported in OCO."),
     ("oco", pair("SELL", "NONE", "STOP_LOSS"), "-1116 Invalid orderType."),
@@ -172,26 +172,26 @@ import Testing
     ),
   ]
 
-  @Test(arguments: bad)
-  func `a bad list is answered with Binance's code and words`(
-    _ kind: String, _ parameters: String, _ said: String
+  @Test(arguments: invalid)
+  func `an invalid list gets Binance's code and message`(
+    _ kind: String, _ parameters: String, _ expected: String
   ) {
-    var edge = Edge()
-    let action = edge.signed("POST", "/api/v3/orderList/\(kind)", parameters)
-    #expect(action.response?.failure == "400 " + said, "\(kind) \(parameters)")
+    var fixture = RESTFixture()
+    let action = fixture.signed("POST", "/api/v3/orderList/\(kind)", parameters)
+    #expect(action.response?.failure == "400 " + expected, "\(kind) \(parameters)")
   }
 
-  // MARK: Answers
+  // MARK: Responses
 
   static func view(
     _ id: Int64, _ status: OrderStatus, _ type: OrderType, quantity: Int64 = 100_000_000,
     stop: Int64 = 0
   ) -> OrderView {
     OrderView(
-      symbol: Edge.btcusdt.id, id: OrderID(id), account: Edge.account,
+      symbol: RESTFixture.btcusdt.id, id: OrderID(id), account: RESTFixture.account,
       clientOrderID: ShortText("c\(id)") ?? .empty, side: .sell, type: type, timeInForce: .gtc,
-      status: status, price: 61_000_000_000, quantity: quantity, createdAt: Edge.start,
-      updatedAt: Edge.start, workingAt: -1,
+      status: status, price: 61_000_000_000, quantity: quantity, createdAt: RESTFixture.start,
+      updatedAt: RESTFixture.start, workingAt: -1,
       extras: OrderExtras(terms: ConditionalTerms(stopPrice: stop), list: OrderListID(3)))
   }
 
@@ -199,9 +199,10 @@ import Testing
     _ kind: OrderListKind = .oco, _ type: ListStatusType = .execStarted, legs: [Int64] = [7, 8]
   ) -> OrderListView {
     OrderListView(
-      id: OrderListID(3), account: Edge.account, symbol: Edge.btcusdt.id, kind: kind,
+      id: OrderListID(3), account: RESTFixture.account, symbol: RESTFixture.btcusdt.id, kind: kind,
       statusType: type, status: type == .allDone ? .allDone : .executing,
-      clientListID: ShortText("l1") ?? .empty, createdAt: Edge.start, updatedAt: Edge.start,
+      clientListID: ShortText("l1") ?? .empty, createdAt: RESTFixture.start,
+      updatedAt: RESTFixture.start,
       legs: legs.map { ListLeg(order: OrderID($0), clientOrderID: ShortText("c\($0)") ?? .empty) })
   }
 
@@ -215,24 +216,24 @@ import Testing
       .joined(separator: ",") + "]"
   }
 
-  @Test func `a placed list shows its orders in the form that was asked for`() throws {
+  @Test func `a placed list shows its orders in the requested response type`() throws {
     let placed = ListPlaced(
       list: Self.list(),
       orders: [Self.view(7, .new, .limitMaker), Self.view(8, .new, .stopLoss, stop: 5_000_000)],
       fills: [], counts: OrderCounts(in10Seconds: 2, inDay: 4))
-    var edge = Edge()
+    var fixture = RESTFixture()
     let outcome = WriteOutcome.reply(.listPlaced(placed), index: 9, stamp: 1)
-    func answer(_ form: String) -> Response? {
-      edge.signed("POST", "/api/v3/orderList/oco", Self.oco + "&newOrderRespType=\(form)")
+    func respond(_ form: String) -> Response? {
+      fixture.signed("POST", "/api/v3/orderList/oco", Self.oco + "&newOrderRespType=\(form)")
         .rendered(outcome)
     }
     #expect(
-      answer("ACK")?.text == Self.text("OCO", "EXEC_STARTED", "EXECUTING")
+      respond("ACK")?.text == Self.text("OCO", "EXEC_STARTED", "EXECUTING")
         + ",\"orderReports\":[{\"symbol\":\"BTCUSDT\",\"orderId\":8,\"orderListId\":3,"
         + "\"clientOrderId\":\"c8\",\"transactTime\":1499827319600},"
         + "{\"symbol\":\"BTCUSDT\",\"orderId\":7,\"orderListId\":3,"
         + "\"clientOrderId\":\"c7\",\"transactTime\":1499827319600}]}")
-    let result = try #require(answer("RESULT"))
+    let result = try #require(respond("RESULT"))
     #expect(
       result.text.contains(
         "\"type\":\"STOP_LOSS\",\"side\":\"SELL\",\"stopPrice\":\"5.00000000\",\"workingTime\":-1,"
@@ -240,17 +241,19 @@ import Testing
     #expect(result.header("X-MBX-ORDER-COUNT-10S") == "2")
     #expect(result.header("X-MBX-ORDER-COUNT-1D") == "4")
     #expect(result.weight == 0)
-    #expect(answer("FULL")?.text.hasSuffix("\"NONE\",\"fills\":[]}]}") == true)
+    #expect(respond("FULL")?.text.hasSuffix("\"NONE\",\"fills\":[]}]}") == true)
   }
 
-  @Test func `a leg that will sell proceeds has no quantity yet, and all but OCO are OTO`() {
-    var edge = Edge()
+  @Test
+  func `a leg that sells proceeds has no quantity yet, and all lists but OCO are reported as OTO`()
+  {
+    var fixture = RESTFixture()
     let placed = ListPlaced(
       list: Self.list(.opo),
       orders: [Self.view(7, .new, .limit), Self.view(8, .pendingNew, .market, quantity: 0)],
       fills: [], counts: OrderCounts(in10Seconds: 2, inDay: 4))
     let text =
-      edge.signed("POST", "/api/v3/orderList/opo", Self.working + "&pendingType=MARKET")
+      fixture.signed("POST", "/api/v3/orderList/opo", Self.working + "&pendingType=MARKET")
       .rendered(.reply(.listPlaced(placed), index: 9, stamp: 1))?.text ?? ""
     #expect(text.hasPrefix(Self.text("OTO", "EXEC_STARTED", "EXECUTING", legs: [7, 8])))
     #expect(
@@ -260,8 +263,8 @@ import Testing
           + "\"status\":\"PENDING_NEW\""))
   }
 
-  @Test func `every cancel that ends a list answers with the list`() throws {
-    var edge = Edge()
+  @Test func `every cancel that ends a list returns the list`() throws {
+    var fixture = RESTFixture()
     let cancelled = ListCancelled(
       list: Self.list(.oco, .allDone),
       orders: [7, 8].map {
@@ -270,31 +273,31 @@ import Testing
           cancelClientOrderID: ShortText("end") ?? .empty)
       })
     let reply = WriteOutcome.reply(.cancelledList(cancelled), index: 9, stamp: 1)
-    let byList = edge.signed("DELETE", "/api/v3/orderList", "symbol=BTCUSDT&orderListId=3")
+    let byList = fixture.signed("DELETE", "/api/v3/orderList", "symbol=BTCUSDT&orderListId=3")
     let text = try #require(byList.rendered(reply)?.text)
     #expect(
       text.hasPrefix(
         Self.text("OCO", "ALL_DONE", "ALL_DONE")
           + ",\"orderReports\":[{\"symbol\":\"BTCUSDT\",\"origClientOrderId\":\"c8\",\"orderId\":8,"
           + "\"orderListId\":3,\"clientOrderId\":\"end\",\"transactTime\":1499827319600,"))
-    let byLeg = edge.signed("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=7")
+    let byLeg = fixture.signed("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=7")
     #expect(byLeg.rendered(reply)?.text == text)
-    var single = OrderAnswerTests.view(status: .canceled)
+    var single = OrderResponseTests.view(status: .canceled)
     single.id = OrderID(1)
     let one = Cancelled(order: single, cancelClientOrderID: ShortText("cancel1") ?? .empty)
-    let all = edge.signed("DELETE", "/api/v3/openOrders", "symbol=BTCUSDT").rendered(
+    let all = fixture.signed("DELETE", "/api/v3/openOrders", "symbol=BTCUSDT").rendered(
       .reply(
         .cancelledAll([one] + cancelled.orders, lists: [cancelled.list]), index: 9, stamp: 1))
-    let first = OrderAnswerTests.cancelledText.replacing(
+    let first = OrderResponseTests.cancelledText.replacing(
       "\"orderId\":28", with: "\"orderId\":1")
     #expect(all?.text == "[\(first),\(text)]")
   }
 
-  @Test func `a cancel of a list names it by id, by client id, or by both`() {
-    var edge = Edge()
+  @Test func `cancels a list by id, by client id or by both`() {
+    var fixture = RESTFixture()
     func cancel(_ text: String) -> CancelOrderList? {
       guard
-        case .cancelOrderList(let cancel) = edge.signed(
+        case .cancelOrderList(let cancel) = fixture.signed(
           "DELETE", "/api/v3/orderList", "symbol=BTCUSDT&" + text
         ).request?.command
       else { return nil }
@@ -306,7 +309,7 @@ import Testing
     #expect(both?.cancelClientOrderID == ShortText("end"))
     #expect(cancel("listClientOrderId=l1")?.list == nil)
     #expect(
-      edge.signed("DELETE", "/api/v3/orderList", "symbol=BTCUSDT").response?.failure
+      fixture.signed("DELETE", "/api/v3/orderList", "symbol=BTCUSDT").response?.failure
         == "400 -1102 Param 'orderListId' or 'listClientOrderId' must be sent, but both were empty/null!"
     )
   }

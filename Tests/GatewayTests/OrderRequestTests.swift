@@ -10,15 +10,15 @@ import Testing
   static let base = "symbol=BTCUSDT&side=BUY"
 
   func command(_ parameters: String, inBody: Bool = false) -> PlaceOrder? {
-    var edge = Edge()
-    let action = edge.signed("POST", "/api/v3/order", parameters, inBody: inBody)
+    var fixture = RESTFixture()
+    let action = fixture.signed("POST", "/api/v3/order", parameters, inBody: inBody)
     guard case .placeOrder(let order) = action.request?.command else { return nil }
     return order
   }
 
   func failure(_ parameters: String) -> String {
-    var edge = Edge()
-    return edge.signed("POST", "/api/v3/order", parameters).response?.failure ?? "none"
+    var fixture = RESTFixture()
+    return fixture.signed("POST", "/api/v3/order", parameters).response?.failure ?? "none"
   }
 
   @Test func `a limit order keeps every field`() {
@@ -29,19 +29,19 @@ import Testing
     #expect(
       order
         == PlaceOrder(
-          account: Edge.account, symbol: Edge.btcusdt.id, side: .sell, type: .limit,
+          account: RESTFixture.account, symbol: RESTFixture.btcusdt.id, side: .sell, type: .limit,
           timeInForce: .ioc, quantity: 100_000, quoteOrderQuantity: 0, price: 60_000_010_000,
           clientOrderID: ShortText("x-TKT5PX2F0123456789abcdef012345") ?? .empty,
           selfTradePrevention: SelfTradePrevention.none, strategyID: 7,
           strategyType: 1_000_000))
   }
 
-  @Test func `what real clients send becomes an order`() {
+  @Test func `accepts orders as real clients send them`() {
     // python-binance sends sorted parameters in the body. binance-sdk sends floats in the query.
     // ccxt sends market buys by quote quantity.
     let sorted = command(
       "price=60000&quantity=0.001&recvWindow=10000&side=BUY&symbol=BTCUSDT&timeInForce=GTC"
-        + "&timestamp=\(Edge.timestamp)&type=LIMIT", inBody: true)
+        + "&timestamp=\(RESTFixture.timestamp)&type=LIMIT", inBody: true)
     #expect(sorted?.price == 60_000_000_000)
     let floats = command(Self.base + "&type=LIMIT&timeInForce=GTC&quantity=1.0&price=60000.0")
     #expect(floats?.quantity == 100_000_000)
@@ -56,7 +56,7 @@ import Testing
     #expect(command(Self.base + "&type=MARKET&quantity=1&icebergQty=0")?.type == .market)
   }
 
-  @Test func `the words of enumerations are taken in any case`() {
+  @Test func `accepts enumerated values in any case`() {
     let order = command(
       "symbol=BTCUSDT&side=sell&type=Limit&timeInForce=gtc&quantity=1&price=60000&newOrderRespType=ack"
         + "&selfTradePreventionMode=expire_taker&pegPriceType=primary_peg&pegOffsetType=price_level"
@@ -66,13 +66,13 @@ import Testing
     #expect(order?.timeInForce == .gtc)
     #expect(order?.selfTradePrevention == .expireTaker)
     #expect(order?.conditional == ConditionalTerms(peg: .primary, pegLevels: 1))
-    var edge = Edge()
-    let replace = edge.signed(
+    var fixture = RESTFixture()
+    let replace = fixture.signed(
       "POST", "/api/v3/order/cancelReplace",
       Self.base + "&type=market&quantity=1&cancelOrderId=1&cancelReplaceMode=allow_failure"
         + "&cancelRestrictions=only_new&orderRateLimitExceededMode=cancel_only")
     guard case .cancelReplace(let both) = replace.request?.command else {
-      Issue.record("refused: \(replace.response?.failure ?? "")")
+      Issue.record("rejected: \(replace.response?.failure ?? "")")
       return
     }
     #expect(both.mode == .allowFailure)
@@ -88,7 +88,7 @@ import Testing
     #expect(first != command(text)?.clientOrderID)
   }
 
-  static let bad: [(String, String)] = [
+  static let invalid: [(String, String)] = [
     ("", "-1102 Mandatory parameter 'symbol' was not sent, was empty/null, or malformed."),
     (
       "symbol=BTCUSDT",
@@ -193,33 +193,36 @@ import Testing
     ),
   ]
 
-  @Test(arguments: bad)
-  func `a bad order is answered with Binance's code and words`(_ parameters: String, _ said: String)
+  @Test(arguments: invalid)
+  func `an invalid order gets Binance's code and message`(_ parameters: String, _ expected: String)
   {
-    #expect(failure(parameters) == "400 " + said)
+    #expect(failure(parameters) == "400 " + expected)
   }
 
-  @Test func `what is wrong beyond syntax is told only to the owner of the key`() {
-    var edge = Edge()
-    let stop = Self.base + "&type=MARKET&quantity=0&timestamp=\(Edge.timestamp)"
+  @Test func `reports errors other than syntax only after verifying the signature`() {
+    var fixture = RESTFixture()
+    let stop = Self.base + "&type=MARKET&quantity=0&timestamp=\(RESTFixture.timestamp)"
     #expect(
-      edge.handle(Edge.request("POST", "/api/v3/order", stop + "&signature=00")).response?.failure
+      fixture.handle(RESTFixture.request("POST", "/api/v3/order", stop + "&signature=00")).response?
+        .failure
         == "400 -1022 Signature for this request is not valid.")
   }
 
-  @Test func `cancels name an order by id, by client id, or by both`() {
-    var edge = Edge()
+  @Test func `cancels an order by id, by client id or by both`() {
+    var fixture = RESTFixture()
     func cancel(_ text: String) -> CancelOrder? {
       guard
-        case .cancelOrder(let cancel) = edge.signed("DELETE", "/api/v3/order", text, inBody: true)
-          .request?.command
+        case .cancelOrder(let cancel) = fixture.signed(
+          "DELETE", "/api/v3/order", text, inBody: true
+        )
+        .request?.command
       else { return nil }
       return cancel
     }
     #expect(
       cancel("symbol=LTCBTC&orderId=7&newClientOrderId=mine&cancelRestrictions=ONLY_NEW")
         == CancelOrder(
-          account: Edge.account, symbol: Edge.ltcbtc.id, orderID: OrderID(7),
+          account: RESTFixture.account, symbol: RESTFixture.ltcbtc.id, orderID: OrderID(7),
           originalClientOrderID: .empty, cancelClientOrderID: ShortText("mine") ?? .empty,
           restriction: .onlyNew))
     let byBoth = cancel("symbol=LTCBTC&orderId=7&origClientOrderId=theirs")
@@ -228,32 +231,32 @@ import Testing
     #expect(byBoth?.cancelClientOrderID.count == 22)
     #expect(cancel("symbol=LTCBTC&origClientOrderId=theirs")?.orderID == nil)
     #expect(
-      edge.signed("DELETE", "/api/v3/order", "symbol=LTCBTC").response?.failure
+      fixture.signed("DELETE", "/api/v3/order", "symbol=LTCBTC").response?.failure
         == "400 -1102 Param 'origClientOrderId' or 'orderId' must be sent, but both were empty/null!"
     )
     #expect(
-      edge.signed("DELETE", "/api/v3/order", "symbol=LTCBTC&orderId=1&cancelRestrictions=ALL")
+      fixture.signed("DELETE", "/api/v3/order", "symbol=LTCBTC&orderId=1&cancelRestrictions=ALL")
         .response?.failure == "400 -1145 Invalid cancelRestrictions")
   }
 
-  @Test func `cancelling all names the symbol`() {
-    var edge = Edge()
-    let action = edge.signed("DELETE", "/api/v3/openOrders", "symbol=LTCBTC")
+  @Test func `cancel all applies to the given symbol`() {
+    var fixture = RESTFixture()
+    let action = fixture.signed("DELETE", "/api/v3/openOrders", "symbol=LTCBTC")
     guard case .cancelAllOrders(let cancel) = action.request?.command else {
       Issue.record("not a cancel of all orders")
       return
     }
-    #expect(cancel.account == Edge.account)
-    #expect(cancel.symbol == Edge.ltcbtc.id)
+    #expect(cancel.account == RESTFixture.account)
+    #expect(cancel.symbol == RESTFixture.ltcbtc.id)
     #expect(cancel.cancelClientOrderID.count == 22)
   }
 
-  @Test func `order test validates, and tells rates when asked`() {
-    var edge = Edge()
+  @Test func `a test order validates, and returns rates on request`() {
+    var fixture = RESTFixture()
     let order = Self.base + "&type=LIMIT&timeInForce=GTC&quantity=1&price=60000"
-    #expect(edge.signed("POST", "/api/v3/order/test", order).response?.text == "{}")
+    #expect(fixture.signed("POST", "/api/v3/order/test", order).response?.text == "{}")
     #expect(
-      edge.signed("POST", "/api/v3/order/test", order + "&computeCommissionRates=true").response?
+      fixture.signed("POST", "/api/v3/order/test", order + "&computeCommissionRates=true").response?
         .text
         == "{\"standardCommissionForOrder\":{\"maker\":\"0.00100000\",\"taker\":\"0.00150000\"},"
         + "\"specialCommissionForOrder\":{\"maker\":\"0.00000000\",\"taker\":\"0.00000000\"},"
@@ -261,9 +264,11 @@ import Testing
         + "\"discount\":{\"enabledForAccount\":false,\"enabledForSymbol\":false,"
         + "\"discountAsset\":null,\"discount\":\"0.00000000\"}}")
     #expect(
-      edge.signed("POST", "/api/v3/order/test", Self.base + "&type=MARKET").response?.status == 400)
+      fixture.signed("POST", "/api/v3/order/test", Self.base + "&type=MARKET").response?.status
+        == 400)
     #expect(
-      edge.signed("POST", "/api/v3/order/test", order, key: Edge.readOnlyKey).response?.status
+      fixture.signed("POST", "/api/v3/order/test", order, key: RESTFixture.readOnlyKey).response?
+        .status
         == 401)
   }
 }

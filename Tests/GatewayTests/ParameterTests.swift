@@ -7,7 +7,7 @@ import Testing
 
 @Suite struct ParameterTests {
   func parameters(_ query: String, _ body: String = "") throws(APIError) -> Parameters {
-    try Parameters(query: Array(query.utf8), body: Array(body.utf8), now: Edge.start)
+    try Parameters(query: Array(query.utf8), body: Array(body.utf8), now: RESTFixture.start)
   }
 
   func failure<T>(_ body: () throws -> T) -> String {
@@ -21,7 +21,7 @@ import Testing
     }
   }
 
-  @Test func `the query wins over the body`() throws {
+  @Test func `the query takes precedence over the body`() throws {
     let both = try parameters("a=1&b=2", "b=3&c=4")
     #expect(try both.text("a") == "1")
     #expect(try both.text("b") == "2")
@@ -29,7 +29,7 @@ import Testing
     #expect(both.count == 3)
   }
 
-  @Test func `a name twice in one place is refused`() {
+  @Test func `rejects a name repeated in the query or in the body`() {
     let expected = "400 -1101 Duplicate values for a parameter detected."
     #expect(failure { try parameters("a=1&a=1") } == expected)
     #expect(failure { try parameters("", "a=1&b=2&a=3") } == expected)
@@ -49,7 +49,7 @@ import Testing
     }
   }
 
-  @Test func `empty pairs are skipped, empty values are told`() throws {
+  @Test func `skips empty pairs and rejects empty values`() throws {
     #expect(try parameters("&&a=1&&").count == 1)
     #expect(failure { try parameters("a=").text("a") } == "400 -1105 Parameter 'a' was empty.")
     #expect(failure { try parameters("a").text("a") } == "400 -1105 Parameter 'a' was empty.")
@@ -65,7 +65,7 @@ import Testing
     #expect(failure { try parameters("a=" + long) } == tooMany)
   }
 
-  @Test func `numbers are digits within their range`() throws {
+  @Test func `integers must be digits within their range`() throws {
     #expect(try parameters("n=007").integer("n") == 7)
     #expect(try parameters("n=9223372036854775807").integer("n") == .max)
     #expect(try parameters("m=1").integer("n") == nil)
@@ -79,7 +79,7 @@ import Testing
     #expect(failure { try parameters("n=11").integer("n", in: 1...10) } == invalid)
   }
 
-  @Test func `a limit above the maximum means the maximum`() throws {
+  @Test func `caps a limit at the maximum`() throws {
     #expect(try parameters("").limit() == 500)
     #expect(try parameters("limit=1000").limit() == 1000)
     #expect(try parameters("limit=99999").limit(standard: 100, most: 5000) == 5000)
@@ -109,20 +109,20 @@ import Testing
     }
   }
 
-  @Test func `times come in milliseconds or microseconds and are clamped`() throws {
+  @Test func `accepts times in milliseconds or microseconds and clamps them`() throws {
     let ms = try parameters("startTime=1499827319559").time("startTime")
     #expect(ms == 1_499_827_319_559_000)
     let us = try parameters("startTime=1499827319559123").time("startTime")
     #expect(us == 1_499_827_319_559_123)
     #expect(try parameters("startTime=0").time("startTime") == RequestWindow.earliest)
     let future = try parameters("endTime=9999999999999").time("endTime")
-    #expect(future == Edge.start + 10_000_000)
+    #expect(future == RESTFixture.start + 10_000_000)
     #expect(try parameters("endTime=9223372036854775807").time("endTime") == future)
   }
 
   @Test func `symbols are upper case, known and not repeated`() throws {
-    let catalog = Edge().catalog
-    #expect(try parameters("symbol=BTCUSDT").symbol(catalog).id == Edge.btcusdt.id)
+    let catalog = RESTFixture().catalog
+    #expect(try parameters("symbol=BTCUSDT").symbol(catalog).id == RESTFixture.btcusdt.id)
     let lower = "400 -1100 Illegal characters found in parameter 'symbol'; legal range is "
     let range = "'^[\\w\\-._&&[^a-z]]{1,50}$'."
     for text in [
@@ -143,13 +143,13 @@ import Testing
       failure { try parameters("symbols=[\"LTCBTC\",\"LTCBTC\"]").symbolList(catalog) }
         == "400 -1151 Symbol is present multiple times in the list.")
     for text in ["[]", "LTCBTC", "[1]", "[\"ltcbtc\"]", "[[\"LTCBTC\"]]", "{}"] {
-      let said = failure { try parameters("symbols=\(text)").symbolList(catalog) }
+      let expected = failure { try parameters("symbols=\(text)").symbolList(catalog) }
       #expect(
-        said.hasPrefix("400 -1100 Illegal characters found in parameter 'symbols'"), "\(text)")
+        expected.hasPrefix("400 -1100 Illegal characters found in parameter 'symbols'"), "\(text)")
     }
   }
 
-  @Test func `switches are true or false`() throws {
+  @Test func `flags are true or false`() throws {
     #expect(try parameters("f=true").flag("f") == true)
     #expect(try parameters("f=FALSE").flag("f") == false)
     #expect(try parameters("").flag("f") == nil)
@@ -158,33 +158,33 @@ import Testing
         == "400 -1100 Illegal characters found in parameter 'f'; legal range is '^(true|false)$'.")
   }
 
-  @Test func `unknown names are refused, and what Binance lists is not`() {
-    var edge = Edge()
+  @Test func `rejects unknown names and accepts those that Binance lists`() {
+    var fixture = RESTFixture()
     #expect(
-      edge.get("/api/v3/time", "x=1").response?.failure
+      fixture.get("/api/v3/time", "x=1").response?.failure
         == "400 -1101 Too many parameters; expected '0' and received '1'.")
     #expect(
-      edge.get("/api/v3/exchangeInfo", "x=1").response?.failure
+      fixture.get("/api/v3/exchangeInfo", "x=1").response?.failure
         == "400 -1104 Not all sent parameters were read; read '0' parameter(s) but was sent '1'.")
     #expect(
-      edge.signed("GET", "/api/v3/order", "symbol=LTCBTC&orderId=1&x=1").response?.failure
+      fixture.signed("GET", "/api/v3/order", "symbol=LTCBTC&orderId=1&x=1").response?.failure
         == "400 -1104 Not all sent parameters were read; read '4' parameter(s) but was sent '5'.")
     #expect(
-      edge.signed("DELETE", "/api/v3/openOrders", "symbol=LTCBTC&recvWindow=1&x=1").response?
+      fixture.signed("DELETE", "/api/v3/openOrders", "symbol=LTCBTC&recvWindow=1&x=1").response?
         .failure
         == "400 -1101 Too many parameters; expected '4' and received '5'.")
-    guard case .read = edge.signed("GET", "/sapi/v1/asset/tradeFee", "x=1") else {
-      Issue.record("a name that Binance does not read was refused")
+    guard case .read = fixture.signed("GET", "/sapi/v1/asset/tradeFee", "x=1") else {
+      Issue.record("a name that Binance does not read was rejected")
       return
     }
   }
 
-  @Test func `what is always needed is missed first, then unknown names, then what a type needs`() {
-    var edge = Edge()
+  @Test func `checks mandatory parameters, then unknown names, then those of the order type`() {
+    var fixture = RESTFixture()
     func missing(_ name: String) -> String {
       "400 -1102 Mandatory parameter '\(name)' was not sent, was empty/null, or malformed."
     }
-    for (path, sent, said) in [
+    for (path, sent, expected) in [
       ("order", "x=1", missing("symbol")), ("order", "symbol=BTCUSDT&x=1", missing("side")),
       ("order", "symbol=BTCUSDT&side=BUY&x=1", missing("type")),
       (
@@ -202,11 +202,12 @@ import Testing
         missing("cancelReplaceMode")
       ),
     ] {
-      #expect(edge.signed("POST", "/api/v3/" + path, sent).response?.failure == said, "\(sent)")
+      #expect(
+        fixture.signed("POST", "/api/v3/" + path, sent).response?.failure == expected, "\(sent)")
     }
     #expect(
-      edge.get("/api/v3/klines", "symbol=BTCUSDT&x=1").response?.failure == missing("interval"))
-    #expect(edge.get("/api/v3/depth", "x=1&y=1&z=1&a=1").response?.failure == missing("symbol"))
+      fixture.get("/api/v3/klines", "symbol=BTCUSDT&x=1").response?.failure == missing("interval"))
+    #expect(fixture.get("/api/v3/depth", "x=1&y=1&z=1&a=1").response?.failure == missing("symbol"))
   }
 
   @Test func `symbol names may be in other scripts, but not in lower case`() {

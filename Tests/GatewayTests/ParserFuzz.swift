@@ -100,15 +100,15 @@ enum ParserFuzz {
 
   private static func check(_ action: Action) throws {
     switch action {
-    case .respond(let answer): try check(answer)
+    case .respond(let response): try check(response)
     case .write(let request, let render):
       try check(request)
       for outcome in [WriteOutcome.unknown, .expired, .overloaded, .noLeader] {
         try check(render(outcome))
       }
-    case .check(_, let then, let refusal):
+    case .check(_, let then, let rejection):
       try check(then)
-      try check(refusal)
+      try check(rejection)
     case .submit(let request, _): try check(request)
     case .look(_, let failure), .hash(_, _, let failure): try check(failure)
     case .read, .barrier, .mail: break
@@ -122,10 +122,10 @@ enum ParserFuzz {
     try require(try CommandCodec.decode(&reader) == request, "another command on other nodes")
   }
 
-  private static func check(_ answer: Response) throws {
+  private static func check(_ response: Response) throws {
     try require(
-      (200..<500).contains(answer.status) || answer.status == 503, "status \(answer.status)")
-    _ = try JSONValue.parse(answer.body)
+      (200..<500).contains(response.status) || response.status == 503, "status \(response.status)")
+    _ = try JSONValue.parse(response.body)
   }
 
   // MARK: JSON
@@ -167,9 +167,9 @@ enum ParserFuzz {
       request, of: session.sender, catalog: FuzzVenue.catalog, secrets: FuzzVenue.secrets,
       time: FuzzVenue.time, limiter: &limiter)
     try check(action)
-    var answer = Response(body: Array("{}".utf8))
-    if case .respond(let own) = action { answer = own }
-    let text = session.end(number, answer, at: FuzzVenue.time, used: 1, weightMax: 6000) ?? []
+    var response = Response(body: Array("{}".utf8))
+    if case .respond(let own) = action { response = own }
+    let text = session.end(number, response, at: FuzzVenue.time, used: 1, weightMax: 6000) ?? []
     try require(
       try JSONValue.parse(text)["id"] == JSONValue.parse(request.id), "an answer with another id")
   }

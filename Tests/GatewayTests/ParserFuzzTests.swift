@@ -10,14 +10,14 @@ import Wire
   /// Inputs that previously broke a parser.
   static let found: [[UInt8]] = []
 
-  @Test func `the readers hold on their seeds, and on what once broke one`() {
+  @Test func `the parsers pass on their seeds and on past findings`() {
     for input in ParserFuzz.seeds + Self.found {
       #expect(throws: Never.self, "\(input)") { try ParserFuzz.run(input) }
     }
   }
 
   @Test(arguments: [1, 2, 3, 4] as [UInt64])
-  func `the readers hold on whatever strangers make of them`(seed: UInt64) {
+  func `the parsers pass on mutated seeds`(seed: UInt64) {
     var random = SeededRandom(seed)
     let seeds = ParserFuzz.seeds
     for _ in 0..<20_000 {

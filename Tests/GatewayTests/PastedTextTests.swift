@@ -14,7 +14,7 @@ import Testing
     ("\u{0661}\u{0662}", 1_200_000_000), ("1e-3", 100_000), ("1.5E2", 15_000_000_000),
     ("12.5e-1", 125_000_000), (" 5e0 ", 500_000_000), ("1.25e+1", 1_250_000_000),
   ])
-  func `an amount has the value that is meant`(typed: String, units: Int64) throws {
+  func `parses pasted amounts`(typed: String, units: Int64) throws {
     #expect(try PastedText.amount(typed, scale: 8) == units)
   }
 
@@ -32,16 +32,16 @@ import Testing
     ("0.123456789", "amount may have at most 8 decimals."),
     ("99999999999999", "amount is too large."),
   ])
-  func `what is unclear or no amount is refused with the cause`(typed: String, sentence: String) {
-    #expect(throws: UserError.input(sentence)) { try PastedText.amount(typed, scale: 8) }
+  func `rejects ambiguous or malformed amounts with the cause`(typed: String, message: String) {
+    #expect(throws: UserError.input(message)) { try PastedText.amount(typed, scale: 8) }
   }
 
   @Test(arguments: ["BTCUSDT", " btcusdt", "btc/usdt", "Btc-Usdt", "\u{FF22}\u{FF34}\u{FF23}_usdt"])
-  func `a market has its name in any spelling`(typed: String) {
+  func `normalises any spelling of a symbol name`(typed: String) {
     #expect(PastedText.name(typed) == "BTCUSDT")
   }
 
-  @Test func `an address loses the blanks of its way here, and nothing else`() {
+  @Test func `removes only white space from a pasted address`() {
     #expect(PastedText.word(" bc1q\u{200B}AB\n cd ") == "bc1qABcd")
     #expect(PastedText.word("\u{FF42}\u{FF43}1") == "bc1")
   }

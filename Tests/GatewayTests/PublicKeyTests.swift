@@ -63,7 +63,7 @@ final class SigningKey: @unchecked Sendable {  // Immutable after initialisation
 
   func read(_ text: String) throws -> PublicKey { try PublicKey(text: Array(text.utf8)) }
 
-  func refusal(_ text: String) -> String? {
+  func rejectionReason(_ text: String) -> String? {
     do {
       _ = try PublicKey(text: Array(text.utf8))
       return nil
@@ -72,7 +72,7 @@ final class SigningKey: @unchecked Sendable {  // Immutable after initialisation
     }
   }
 
-  @Test func `a key is the same however its text arrives`() throws {
+  @Test func `parses a key from any of its text forms`() throws {
     for (key, kind) in [(Self.ed25519, KeyKind.ed25519), (Self.rsa, .rsa)] {
       let pem = key.pem
       let clean = try read(pem)
@@ -87,10 +87,10 @@ final class SigningKey: @unchecked Sendable {  // Immutable after initialisation
     }
   }
 
-  @Test func `what is no public key is refused with its cause and not repeated`() {
+  @Test func `rejects an invalid public key with the cause and without echoing it`() {
     let secret = "MC4CAQAwBQYDK2VwBCIEIJbFm"
     for name in ["PRIVATE KEY", "RSA PRIVATE KEY", "ENCRYPTED PRIVATE KEY", "OPENSSH PRIVATE KEY"] {
-      let reason = refusal(SigningKey.pem(name, secret)) ?? ""
+      let reason = rejectionReason(SigningKey.pem(name, secret)) ?? ""
       #expect(reason.contains("contains a private key"))
       #expect(!reason.contains(secret))
     }
@@ -101,11 +101,13 @@ final class SigningKey: @unchecked Sendable {  // Immutable after initialisation
       (SigningKey.pem("RSA PUBLIC KEY", "AAAA"), "PKCS#1"), ("ssh-ed25519 AAAA me", "SSH"),
       (SigningKey(rsa: 1024).pem, "1024 bits"), (String(repeating: "A", count: 20_000), "too long"),
     ] {
-      #expect(refusal(text)?.contains(cause) == true, "\(text.prefix(40)): \(refusal(text) ?? "")")
+      #expect(
+        rejectionReason(text)?.contains(cause) == true,
+        "\(text.prefix(40)): \(rejectionReason(text) ?? "")")
     }
   }
 
-  @Test func `only the holder's signature over the very bytes holds`() throws {
+  @Test func `verifies only the key holder's signature over the exact bytes`() throws {
     let keys = PublicKeys()
     func holds(_ key: PublicKey, _ message: String, _ signature: [UInt8]) -> Bool {
       PublicSignature(

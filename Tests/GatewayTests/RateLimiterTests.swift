@@ -30,7 +30,7 @@ import Testing
       ("::", "0:0:0:0::/64"),
       ("1:2:3", "1:2:3"), ("1:2:3:4:5:6:7:8:9", "1:2:3:4:5:6:7:8:9"), ("x::", "x::"),
     ])
-  func `an address counts alone, an IPv6 one with all that the same client has`(
+  func `limits IPv4 clients by address and IPv6 clients by prefix`(
     _ address: String, _ group: String
   ) {
     #expect(ClientAddress(address).group == group)
@@ -41,9 +41,9 @@ import Testing
     let now = Self.start + 59_000_000
     #expect(failure { () throws(APIError) in try limiter.use(60, "a", at: now) } == nil)
     #expect(failure { () throws(APIError) in try limiter.use(40, "a", at: now) } == nil)
-    let refused = failure { () throws(APIError) in try limiter.use(1, "a", at: now) }
+    let rejected = failure { () throws(APIError) in try limiter.use(1, "a", at: now) }
     #expect(
-      refused
+      rejected
         == APIError(
           429, -1003,
           "Too much request weight used; current limit is 100 request weight per 1 MINUTE. "
@@ -56,15 +56,15 @@ import Testing
       failure { () throws(APIError) in try limiter.use(100, "a", at: now + 1_000_000) } == nil)
   }
 
-  @Test func `retry tells the seconds to the next minute`() {
+  @Test func `Retry-After gives the seconds until the next minute`() {
     var limiter = RateLimiter(settings: GatewaySettings(weightPerMinute: 1))
     for (offset, seconds) in [(0, 60), (1, 60), (30_000_000, 30), (59_999_999, 1)]
       as [(Int64, Int64)]
     {
-      let refused = failure { () throws(APIError) in
+      let rejected = failure { () throws(APIError) in
         try limiter.use(2, "a", at: Self.start + offset)
       }
-      #expect(refused?.retryAfter == seconds)
+      #expect(rejected?.retryAfter == seconds)
     }
   }
 
@@ -74,13 +74,13 @@ import Testing
       #expect(failure { () throws(APIError) in try limiter.admit("a", at: Self.start) } == nil)
     }
     let later = Self.start + 4 * Self.minute
-    let refused = failure { () throws(APIError) in try limiter.admit("a", at: later) }
-    #expect(refused == APIError(429, -1003, "Too many requests queued.", retryAfter: 60))
+    let rejected = failure { () throws(APIError) in try limiter.admit("a", at: later) }
+    #expect(rejected == APIError(429, -1003, "Too many requests queued.", retryAfter: 60))
     #expect(
       failure { () throws(APIError) in try limiter.admit("a", at: later + Self.minute) } == nil)
   }
 
-  @Test func `who goes on after 429 is banned, longer each time`() {
+  @Test func `bans a client that continues after 429, for longer each time`() {
     let settings = GatewaySettings(weightPerMinute: 1, strikesUntilBan: 3)
     var limiter = RateLimiter(settings: settings)
     var now = Self.start
@@ -103,7 +103,7 @@ import Testing
     }
   }
 
-  @Test func `a ban is never longer than the longest`() {
+  @Test func `a ban never exceeds the maximum duration`() {
     let settings = GatewaySettings(weightPerMinute: 1, strikesUntilBan: 1)
     var limiter = RateLimiter(settings: settings)
     var now = Self.start
@@ -126,25 +126,25 @@ import Testing
     #expect(limiter.charge(0, "0", at: Self.start) == 0)
   }
 
-  @Test func `successful trade calls weigh nothing, failed ones their weight`() throws {
-    var edge = Edge()
-    func used(_ answer: Response) -> String? {
-      let response = edge.api.finish(
-        answer, address: ClientAddress("1.2.3.4"), time: edge.time, limiter: &edge.limiter)
+  @Test func `only failed trading calls are charged their weight`() throws {
+    var fixture = RESTFixture()
+    func used(_ result: Response) -> String? {
+      let response = fixture.api.finish(
+        result, address: ClientAddress("1.2.3.4"), time: fixture.time, limiter: &fixture.limiter)
       #expect(response.header("X-MBX-USED-WEIGHT") == response.header("X-MBX-USED-WEIGHT-1M"))
       return response.header("X-MBX-USED-WEIGHT-1M")
     }
     let order = "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=1"
-    let action = edge.signed("POST", "/api/v3/order", order)
-    #expect(used(try #require(action.rendered(OrderAnswerTests.reply()))) == "0")
-    let refused = action.rendered(.reply(.rejected(.insufficientBalance), index: 1, stamp: 1))
-    #expect(used(try #require(refused)) == "1")
-    let bad = edge.signed("POST", "/api/v3/order", "symbol=BTCUSDT").response
+    let action = fixture.signed("POST", "/api/v3/order", order)
+    #expect(used(try #require(action.rendered(OrderResponseTests.reply()))) == "0")
+    let rejected = action.rendered(.reply(.rejected(.insufficientBalance), index: 1, stamp: 1))
+    #expect(used(try #require(rejected)) == "1")
+    let bad = fixture.signed("POST", "/api/v3/order", "symbol=BTCUSDT").response
     #expect(used(try #require(bad)) == "2")
     #expect(used(Response(body: Array("{}".utf8))) == "2")
   }
 
-  @Test func `weights are Binance's`() {
+  @Test func `weights match Binance's`() {
     for (method, path, query, weight) in [
       ("GET", "/api/v3/ping", "", 1), ("GET", "/api/v3/exchangeInfo", "", 20),
       ("GET", "/api/v3/depth", "symbol=LTCBTC", 5), ("GET", "/api/v3/depth", "limit=100", 5),
@@ -170,21 +170,21 @@ import Testing
       ("POST", "/api/v3/order", "", 0), ("DELETE", "/api/v3/order", "", 0),
       ("DELETE", "/api/v3/openOrders", "", 0), ("GET", "/api/v3/unknown", "", 1),
     ] {
-      var edge = Edge()
-      _ = edge.handle(Edge.request(method, path, query, key: nil))
-      #expect(edge.limiter.charge(0, "1.2.3.4", at: edge.time) == weight, "\(path)?\(query)")
+      var fixture = RESTFixture()
+      _ = fixture.handle(RESTFixture.request(method, path, query, key: nil))
+      #expect(fixture.limiter.charge(0, "1.2.3.4", at: fixture.time) == weight, "\(path)?\(query)")
     }
   }
 
-  @Test func `an exhausted address gets 429 whatever it asks`() {
-    var edge = Edge(settings: GatewaySettings(weightPerMinute: 21))
-    #expect(edge.get("/api/v3/exchangeInfo").response == nil)
-    #expect(edge.get("/api/v3/ping").response?.status == 200)
-    let refused = edge.get("/api/v3/ping").response
-    #expect(refused?.status == 429)
-    #expect(refused?.header("Retry-After") == "1")
-    #expect(edge.get("/api/v3/unknown").response?.status == 429)
-    edge.time += Self.minute
-    #expect(edge.get("/api/v3/ping").response?.status == 200)
+  @Test func `an address over its limit gets 429 for every request`() {
+    var fixture = RESTFixture(settings: GatewaySettings(weightPerMinute: 21))
+    #expect(fixture.get("/api/v3/exchangeInfo").response == nil)
+    #expect(fixture.get("/api/v3/ping").response?.status == 200)
+    let rejected = fixture.get("/api/v3/ping").response
+    #expect(rejected?.status == 429)
+    #expect(rejected?.header("Retry-After") == "1")
+    #expect(fixture.get("/api/v3/unknown").response?.status == 429)
+    fixture.time += Self.minute
+    #expect(fixture.get("/api/v3/ping").response?.status == 200)
   }
 }

@@ -16,23 +16,23 @@ struct RecoveryTests {
   private static let newPassword = "another horse, 8 batteries"
   private static let subAccountKey = String(repeating: "S", count: 64)
 
-  private let money: MoneyHouse
-  private var house: PeopleVenue { money.house }
-  private var venue: Venue { money.venue }
+  private let funds: FundsFixture
+  private var customers: CustomerFixture { funds.customers }
+  private var venue: Venue { funds.venue }
 
   /// Ada has an old payee, a recent one, a trading key, and withdrawal keys for her account and a sub-account.
   init() throws {
-    money = try MoneyHouse()
-    _ = try money.enter()
-    money.house.pass(9 * 86_400)
-    try money.login()
-    _ = try money.enter(Self.recent)
-    try money.addPrograms()
+    funds = try FundsFixture()
+    _ = try funds.addPayee()
+    funds.customers.advance(9 * 86_400)
+    try funds.login()
+    _ = try funds.addPayee(Self.recent)
+    try funds.addAPIKeys()
     var sub = CreateAccount(
       name: "sub", permissions: [.withdraw], limits: .standard, apiKey: Self.subAccountKey,
       sealedSecret: [])
-    sub.parent = money.account
-    try money.venue.administer(.createAccount(sub))
+    sub.parent = funds.account
+    try funds.venue.administer(.createAccount(sub))
   }
 
   private func upgrade() throws {
@@ -40,40 +40,40 @@ struct RecoveryTests {
   }
 
   private func set(_ change: SetPerson.Change) throws {
-    let person = try house.person(Self.name).id
+    let person = try customers.person(Self.name).id
     try venue.administer(.people(.setPerson(SetPerson(person: person, change: change))))
   }
 
   private var livingKeys: [String] {
-    [MoneyHouse.program, MoneyHouse.trader, Self.subAccountKey].filter {
-      house.directory.key(named: $0)?.revoked == false
+    [FundsFixture.withdrawalKey, FundsFixture.tradingKey, Self.subAccountKey].filter {
+      customers.directory.key(named: $0)?.revoked == false
     }
   }
 
-  private func payees() throws -> [String] { try venue.model.payees(money.account).map(\.address) }
+  private func payees() throws -> [String] { try venue.model.payees(funds.account).map(\.address) }
 
   private func notices() throws -> [Mail] {
-    let letters = MailComposer(venue: "Castle", site: PeopleVenue.site, vault: house.vault)
+    let letters = MailComposer(venue: "Castle", site: CustomerFixture.site, vault: customers.vault)
     return try venue.model.records(after: 0, limit: 1000).flatMap {
       try letters.notices($0, venue.model, at: venue.time)
     }
   }
 
   private func resetPassword() throws {
-    let token = try house.token(.password, Self.name)
-    let body = #"{"token":"\#(token)","password":"\#(Self.newPassword)","code":"\#(money.code())"}"#
-    let response = house.send("POST", "recover/confirm", body, by: TestBrowser())
+    let token = try customers.token(.password, Self.name)
+    let body = #"{"token":"\#(token)","password":"\#(Self.newPassword)","code":"\#(funds.code())"}"#
+    let response = customers.send("POST", "recover/confirm", body, by: TestBrowser())
     try #require(response.status == 200, "\(response.text)")
   }
 
   @Test func `a password change revokes withdrawal keys and keeps payees`() throws {
     try upgrade()
     let body =
-      #"{"current":"\#(PeopleVenue.password)","new":"\#(Self.newPassword)","code":"\#(money.code())"}"#
-    #expect(money.send("POST", "password", body).status == 200)
-    #expect(livingKeys == [MoneyHouse.trader])
-    #expect(money.ask("GET", "account/apiRestrictions").status == 401)
-    #expect(try payees() == [MoneyHouse.address, Self.recent])
+      #"{"current":"\#(CustomerFixture.password)","new":"\#(Self.newPassword)","code":"\#(funds.code())"}"#
+    #expect(funds.send("POST", "password", body).status == 200)
+    #expect(livingKeys == [FundsFixture.tradingKey])
+    #expect(funds.call("GET", "account/apiRestrictions").status == 401)
+    #expect(try payees() == [FundsFixture.address, Self.recent])
   }
 
   @Test(arguments: ["reset", "recoveryCode", "lostFactor", "lock", "unlock"])
@@ -83,16 +83,16 @@ struct RecoveryTests {
     switch cause {
     case "reset": try resetPassword()
     case "recoveryCode":
-      let body = #"{"password":"\#(PeopleVenue.password)","code":"\#(money.code())"}"#
-      let code = money.send("POST", "factor/codes", body).json["recoveryCodes"]?.elements?.first
-      #expect(house.login(Self.name, code: code?.text, by: money.ada).status == 200)
-      #expect(money.send("GET", "me").status == 200)
+      let body = #"{"password":"\#(CustomerFixture.password)","code":"\#(funds.code())"}"#
+      let code = funds.send("POST", "factor/codes", body).json["recoveryCodes"]?.elements?.first
+      #expect(customers.login(Self.name, code: code?.text, by: funds.ada).status == 200)
+      #expect(funds.send("GET", "me").status == 200)
     case "lostFactor": try set(.factorEnds(true))
     case "lock": try set(.state(.locked))
     default: try set(.state(.active))
     }
-    #expect(livingKeys == [MoneyHouse.trader])
-    #expect(try payees() == [MoneyHouse.address])
+    #expect(livingKeys == [FundsFixture.tradingKey])
+    #expect(try payees() == [FundsFixture.address])
     let records = try venue.model.records(after: 0, limit: 1000).filter {
       $0.note.details.hasSuffix(" cause=\(cause)")
     }
@@ -101,11 +101,11 @@ struct RecoveryTests {
   }
 
   @Test func `a reset cancels unclaimed withdrawals to the removed payees only`() throws {
-    house.pass(86_400)
-    try money.login()
+    customers.advance(86_400)
+    try funds.login()
     try upgrade()
-    let ids = try venue.model.payees(money.account).map { payee in
-      let response = money.withdraw("0.1", to: Int64(payee.number))
+    let ids = try venue.model.payees(funds.account).map { payee in
+      let response = funds.withdraw("0.1", to: Int64(payee.number))
       return try #require(response.json["id"]?.text, "\(response.text)")
     }
     try resetPassword()
@@ -122,7 +122,7 @@ struct RecoveryTests {
   @Test func `the email about a new payee shows its address`() throws {
     try upgrade()
     let address = "bc1q9h6tlmm3jq4xg2kdygjrsqtzq2n0yrf2493p83"
-    _ = try money.enter(address)
+    _ = try funds.addPayee(address)
     let mail = try #require(try notices().last)
     #expect(mail.text.contains("Network: BTC\nAddress: \(address)\n"), "\(mail.text)")
   }
@@ -133,8 +133,8 @@ struct RecoveryTests {
   ])
   func `a payee's address cannot become a link in the email`(address: String, shown: String) throws
   {
-    try money.set { $0.addressPattern = "" }
-    _ = try money.enter(address)
+    try funds.set { $0.addressPattern = "" }
+    _ = try funds.addPayee(address)
     let mail = try #require(try notices().last)
     #expect(mail.text.contains("Address: \(shown)\n"), "\(mail.text)")
   }

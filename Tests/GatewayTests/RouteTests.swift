@@ -7,19 +7,19 @@ import Testing
 @testable import Gateway
 
 @Suite struct RouteTests {
-  func answer(_ method: String, _ path: String) -> Response? {
-    var edge = Edge()
-    return edge.handle(HTTPRequest(method: method, path: path)).response
+  func respond(_ method: String, _ path: String) -> Response? {
+    var fixture = RESTFixture()
+    return fixture.handle(HTTPRequest(method: method, path: path)).response
   }
 
-  @Test func `unknown paths and wrong methods are told apart`() {
+  @Test func `distinguishes unknown paths from wrong methods`() {
     for (method, path, status) in [
       ("GET", "/api/v3/nothing", 404), ("GET", "/", 404), ("GET", "", 404),
       ("GET", "/api/v3/order/", 404), ("POST", "/api/v3/time", 405), ("PUT", "/api/v3/order", 405),
       ("get", "/api/v3/time", 405), ("GET", "/api/v3/userDataStream", 410),
       ("GET", "/api/v1/time", 404),
     ] {
-      let response = answer(method, path)
+      let response = respond(method, path)
       #expect(response?.status == status, "\(method) \(path)")
       // ccxt does not retry these codes.
       let code = status == 410 ? "-1016" : "-1020"
@@ -28,12 +28,12 @@ import Testing
     }
   }
 
-  @Test func `what Binance has and this exchange has not is refused in Binance's words`() {
-    for (method, path, said) in [
+  @Test func `unsupported Binance routes return Binance's error`() {
+    for (method, path, expected) in [
       ("POST", "/api/v3/sor/order", "400 -1020 This operation is not supported."),
       ("GET", "/api/v3/myAllocations", "400 -1020 This operation is not supported."),
     ] {
-      #expect(answer(method, path)?.failure == said, "\(method) \(path)")
+      #expect(respond(method, path)?.failure == expected, "\(method) \(path)")
     }
   }
 
@@ -53,10 +53,10 @@ import Testing
   }
 
   @Test
-  func `every signed route refuses a request without a key, and every open one works without`() {
+  func `signed routes require a key, and public routes do not`() {
     for route in RouteTable.all where route.method != "*" {
-      var edge = Edge()
-      let action = edge.handle(HTTPRequest(method: route.method, path: route.path))
+      var fixture = RESTFixture()
+      let action = fixture.handle(HTTPRequest(method: route.method, path: route.path))
       switch route.operation.security {
       case .none: #expect(action.response?.status != 401, "\(route.path)")
       case .key, .userData, .trade: #expect(action.response?.status == 401, "\(route.path)")
@@ -64,40 +64,41 @@ import Testing
     }
   }
 
-  @Test func `pages of other origins read open data and nothing else`() {
+  @Test func `other origins can read only public data`() {
     for route in RouteTable.all where route.method != "*" {
-      var edge = Edge()
-      let asked = edge.handle(HTTPRequest(method: "OPTIONS", path: route.path)).response
-      #expect((asked?.status == 200) == route.operation.endpoint.isOpenData, "\(route.path)")
-      #expect((asked?.header("Access-Control-Allow-Origin") == "*") == (asked?.status == 200))
-      let answer = edge.handle(HTTPRequest(method: route.method, path: route.path)).response
-      let readable = answer?.header("Access-Control-Allow-Origin") == "*"
-      #expect(answer == nil || readable == route.operation.endpoint.isOpenData, "\(route.path)")
+      var fixture = RESTFixture()
+      let requested = fixture.handle(HTTPRequest(method: "OPTIONS", path: route.path)).response
+      #expect((requested?.status == 200) == route.operation.endpoint.isOpenData, "\(route.path)")
+      #expect(
+        (requested?.header("Access-Control-Allow-Origin") == "*") == (requested?.status == 200))
+      let response = fixture.handle(HTTPRequest(method: route.method, path: route.path)).response
+      let readable = response?.header("Access-Control-Allow-Origin") == "*"
+      #expect(response == nil || readable == route.operation.endpoint.isOpenData, "\(route.path)")
     }
-    var edge = Edge()
-    let wrong = edge.handle(HTTPRequest(method: "PUT", path: "/api/v3/order")).response
+    var fixture = RESTFixture()
+    let wrong = fixture.handle(HTTPRequest(method: "PUT", path: "/api/v3/order")).response
     #expect(wrong?.status == 405 && wrong?.header("Allow") == "POST, DELETE, GET, HEAD")
-    let open = edge.handle(HTTPRequest(method: "PATCH", path: "/api/v3/time")).response
+    let open = fixture.handle(HTTPRequest(method: "PATCH", path: "/api/v3/time")).response
     #expect(open?.status == 405 && open?.header("Allow") == "GET, HEAD, OPTIONS")
   }
 
-  @Test func `ping and time need nothing`() {
-    #expect(answer("GET", "/api/v3/ping")?.text == "{}")
-    #expect(answer("GET", "/api/v3/time")?.text == "{\"serverTime\":1499827319600}")
-    var edge = Edge()
+  @Test func `ping and time need no key`() {
+    #expect(respond("GET", "/api/v3/ping")?.text == "{}")
+    #expect(respond("GET", "/api/v3/time")?.text == "{\"serverTime\":1499827319600}")
+    var fixture = RESTFixture()
     var request = HTTPRequest(method: "GET", path: "/api/v3/time", body: Array("{}".utf8))
     request.timeUnit = "microsecond"
-    #expect(edge.handle(request).response?.text == "{\"serverTime\":1499827319600000}")
+    #expect(fixture.handle(request).response?.text == "{\"serverTime\":1499827319600000}")
   }
 
-  @Test func `clients that look for other markets find none`() {
-    #expect(answer("GET", "/fapi/v1/exchangeInfo")?.text == "{\"symbols\":[]}")
-    #expect(answer("GET", "/dapi/v1/exchangeInfo")?.text == "{\"symbols\":[]}")
-    #expect(answer("GET", "/sapi/v1/margin/allPairs")?.text == "[]")
-    #expect(answer("GET", "/sapi/v1/spot/delist-schedule")?.text == "[]")
-    #expect(answer("GET", "/sapi/v1/system/status")?.text == "{\"status\":0,\"msg\":\"normal\"}")
-    var edge = Edge()
-    #expect(edge.signed("GET", "/sapi/v1/margin/isolated/allPairs").response?.text == "[]")
-    #expect(edge.signed("GET", "/sapi/v1/margin/allPairs").response?.text == "[]")
+  @Test func `futures and margin probes return empty lists`() {
+    #expect(respond("GET", "/fapi/v1/exchangeInfo")?.text == "{\"symbols\":[]}")
+    #expect(respond("GET", "/dapi/v1/exchangeInfo")?.text == "{\"symbols\":[]}")
+    #expect(respond("GET", "/sapi/v1/margin/allPairs")?.text == "[]")
+    #expect(respond("GET", "/sapi/v1/spot/delist-schedule")?.text == "[]")
+    #expect(respond("GET", "/sapi/v1/system/status")?.text == "{\"status\":0,\"msg\":\"normal\"}")
+    var fixture = RESTFixture()
+    #expect(fixture.signed("GET", "/sapi/v1/margin/isolated/allPairs").response?.text == "[]")
+    #expect(fixture.signed("GET", "/sapi/v1/margin/allPairs").response?.text == "[]")
   }
 }

@@ -8,7 +8,7 @@ import Testing
 @testable import Gateway
 
 @Suite struct ScenarioCodeTests {
-  @Test func `each refusal in a scenario carries the code that a client would get`() throws {
+  @Test func `each rejection in a scenario has the code that a client would get`() throws {
     let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
       .appending(path: "EngineTests/Scenarios")
     var seen = 0

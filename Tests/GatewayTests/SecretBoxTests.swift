@@ -8,9 +8,9 @@ import Wire
 
 @Suite struct SecretBoxTests {
   let box = SecretBox(clusterKey: Array("a cluster key of the tests".utf8))
-  let secret = Array(Edge.secret.utf8)
+  let secret = Array(RESTFixture.secret.utf8)
 
-  @Test func `a sealed secret opens again, and never looks the same twice`() {
+  @Test func `an encrypted secret decrypts, and its ciphertext differs every time`() {
     let first = box.seal(secret)
     let second = box.seal(secret)
     #expect(first != second)
@@ -20,7 +20,7 @@ import Wire
     #expect(box.open(box.seal([])) == [])
   }
 
-  @Test func `every changed bit is noticed`() {
+  @Test func `detects every flipped bit`() {
     let sealed = box.seal(secret)
     for position in sealed.indices {
       for bit in 0..<8 {
@@ -31,19 +31,19 @@ import Wire
     }
   }
 
-  @Test func `a cut or lengthened seal is refused`() {
+  @Test func `rejects a truncated or extended ciphertext`() {
     let sealed = box.seal(secret)
     for count in 0..<sealed.count { #expect(box.open(Array(sealed.prefix(count))) == nil) }
     #expect(box.open(sealed + [0]) == nil)
   }
 
-  @Test func `another cluster key opens nothing`() {
+  @Test func `another cluster key cannot decrypt`() {
     let other = SecretBox(clusterKey: Array("a cluster key of the testz".utf8))
     #expect(other.open(box.seal(secret)) == nil)
     #expect(other.signer(box.seal(secret)) == nil)
   }
 
-  @Test func `what was sealed moves to the secret that seals now`() throws {
+  @Test func `re-encrypts values with the current secret`() throws {
     let (old, new) = (LoginSecretsTests.old, LoginSecretsTests.new)
     func box(_ secrets: ClusterSecrets) -> SecretBox { SecretBox(secrets, for: "tests") }
     // This box encrypts as the previous release does.
@@ -59,10 +59,10 @@ import Wire
       #expect(after.open(moved) == secret && bare.open(moved) == nil)
       #expect(during.renewed(moved) == moved)
     }
-    #expect(bare.seal(secret).first == 1, "a node of the last release could not open it")
+    #expect(bare.seal(secret).first == 1, "a node of the last release could not decrypt it")
   }
 
-  @Test func `the cached signer signs as the secret does`() {
+  @Test func `the cached signer produces the same signature as the secret`() {
     let sealed = box.seal(secret)
     let text = Array("some text".utf8)
     let expected = HMACKey(secret: secret).sign(text[...])

@@ -10,13 +10,13 @@ import Wire
 
 @Suite struct StatementTests {
   @Test(arguments: 0..<6 as Range<UInt64>)
-  func `what came in and what went out are equal in any span`(seed: UInt64) throws {
+  func `a statement balances over any period`(seed: UInt64) throws {
     var random = SeededRandom(seed)
     let venue = try Venue()
     let start = venue.time
     for step in 0..<300 {
       venue.time += Int64.random(in: 1...5_000_000, using: &random)
-      let key = Bool.random(using: &random) ? Edge.apiKey : Venue.bobKey
+      let key = Bool.random(using: &random) ? RESTFixture.apiKey : Venue.bobKey
       let side = Bool.random(using: &random) ? "BUY" : "SELL"
       let price = Int.random(in: 19_990...20_010, using: &random)
       let quantity = Int.random(in: 1...90, using: &random)
@@ -61,7 +61,7 @@ import Wire
     return lines
   }
 
-  @Test func `a long statement comes in pages, and what happened at once stays together`() throws {
+  @Test func `pages a long statement without splitting simultaneous lines`() throws {
     let venue = try Venue()
     let (start, count) = (venue.time, 12_000)
     let asset = try #require(venue.model.catalog.asset(named: "BTC")).id

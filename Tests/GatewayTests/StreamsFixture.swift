@@ -14,8 +14,8 @@ struct MarketScene {
 
   /// Creates the definitions entry, then one entry per inner array, `pause` microseconds apart.
   init(_ events: [[Event]], pause: Int64 = 1_000_000) {
-    entries = ([Edge().definitions] + events).enumerated().map { at, events in
-      let stamp = Edge.start + Int64(at) * pause
+    entries = ([RESTFixture().definitions] + events).enumerated().map { at, events in
+      let stamp = RESTFixture.start + Int64(at) * pause
       return (
         stamp,
         events.map { event in
@@ -53,24 +53,26 @@ struct MarketScene {
   static func level(_ side: Side, _ price: Int64, _ quantity: Int64, _ id: Int64) -> Event {
     .levelChanged(
       LevelChange(
-        symbol: Edge.btcusdt.id, side: side, price: price * 1_000_000, quantity: quantity,
+        symbol: RESTFixture.btcusdt.id, side: side, price: price * 1_000_000, quantity: quantity,
         updateID: id))
   }
 
   static func trade(_ id: Int64, price: Int64, quantity: Int64, at second: Int64) -> Event {
     func order(_ order: Int64, _ side: Side, _ account: UInt64) -> OrderView {
       OrderView(
-        symbol: Edge.btcusdt.id, id: OrderID(order), account: AccountID(account),
+        symbol: RESTFixture.btcusdt.id, id: OrderID(order), account: AccountID(account),
         clientOrderID: ShortText("c\(order)") ?? .empty, side: side, type: .limit,
         timeInForce: .gtc, price: price * 1_000_000, quantity: quantity,
-        createdAt: Edge.start, updatedAt: Edge.start, workingAt: Edge.start)
+        createdAt: RESTFixture.start, updatedAt: RESTFixture.start, workingAt: RESTFixture.start)
     }
     return .trade(
       Trade(
-        symbol: Edge.btcusdt.id, id: TradeID(id), price: price * 1_000_000, quantity: quantity,
+        symbol: RESTFixture.btcusdt.id, id: TradeID(id), price: price * 1_000_000,
+        quantity: quantity,
         quoteQuantity: price * quantity / 100, maker: order(id, .sell, 1001),
         taker: order(100, .buy, 1002), makerFee: 1, takerFee: 1,
-        makerFeeAsset: AssetID(2), takerFeeAsset: AssetID(1), stamp: Edge.start + second * 1_000_000
+        makerFeeAsset: AssetID(2), takerFeeAsset: AssetID(1),
+        stamp: RESTFixture.start + second * 1_000_000
       ))
   }
 

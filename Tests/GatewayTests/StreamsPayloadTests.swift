@@ -11,7 +11,7 @@ import Testing
 @Suite struct StreamsPayloadTests {
   private func scene() -> MarketScene { MarketScene(MarketScene.history) }
 
-  @Test func `trade`() throws {
+  @Test func `trade has Binance's fields`() throws {
     let lines = try scene().rendered(["btcusdt@trade"])
     #expect(lines.count == 3)
     let first: String =
@@ -74,7 +74,7 @@ import Testing
     }
   }
 
-  @Test func `kline closes, and runs every two seconds`() throws {
+  @Test func `kline closes on time and updates every two seconds`() throws {
     let lines = try scene().rendered(["btcusdt@kline_1s", "btcusdt@kline_1m"])
     let body =
       "\"o\":\"60000.00000000\",\"c\":\"60010.00000000\",\"h\":\"60010.00000000\","
@@ -109,33 +109,34 @@ import Testing
   }
 
   @Test(arguments: Interval.allCases, [0, 28_800_000_000 as Int64])
-  func `every period is told closed once, also without trades`(interval: Interval, offset: Int64)
+  func `publishes each closed candle once, even without trades`(interval: Interval, offset: Int64)
     throws
   {
     let length = interval.length ?? 31 * 86_400_000_000
     let pause = max(1_000_000, length / 4)
     let history = Array(MarketScene.history.prefix(2)) + [[Event]](repeating: [], count: 40)
     let name = "btcusdt@kline_\(interval.name)" + (offset == 0 ? "" : "@+08:00")
-    let told = try closed(MarketScene(history, pause: pause).rendered([name]))
-    var openTime = interval.start(of: Edge.start + 2 * pause, offset: offset)
+    let reported = try closed(MarketScene(history, pause: pause).rendered([name]))
+    var openTime = interval.start(of: RESTFixture.start + 2 * pause, offset: offset)
     var expected: [Int64] = []
-    while interval.end(of: openTime, offset: offset) <= Edge.start + 42 * pause {
+    while interval.end(of: openTime, offset: offset) <= RESTFixture.start + 42 * pause {
       expected.append(openTime)
       openTime = interval.end(of: openTime, offset: offset)
     }
-    #expect(told.map(\.openTime) == expected)
-    #expect(told.map(\.isFlat) == expected.indices.map { $0 > 0 })
+    #expect(reported.map(\.openTime) == expected)
+    #expect(reported.map(\.isFlat) == expected.indices.map { $0 > 0 })
   }
 
-  @Test func `after a gap only the latest candles are told`() throws {
+  @Test func `publishes only the latest candles after a gap`() throws {
     let history = Array(MarketScene.history.prefix(2)) + [[]]
-    let told = try closed(MarketScene(history, pause: 3_600_000_000).rendered(["btcusdt@kline_1s"]))
-    let end = (Edge.start + 3 * 3_600_000_000) / 1_000_000 * 1_000_000
-    #expect(told.map(\.openTime).suffix(10) == (1...10).reversed().map { end - $0 * 1_000_000 })
-    #expect(told.count <= 20)
+    let reported = try closed(
+      MarketScene(history, pause: 3_600_000_000).rendered(["btcusdt@kline_1s"]))
+    let end = (RESTFixture.start + 3 * 3_600_000_000) / 1_000_000 * 1_000_000
+    #expect(reported.map(\.openTime).suffix(10) == (1...10).reversed().map { end - $0 * 1_000_000 })
+    #expect(reported.count <= 20)
   }
 
-  @Test func `miniTicker and ticker cover the rolling day, and speak every second`() throws {
+  @Test func `miniTicker and ticker cover the rolling day and update every second`() throws {
     let scene = scene()
     let mini =
       "\"s\":\"BTCUSDT\",\"c\":\"60010.00000000\",\"o\":\"60000.00000000\","
@@ -158,7 +159,7 @@ import Testing
     #expect(try scene.rendered(["btcusdt@ticker"]).last == full)
   }
 
-  @Test func `the streams over all symbols tell of every trade of a busy second, once`() throws {
+  @Test func `the all-market streams reflect every trade of a busy second once`() throws {
     let busy = Array(MarketScene.history.prefix(2)) + [[Event]](repeating: [], count: 20)
     let scene = MarketScene(busy, pause: 100_000)
     for name in ["!miniTicker@arr", "!ticker_1h@arr"] {
@@ -171,7 +172,7 @@ import Testing
   @Test(arguments: [
     ("1h", 1_499_823_720_000), ("4h", 1_499_812_920_000), ("1d", 1_499_740_920_000),
   ])
-  func `tickers over a window`(window: String, openTime: Int) throws {
+  func `window tickers have Binance's fields`(window: String, openTime: Int) throws {
     let expected: String =
       "{\"e\":\"\(window)Ticker\",\"E\":1499827321600,\"s\":\"BTCUSDT\",\"p\":\"10.00000000\","
       + "\"P\":\"0.017\",\"o\":\"60000.00000000\",\"h\":\"60010.00000000\",\"l\":\"60000.00000000\","
@@ -183,7 +184,7 @@ import Testing
       try scene().rendered(["!ticker_\(window)@arr"]) == ["!ticker_\(window)@arr [\(expected)]"])
   }
 
-  @Test func `avgPrice`() throws {
+  @Test func `avgPrice has Binance's fields`() throws {
     let lines = try scene().rendered(["btcusdt@avgPrice"])
     let expected = [1_499_827_321_600, 1_499_827_322_600].map {
       "btcusdt@avgPrice {\"e\":\"avgPrice\",\"E\":\($0),\"s\":\"BTCUSDT\",\"i\":\"5m\","
@@ -192,7 +193,7 @@ import Testing
     #expect(lines == expected)
   }
 
-  @Test func `times are microseconds if the connection asked for them`() throws {
+  @Test func `times are in microseconds if the connection requested them`() throws {
     let lines = try scene().rendered(["btcusdt@trade", "btcusdt@kline_1s"], unit: .microsecond)
     #expect(lines.first?.contains("\"E\":1499827321600000,") == true)
     #expect(lines.last?.contains("\"t\":1499827321000000,\"T\":1499827321999999,") == true)
@@ -206,7 +207,7 @@ import Testing
         == "{\"stream\":\"btcusdt@trade\",\"data\":{\"a\":1}}")
   }
 
-  @Test func `nothing is rendered for nobody`() throws {
+  @Test func `renders nothing without subscribers`() throws {
     let scene = scene()
     #expect(try scene.rendered([]).isEmpty)
     #expect(try scene.rendered(["ltcbtc@trade", "btcusdt@nothing", "0", "BTCUSDT@trade"]).isEmpty)

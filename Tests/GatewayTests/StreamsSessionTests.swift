@@ -42,7 +42,7 @@ import Testing
       ("/stream", "streams=a@trade%2Fa@trade&x=1", true, ["a@trade"]),
       ("/stream/ws", "", false, []), ("/stream/ws/0", "", false, []),
     ] as [(String, String, Bool, [String])])
-  func `paths name streams and form`(
+  func `the path selects the streams and the format`(
     path: String, query: String, combined: Bool, streams: [String]
   ) throws {
     let session = try session(path, query)
@@ -58,7 +58,7 @@ import Testing
     }
   }
 
-  @Test func `the time unit comes from the address`() throws {
+  @Test func `the URL sets the time unit`() throws {
     #expect(try session("/ws/a@trade").unit == .millisecond)
     #expect(try session("/ws/a@trade", "timeUnit=MICROSECOND").unit == .microsecond)
     #expect(try session("/stream", "streams=a@trade&timeUnit=microsecond").unit == .microsecond)
@@ -68,7 +68,7 @@ import Testing
         == [StreamKey(name: "a@trade", unit: .microsecond)])
   }
 
-  @Test func `seconds of the book begin elsewhere for each connection, and nothing else does`()
+  @Test func `only the one-second depth streams have a phase per connection`()
     throws
   {
     let query = Array("streams=a@depth/a@depth5@1000ms/a@depth@100ms/a@trade/a@ticker".utf8)
@@ -76,7 +76,7 @@ import Testing
     #expect(session.keys.map(\.phase) == [3, 3, 0, 0, 0])
   }
 
-  @Test func `an address with too many or broken names is refused`() throws {
+  @Test func `rejects a URL with too many or malformed names`() throws {
     let names = (0...StreamSession.streamsMax).map { "s\($0)@trade" }
     #expect(throws: APIError.tooLarge) {
       try session("/stream", "streams=" + names.joined(separator: "/"))
@@ -89,7 +89,7 @@ import Testing
 
   // MARK: Methods
 
-  @Test func `SUBSCRIBE and UNSUBSCRIBE answer null and echo the id as it was sent`() throws {
+  @Test func `SUBSCRIBE and UNSUBSCRIBE return null and echo the id as sent`() throws {
     var session = try session("/ws")
     #expect(
       send(&session, "{\"method\":\"SUBSCRIBE\",\"params\":[\"a@trade\",\"b@depth\"],\"id\":1}")
@@ -109,7 +109,7 @@ import Testing
       ])
   }
 
-  @Test func `the combined form is a property`() throws {
+  @Test func `the combined format is a property`() throws {
     var session = try session("/ws")
     func get(_ id: Int) -> [String] {
       send(
@@ -123,7 +123,7 @@ import Testing
     #expect(session.combined)
   }
 
-  // MARK: Refusals
+  // MARK: Rejections
 
   @Test(
     arguments: [
@@ -172,7 +172,7 @@ import Testing
           + "`LIST_SUBSCRIPTIONS`, `SET_PROPERTY`, `GET_PROPERTY` at line 1 column 20"
       ),
     ] as [(String, Int, String)])
-  func `a malformed request is refused with its id`(
+  func `rejects a malformed request with its id`(
     text: String, code: Int, message: String
   ) throws {
     var session = try session("/ws/a@trade")
@@ -182,7 +182,7 @@ import Testing
     #expect(!session.combined)
   }
 
-  @Test func `an id that cannot be echoed is refused`() throws {
+  @Test func `rejects an id that cannot be echoed`() throws {
     let long = String(repeating: "x", count: 37)
     for id in ["1.5", "true", "{}", "[1]", "99999999999999999999", "\"\(long)\""] {
       var session = try session("/ws")
@@ -192,7 +192,7 @@ import Testing
     }
   }
 
-  @Test func `text that is no JSON is refused with its place`() throws {
+  @Test func `rejects invalid JSON with its line and column`() throws {
     var session = try session("/ws")
     #expect(send(&session, "") == failure(3, "Invalid JSON: expected value at line 1 column 1"))
     #expect(
@@ -205,7 +205,7 @@ import Testing
 
   // MARK: Limits
 
-  @Test func `a connection has at most 1,024 streams, and a refused SUBSCRIBE adds none`() throws {
+  @Test func `a connection has at most 1,024 streams, and a rejected SUBSCRIBE adds none`() throws {
     let names = (0..<1023).map { "s\($0)@trade" }
     var session = try session("/stream", "streams=" + names.joined(separator: "/"))
     #expect(
@@ -217,7 +217,8 @@ import Testing
         == ["{\"result\":null,\"id\":2}", "+x@trade"])
   }
 
-  @Test func `a message full of short names is refused as one, repetitions count once`() throws {
+  @Test func `rejects a message with too many names as a whole, and counts duplicates once`() throws
+  {
     var session = try session("/ws")
     let many = (0..<4000).map { "\"\(String($0, radix: 36))@trade\"" }.joined(separator: ",")
     #expect(
@@ -230,7 +231,7 @@ import Testing
         == ["{\"result\":null,\"id\":2}", "+a@trade"])
   }
 
-  @Test func `names under which nothing is served are accepted and not remembered`() throws {
+  @Test func `accepts unknown stream names without storing them`() throws {
     let long = String(repeating: "x", count: 21)
     let names = ["a@nothing", "A@trade", "0", "!ticker@arr", "\(long)@trade"]
     var session = try session("/stream", "streams=" + names.joined(separator: "/"))
@@ -269,7 +270,9 @@ import Testing
     #expect(interest.count(key) == 1)
   }
 
-  @Test func `the sixth frame within a second ends the connection, control frames count`() throws {
+  @Test func `the sixth frame within a second closes the connection, including control frames`()
+    throws
+  {
     var session = try session("/ws")
     let list = "{\"method\":\"LIST_SUBSCRIPTIONS\",\"id\":1}"
     for second in 0..<3 as Range<Int64> {
@@ -282,13 +285,13 @@ import Testing
     #expect(send(&session, list, time: 2_999_999) == ["close 1008 Too many requests"])
   }
 
-  @Test func `a message above the limit ends the connection`() throws {
+  @Test func `an oversized message closes the connection`() throws {
     var session = try session("/ws")
     let text = String(repeating: " ", count: StreamSession.messageBytesMax + 1)
     #expect(send(&session, text) == ["close 1009 Message too long"])
   }
 
-  @Test func `names that are served parse, others are nothing`() {
+  @Test func `parses only the names of served streams`() {
     #expect(StreamName("btcusdt@kline_1M")?.kind == .candle(.month1, offset: 0))
     #expect(
       StreamName("btcusdt@kline_1m@+08:00")?.kind == .candle(.minute1, offset: 28_800_000_000))

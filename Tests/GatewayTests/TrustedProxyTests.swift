@@ -17,7 +17,7 @@ import Wire
       ("10.0.0.1", [" [2001:db8::1]:443 "], "2001:db8::1"),
       ("::1", ["2001:db8::1"], "2001:db8::1"), ("10.0.0.1", [""], "10.0.0.1"),
     ])
-  func `the last address counts that is not trusted itself`(
+  func `the client is the last untrusted address`(
     _ peer: String, _ forwarded: [String], _ sender: String
   ) throws {
     let proxies = try #require(TrustedProxies("10.0.0.0/8, ::1,"))
@@ -28,7 +28,7 @@ import Wire
         == ClientAddress(peer))
   }
 
-  @Test func `a list with anything else in it is none`() {
+  @Test func `rejects a list with an invalid entry`() {
     for list in ["10.0.0.0/33", "balancer", "10.0.0.1 10.0.0.2", "10.0.0.1;10.0.0.2"] {
       #expect(TrustedProxies(list) == nil, "\(list)")
     }
@@ -39,7 +39,7 @@ import Wire
   /// A version 2 header with three extra bytes after the addresses.
   static let version2 = mark + [0x21, 0x11, 0, 15, 1, 2, 3, 4, 5, 6, 7, 8, 0, 1, 0, 2, 9, 9, 9]
 
-  @Test func `a header is read at once or byte by byte, and what follows is left`() {
+  @Test func `reads a header whole or byte by byte, and leaves the following bytes`() {
     for header in [Self.version1, Self.version2] {
       let found = ProxyHeader.present(length: header.count, source: IPAddress("1.2.3.4"))
       for end in 0..<header.count {
@@ -54,7 +54,7 @@ import Wire
         == .present(length: 52, source: IPAddress("::1")))
   }
 
-  @Test func `a balancer may speak for itself, or say nothing`() {
+  @Test func `accepts a load balancer's header without a client address`() {
     #expect(
       ProxyHeader(Array("PROXY UNKNOWN\r\nx".utf8)) == .present(length: 15, source: nil))
     #expect(ProxyHeader(Self.mark + [0x20, 0, 0, 0]) == .present(length: 16, source: nil))
@@ -64,7 +64,7 @@ import Wire
     }
   }
 
-  @Test func `a damaged header is malformed`() {
+  @Test func `a corrupt header is malformed`() {
     for text in [
       "PROXY TCP4 1.2.3.4\r\n", "PROXY TCP4 x 5.6.7.8 1 2\r\n", "PROXY \r\n",
       "PROXY TCP4 " + String(repeating: "1", count: 200),

@@ -12,20 +12,20 @@ import Testing
   private static let place = "symbol=BTCUSDT&quantity=1&price=60000&timeInForce=GTC&type=LIMIT"
 
   /// Returns the live events that the account received after the first `skipped` entries.
-  private static func heard(
+  private static func received(
     _ venue: Venue, _ account: UInt64, skipped: Int
   ) throws -> [JSONValue] {
     var followers = UserDataFollowers()
     let key = StreamKey(account: AccountID(account), unit: .millisecond)
     followers.change(key, by: 1)
-    var told: [[UInt8]] = []
+    var reported: [[UInt8]] = []
     for run in venue.runs.dropFirst(skipped) {
       followers.render(run, venue.model.catalog) { message in
         #expect(message.key == key)
-        told.append(message.payload)
+        reported.append(message.payload)
       }
     }
-    return try told.map { try JSONValue.parse($0) }
+    return try reported.map { try JSONValue.parse($0) }
   }
 
   private static func fields(_ events: [JSONValue], _ names: String...) -> [String] {
@@ -49,7 +49,7 @@ import Testing
       "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=2&newClientOrderId=m",
       key: Venue.bobKey)
     #expect(taken.status == 200)
-    let bob = try Self.heard(venue, 1002, skipped: skipped)
+    let bob = try Self.received(venue, 1002, skipped: skipped)
     #expect(
       Self.fields(bob, "e", "x", "X", "c", "C", "l", "z", "m", "w") == [
         "executionReport NEW NEW m  0.00000000 0.00000000 false true",
@@ -62,14 +62,14 @@ import Testing
       Self.fields(bob, "N", "t", "L", "Y", "M")[1] == "BTC 1 60000.00000000 60000.00000000 true")
     let balances = try #require(bob.last?["B"]?.elements)
     #expect(Self.fields(balances, "a").sorted() == ["BTC", "USDT"])
-    let alice = try Self.heard(venue, 1001, skipped: skipped)
+    let alice = try Self.received(venue, 1001, skipped: skipped)
     #expect(
       Self.fields(alice, "e", "x", "X", "m") == [
         "executionReport TRADE FILLED true", "outboundAccountPosition - - -",
       ])
   }
 
-  @Test func `a cancel names itself in c and the order in C, and an amendment the order's old id`()
+  @Test func `a cancel has its own id in c and the order's in C, and an amendment has the old id`()
     throws
   {
     let venue = try Venue()
@@ -84,8 +84,8 @@ import Testing
       "DELETE", "/api/v3/order",
       "symbol=BTCUSDT&origClientOrderId=less&newClientOrderId=gone")
     #expect(cancelled.status == 200)
-    let told = try Self.heard(venue, 1001, skipped: skipped)
-    let reports = told.filter { $0["e"]?.text == "executionReport" }
+    let reported = try Self.received(venue, 1001, skipped: skipped)
+    let reports = reported.filter { $0["e"]?.text == "executionReport" }
     #expect(
       Self.fields(reports, "x", "X", "c", "C", "q") == [
         "REPLACED NEW less mine 0.50000000", "CANCELED CANCELED gone less 0.50000000",
@@ -106,7 +106,7 @@ import Testing
     _ = venue.send(
       "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quoteOrderQty=90000",
       key: Venue.bobKey)
-    let reports = try Self.heard(venue, 1002, skipped: skipped).filter { $0["x"] != nil }
+    let reports = try Self.received(venue, 1002, skipped: skipped).filter { $0["x"] != nil }
     #expect(Self.fields(reports, "q") == quantities)
   }
 
@@ -132,7 +132,7 @@ import Testing
         "symbol=BTCUSDT&side=BUY&cancelReplaceMode=STOP_ON_FAILURE&cancelOrderId=3"
           + "&cancelNewClientOrderId=gone&newClientOrderId=next&" + order)
       #expect(response.status == 409, "\(response.text)")
-      let reports = try Self.heard(venue, 1001, skipped: skipped).filter { $0["x"] != nil }
+      let reports = try Self.received(venue, 1001, skipped: skipped).filter { $0["x"] != nil }
       let rejected = version < 7 ? [] : ["REJECTED REJECTED \(reason) next -1 false"]
       #expect(
         Self.fields(reports, "x", "X", "r", "c", "i", "w")
@@ -157,14 +157,16 @@ import Testing
       "POST", "/api/v3/order",
       "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=\(quantity)&selfTradePreventionMode=\(mode)")
     #expect(response.status == 200, "\(response.text)")
-    let reports = try Self.heard(venue, 1001, skipped: 0)
+    let reports = try Self.received(venue, 1001, skipped: 0)
       .filter { $0["x"]?.text == "TRADE_PREVENTION" }
     #expect(Self.fields(reports, "B", "pl", "pY") == expected)
   }
 
-  @Test func `deposits tell their change, and lists their state before their orders`() throws {
+  @Test func `deposits report their change, and lists report their status before their orders`()
+    throws
+  {
     let venue = try Venue()
-    let start = try Self.heard(venue, 1001, skipped: 0)
+    let start = try Self.received(venue, 1001, skipped: 0)
     #expect(
       Self.fields(start, "e", "a", "d") == [
         "balanceUpdate BTC 10.00000000", "outboundAccountPosition - -",
@@ -176,11 +178,11 @@ import Testing
       "symbol=BTCUSDT&side=SELL&quantity=1&aboveType=LIMIT_MAKER&abovePrice=70000"
         + "&belowType=STOP_LOSS&belowStopPrice=50000&listClientOrderId=pair")
     #expect(list.status == 200)
-    let told = try Self.heard(venue, 1001, skipped: skipped)
+    let reported = try Self.received(venue, 1001, skipped: skipped)
     #expect(
-      Self.fields(told, "e", "c").first == "listStatus OCO"
-        && told.first?["O"]?.elements?.count == 2 && told.first?["C"]?.text == "pair")
-    #expect(told.count(where: { $0["x"]?.text == "NEW" }) == 2)
+      Self.fields(reported, "e", "c").first == "listStatus OCO"
+        && reported.first?["O"]?.elements?.count == 2 && reported.first?["C"]?.text == "pair")
+    #expect(reported.count(where: { $0["x"]?.text == "NEW" }) == 2)
   }
 
   @Test func `balanceUpdate follows the free balance through a withdrawal`() throws {
@@ -189,7 +191,7 @@ import Testing
     try bank.withdraw("paid", [(.approved, ""), (.sent, ""), (.confirmed, "")])
     try bank.withdraw("failed", [(.approved, ""), (.failed, "")])
     try bank.run(.withdraw(Funds(account: bank.alice, asset: bank.btc, amount: 1, id: "paid")))
-    let told = try Self.heard(bank.venue, 1001, skipped: skipped)
+    let reported = try Self.received(bank.venue, 1001, skipped: skipped)
     let position = "outboundAccountPosition -"
     let lock = ["externalLockUpdate 3.00050000", "balanceUpdate -3.00050000", position]
     let unlock = "externalLockUpdate -3.00050000"
@@ -197,18 +199,18 @@ import Testing
       lock, [unlock, position], lock, [unlock, "balanceUpdate 3.00050000", position],
       ["balanceUpdate -0.00000001", position],
     ]
-    #expect(Self.fields(told, "e", "d") == expected.flatMap { $0 })
-    let numbers = Self.fields(told, "sequence").compactMap { EventMark($0)?.number }
-    #expect(numbers.count == told.count && numbers == Set(numbers).sorted())
+    #expect(Self.fields(reported, "e", "d") == expected.flatMap { $0 })
+    let numbers = Self.fields(reported, "sequence").compactMap { EventMark($0)?.number }
+    #expect(numbers.count == reported.count && numbers == Set(numbers).sorted())
   }
 
-  @Test func `what is read again is what was told, with numbers that grow`() throws {
+  @Test func `replayed events match the live ones, with increasing numbers`() throws {
     let venue = try Venue()
     for side in ["SELL", "BUY"] {
       // The second order matches the first, so one account is on both sides of the trade.
       #expect(venue.send("POST", "/api/v3/order", Self.place + "&side=\(side)").status == 200)
     }
-    let live = try Self.heard(venue, 1001, skipped: 0)
+    let live = try Self.received(venue, 1001, skipped: 0)
     var again: [UserDataMessage] = []
     var renderer = UserDataRenderer(
       venue.model.catalog, units: { $0 == AccountID(1001) ? [.millisecond] : [] },
@@ -224,8 +226,7 @@ import Testing
     #expect(live.count(where: { $0["x"]?.text == "TRADE" }) == 2)
   }
 
-  @Test func `whoever begins after an event gets the rest in pages, and then what happens`() throws
-  {
+  @Test func `resuming after an event returns the rest in pages, then live events`() throws {
     let venue = try Venue()
     for number in 0..<300 {
       let order = Self.place + "&side=SELL&newClientOrderId=c\(number)"
@@ -234,20 +235,20 @@ import Testing
       #expect(venue.send("DELETE", "/api/v3/order", cancel).status == 200)
       venue.time += 200_000
     }
-    let live = try Self.heard(venue, 1001, skipped: 0)
+    let live = try Self.received(venue, 1001, skipped: 0)
     let numbers = Self.fields(live, "sequence").compactMap { EventMark($0) }
     for skipped in [1, 2, live.count - 1, live.count] {
       var subscription = UserDataSubscription(
         account: AccountID(1001), permit: Self.permit, unit: .millisecond,
         after: numbers[skipped - 1])
-      var told: [JSONValue] = []
+      var reported: [JSONValue] = []
       while subscription.isBehind {
         let isTaken = subscription.takes(EventNumber(index: 1 << 40, ordinal: 0))
         #expect(!isTaken)
         let page = subscription.nextPage(venue.model)
-        told += try subscription.take(page).map { try JSONValue.parse(Array($0)) }
+        reported += try subscription.take(page).map { try JSONValue.parse(Array($0)) }
       }
-      #expect(told == Array(live[skipped...]))
+      #expect(reported == Array(live[skipped...]))
       let isRepeated = subscription.takes(numbers[live.count - 1].number)
       let isNew = subscription.takes(EventNumber(index: 1 << 40, ordinal: 0))
       #expect(!isRepeated && isNew)
@@ -268,38 +269,39 @@ import Testing
     other.time? -= 1
     var replaced = UserDataSubscription(
       account: AccountID(1001), permit: Self.permit, unit: .millisecond, after: other)
-    let refusal = replaced.nextPage(venue.model)
-    #expect(refusal.status == 400 && field(refusal, "code") == "-1130")
-    #expect(throws: UserDataSubscription.PageFailure.self) { try replaced.take(refusal) }
+    let rejection = replaced.nextPage(venue.model)
+    #expect(rejection.status == 400 && field(rejection, "code") == "-1130")
+    #expect(throws: UserDataSubscription.PageFailure.self) { try replaced.take(rejection) }
     #expect(replaced.isClaimed)
   }
 
-  @Test func `whoever does not keep up gets the rest in pages, from the event that had no room`()
+  @Test func `a slow subscriber switches to pages at the first event that did not fit`()
     throws
   {
     let venue = try Venue()
     for side in ["SELL", "BUY"] {
       #expect(venue.send("POST", "/api/v3/order", Self.place + "&side=\(side)").status == 200)
     }
-    let live = try Self.heard(venue, 1001, skipped: 0)
+    let live = try Self.received(venue, 1001, skipped: 0)
     let numbers = Self.fields(live, "sequence").compactMap { EventMark($0)?.number }
     for room in live.indices {
       var subscription = UserDataSubscription(
         account: AccountID(1001), permit: Self.permit, unit: .millisecond)
-      var told: [JSONValue] = []
+      var reported: [JSONValue] = []
       for (at, number) in numbers.enumerated() {
-        if subscription.takes(number, hasCapacity: at != room) { told.append(live[at]) }
+        if subscription.takes(number, hasCapacity: at != room) { reported.append(live[at]) }
       }
       #expect(subscription.isBehind)
       while subscription.isBehind {
         let page = subscription.nextPage(venue.model)
-        told += try subscription.take(page).map { try JSONValue.parse(Array($0)) }
+        reported += try subscription.take(page).map { try JSONValue.parse(Array($0)) }
       }
-      #expect(told == live)
+      #expect(reported == live)
     }
   }
 
-  @Test func `a run costs what happened in it, however many listen`() throws {
+  @Test func `the cost of a batch depends on its events, not on the number of subscribers`() throws
+  {
     let venue = try Venue()
     let run = try #require(venue.runs.last)
     var followers = UserDataFollowers()
@@ -312,10 +314,12 @@ import Testing
     #expect(time < .seconds(1))
   }
 
-  @Test func `a subscription lives as long as one of its permits, and each end is told`() throws {
+  @Test func `a subscription lasts while one of its permits is valid, and reports each expiry`()
+    throws
+  {
     let venue = try Venue()
     let catalog = venue.model.catalog
-    let key = try #require(catalog.directory.key(named: Edge.apiKey)?.id)
+    let key = try #require(catalog.directory.key(named: RESTFixture.apiKey)?.id)
     let end = ListenKey.life + 5
     var subscription = UserDataSubscription(
       account: AccountID(1001), permit: UserDataPermit(.listenKey("a"), key: key, end: end),
@@ -347,7 +351,7 @@ import Testing
     #expect(!subscription.isBehind)
   }
 
-  @Test func `a listen key says whose it is on every node, and nothing else does`() {
+  @Test func `only a genuine listen key identifies its owner, on every node`() {
     let secrets = SecretBox(clusterKey: Array("a cluster key of the tests".utf8))
     let key = ListenKey(key: KeyID(7), end: 9)
     let text = key.text(secrets)
@@ -358,7 +362,7 @@ import Testing
     #expect(ListenKey(String(text.dropLast()) + (text.last == "0" ? "1" : "0"), secrets) == nil)
   }
 
-  @Test func `the old routes hand out listen keys, and know their own only`() throws {
+  @Test func `the legacy routes issue listen keys and accept only the caller's own`() throws {
     let venue = try Venue()
     try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.endedListenKeys)))
     for path in ["/api/v3/userDataStream", "/api/v1/userDataStream"] {
@@ -378,13 +382,13 @@ import Testing
     }
   }
 
-  @Test func `a listen key that is ended ends what it allowed, and older ones of its API key`()
+  @Test func `closing a listen key ends its streams and older listen keys of its API key`()
     throws
   {
     let venue = try Venue()
     try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.endedListenKeys)))
     let path = "/api/v3/userDataStream"
-    func make(_ key: String = Edge.apiKey) throws -> String {
+    func make(_ key: String = RESTFixture.apiKey) throws -> String {
       venue.time += 1000
       return try #require(field(venue.keyed("POST", path, key: key), "listenKey"))
     }

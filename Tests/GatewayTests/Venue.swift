@@ -1,4 +1,4 @@
-// Venue: an edge with the real engine and read model but no log, so writes apply immediately.
+// Venue: the REST API with the real engine and read model but no log, so writes apply immediately.
 
 import Engine
 import Market
@@ -26,32 +26,32 @@ final class Venue {
   private(set) var runs: [EventBatch] = []
   /// The steps taken to handle requests, in order.
   var steps: [String] = []
-  /// The emails that the edge has sent.
+  /// The emails that the gateway has sent.
   var mails: [Mail] = []
-  /// The time used by the edge and for entry timestamps.
-  var time = Edge.start
+  /// The time used by the gateway and for entry timestamps.
+  var time = RESTFixture.start
 
   /// Two assets, BTCUSDT, and two accounts with 10 BTC and 1,000,000 USDT each.
   init() throws {
     model = try ReadModel(rows: rows, appliedIndex: 0, stamp: 0)
-    for asset in [Edge.btc, Edge.usdt] {
+    for asset in [RESTFixture.btc, RESTFixture.usdt] {
       try administer(.addAsset(AddAsset(name: asset.name, scale: asset.scale)))
     }
-    let symbol = Edge.btcusdt
+    let symbol = RESTFixture.btcusdt
     try administer(
       .addSymbol(
         AddSymbol(
           name: symbol.name, base: "BTC", quote: "USDT", filters: symbol.filters,
           makerRate: symbol.makerRate, takerRate: symbol.takerRate)))
-    for (name, key) in [("alice", Edge.apiKey), ("bob", Self.bobKey)] {
+    for (name, key) in [("alice", RESTFixture.apiKey), ("bob", Self.bobKey)] {
       let reply = apply(
         .createAccount(
           CreateAccount(
             name: name, permissions: [.trade], limits: .standard, apiKey: key,
-            sealedSecret: secrets.seal(Array(Edge.secret.utf8)))))
+            sealedSecret: secrets.seal(Array(RESTFixture.secret.utf8)))))
       guard case .account(let account, _) = reply else { throw Unexpected(reply: reply) }
       let gifts: [(AssetInfo, Int64)] = [
-        (Edge.btc, 1_000_000_000), (Edge.usdt, 1_000_000_000_000),
+        (RESTFixture.btc, 1_000_000_000), (RESTFixture.usdt, 1_000_000_000_000),
       ]
       for (asset, amount) in gifts {
         let id = try #require(model.catalog.asset(named: asset.name)?.id)
@@ -104,24 +104,25 @@ final class Venue {
       method: "GET", path: path, query: Array(query.utf8), address: ClientAddress("1.2.3.4"))
     let action = api.handle(
       request, catalog: model.catalog, secrets: secrets, time: time, limiter: &limiter)
-    return action.answered(model) ?? action.response
+    return action.result(from: model) ?? action.response
       ?? Response(status: 0, body: [])
   }
 
   /// Sends a signed request and returns the response.
   func send(
-    _ method: String, _ path: String, _ parameters: String = "", key: String = Edge.apiKey
+    _ method: String, _ path: String, _ parameters: String = "", key: String = RESTFixture.apiKey
   ) -> Response {
     finish(action(method, path, parameters, key: key))
   }
 
   /// Sends a request with an API key but no signature, and returns the response.
   func keyed(
-    _ method: String, _ path: String, _ query: String = "", key: String = Edge.apiKey
+    _ method: String, _ path: String, _ query: String = "", key: String = RESTFixture.apiKey
   ) -> Response {
     finish(
       api.handle(
-        Edge.request(method, path, query, key: key), catalog: model.catalog, secrets: secrets,
+        RESTFixture.request(method, path, query, key: key), catalog: model.catalog,
+        secrets: secrets,
         time: time, limiter: &limiter))
   }
 
@@ -130,7 +131,7 @@ final class Venue {
     steps.append(action.kind)
     switch action {
     case .respond(let response): return response
-    case .read(_, let answer): return answer(model)
+    case .read(_, let result): return result(model)
     case .write(let request, let render):
       return render(.reply(apply(request), index: index, stamp: time))
     case .submit(let request, let then):
@@ -144,13 +145,14 @@ final class Venue {
     }
   }
 
-  /// Returns the edge's action for a signed request.
+  /// Returns the gateway's action for a signed request.
   func action(
-    _ method: String, _ path: String, _ parameters: String = "", key: String = Edge.apiKey
+    _ method: String, _ path: String, _ parameters: String = "", key: String = RESTFixture.apiKey
   ) -> Action {
     let stamped = parameters + (parameters.isEmpty ? "" : "&") + "timestamp=\(time / 1000)"
     return api.handle(
-      Edge.request(method, path, Edge.sign(stamped), key: key), catalog: model.catalog,
+      RESTFixture.request(method, path, RESTFixture.sign(stamped), key: key),
+      catalog: model.catalog,
       secrets: secrets, time: time, limiter: &limiter)
   }
 }

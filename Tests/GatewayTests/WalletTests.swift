@@ -12,15 +12,15 @@ import Testing
   /// order.
   private func venue() throws -> Venue {
     let venue = try Venue()
-    _ = venue.send("POST", "/api/v3/order", SpecialVenueTests.sell)
-    let bought = venue.send("POST", "/api/v3/order", SpecialVenueTests.buy, key: Venue.bobKey)
+    _ = venue.send("POST", "/api/v3/order", AdvancedTradingTests.sell)
+    let bought = venue.send("POST", "/api/v3/order", AdvancedTradingTests.buy, key: Venue.bobKey)
     #expect(field(bought, "status") == "FILLED")
     let order = "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&quantity=1&price=70000"
     #expect(venue.send("POST", "/api/v3/order", order).status == 200)
     return venue
   }
 
-  @Test func `getUserAsset tells what is there, and its value on demand`() throws {
+  @Test func `getUserAsset lists balances, and their value on request`() throws {
     let venue = try venue()
     let path = "/sapi/v3/asset/getUserAsset"
     let all = venue.send("POST", path, "needBtcValuation=true")
@@ -39,7 +39,7 @@ import Testing
     #expect(venue.send("POST", "/sapi/v1/asset/get-funding-asset").text == "[]")
   }
 
-  @Test func `wallet/balance adds up in any asset`() throws {
+  @Test func `wallet/balance totals the balances in any asset`() throws {
     let venue = try venue()
     let path = "/sapi/v1/asset/wallet/balance"
     let spot = venue.send("GET", path)
@@ -49,15 +49,16 @@ import Testing
     #expect(field(venue.send("GET", "/sapi/v1/asset/assetDetail"), "BTC", "withdrawFee") != nil)
   }
 
-  @Test func `myFilters shows what exchangeInfo does, and bounds of assets`() throws {
+  @Test func `myFilters shows the filters of exchangeInfo and the asset limits`() throws {
     let venue = try venue()
     let bitcoin = try #require(venue.model.catalog.asset(named: "BTC")?.id)
     try venue.administer(.setAssetLimit(SetAssetLimit(asset: bitcoin, orderMax: 300_000_000)))
-    let answer = try JSONValue.parse(venue.send("GET", "/api/v3/myFilters", "symbol=BTCUSDT").body)
+    let response = try JSONValue.parse(
+      venue.send("GET", "/api/v3/myFilters", "symbol=BTCUSDT").body)
     let info = try JSONValue.parse(venue.get("/api/v3/exchangeInfo").body)
-    #expect(answer["symbolFilters"] == info["symbols"]?.elements?.first?["filters"])
-    #expect(answer["exchangeFilters"] == info["exchangeFilters"])
-    let limits = answer["assetFilters"]?.elements ?? []
+    #expect(response["symbolFilters"] == info["symbols"]?.elements?.first?["filters"])
+    #expect(response["exchangeFilters"] == info["exchangeFilters"])
+    let limits = response["assetFilters"]?.elements ?? []
     #expect(limits.map { $0["asset"]?.text } == ["BTC"])
     #expect(limits.first?["limit"]?.text == "3.00000000")
   }

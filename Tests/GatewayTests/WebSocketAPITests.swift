@@ -9,17 +9,17 @@ import Wire
 @testable import BinanceAPI
 @testable import Gateway
 
-/// One connection to an edge.
+/// One connection to the WebSocket API.
 struct APIConnection {
-  var edge = Edge()
+  var fixture = RESTFixture()
   var session: WebSocketAPISession
   let api: WebSocketAPI
 
   init(_ query: String = "", settings: GatewaySettings = GatewaySettings()) throws {
-    edge = Edge(settings: settings)
+    fixture = RESTFixture(settings: settings)
     api = WebSocketAPI(settings: settings)
     session = try WebSocketAPISession(
-      query: Array(query.utf8), address: ClientAddress("1.2.3.4"), at: edge.time - 1_000_000)
+      query: Array(query.utf8), address: ClientAddress("1.2.3.4"), at: fixture.time - 1_000_000)
   }
 
   /// Receives a message and returns its action and sequence number.
@@ -31,29 +31,32 @@ struct APIConnection {
 
   mutating func handle(_ request: WebSocketRequest, isRetry: Bool = false) -> Action {
     api.handle(
-      request, of: session.sender, catalog: edge.catalog, secrets: edge.secrets, time: edge.time,
-      limiter: &edge.limiter, isRetry: isRetry)
+      request, of: session.sender, catalog: fixture.catalog, secrets: fixture.secrets,
+      time: fixture.time,
+      limiter: &fixture.limiter, isRetry: isRetry)
   }
 
-  mutating func end(_ number: UInt64, _ answer: Response) -> String {
-    let text = session.end(number, answer, at: edge.time, used: 7, weightMax: 6000)
+  mutating func end(_ number: UInt64, _ response: Response) -> String {
+    let text = session.end(number, response, at: fixture.time, used: 7, weightMax: 6000)
     return text.map { String(decoding: $0, as: UTF8.self) } ?? "nothing"
   }
 
-  /// Returns the response to a message that is answered immediately.
-  mutating func ask(_ text: String) -> String {
+  /// Returns the response to a message that needs no further steps.
+  mutating func call(_ text: String) -> String {
     let (action, number) = take(text)
     return action.response.map { end(number, $0) } ?? "later"
   }
 
   /// Builds a signed message from `parameters` in query string form.
-  func signed(_ method: String, _ parameters: String, id: String = "1", key: String = Edge.apiKey)
+  func signed(
+    _ method: String, _ parameters: String, id: String = "1", key: String = RESTFixture.apiKey
+  )
     -> String
   {
     var pairs = parameters.split(separator: "&").map(String.init)
-    pairs += ["apiKey=\(key)", "timestamp=\(edge.time / 1000)"]
+    pairs += ["apiKey=\(key)", "timestamp=\(fixture.time / 1000)"]
     let signed = pairs.sorted { $0.prefix { $0 != "=" } < $1.prefix { $0 != "=" } }
-    let code = HMACKey(secret: Array(Edge.secret.utf8))
+    let code = HMACKey(secret: Array(RESTFixture.secret.utf8))
       .sign(Array(signed.joined(separator: "&").utf8)[...])
     return Self.message(method, pairs + ["signature=\(Hex.encode(code))"], id: id)
   }
@@ -80,7 +83,7 @@ struct APIConnection {
   func `ids are echoed as they were sent`(id: String) throws {
     var connection = try APIConnection()
     #expect(
-      connection.ask("{\"id\":\(id),\"method\":\"ping\"}")
+      connection.call("{\"id\":\(id),\"method\":\"ping\"}")
         == "{\"id\":\(id),\"status\":200,\"result\":{},\(Self.limits)}")
   }
 
@@ -103,19 +106,21 @@ struct APIConnection {
         "Invalid 'id' in JSON request; expected an integer, a short string or null."
       ),
     ])
-  func `a message that cannot be read is answered with its id`(
+  func `a malformed message gets an error with its id`(
     text: String, id: String, message: String
   ) throws {
     var connection = try APIConnection("returnRateLimits=false")
     #expect(
-      connection.ask(text)
+      connection.call(text)
         == "{\"id\":\(id),\"status\":400,\"error\":{\"code\":-1135,\"msg\":\"\(message)\"}}")
   }
 
   @Test func `the documented order is placed, whatever the order of its parameters`() throws {
-    let order = CallFrameTests.order.dropLast() + ",\"signature\":\"\(CallFrameTests.signature)\"}"
+    let order =
+      RequestPipelineTests.order.dropLast()
+      + ",\"signature\":\"\(RequestPipelineTests.signature)\"}"
     var connection = try APIConnection()
-    connection.edge.time = 1_645_423_376_540_000
+    connection.fixture.time = 1_645_423_376_540_000
     let (action, number) = connection.take(
       "{\"id\":\"x\",\"method\":\"order.place\",\"params\":\(order)}")
     guard case .placeOrder(let command)? = action.request?.command else {
@@ -123,7 +128,7 @@ struct APIConnection {
       return
     }
     #expect(command.quantity == 1_000_000)
-    let placed = try #require(action.rendered(OrderAnswerTests.reply()))
+    let placed = try #require(action.rendered(OrderResponseTests.reply()))
     let text = connection.end(number, placed)
     #expect(text.hasPrefix("{\"id\":\"x\",\"status\":200,\"result\":{\"symbol\":\"BTCUSDT\","))
     #expect(
@@ -142,22 +147,22 @@ struct APIConnection {
         == "a=1e-7&b=60000.0&c=\u{E9}/ &d=false&l=[\"A\", \"B\"]")
   }
 
-  @Test func `parameters of the request as a whole are no parameters of its operation`() throws {
+  @Test func `transport parameters are not passed to the operation`() throws {
     var connection = try APIConnection()
     let text =
       "{\"method\":\"time\",\"params\":{\"timeUnit\":\"MICROSECOND\",\"returnRateLimits\":false}}"
     #expect(
-      connection.ask(text)
-        == "{\"id\":null,\"status\":200,\"result\":{\"serverTime\":\(connection.edge.time)}}")
+      connection.call(text)
+        == "{\"id\":null,\"status\":200,\"result\":{\"serverTime\":\(connection.fixture.time)}}")
     #expect(
-      connection.ask("{\"method\":\"time\",\"params\":{\"a\":1}}").contains("\"code\":-1101"))
+      connection.call("{\"method\":\"time\",\"params\":{\"a\":1}}").contains("\"code\":-1101"))
     #expect(
-      connection.ask("{\"method\":\"time\",\"params\":{\"a\":1,\"a\":1}}").contains(
+      connection.call("{\"method\":\"time\",\"params\":{\"a\":1,\"a\":1}}").contains(
         "Duplicate values for a parameter detected."))
     #expect(throws: APIError.timeUnit) { try APIConnection("timeUnit=SECOND") }
   }
 
-  // MARK: Twins
+  // MARK: REST parity
 
   /// Valid parameters for each operation that needs any.
   private static let samples: [Endpoint: String] = [
@@ -181,8 +186,8 @@ struct APIConnection {
   /// Formats the result of an action.
   private func outcome(_ action: Action, _ model: ReadModel) -> String {
     switch action {
-    case .respond(let answer): "\(answer.status) \(answer.text)"
-    case .read(let linearizable, let answer): "\(linearizable) \(answer(model).text)"
+    case .respond(let response): "\(response.status) \(response.text)"
+    case .read(let linearizable, let response): "\(linearizable) \(response(model).text)"
     // Mask generated ids, which differ for each request.
     case .write(let request, _):
       "\(request.command)".replacing(
@@ -191,8 +196,8 @@ struct APIConnection {
     }
   }
 
-  @Test func `every method answers as its twin of REST, and weighs the same`() throws {
-    let model = try Edge().model(MarketScene.history)
+  @Test func `every method has the same response and weight as its REST route`() throws {
+    let model = try RESTFixture().model(MarketScene.history)
     let routes = RouteTable.all
     let methods = MethodTable.standard.operations.sorted { $0.key < $1.key }
     var compared = 0
@@ -205,13 +210,14 @@ struct APIConnection {
         let pairs = parameters.split(separator: "&").map(String.init)
         let (action, _) = connection.take(
           isOpen ? APIConnection.message(name, pairs) : connection.signed(name, parameters))
-        var edge = Edge()
+        var fixture = RESTFixture()
         let other =
-          isOpen ? edge.get(twin.path, parameters) : edge.signed(twin.method, twin.path, parameters)
+          isOpen
+          ? fixture.get(twin.path, parameters) : fixture.signed(twin.method, twin.path, parameters)
         #expect(outcome(action, model) == outcome(other, model), "\(name) \(parameters)")
         #expect(
-          connection.edge.limiter.charge(0, "1.2.3.4", at: edge.time)
-            == edge.limiter.charge(0, "1.2.3.4", at: edge.time), "\(name) \(parameters)")
+          connection.fixture.limiter.charge(0, "1.2.3.4", at: fixture.time)
+            == fixture.limiter.charge(0, "1.2.3.4", at: fixture.time), "\(name) \(parameters)")
         compared += 1
       }
     }
@@ -220,9 +226,9 @@ struct APIConnection {
 
   // MARK: The session
 
-  @Test func `pipelined requests are answered as their answers come`() throws {
+  @Test func `responds to pipelined requests in order of completion`() throws {
     var connection = try APIConnection("returnRateLimits=false")
-    let numbers = (0..<WebSocketAPISession.unansweredMax).map {
+    let numbers = (0..<WebSocketAPISession.pendingMax).map {
       connection.take("{\"id\":\($0),\"method\":\"ping\"}").number
     }
     #expect(connection.session.isFull && connection.session.isBusy)
@@ -236,45 +242,45 @@ struct APIConnection {
     #expect(connection.take("{\"method\":\"ping\"}").number < UInt64(numbers.count))
   }
 
-  @Test func `who used too much is told until when`() throws {
+  @Test func `a rate-limited client is given the retry time`() throws {
     var connection = try APIConnection(
       "returnRateLimits=false", settings: GatewaySettings(weightPerMinute: 2))
-    let ask = "{\"id\":1,\"method\":\"ping\"}"
-    _ = connection.ask(ask)
-    _ = connection.ask(ask)
-    let refused = try JSONValue.parse(Array(connection.ask(ask).utf8))
-    let now = connection.edge.time / 1000
-    #expect(refused["status"]?.integer == 429 && refused["error"]?["code"]?.integer == -1003)
-    #expect(refused["error"]?["data"]?["serverTime"]?.integer == now)
-    let until = try #require(refused["error"]?["data"]?["retryAfter"]?.integer)
+    let ping = "{\"id\":1,\"method\":\"ping\"}"
+    _ = connection.call(ping)
+    _ = connection.call(ping)
+    let rejected = try JSONValue.parse(Array(connection.call(ping).utf8))
+    let now = connection.fixture.time / 1000
+    #expect(rejected["status"]?.integer == 429 && rejected["error"]?["code"]?.integer == -1003)
+    #expect(rejected["error"]?["data"]?["serverTime"]?.integer == now)
+    let until = try #require(rejected["error"]?["data"]?["retryAfter"]?.integer)
     #expect(until > now && until <= now + 60_000)
   }
 
-  @Test func `who may place no more orders now reads until when beside what became of both halves`()
+  @Test func `a cancel-replace over the order limit reports the retry time with both results`()
     throws
   {
     var connection = try APIConnection("returnRateLimits=false")
     let number = connection.take("{\"id\":1,\"method\":\"order.cancelReplace\"}").number
-    var answer = Response.json(status: 429) {
+    var response = Response.json(status: 429) {
       $0.object {
         $0.field("code", -2021)
         $0.key("data")
         $0.object { $0.field("cancelResult", "SUCCESS") }
       }
     }
-    answer.retryAfter = 5
-    let data = try JSONValue.parse(Array(connection.end(number, answer).utf8))["error"]?["data"]
+    response.retryAfter = 5
+    let data = try JSONValue.parse(Array(connection.end(number, response).utf8))["error"]?["data"]
     #expect(data?["cancelResult"]?.text == "SUCCESS")
-    #expect(data?["retryAfter"]?.integer == connection.edge.time / 1000 + 5000)
+    #expect(data?["retryAfter"]?.integer == connection.fixture.time / 1000 + 5000)
   }
 
-  @Test func `nobody is logged on at first`() throws {
+  @Test func `a new session is not logged on`() throws {
     var connection = try APIConnection("returnRateLimits=false")
-    let status = connection.ask("{\"id\":1,\"method\":\"session.status\"}")
+    let status = connection.call("{\"id\":1,\"method\":\"session.status\"}")
     #expect(
       status.hasPrefix(
         "{\"id\":1,\"status\":200,\"result\":{\"apiKey\":null,\"authorizedSince\":null,"))
-    #expect(connection.ask("{\"id\":2,\"method\":\"account.status\"}").contains("\"code\":-2014"))
+    #expect(connection.call("{\"id\":2,\"method\":\"account.status\"}").contains("\"code\":-2014"))
     #expect(
       String(decoding: connection.session.shutdownNotice(at: 5000), as: UTF8.self)
         == "{\"event\":{\"e\":\"serverShutdown\",\"E\":5}}")
@@ -283,28 +289,28 @@ struct APIConnection {
   /// Returns a connection in which the fixture's key is an Ed25519 key.
   private func connection(_ signer: SigningKey) throws -> APIConnection {
     var connection = try APIConnection("returnRateLimits=false")
-    var key = try #require(connection.edge.catalog.directory.key(named: Edge.apiKey))
+    var key = try #require(connection.fixture.catalog.directory.key(named: RESTFixture.apiKey))
     let read = try PublicKey(text: Array(signer.pem.utf8))
     key.terms = KeyTerms(kind: read.kind, publicKey: read.der)
-    _ = connection.edge.catalog.fold(.keyChanged(key))
+    _ = connection.fixture.catalog.fold(.keyChanged(key))
     return connection
   }
 
   @Test func `after a logon requests need no signature, until the logout`() throws {
     let signer = SigningKey()
     var connection = try connection(signer)
-    let time = connection.edge.time / 1000
-    let signature = Base64.encode(signer.sign("apiKey=\(Edge.apiKey)&timestamp=\(time)"))
-    let pairs = ["apiKey=\(Edge.apiKey)", "signature=\(signature)", "timestamp=\(time)"]
+    let time = connection.fixture.time / 1000
+    let signature = Base64.encode(signer.sign("apiKey=\(RESTFixture.apiKey)&timestamp=\(time)"))
+    let pairs = ["apiKey=\(RESTFixture.apiKey)", "signature=\(signature)", "timestamp=\(time)"]
     let (action, number) = connection.take(APIConnection.message("session.logon", pairs))
-    guard case .check(let claim, .respond(let proven), let refusal) = action else {
+    guard case .check(let claim, .respond(let proven), let rejection) = action else {
       Issue.record("no signature to check: \(action.response?.failure ?? "")")
       return
     }
-    #expect(claim.holds() && refusal.status == 400)
-    #expect(connection.session.isFull, "what follows a logon waits for it")
+    #expect(claim.holds() && rejection.status == 400)
+    #expect(connection.session.isFull, "requests after a logon wait for it")
     let logon = connection.end(number, proven)
-    #expect(logon.contains("\"apiKey\":\"\(Edge.apiKey)\",\"authorizedSince\":\(time),"))
+    #expect(logon.contains("\"apiKey\":\"\(RESTFixture.apiKey)\",\"authorizedSince\":\(time),"))
     #expect(!connection.session.isFull)
 
     let order = [
@@ -314,19 +320,21 @@ struct APIConnection {
     let placed = connection.take(APIConnection.message("order.place", order)).action
     #expect(placed.request?.header.key == KeyID(1))
     let unsigned = APIConnection.message("session.logon", ["timestamp=\(time)"])
-    #expect(connection.ask(unsigned).contains("\"code\":-2014"), "a logon vouches for no other")
-    #expect(connection.session.sender.apiKey == Edge.apiKey)
+    #expect(
+      connection.call(unsigned).contains("\"code\":-2014"),
+      "a logon cannot authenticate another logon")
+    #expect(connection.session.sender.apiKey == RESTFixture.apiKey)
     connection.session.hasUserData = true
     #expect(
-      connection.ask("{\"method\":\"session.status\"}").contains("\"userDataStream\":true"))
-    #expect(connection.ask("{\"method\":\"session.logout\"}").contains("\"apiKey\":null"))
-    #expect(connection.ask(APIConnection.message("order.place", order)).contains("\"code\":-2014"))
+      connection.call("{\"method\":\"session.status\"}").contains("\"userDataStream\":true"))
+    #expect(connection.call("{\"method\":\"session.logout\"}").contains("\"apiKey\":null"))
+    #expect(connection.call(APIConnection.message("order.place", order)).contains("\"code\":-2014"))
   }
 
-  @Test func `only an Ed25519 key logs on, and a refused logon changes nothing`() throws {
+  @Test func `only an Ed25519 key can log on, and a rejected logon changes nothing`() throws {
     var connection = try APIConnection("returnRateLimits=false")
-    let refused = connection.ask(connection.signed("session.logon", ""))
-    #expect(refused.contains("session.logon requires an Ed25519 key"))
+    let rejected = connection.call(connection.signed("session.logon", ""))
+    #expect(rejected.contains("session.logon requires an Ed25519 key"))
     #expect(!connection.session.isFull && connection.session.sender.apiKey == nil)
   }
 }

@@ -9,7 +9,7 @@ import Wire
     ("127.0.0.1:9081", "127.0.0.1", 9081), ("[::1]:0", "::1", 0),
     ("node-1.lan:65535", "node-1.lan", 65535),
   ])
-  func `host and port are read, and written as they were`(text: String, host: String, port: Int) {
+  func `parses and formats a host and port`(text: String, host: String, port: Int) {
     let address = NodeAddress(text)
     #expect(address == NodeAddress(host: host, port: port))
     #expect(address?.description == text)
@@ -18,18 +18,18 @@ import Wire
   @Test(arguments: [
     "", "host", ":1", "::1:1", "host:", "host:+1", "host:65536", "a/b:1", "a b:1", "[]:1",
   ])
-  func `what is no address is refused`(text: String) {
+  func `rejects invalid addresses`(text: String) {
     #expect(NodeAddress(text) == nil)
     #expect(NodeURL("http://" + text) == nil)
   }
 
-  @Test func `a list of URLs is read with or without scheme, slash and spaces`() {
+  @Test func `parses a list of URLs with or without scheme, slash and spaces`() {
     let urls = NodeURL.list("http://a:1/, b:2,[::1]:3")
     #expect(urls?.map(\.description) == ["http://a:1", "http://b:2", "http://[::1]:3"])
     for text in ["", ",", "a:1,b", "a:0"] { #expect(NodeURL.list(text) == nil) }
   }
 
-  @Test func `an https URL says so, and may leave out its port`() {
+  @Test func `an https URL is secure and may omit its port`() {
     let urls = NodeURL.list("https://a:1/, https://b, https://[::1], http://c:2")
     #expect(
       urls?.map(\.description) == [
@@ -41,7 +41,7 @@ import Wire
     }
   }
 
-  @Test func `hexadecimal digits are written whole and read back`() {
+  @Test func `hexadecimal text survives a round trip`() {
     #expect(Hex.encode([0, 0x1F, 0xFF]) == "001fff")
     #expect(Hex.decode("001fFF".utf8) == [0, 0x1F, 0xFF])
     #expect(Hex.encode(0x1F as UInt64) == "000000000000001f")

@@ -10,7 +10,7 @@ import Testing
       ("2030-12-31", "2031-01-01 00:00:00"), ("2000-02-29 23:59:58", "2000-02-29 23:59:58"),
       ("2030-12-31T18:00Z", "2030-12-31 18:00:00"), ("2100-03-01t00:00:01z", "2100-03-01 00:00:01"),
     ])
-  func `a date lasts until its end, a time is itself`(_ text: String, _ end: String) {
+  func `a date ends at the end of its day, and a time is exact`(_ text: String, _ end: String) {
     #expect(CivilTime.end(text).map(CivilTime.text) == end)
   }
 
@@ -21,7 +21,7 @@ import Testing
       "2030-12-31 10:00 11:00",
       "2030-12", "+030-12-31",
     ])
-  func `what is no date is none`(_ text: String) { #expect(CivilTime.end(text) == nil) }
+  func `rejects invalid dates`(_ text: String) { #expect(CivilTime.end(text) == nil) }
 
   @Test(
     arguments: [
@@ -35,7 +35,7 @@ import Testing
       ("2030-12-31", "2031-01-01 00:00:00", 0),
       ("1924970400", "2030-12-31 18:00:00", 0), ("1924970400250", "2030-12-31 18:00:00", 250_000),
     ])
-  func `a moment is taken as people and logs write it`(
+  func `parses timestamps as users and logs write them`(
     _ text: String, _ moment: String, _ rest: Int64
   ) {
     #expect(CivilTime.moment(text).map(CivilTime.text) == moment)
@@ -47,5 +47,5 @@ import Testing
       "", "now", "18:00", "2030-12-31 18:00 CET", "2030-12-31 18:00+15", "2030-12-31 18:00+1:5",
       "2030-12-31 18:00.5", "2030-12-31 18:00:00.", "2030-12-31+01:00:00", "12345",
     ])
-  func `what is no moment is none`(_ text: String) { #expect(CivilTime.moment(text) == nil) }
+  func `rejects invalid timestamps`(_ text: String) { #expect(CivilTime.moment(text) == nil) }
 }

@@ -5,7 +5,7 @@ import Testing
 import Wire
 
 @Suite struct DecimalTests {
-  @Test func `amounts are printed with the digits that were asked for`() {
+  @Test func `prints amounts with the requested decimals`() {
     for (units, scale, decimals, text) in [
       (0, 8, 8, "0.00000000"), (1, 8, 8, "0.00000001"), (-1, 8, 8, "-0.00000001"),
       (123_456_789, 8, 8, "1.23456789"), (Int64.max, 8, 8, "92233720368.54775807"),
@@ -17,7 +17,7 @@ import Wire
     }
   }
 
-  @Test func `what is printed parses to the same integer`() throws {
+  @Test func `printed amounts parse to the same integer`() throws {
     var generator = SeededRandom(11)
     for round in 0..<5000 {
       let units = Int64.random(in: 0...Int64.max, using: &generator) >> Int64(round % 63)
@@ -28,7 +28,7 @@ import Wire
     }
   }
 
-  @Test func `strings are escaped as JSON asks`() throws {
+  @Test func `escapes strings as JSON requires`() throws {
     for text in [
       "plain", "", "say \"hi\"", "back\\slash", "line\nfeed", "\u{0}\u{1F}", "\u{1F600}\u{E9}",
     ] {

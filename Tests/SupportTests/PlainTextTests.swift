@@ -30,13 +30,13 @@ import Wire
   ]
 
   @Test(arguments: forms.indices)
-  func `one text has the same bytes however it was saved`(form: Int) throws {
+  func `decodes the same text from every encoding`(form: Int) throws {
     let text = try PlainText(Self.forms[form].bytes)
     #expect(text.bytes == Array(Self.clean.utf8), "\(Self.forms[form].name)")
     #expect(text.lines == ["id = 1", "", "# zwölf", "data-dir = node1", ""])
   }
 
-  @Test func `UTF-16 without a mark is known by its NUL bytes`() throws {
+  @Test func `detects UTF-16 without a byte order mark by its NUL bytes`() throws {
     for high in 0...1 {
       #expect(try PlainText(Self.utf16("secret\r\n", high: high)).bytes == Array("secret\n".utf8))
     }
@@ -52,7 +52,7 @@ import Wire
     }
   }
 
-  @Test func `what is no text is refused with its line`() {
+  @Test func `rejects binary data with the line number`() {
     #expect(
       failure(Array("#\r\rb".utf8) + [0]) == "line 3: found a NUL byte: this is not a text file")
     #expect(failure([0xFF, 0xFE, 0x41])?.hasPrefix("line 1: truncated or invalid UTF-16") == true)
@@ -60,7 +60,7 @@ import Wire
     #expect(failure([]) == nil)
   }
 
-  @Test func `characters of an old code page may stand in a comment only`() throws {
+  @Test func `allows legacy code page characters only in comments`() throws {
     let cafe = Array("caf".utf8) + [0xE9]
     let reason = "line 2: invalid UTF-8: save the file as UTF-8"
     #expect(failure(Array("# ".utf8) + cafe + Array("\r\na = 1 # ".utf8) + cafe) == nil)
@@ -68,7 +68,7 @@ import Wire
     #expect(throws: PlainText.Failure.self) { try PlainText(cafe).firstNonBlankLine() }
   }
 
-  @Test func `the first words are the first line that shows something`() throws {
+  @Test func `the first words come from the first non-blank line`() throws {
     func words(_ text: String) throws -> String {
       try PlainText(Array(text.utf8)).firstNonBlankLine()
     }
@@ -93,7 +93,7 @@ import Wire
     ("data-dir =", ""),
     ("data-dir = a=b", "a=b"),
   ])
-  func `a value is what stands between blanks, quotes and a comment`(line: String, value: String)
+  func `parses a value without its blanks, quotes and comment`(line: String, value: String)
     throws
   {
     let text = try PlainText(Array("\n # data-dir = other\n\(line)\n\n".utf8))
@@ -101,7 +101,7 @@ import Wire
       try SettingLine.all(in: text) == [SettingLine(number: 3, key: "data-dir", value: value)])
   }
 
-  @Test func `a line that is none is named by its number`() {
+  @Test func `reports a malformed line by its number`() {
     #expect(failure(Array("a = 1\r\n\r\nb: 2\r\n".utf8)) == "line 3: expected 'key = value'")
     #expect(failure(Array("a = 1\r\rb = \"2\r".utf8)) == "line 3: missing closing quotation mark")
   }

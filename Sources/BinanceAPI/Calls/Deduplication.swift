@@ -4,7 +4,7 @@
 // millisecond. Only a client-supplied id distinguishes these cases. Without one, each request is
 // executed, as at Binance, unless the operation is idempotent.
 // Invariant: endpoints not listed here are executed every time.
-// Not here: request ids (Auth/SignedBytes, CallFrame+Outcome), returning the stored outcome
+// Not here: request ids (Auth/SignedBytes, RequestPipeline+Outcome), returning the stored outcome
 // (Replica).
 
 import Gateway
@@ -12,49 +12,49 @@ import Gateway
 /// The condition under which requests with identical signed bytes are deduplicated.
 enum Deduplication: Sendable {
   /// Never: each is executed.
-  case each
+  case never
   /// Always.
-  case one
+  case always
   /// If one of these parameters is sent.
-  case oneUnder([StaticString])
+  case ifAnySent([StaticString])
 
   /// Returns whether a second request with these parameters is a retry.
-  func isOne(_ parameters: Parameters) -> Bool {
+  func isDeduplicated(_ parameters: Parameters) -> Bool {
     switch self {
-    case .each: false
-    case .one: true
-    case .oneUnder(let names): names.contains(where: parameters.has)
+    case .never: false
+    case .always: true
+    case .ifAnySent(let names): names.contains(where: parameters.has)
     }
   }
 }
 
 extension Endpoint {
   /// The deduplication rule for this endpoint's signed writes.
-  var repetition: Deduplication {
+  var deduplication: Deduplication {
     switch self {
     // Only the new order's id counts. cancelNewClientOrderId does not identify an order.
-    case .newOrder, .cancelReplace: .oneUnder(["newClientOrderId"])
+    case .newOrder, .cancelReplace: .ifAnySent(["newClientOrderId"])
     // One leg's id is enough: a second list with it would be rejected as a duplicate.
     case .newOCO: .list(.above, .below)
     case .newOTO, .newOPO: .list(.working, .pending)
     case .newOTOCO, .newOPOCO: .list(.working, .pendingAbove, .pendingBelow)
-    case .oldOCO: .list(.oldLimit, .oldStop)
+    case .legacyOCO: .list(.legacyLimit, .legacyStop)
     // Cancelling is idempotent.
-    case .cancelOrder, .cancelOpenOrders, .cancelOrderList: .one
+    case .cancelOrder, .cancelOpenOrders, .cancelOrderList: .always
     // The new quantity is absolute and can never increase.
-    case .amendOrder: .one
+    case .amendOrder: .always
     // A retry must not extend the countdown.
-    case .countdownCancelAll: .one
-    case .withdraw: .oneUnder(["withdrawOrderId"])
+    case .countdownCancelAll: .always
+    case .withdraw: .ifAnySent(["withdrawOrderId"])
     // Setting a flag is idempotent.
-    case .setDiscountSwitch: .one
-    default: .each
+    case .setDiscountSwitch: .always
+    default: .never
     }
   }
 }
 
 extension Deduplication {
   fileprivate static func list(_ legs: LegNames...) -> Deduplication {
-    .oneUnder(["listClientOrderId"] + legs.map(\.clientOrderID))
+    .ifAnySent(["listClientOrderId"] + legs.map(\.clientOrderID))
   }
 }

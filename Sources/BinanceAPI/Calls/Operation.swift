@@ -15,7 +15,7 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
   case ticker24h, tickerPrice, bookTicker, tickerWindow, tradingDay
   // Trading
   case newOrder, testOrder, cancelOrder, cancelOpenOrders, cancelReplace, amendOrder
-  case newOCO, newOTO, newOTOCO, newOPO, newOPOCO, oldOCO, cancelOrderList, countdownCancelAll
+  case newOCO, newOTO, newOTOCO, newOPO, newOPOCO, legacyOCO, cancelOrderList, countdownCancelAll
   // Account
   case queryOrder, openOrders, allOrders, myTrades, account, accountCommission, rateLimitOrder
   case queryOrderList, openOrderLists, allOrderLists, preventedMatches, amendments, myFilters
@@ -54,9 +54,11 @@ public struct Operation: Sendable {
   }
 
   /// A handler for public operations.
-  typealias OpenHandler = @Sendable (Parameters, Catalog, GatewaySettings) throws(APIError) -> Draft
+  typealias OpenHandler =
+    @Sendable (Parameters, Catalog, GatewaySettings) throws(APIError) -> HandlerResult
   /// A handler for signed operations.
-  typealias SignedHandler = @Sendable (Parameters, Catalog, Caller) throws(APIError) -> Draft
+  typealias SignedHandler =
+    @Sendable (Parameters, Catalog, Caller) throws(APIError) -> HandlerResult
 
   /// Who may call an operation, and the code that serves it.
   enum Access: Sendable {
@@ -116,7 +118,7 @@ extension Endpoint {
     case .withdraw: ["coin", "address", "amount"]
     case .depositAddress: ["coin"]
     case .newOCO: ["symbol", "side", "quantity", "aboveType", "belowType"]
-    case .oldOCO: ["symbol", "side", "quantity", "price", "stopPrice"]
+    case .legacyOCO: ["symbol", "side", "quantity", "price", "stopPrice"]
     case .newOTO: Self.working + ["pendingType", "pendingSide", "pendingQuantity"]
     case .newOTOCO: Self.working + ["pendingSide", "pendingQuantity", "pendingAboveType"]
     case .newOPO: Self.working + ["pendingType", "pendingSide"]

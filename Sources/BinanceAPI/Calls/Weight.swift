@@ -29,7 +29,7 @@ enum Weight {
   static func isFreeOnSuccess(_ endpoint: Endpoint) -> Bool {
     switch endpoint {
     case .newOrder, .cancelOrder, .cancelOpenOrders, .cancelReplace, .amendOrder, .newOCO,
-      .newOTO, .newOTOCO, .newOPO, .newOPOCO, .oldOCO, .cancelOrderList:
+      .newOTO, .newOTOCO, .newOPO, .newOPOCO, .legacyOCO, .cancelOrderList:
       true
     default: false
     }
@@ -59,7 +59,7 @@ enum Weight {
   }
 
   /// Returns the extra weight of a large response: 1 for each 500 items above 1,000.
-  static func owed(items: Int) -> Int { max(0, items - 1000) / 500 }
+  static func surcharge(items: Int) -> Int { max(0, items - 1000) / 500 }
 
   /// Returns the number of symbols requested.
   private static func symbols(_ parameters: Parameters) -> Int {

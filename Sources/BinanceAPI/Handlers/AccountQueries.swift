@@ -9,7 +9,7 @@ import Support
 /// Handlers for account queries.
 enum AccountQueries {
   static func account(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
-    -> Draft
+    -> HandlerResult
   {
     let omitZero = try parameters.flag("omitZeroBalances") ?? false
     let account = caller.account
@@ -42,7 +42,7 @@ enum AccountQueries {
 
   static func commission(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let known = try parameters.symbol(catalog)
     let account = caller.account
     return .read(linearizable: true) { model in
@@ -62,7 +62,7 @@ enum AccountQueries {
     }
   }
 
-  static func orderCounts(_ parameters: Parameters, _: Catalog, _ caller: Caller) -> Draft {
+  static func orderCounts(_ parameters: Parameters, _: Catalog, _ caller: Caller) -> HandlerResult {
     let account = caller.account
     let now = parameters.now
     return .read(linearizable: true) { model in
@@ -79,7 +79,7 @@ enum AccountQueries {
 
   /// Returns all filters that apply to a symbol's orders, including those of its assets.
   static func filters(_ parameters: Parameters, _ catalog: Catalog, _: Caller) throws(APIError)
-    -> Draft
+    -> HandlerResult
   {
     let known = try parameters.symbol(catalog)
     return .read(linearizable: false) { model in
@@ -90,7 +90,7 @@ enum AccountQueries {
           $0.key("exchangeFilters")
           $0.array { SymbolFiltersJSON.write(settings.limits, into: &$0) }
           $0.key("symbolFilters")
-          SymbolJSON(symbol, model.catalog, refused: settings.refused).filters(into: &$0)
+          SymbolJSON(symbol, model.catalog, disabled: settings.refused).filters(into: &$0)
           $0.key("assetFilters")
           $0.array {
             for asset in [symbol.base, symbol.quote].compactMap(model.catalog.asset)

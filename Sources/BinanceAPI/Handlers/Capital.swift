@@ -2,7 +2,7 @@
 //
 // Invariants: only accounts owned by a user can use them; operators move funds for other accounts.
 // Withdrawals go only to saved payees, which cannot be added here.
-// Not here: history (FundsHistory), coins and networks (Coins), withdrawal rules (Engine/Money).
+// Not here: history (FundsHistory), coins and networks (Coins), withdrawal rules (Engine/Funds).
 
 import Gateway
 import Market
@@ -13,7 +13,7 @@ enum Capital {
   /// `withdraw/apply`. Each `withdrawOrderId` creates at most one withdrawal.
   static func withdraw(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     try checkOwner(caller, catalog)
     let (asset, network) = try network(parameters, catalog)
     guard let address = try parameters.text("address") else { throw .missing("address") }
@@ -31,15 +31,16 @@ enum Capital {
     let account = caller.account.id
     let pay = PayOut(
       account: account, asset: asset.id, amount: amount, network: network.name, address: address,
-      tag: tag, id: name.map { WithdrawalID.of(account, program: $0) } ?? WithdrawalID.draw())
-    return .write(.money(.withdraw(pay)), asked: .money(pay)) { reply in
+      tag: tag, id: name.map { WithdrawalID.of(account, program: $0) } ?? WithdrawalID.generate())
+    return .write(.money(.withdraw(pay)), kind: .withdrawal(pay)) { reply in
       guard case .withdrawal = reply else { return nil }
       return .json { $0.object { $0.field("id", pay.id) } }
     }
   }
 
   /// `withdraw/address/list`: the address book. Labels are not exposed to API clients.
-  static func payees(_: Parameters, _ catalog: Catalog, _ caller: Caller) throws(APIError) -> Draft
+  static func payees(_: Parameters, _ catalog: Catalog, _ caller: Caller) throws(APIError)
+    -> HandlerResult
   {
     try checkOwner(caller, catalog)
     return .read(linearizable: true) { model in
@@ -65,7 +66,9 @@ enum Capital {
 
   /// `withdraw/quota`: the daily withdrawal limit and the amount used, in the first market's quote
   /// asset.
-  static func quota(_: Parameters, _ catalog: Catalog, _ caller: Caller) throws(APIError) -> Draft {
+  static func quota(_: Parameters, _ catalog: Catalog, _ caller: Caller) throws(APIError)
+    -> HandlerResult
+  {
     try checkOwner(caller, catalog)
     return .read(linearizable: true) { model in
       let unit = model.catalog.symbols.first.flatMap { model.catalog.asset($0.quote) }
@@ -92,14 +95,14 @@ enum Capital {
   /// `deposit/address`. The first call assigns an address.
   static func depositAddress(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     try checkOwner(caller, catalog)
     let (asset, network) = try network(parameters, catalog)
     guard network.takesDeposits else {
       throw FundsRejection.depositsClosed(asset, network.name).error
     }
     let account = caller.account.id
-    let answer: @Sendable (DepositAddress) -> Response = { address in
+    let response: @Sendable (DepositAddress) -> Response = { address in
       .json {
         $0.object {
           $0.field("address", address.address)
@@ -111,12 +114,12 @@ enum Capital {
     }
     return .look { model in
       if let known = try model.depositAddress(account, network: network.name) {
-        return .respond(answer(known))
+        return .respond(response(known))
       }
-      return .write(.money(.takeAddress(account, network: network.name)), asked: .address) {
+      return .write(.money(.takeAddress(account, network: network.name)), kind: .address) {
         reply in
         guard case .address(let address) = reply else { return nil }
-        return answer(address)
+        return response(address)
       }
     }
   }

@@ -1,7 +1,7 @@
 // Coins: lists each asset with the caller's balance and its deposit and withdrawal networks.
 //
 // Only accounts owned by a user see networks; operators move funds for other accounts.
-// Not here: withdrawals (Capital), order filters (General).
+// Not here: withdrawals (Capital), order filters (GeneralEndpoints).
 
 import Gateway
 import Market
@@ -10,7 +10,7 @@ import Support
 
 /// `GET /sapi/v1/capital/config/getall`.
 enum Coins {
-  static func all(_: Parameters, _: Catalog, _ caller: Caller) -> Draft {
+  static func all(_: Parameters, _: Catalog, _ caller: Caller) -> HandlerResult {
     let account = caller.account.id
     return .read(linearizable: true) { model in
       let holdings = try Holdings(of: account, model)

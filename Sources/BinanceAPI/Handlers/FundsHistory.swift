@@ -2,7 +2,7 @@
 //
 // `amount` is the amount received at the address, and `transactionFee` is charged in addition. As
 // at Binance, times are in milliseconds regardless of X-MBX-TIME-UNIT.
-// Not here: selecting the entries (Money/FundsList).
+// Not here: selecting the entries (FundsList).
 
 import Gateway
 import Market
@@ -43,13 +43,13 @@ struct FundsHistory: Sendable {
   }
 
   static func deposits(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
-    -> Draft
+    -> HandlerResult
   {
     try FundsHistory(parameters, caller).deposits()
   }
 
-  private func deposits() -> Draft {
-    answer(deposits: true) { entry in
+  private func deposits() -> HandlerResult {
+    respond(deposits: true) { entry in
       (status == nil || entry.depositStatus == status)
         && (transaction == nil || TransactionID.normalised(entry.transaction) == transaction)
     } write: { entry, json in
@@ -58,23 +58,23 @@ struct FundsHistory: Sendable {
   }
 
   static func withdrawals(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
-    -> Draft
+    -> HandlerResult
   {
     try FundsHistory(parameters, caller).withdrawals()
   }
 
-  private func withdrawals() -> Draft {
-    answer(deposits: false) { entry in
+  private func withdrawals() -> HandlerResult {
+    respond(deposits: false) { entry in
       (status == nil || entry.withdrawalStatus == status) && (ids.isEmpty || ids.contains(entry.id))
     } write: { entry, json in
       Self.withdrawal(entry, name, into: &json)
     }
   }
 
-  private func answer(
+  private func respond(
     deposits: Bool, where isWanted: @escaping @Sendable (FundsEntry) -> Bool,
     write: @escaping @Sendable (FundsEntry, inout JSONWriter) -> Void
-  ) -> Draft {
+  ) -> HandlerResult {
     .read(linearizable: true) { model in
       let found = try entries(model, deposits: deposits, where: isWanted)
         .dropFirst(offset).prefix(limit)

@@ -15,13 +15,13 @@ enum HistoryQueries {
   /// `before=next` for the next page.
   static func orders(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let filter = try filter(parameters, catalog)
     let status = try word("status", parameters) { OrderStatus(text: $0) }
     let (account, unit) = (caller.account.id, parameters.timeUnit)
     return .read(linearizable: true) { model in
       let page = try model.orders(account, filter, status: status)
-      return answer("orders", page, size: 640) { order, json in
+      return respond("orders", page, size: 640) { order, json in
         guard let symbol = model.catalog.symbol(order.symbol) else { return }
         OrderJSON(symbol, model.catalog, unit).queried(order, into: &json)
       }
@@ -31,12 +31,12 @@ enum HistoryQueries {
   /// Returns `{trades, next}`, paged like `orders`.
   static func trades(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let filter = try filter(parameters, catalog)
     let (account, unit) = (caller.account.id, parameters.timeUnit)
     return .read(linearizable: true) { model in
       let page = try model.trades(account, filter)
-      return answer("trades", page, size: 320) { trade, json in
+      return respond("trades", page, size: 320) { trade, json in
         guard let symbol = model.catalog.symbol(trade.symbol) else { return }
         let asset = model.catalog.asset(trade.commissionAsset)
         OrderJSON(symbol, model.catalog, unit).trade(trade, commissionAsset: asset, into: &json)
@@ -44,7 +44,7 @@ enum HistoryQueries {
     }
   }
 
-  private static func answer<Value>(
+  private static func respond<Value>(
     _ name: StaticString, _ page: HistoryPage<Value>, size: Int,
     _ write: (Value, inout JSONWriter) -> Void
   ) -> Response {
@@ -71,8 +71,8 @@ enum HistoryQueries {
     filter.before = try word("before", parameters) { HistoryPosition(text: $0) }
     if let end = MarketRoutes.inclusive(try parameters.time("endTime")) {
       guard end >= filter.start else { throw .invalid("endTime") }
-      let place = HistoryPosition(time: end + 1)
-      filter.before = min(filter.before ?? place, place)
+      let position = HistoryPosition(time: end + 1)
+      filter.before = min(filter.before ?? position, position)
     }
     return filter
   }

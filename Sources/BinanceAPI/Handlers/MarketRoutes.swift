@@ -13,10 +13,10 @@ import Schema
 enum MarketRoutes {
   /// Returns a read that converts failures into an error response.
   static func read(
-    _ answer: @escaping @Sendable (ReadModel) throws -> Response
+    _ response: @escaping @Sendable (ReadModel) throws -> Response
   ) -> Action {
     .read(linearizable: false) { model in
-      do { return try answer(model) } catch { return .error(.unexpected) }
+      do { return try response(model) } catch { return .error(.unexpected) }
     }
   }
 

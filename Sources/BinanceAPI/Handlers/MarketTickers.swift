@@ -23,7 +23,7 @@ enum MarketTickers {
     let isMini = try isMini(parameters)
     let unit = parameters.timeUnit
     let now = parameters.now
-    return answer(selection, capacity: 640) { symbol, model, json in
+    return respond(selection, capacity: 640) { symbol, model, json in
       guard let ticker = model.ticker24(symbol.id, now: now) else { return }
       json.object { ticker.write(symbol, model.catalog, isMini ? .mini : .full, unit, into: &$0) }
     }
@@ -37,7 +37,7 @@ enum MarketTickers {
     }
   }
 
-  // MARK: Other spans of time
+  // MARK: Other windows
 
   /// Returns statistics for the last `windowSize`, starting on a whole minute.
   static func window(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
@@ -72,13 +72,13 @@ enum MarketTickers {
     let selection = try select(parameters, catalog)
     switch selection {
     case .all: throw .missing("symbol", or: "symbols")
-    case .some(let symbols, _) where symbols.count > 100: throw .tooGreat("symbols", most: 100)
+    case .some(let symbols, _) where symbols.count > 100: throw .tooLargeValue("symbols", most: 100)
     default: break
     }
     let fields: TickerStatistics.Fields = try isMini(parameters) ? .mini : .span
     let unit = parameters.timeUnit
     let now = parameters.now
-    return answer(selection, capacity: 480) { symbol, model, json in
+    return respond(selection, capacity: 480) { symbol, model, json in
       guard var ticker = try model.statistics(symbol.id, since: since, now: now) else { return }
       if let end { ticker.closeTime = end }
       json.object { ticker.write(symbol, model.catalog, fields, unit, into: &$0) }
@@ -86,7 +86,7 @@ enum MarketTickers {
   }
 
   static func prices(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
-    answer(try select(parameters, catalog), capacity: 64) { symbol, model, json in
+    respond(try select(parameters, catalog), capacity: 64) { symbol, model, json in
       let quote = model.catalog.quoteScale(symbol)
       json.object {
         $0.field("symbol", symbol.name)
@@ -96,7 +96,7 @@ enum MarketTickers {
   }
 
   static func books(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
-    answer(try select(parameters, catalog), capacity: 160) { symbol, model, json in
+    respond(try select(parameters, catalog), capacity: 160) { symbol, model, json in
       guard let top = model.bookTicker(symbol.id) else { return }
       let base = model.catalog.baseScale(symbol)
       let quote = model.catalog.quoteScale(symbol)
@@ -123,7 +123,7 @@ enum MarketTickers {
     return .some(symbols, status)
   }
 
-  private static func answer(
+  private static func respond(
     _ selection: Selection, capacity: Int,
     _ write: @escaping @Sendable (SymbolInfo, ReadModel, inout JSONWriter) throws -> Void
   ) -> Action {

@@ -14,27 +14,27 @@ import Support
 enum OrderChanges {
   static func replace(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let replace = try CommandBuilder(parameters, catalog, account: caller.account.id)
       .cancelReplace()
     let new = replace.newOrder
-    let answer = ReplaceResponse(
+    let result = ReplaceResponse(
       orders: OrderJSON(new.symbol, catalog, parameters.timeUnit), response: new.responseType,
       group: caller.account.tradeGroup, assets: CommissionAssets(catalog), placing: new.kind,
       mode: replace.mode, limits: caller.account.limits, now: parameters.now)
-    return .write(replace.command, asked: .cancelReplace) { reply in
+    return .write(replace.command, kind: .cancelReplace) { reply in
       guard case .replaced(let replaced) = reply else { return nil }
-      return answer.render(replaced)
+      return result.render(replaced)
     }
   }
 
   static func amend(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let amend = try CommandBuilder(parameters, catalog, account: caller.account.id).amendOrder()
     let unit = parameters.timeUnit
     let orders = OrderJSON(amend.symbol, catalog, unit)
-    return .write(amend.command, asked: .amendment) { reply in
+    return .write(amend.command, kind: .amendment) { reply in
       guard case .amended(let amended) = reply else { return nil }
       let amendment = amended.amendment
       var response = Response.json(capacity: 1024) {
@@ -61,7 +61,7 @@ private struct ReplaceResponse: Sendable {
   let response: ResponseType
   let group: TradeGroupID
   let assets: CommissionAssets
-  let placing: Asked
+  let placing: RequestKind
   let mode: ReplaceMode
   let limits: OrderLimits
   let now: Int64
@@ -71,7 +71,7 @@ private struct ReplaceResponse: Sendable {
     let cancelError = cancelError(replaced.cancel)
     let orderError = orderError(replaced.order)
     if cancelError == nil, orderError == nil, case .placed(let placed) = replaced.order {
-      halves(replaced, cancelError, orderError, into: &json)
+      writeResults(replaced, cancelError, orderError, into: &json)
       var response = Response(body: json.bytes)
       response.counts = placed.counts
       return response
@@ -85,7 +85,7 @@ private struct ReplaceResponse: Sendable {
         isPartial
           ? "Order cancel-replace partially failed." : "Order cancel-replace failed.")
       $0.key("data")
-      halves(replaced, cancelError, orderError, into: &$0)
+      writeResults(replaced, cancelError, orderError, into: &$0)
     }
     var response = Response(status: status.number, body: json.bytes)
     if case .placed(let placed) = replaced.order { response.counts = placed.counts }
@@ -105,7 +105,7 @@ private struct ReplaceResponse: Sendable {
     return (isStopped ? 429 : 409, true)
   }
 
-  private func halves(
+  private func writeResults(
     _ replaced: Replaced, _ cancelError: APIError?, _ orderError: APIError?,
     into json: inout JSONWriter
   ) {
@@ -144,11 +144,11 @@ private struct ReplaceResponse: Sendable {
 
   private func cancelError(_ cancel: ReplaceCancel) -> APIError? {
     guard case .failed(let reason) = cancel else { return nil }
-    return ErrorCode.error(reason, asked: .cancel, limits: limits, stamp: now)
+    return ErrorCode.error(reason, kind: .cancel, limits: limits, stamp: now)
   }
 
   private func orderError(_ order: ReplaceOrder) -> APIError? {
     guard case .failed(let reason) = order else { return nil }
-    return ErrorCode.error(reason, asked: placing, limits: limits, stamp: now)
+    return ErrorCode.error(reason, kind: placing, limits: limits, stamp: now)
   }
 }

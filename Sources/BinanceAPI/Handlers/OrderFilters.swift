@@ -14,7 +14,7 @@ enum OrderFilters {
   ) throws(Rejection) {
     guard symbol.status == .trading else { throw .marketClosed }
     let filters = symbol.filters
-    try special(order, filters)
+    try conditionalTerms(order, filters)
     if order.type.hasLimitPrice {
       if order.conditional.peg != .none, order.price == 0 {
         try lot(order.quantity, filters)
@@ -30,7 +30,7 @@ enum OrderFilters {
   }
 
   /// Checks the stop price, trailing delta, iceberg quantity and peg.
-  private static func special(
+  private static func conditionalTerms(
     _ order: PlaceOrder, _ filters: SymbolFilters
   ) throws(Rejection) {
     let terms = order.conditional
@@ -43,16 +43,16 @@ enum OrderFilters {
     if terms.icebergQuantity > 0 {
       guard terms.icebergQuantity <= order.quantity else { throw .icebergExceedsQuantity }
       try lot(terms.icebergQuantity, filters)
-      let most = SymbolFiltersJSON.bound(
+      let maximum = SymbolFiltersJSON.bound(
         filters.rules.icebergParts, SymbolFiltersJSON.icebergPartsMax)
-      guard (order.quantity - 1) / terms.icebergQuantity < Int64(most) else {
+      guard (order.quantity - 1) / terms.icebergQuantity < Int64(maximum) else {
         throw .filterIcebergParts
       }
     }
     if terms.stopPrice > 0 {
       guard
         fits(
-          terms.stopPrice, least: filters.minPrice, most: filters.maxPrice,
+          terms.stopPrice, minimum: filters.minPrice, maximum: filters.maxPrice,
           step: filters.tickSize)
       else { throw .filterPrice }
     }
@@ -63,10 +63,11 @@ enum OrderFilters {
     _ order: PlaceOrder, _ bounds: TrailingBounds
   ) throws(Rejection) {
     let isAbove = order.type.isStopLoss == (order.side == .buy)
-    let least = isAbove ? bounds.minAbove : bounds.minBelow
-    let most = isAbove ? bounds.maxAbove : bounds.maxBelow
+    let minimum = isAbove ? bounds.minAbove : bounds.minBelow
+    let maximum = isAbove ? bounds.maxAbove : bounds.maxBelow
     let delta = order.conditional.trailingDelta
-    guard delta <= SymbolFiltersJSON.trailingDeltaMax, delta >= least, most == 0 || delta <= most
+    guard delta <= SymbolFiltersJSON.trailingDeltaMax, delta >= minimum,
+      maximum == 0 || delta <= maximum
     else {
       throw .filterTrailingDelta
     }
@@ -76,7 +77,8 @@ enum OrderFilters {
     _ order: PlaceOrder, _ filters: SymbolFilters, baseScale: Int
   ) throws(Rejection) {
     guard
-      fits(order.price, least: filters.minPrice, most: filters.maxPrice, step: filters.tickSize)
+      fits(
+        order.price, minimum: filters.minPrice, maximum: filters.maxPrice, step: filters.tickSize)
     else { throw .filterPrice }
     try lot(order.quantity, filters)
     let unit = (0..<baseScale).reduce(into: Int64(1)) { unit, _ in unit *= 10 }
@@ -103,7 +105,7 @@ enum OrderFilters {
     try lot(order.quantity, filters)
     guard
       fits(
-        order.quantity, least: filters.marketMinQuantity, most: filters.marketMaxQuantity,
+        order.quantity, minimum: filters.marketMinQuantity, maximum: filters.marketMaxQuantity,
         step: filters.marketStepSize)
     else { throw .filterMarketLotSize }
     guard order.quantity <= Amounts.amountMax else { throw .quantityTooLarge }
@@ -112,13 +114,14 @@ enum OrderFilters {
   private static func lot(_ quantity: Int64, _ filters: SymbolFilters) throws(Rejection) {
     guard
       fits(
-        quantity, least: filters.minQuantity, most: filters.maxQuantity, step: filters.stepSize)
+        quantity, minimum: filters.minQuantity, maximum: filters.maxQuantity, step: filters.stepSize
+      )
     else { throw .filterLotSize }
   }
 
   /// A bound or step of 0 is disabled.
-  private static func fits(_ value: Int64, least: Int64, most: Int64, step: Int64) -> Bool {
-    value > 0 && value >= least && (most == 0 || value <= most)
+  private static func fits(_ value: Int64, minimum: Int64, maximum: Int64, step: Int64) -> Bool {
+    value > 0 && value >= minimum && (maximum == 0 || value <= maximum)
       && (step == 0 || value.isMultiple(of: step))
   }
 }

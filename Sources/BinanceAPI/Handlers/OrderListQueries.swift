@@ -11,7 +11,7 @@ import Support
 enum OrderListQueries {
   static func list(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let account = caller.account.id
     let name = try OrderListReference(parameters, clientID: "origClientOrderId")
     let unit = parameters.timeUnit
@@ -31,19 +31,20 @@ enum OrderListQueries {
     }
   }
 
-  static func open(_ parameters: Parameters, _: Catalog, _ caller: Caller) -> Draft {
+  static func open(_ parameters: Parameters, _: Catalog, _ caller: Caller) -> HandlerResult {
     let account = caller.account.id
     let unit = parameters.timeUnit
     return .read(linearizable: true) { model in
       let lists = try model.openOrderLists(account, limit: OrderQueries.openOrdersMax + 1)
       guard lists.count <= OrderQueries.openOrdersMax else { return .error(.tooManyOpenOrders) }
-      var response = try answer(lists, model, unit)
-      response.weight = Weight.owed(items: lists.count)
+      var response = try respond(lists, model, unit)
+      response.weight = Weight.surcharge(items: lists.count)
       return response
     }
   }
 
-  static func all(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError) -> Draft
+  static func all(_ parameters: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
+    -> HandlerResult
   {
     let account = caller.account.id
     let fromID = try parameters.integer("fromId").map { OrderListID($0) }
@@ -54,11 +55,11 @@ enum OrderListQueries {
     return .read(linearizable: true) { model in
       let lists = try model.allOrderLists(
         account, fromID: fromID, start: window.start, end: window.end, limit: limit)
-      return try answer(lists, model, unit)
+      return try respond(lists, model, unit)
     }
   }
 
-  private static func answer(
+  private static func respond(
     _ lists: [OrderListView], _ model: ReadModel, _ unit: TimeUnit
   ) throws -> Response {
     let lists = try lists.map { try stopFirst($0, model) }
@@ -82,7 +83,7 @@ enum OrderListQueries {
 
   static func preventedMatches(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let symbol = try parameters.symbol(catalog)
     let account = caller.account.id
     let id = try parameters.integer("preventedMatchId").map { PreventedMatchID($0) }
@@ -131,7 +132,7 @@ enum OrderListQueries {
 
   static func amendments(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let symbol = try parameters.symbol(catalog)
     let account = caller.account.id
     guard let id = try parameters.integer("orderId") else { throw .missing("orderId") }

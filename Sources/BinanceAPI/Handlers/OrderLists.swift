@@ -18,18 +18,18 @@ enum OrderLists {
 
   static func placeLegacyOCO(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let builder = CommandBuilder(parameters, catalog, account: caller.account.id)
     return write(try builder.placeLegacyOCO(), parameters, catalog)
   }
 
   private static func write(_ new: NewOrderList, _ parameters: Parameters, _ catalog: Catalog)
-    -> Draft
+    -> HandlerResult
   {
     let json = OrderListJSON(new.symbol, catalog, parameters.timeUnit)
     let assets = CommissionAssets(catalog)
     let responseType = new.responseType
-    return .write(new.command, asked: .list(new.list.kind)) { reply in
+    return .write(new.command, kind: .list(new.list.kind)) { reply in
       guard case .listPlaced(let placed) = reply else { return nil }
       var response = Response.json(capacity: 2048 + 160 * placed.fills.count) {
         json.placed(placed, responseType, commissionAsset: assets.find, into: &$0)
@@ -41,11 +41,11 @@ enum OrderLists {
 
   static func cancel(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let cancel = try CommandBuilder(parameters, catalog, account: caller.account.id)
       .cancelOrderList()
     let json = OrderListJSON(cancel.symbol, catalog, parameters.timeUnit)
-    return .write(cancel.command, asked: .cancel) { reply in
+    return .write(cancel.command, kind: .cancel) { reply in
       guard case .cancelledList(let cancelled) = reply else { return nil }
       return .json(capacity: 2048) {
         json.cancelled(cancelled.list, cancelled.orders, into: &$0)

@@ -15,7 +15,7 @@ enum OrderQueries {
 
   static func order(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let symbol = try parameters.symbol(catalog)
     let account = caller.account.id
     let name = try OrderReference(parameters)
@@ -37,7 +37,7 @@ enum OrderQueries {
 
   static func openOrders(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let symbol = try parameters.symbolIfSent(catalog)
     let account = caller.account.id
     let unit = parameters.timeUnit
@@ -53,14 +53,14 @@ enum OrderQueries {
           }
         }
       }
-      response.weight = Weight.owed(items: orders.count)
+      response.weight = Weight.surcharge(items: orders.count)
       return response
     }
   }
 
   static func allOrders(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let symbol = try parameters.symbol(catalog)
     let account = caller.account.id
     let fromID = try parameters.integer("orderId").map { OrderID($0) }
@@ -78,7 +78,7 @@ enum OrderQueries {
 
   static func trades(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let symbol = try parameters.symbol(catalog)
     let account = caller.account.id
     let orderID = try parameters.integer("orderId").map { OrderID($0) }

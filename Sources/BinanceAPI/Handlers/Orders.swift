@@ -1,6 +1,6 @@
 // Orders: the endpoints that place, test and cancel orders.
 //
-// Not here: building the commands (CommandBuilder), responses (OrderJSON), error handling (CallFrame).
+// Not here: building the commands (CommandBuilder), responses (OrderJSON), error handling (RequestPipeline).
 
 import Gateway
 import Market
@@ -11,13 +11,13 @@ import Support
 enum Orders {
   static func place(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let new = try CommandBuilder(parameters, catalog, account: caller.account.id).placeOrder()
     let json = OrderJSON(new.symbol, catalog, parameters.timeUnit)
     let assets = CommissionAssets(catalog)
     let group = caller.account.tradeGroup
     let responseType = new.responseType
-    return .write(new.command, asked: new.kind) { reply in
+    return .write(new.command, kind: new.kind) { reply in
       guard case .placed(let placed) = reply else { return nil }
       var writer = JSONWriter(capacity: 512 + 160 * placed.fills.count)
       json.placed(
@@ -30,13 +30,13 @@ enum Orders {
 
   static func test(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let new = try CommandBuilder(parameters, catalog, account: caller.account.id).placeOrder()
     do throws(Rejection) {
       try OrderFilters.check(
         new.order, new.symbol, baseScale: catalog.baseScale(new.symbol))
     } catch {
-      throw ErrorCode.error(error, asked: new.kind)
+      throw ErrorCode.error(error, kind: new.kind)
     }
     guard try parameters.flag("computeCommissionRates") == true else { return .constant("{}") }
     let terms = catalog.commission(caller.account.id, new.symbol)
@@ -55,10 +55,10 @@ enum Orders {
 
   static func cancel(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let cancel = try CommandBuilder(parameters, catalog, account: caller.account.id).cancelOrder()
     let json = OrderJSON(cancel.symbol, catalog, parameters.timeUnit)
-    return .write(cancel.command, asked: .cancel) { reply in
+    return .write(cancel.command, kind: .cancel) { reply in
       switch reply {
       case .cancelled(let cancelled): return .json { json.cancelled(cancelled, into: &$0) }
       case .cancelledList(let cancelled):
@@ -72,11 +72,11 @@ enum Orders {
 
   static func cancelAll(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let cancel = try CommandBuilder(parameters, catalog, account: caller.account.id)
       .cancelAllOrders()
     let json = OrderJSON(cancel.symbol, catalog, parameters.timeUnit)
-    return .write(cancel.command, asked: .cancel) { reply in
+    return .write(cancel.command, kind: .cancel) { reply in
       guard case .cancelledAll(let all, let lists) = reply else { return nil }
       return .json(capacity: 16 + 512 * all.count) {
         $0.array { write(all, lists, json, into: &$0) }
@@ -85,11 +85,11 @@ enum Orders {
   }
 
   /// Sets the dead man's switch. The response follows Binance Futures.
-  static func countDown(
+  static func setCountdown(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let change = try CommandBuilder(parameters, catalog, account: caller.account.id).setCountdown()
-    return .write(change.command, asked: .setting) { reply in
+    return .write(change.command, kind: .setting) { reply in
       guard case .done = reply else { return nil }
       return .json {
         $0.object {
@@ -129,8 +129,8 @@ struct CommissionAssets: Sendable {
 
   /// O(1) while assets are listed by id, as the catalog does.
   func find(_ id: AssetID) -> AssetInfo? {
-    let place = Int(id.value) - 1
-    if assets.indices.contains(place), assets[place].id == id { return assets[place] }
+    let index = Int(id.value) - 1
+    if assets.indices.contains(index), assets[index].id == id { return assets[index] }
     return assets.first { $0.id == id }
   }
 }

@@ -14,7 +14,7 @@ enum SAPI {
   /// no layers or sides, and clients must not underestimate fees.
   static func tradeFees(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let wanted = try parameters.symbolIfSent(catalog)
     let account = caller.account.id
     return .read(linearizable: true) { model in
@@ -36,7 +36,7 @@ enum SAPI {
     }
   }
 
-  static func restrictions(_: Parameters, _: Catalog, _ caller: Caller) -> Draft {
+  static func restrictions(_: Parameters, _: Catalog, _ caller: Caller) -> HandlerResult {
     let key = caller.key
     return .respond(
       .json {
@@ -59,10 +59,10 @@ enum SAPI {
       })
   }
 
-  // MARK: The discount asset
+  // MARK: Discount asset
 
   /// Whether the account pays in the discount asset where it can.
-  static func discount(_: Parameters, _: Catalog, _ caller: Caller) -> Draft {
+  static func discount(_: Parameters, _: Catalog, _ caller: Caller) -> HandlerResult {
     let account = caller.account
     return .read(linearizable: true) { model in
       switches(model.catalog.directory.account(account.id)?.usesDiscount ?? account.usesDiscount)
@@ -72,7 +72,7 @@ enum SAPI {
   /// Sets Binance's "BNB burn" flag. Castle charges no interest, so `interestBNBBurn` must be
   /// false.
   static func setDiscount(_ parameters: Parameters, _ catalog: Catalog, _ caller: Caller)
-    throws(APIError) -> Draft
+    throws(APIError) -> HandlerResult
   {
     let isUsed = try parameters.flag("spotBNBBurn")
     let interest = try parameters.flag("interestBNBBurn")
@@ -82,7 +82,7 @@ enum SAPI {
       return discount(parameters, catalog, caller)
     }
     let command = SetAccountDiscount(account: caller.account.id, isUsed: isUsed)
-    return .write(.setAccountDiscount(command), asked: .setting) { reply in
+    return .write(.setAccountDiscount(command), kind: .setting) { reply in
       guard case .done = reply else { return nil }
       return switches(isUsed)
     }
@@ -97,13 +97,13 @@ enum SAPI {
     }
   }
 
-  static func accountStatus(_: Parameters, _ catalog: Catalog, _ caller: Caller) -> Draft {
+  static func accountStatus(_: Parameters, _ catalog: Catalog, _ caller: Caller) -> HandlerResult {
     let owner = catalog.directory.owner(of: caller.account.id)
     return owner.map { $0.state == .active } ?? true
       ? .constant("{\"data\":\"Normal\"}") : .constant("{\"data\":\"Locked\"}")
   }
 
-  static func tradingStatus(_ parameters: Parameters, _: Catalog, _: Caller) -> Draft {
+  static func tradingStatus(_ parameters: Parameters, _: Catalog, _: Caller) -> HandlerResult {
     .respond(
       .json {
         $0.object {
@@ -120,5 +120,5 @@ enum SAPI {
   }
 
   /// Serves the lists that are always empty, such as the funding wallet.
-  static func emptyList(_: Parameters, _: Catalog, _: Caller) -> Draft { .constant("[]") }
+  static func emptyList(_: Parameters, _: Catalog, _: Caller) -> HandlerResult { .constant("[]") }
 }

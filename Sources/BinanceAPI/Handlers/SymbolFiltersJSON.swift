@@ -2,7 +2,7 @@
 //
 // Invariant: every enforced limit is shown. The engine's built-in limits apply unless the operator
 // sets tighter ones. Disabled filters without a built-in limit are omitted.
-// Not here: PRICE_FILTER, LOT_SIZE, NOTIONAL (General).
+// Not here: PRICE_FILTER, LOT_SIZE, NOTIONAL (GeneralEndpoints).
 
 import Schema
 import Support

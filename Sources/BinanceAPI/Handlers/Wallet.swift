@@ -12,7 +12,7 @@ enum Wallet {
   /// Returns the account's non-zero balances, optionally for one asset.
   static func assets(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let wanted = try asset("asset", parameters, catalog)
     let isValued = try parameters.flag("needBtcValuation") ?? false
     let account = caller.account.id
@@ -45,9 +45,9 @@ enum Wallet {
   }
 
   /// Returns the account's total value at last prices, in `quoteAsset` (default BTC).
-  static func worth(
+  static func balance(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let unit = try asset("quoteAsset", parameters, catalog) ?? catalog.asset(named: "BTC")
     let account = caller.account.id
     return .read(linearizable: true) { model in
@@ -77,7 +77,7 @@ enum Wallet {
   /// disabled if no user owns the account.
   static func details(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
-  ) throws(APIError) -> Draft {
+  ) throws(APIError) -> HandlerResult {
     let wanted = try asset("asset", parameters, catalog)
     let isCustomer = catalog.directory.owner(of: caller.account.id) != nil
     return .respond(

@@ -71,7 +71,7 @@ enum OpenAPIDocument {
         if isSigned { for name in ["timestamp", "recvWindow"] { shared(name, into: &json) } }
       }
       json.key("responses")
-      json.object { answers(of: operation.endpoint, into: &$0) }
+      json.object { writeResponses(of: operation.endpoint, into: &$0) }
     }
   }
 
@@ -82,7 +82,9 @@ enum OpenAPIDocument {
   }
 
   private static func description(of operation: Operation) -> String {
-    if operation.endpoint.answer == nil { return "A Binance endpoint that is not supported." }
+    if operation.endpoint.responseSchema == nil {
+      return "A Binance endpoint that is not supported."
+    }
     if operation.endpoint == .cancelReplace {
       return
         "Requires an API key with trade permission, and a signature. With cancelReplaceMode ALL_OR_NOTHING, "
@@ -114,12 +116,12 @@ enum OpenAPIDocument {
     json.object { $0.field("$ref", "#/components/parameters/\(name)") }
   }
 
-  private static func answers(of endpoint: Endpoint, into json: inout JSONWriter) {
-    if let answer = endpoint.answer {
+  private static func writeResponses(of endpoint: Endpoint, into json: inout JSONWriter) {
+    if let responseSchema = endpoint.responseSchema {
       json.key("200")
       json.object {
         $0.field("description", "Success.")
-        content(answer, into: &$0)
+        content(responseSchema, into: &$0)
       }
     }
     for (status, name) in [("4XX", "Refused"), ("5XX", "Failed")] {
@@ -161,8 +163,8 @@ enum OpenAPIDocument {
     }
     json.key("responses")
     json.object {
-      refusal("Refused", "The request was rejected.", into: &$0)
-      refusal(
+      writeError("Refused", "The request was rejected.", into: &$0)
+      writeError(
         "Failed", "The request failed. With code -1007, it may still have been executed.", into: &$0
       )
     }
@@ -176,11 +178,11 @@ enum OpenAPIDocument {
   }
 
   private static func scheme(
-    _ place: String, _ name: String, _ text: String, into json: inout JSONWriter
+    _ location: String, _ name: String, _ text: String, into json: inout JSONWriter
   ) {
     json.object {
       $0.field("type", "apiKey")
-      $0.field("in", place)
+      $0.field("in", location)
       $0.field("name", name)
       $0.field("description", text)
     }
@@ -200,7 +202,7 @@ enum OpenAPIDocument {
     }
   }
 
-  private static func refusal(
+  private static func writeError(
     _ name: StaticString, _ text: String, into json: inout JSONWriter
   ) {
     json.key(name)

@@ -2,7 +2,7 @@
 //
 // The legs of order lists use a single order's parameter names with a prefix, so the suffix
 // determines the schema. The endpoint resolves ambiguous names.
-// Not here: parsing (Frame/Parameters and the handlers).
+// Not here: parsing (Parameters and the handlers).
 
 import Market
 import Schema

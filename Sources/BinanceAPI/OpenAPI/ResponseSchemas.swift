@@ -7,16 +7,16 @@ import Gateway
 
 extension Endpoint {
   /// The response schema; `nil` if the endpoint is not served over REST.
-  var answer: JSONSchema? {
+  var responseSchema: JSONSchema? {
     switch self {
     case .unsupported, .retired, .session, .userStream: nil
-    default: openAnswer ?? orderAnswer ?? accountAnswer ?? walletAnswer
+    default: publicResponse ?? orderResponse ?? accountResponse ?? walletResponse
     }
   }
 
-  // MARK: Everybody's
+  // MARK: Public endpoints
 
-  private var openAnswer: JSONSchema? {
+  private var publicResponse: JSONSchema? {
     switch self {
     case .ping, .endListening, .extendListening: .object([:])
     case .startListening: .object(["listenKey": .text])
@@ -30,11 +30,11 @@ extension Endpoint {
     case .systemStatus: .object(["status": .integer(), "msg": .text])
     case .noSymbols: .object(["symbols": .list(.shared("Symbol"))])
     case .marginPairs, .delistSchedule: .list(.object([:]))
-    default: marketAnswer
+    default: marketResponse
     }
   }
 
-  private var marketAnswer: JSONSchema? {
+  private var marketResponse: JSONSchema? {
     switch self {
     case .depth:
       .object([
@@ -69,7 +69,7 @@ extension Endpoint {
 
   // MARK: Orders
 
-  private var orderAnswer: JSONSchema? {
+  private var orderResponse: JSONSchema? {
     switch self {
     case .newOrder: .shared("PlacedOrder")
     case .testOrder:
@@ -90,7 +90,7 @@ extension Endpoint {
         "transactTime": .integer(), "executionId": .integer(),
         "amendedOrder": .shared("AmendedOrder"), "listStatus?": .shared("ListStatus"),
       ])
-    case .newOCO, .newOTO, .newOTOCO, .newOPO, .newOPOCO, .oldOCO, .cancelOrderList:
+    case .newOCO, .newOTO, .newOTOCO, .newOPO, .newOPOCO, .legacyOCO, .cancelOrderList:
       .shared("OrderListReport")
     case .queryOrderList: .shared("OrderList")
     case .openOrderLists, .allOrderLists: .list(.shared("OrderList"))
@@ -109,7 +109,7 @@ extension Endpoint {
 
   // MARK: Accounts
 
-  private var accountAnswer: JSONSchema? {
+  private var accountResponse: JSONSchema? {
     switch self {
     case .account: .shared("Account")
     case .accountCommission:
@@ -147,7 +147,7 @@ extension Endpoint {
     }
   }
 
-  private var walletAnswer: JSONSchema? {
+  private var walletResponse: JSONSchema? {
     switch self {
     case .allCoins:
       .list(

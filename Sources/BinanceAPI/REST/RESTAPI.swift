@@ -1,6 +1,6 @@
 // RESTAPI: converts HTTP requests into calls, and their results into HTTP responses.
 //
-// Not here: common checks (Frame/CallFrame), endpoints (Handlers), sockets (Node).
+// Not here: common checks (RequestPipeline), endpoints (Handlers), sockets (Node).
 
 import Gateway
 import Market
@@ -8,13 +8,13 @@ import Market
 /// The REST API. Stateless and safe to share.
 public struct RESTAPI: Sendable {
   private let routes = RouteTable.router
-  private let frame: CallFrame
+  private let pipeline: RequestPipeline
   /// `nil` if logins are disabled.
-  private let door: CookieAuthenticator?
+  private let cookies: CookieAuthenticator?
 
   public init(settings: GatewaySettings = GatewaySettings()) {
-    frame = CallFrame(settings: settings)
-    door = CookieAuthenticator(settings)
+    pipeline = RequestPipeline(settings: settings)
+    cookies = CookieAuthenticator(settings)
   }
 
   /// Returns whether the path has a route, for any method.
@@ -40,9 +40,9 @@ public struct RESTAPI: Sendable {
       } catch {
         return .respond(.error(error))
       }
-      return .respond(CrossOrigin.permission)
+      return .respond(CrossOrigin.preflight)
     }
-    var action = frame.action(
+    var action = pipeline.action(
       from: request.address, at: time, catalog: catalog, secrets: secrets, limiter: &limiter,
       isRetry: isRetry
     ) { () throws(APIError) in try call(request, match, time) }
@@ -54,7 +54,7 @@ public struct RESTAPI: Sendable {
       response.headers.append(("Allow", methods.joined(separator: ", ")))
       action = .respond(response)
     }
-    return isOpen ? CrossOrigin.readable(action) : action
+    return isOpen ? CrossOrigin.allowingAnyOrigin(action) : action
   }
 
   /// Returns whether the path is public and readable from any origin. Such paths support only GET.
@@ -77,7 +77,7 @@ public struct RESTAPI: Sendable {
     var parameters = try Parameters(
       query: request.query, body: request.method == "GET" ? [] : request.body,
       timeUnit: try TimeUnit(named: request.timeUnit), now: time)
-    parameters.takesAnyCase = request.path.hasPrefix(HTTPRequest.castlePrefix)
+    parameters.ignoresSymbolCase = request.path.hasPrefix(HTTPRequest.castlePrefix)
     return Call(
       operation: route.operation, method: route.method, name: route.path, parameters: parameters,
       apiKey: request.apiKey,
@@ -88,21 +88,21 @@ public struct RESTAPI: Sendable {
   private func credential(
     _ request: HTTPRequest, _ operation: Operation
   ) throws(APIError) -> RequestCredential {
-    if operation.security == .none { return .nobody }
+    if operation.security == .none { return .anonymous }
     if request.apiKey == nil, let headers = request.browser,
-      let token = try door?.token(request.method, headers)
+      let token = try cookies?.token(request.method, headers)
     {
-      return .person(token, headers.idempotencyKey.map { SignedBytes(request, under: $0) })
+      return .cookie(token, headers.idempotencyKey.map { SignedBytes(request, under: $0) })
     }
     return .signature(SignedBytes(query: request.query, body: request.body))
   }
 
   /// Charges the remaining weight and returns the HTTP response. Call it once per response.
   public func finish(
-    _ answer: Response, address: ClientAddress, time: Int64, limiter: inout RateLimiter
+    _ result: Response, address: ClientAddress, time: Int64, limiter: inout RateLimiter
   ) -> HTTPResponse {
-    let used = String(limiter.charge(answer.weight, address.group, at: time))
-    var response = HTTPResponse(answer)
+    let used = String(limiter.charge(result.weight, address.group, at: time))
+    var response = HTTPResponse(result)
     // Clients read either Binance's old header or its current one.
     response.headers.append(("X-MBX-USED-WEIGHT", used))
     response.headers.append(("X-MBX-USED-WEIGHT-1M", used))

@@ -3,23 +3,25 @@
 //
 // The parameters follow Binance's documentation, so real clients are not rejected for unknown
 // parameters.
-// Not here: variable weights (Frame/Weight), endpoint behaviour (Handlers).
+// Not here: variable weights (Weight), endpoint behaviour (Handlers).
 
 import Gateway
 
 /// The routes of the REST API. Paths are absolute.
 enum RouteTable {
-  static let all = [general, market, trading, lists, account, listening, sapi, own, elsewhere]
-    .flatMap { $0 }
+  static let all = [
+    general, market, trading, lists, account, listenKeys, sapi, extensions, unavailable,
+  ]
+  .flatMap { $0 }
 
   static let router = Router(all)
 }
 
 private let general: [Route] = [
   Route("GET", "/api/v3/ping", .ping, .constant("{}")),
-  Route("GET", "/api/v3/time", .time, .open(General.time)),
+  Route("GET", "/api/v3/time", .time, .open(GeneralEndpoints.time)),
   Route(
-    "GET", "/api/v3/exchangeInfo", .exchangeInfo, .open(General.exchangeInfo), weight: 20,
+    "GET", "/api/v3/exchangeInfo", .exchangeInfo, .open(GeneralEndpoints.exchangeInfo), weight: 20,
     ["symbol", "symbols", "permissions", "showPermissionSets", "symbolStatus"]),
 ]
 
@@ -115,7 +117,7 @@ private let lists: [Route] = [
     "POST", "/api/v3/orderList/opoco", .newOPOCO, .trade(OrderLists.place(.opoco)),
     pendingPairParameters),
   Route(
-    "POST", "/api/v3/order/oco", .oldOCO, .trade(OrderLists.placeLegacyOCO),
+    "POST", "/api/v3/order/oco", .legacyOCO, .trade(OrderLists.placeLegacyOCO),
     listParameters + [
       "side", "quantity", "price", "limitClientOrderId", "limitStrategyId", "limitStrategyType",
       "limitIcebergQty", "trailingDelta", "stopClientOrderId", "stopPrice", "stopStrategyId",
@@ -170,7 +172,7 @@ private let account: [Route] = [
 ]
 
 /// Clients from before 2026 use either version of the path.
-private let listening: [Route] = ["/api/v3/userDataStream", "/api/v1/userDataStream"].flatMap {
+private let listenKeys: [Route] = ["/api/v3/userDataStream", "/api/v1/userDataStream"].flatMap {
   [
     Route("POST", $0, .startListening, .key(ListenKeyRoutes.create), weight: 2),
     Route("PUT", $0, .extendListening, .key(ListenKeyRoutes.keepAlive), weight: 2, ["listenKey"]),
@@ -185,7 +187,7 @@ private let historyParameters: [StaticString] = [
 /// Routes outside the trading API. They ignore unknown parameters, because clients send many that
 /// do not apply to spot trading.
 private let sapi: [Route] = [
-  Route("GET", "/sapi/v1/system/status", .systemStatus, .open(General.systemStatus)),
+  Route("GET", "/sapi/v1/system/status", .systemStatus, .open(GeneralEndpoints.systemStatus)),
   Route("GET", "/sapi/v1/capital/config/getall", .allCoins, .userData(Coins.all), weight: 10),
   Route("GET", "/sapi/v1/margin/allPairs", .marginPairs, .constant("[]"), ["symbol"]),
   Route(
@@ -229,7 +231,7 @@ private let sapi: [Route] = [
     "POST", "/sapi/v1/asset/get-funding-asset", .fundingAssets, .userData(SAPI.emptyList),
     ["asset", "needBtcValuation"]),
   Route(
-    "GET", "/sapi/v1/asset/wallet/balance", .walletBalance, .userData(Wallet.worth), weight: 60,
+    "GET", "/sapi/v1/asset/wallet/balance", .walletBalance, .userData(Wallet.balance), weight: 60,
     ["quoteAsset"]),
   Route("GET", "/sapi/v1/asset/assetDetail", .assetDetail, .userData(Wallet.details), ["asset"]),
 ]
@@ -239,11 +241,11 @@ private let pastParameters: [StaticString] = [
 ]
 
 /// Castle's extensions. The countdown uses the name from Binance Futures.
-private let own: [Route] = [
+private let extensions: [Route] = [
   Route(
-    "POST", "/castle/v1/countdownCancelAll", .countdownCancelAll, .trade(Orders.countDown),
+    "POST", "/castle/v1/countdownCancelAll", .countdownCancelAll, .trade(Orders.setCountdown),
     ["symbol", "countdownTime"]),
-  Route("GET", "/castle/v1/openapi.json", .openAPI, .open(General.openAPI)),
+  Route("GET", "/castle/v1/openapi.json", .openAPI, .open(GeneralEndpoints.openAPI)),
   Route(
     "GET", "/castle/v1/orders", .pastOrders, .userData(HistoryQueries.orders), weight: 20,
     pastParameters + ["status"]),
@@ -256,7 +258,7 @@ private func unsupported(_ method: String, _ paths: [String]) -> [Route] {
   paths.map { Route(method, $0, .unsupported, .unsupported) }
 }
 
-private let elsewhere: [Route] =
+private let unavailable: [Route] =
   [
     Route("GET", "/fapi/v1/exchangeInfo", .noSymbols, .constant(#"{"symbols":[]}"#)),
     Route("GET", "/dapi/v1/exchangeInfo", .noSymbols, .constant(#"{"symbols":[]}"#)),

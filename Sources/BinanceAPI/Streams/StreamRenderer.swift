@@ -44,7 +44,7 @@ public struct StreamRenderer: Sendable {
   private var names: [SymbolID: String] = [:]
   private var seconds = DepthSeconds()
   /// The timestamp up to which the all-market streams have been published.
-  private var told: Int64 = 0
+  private var publishedUntil: Int64 = 0
 
   public init() {}
 
@@ -59,10 +59,10 @@ public struct StreamRenderer: Sendable {
     var start: Int64?
     var end: Int64 = 0
     for update in updates {
-      tell(update, nil, interest, model, deliver)
+      publish(update, nil, interest, model, deliver)
       if case .depth(let diff) = update { seconds.add(diff) }
       guard case .timePassed(let from, let to) = update else { continue }
-      tellSeconds(from: from, to: to, interest, model, deliver)
+      publishSeconds(from: from, to: to, interest, model, deliver)
       guard to / Self.second > from / Self.second else { continue }
       closeCandles(from: from, to: to, interest, model, deliver)
       start = start ?? from
@@ -70,14 +70,14 @@ public struct StreamRenderer: Sendable {
     }
     guard let start else { return }
     // A second spans many batches. Include all of its trades that are not yet published.
-    let since = max(told, Interval.second1.start(of: start) - 1)
-    told = model.stamp
-    tellPresent(from: start, to: end, since: since, interest, model, deliver)
+    let since = max(publishedUntil, Interval.second1.start(of: start) - 1)
+    publishedUntil = model.stamp
+    publishCurrent(from: start, to: end, since: since, interest, model, deliver)
   }
 
   /// Delivers an update to the one-second depth streams in `phase`, or to the immediate streams if
   /// `phase` is `nil`.
-  private mutating func tell(
+  private mutating func publish(
     _ update: MarketUpdate, _ phase: Int?, _ interest: StreamInterest, _ model: ReadModel,
     _ deliver: (StreamMessage) -> Void
   ) {
@@ -93,7 +93,7 @@ public struct StreamRenderer: Sendable {
   }
 
   /// Publishes the one-second depth diffs that ended between `from` and `to`.
-  private mutating func tellSeconds(
+  private mutating func publishSeconds(
     from: Int64, to: Int64, _ interest: StreamInterest, _ model: ReadModel,
     _ deliver: (StreamMessage) -> Void
   ) {
@@ -104,7 +104,7 @@ public struct StreamRenderer: Sendable {
         guard interest.wanted(name(symbol)).contains(where: { $0.secondPhase == phase }),
           let diff = seconds.diff(of: symbol.id, until: end)
         else { continue }
-        tell(.depth(diff), phase, interest, model, deliver)
+        publish(.depth(diff), phase, interest, model, deliver)
       }
     }
     seconds.forget(upTo: to)
@@ -128,13 +128,15 @@ public struct StreamRenderer: Sendable {
     }
   }
 
-  private func tellPresent(
+  private func publishCurrent(
     from: Int64, to: Int64, since: Int64, _ interest: StreamInterest, _ model: ReadModel,
     _ deliver: (StreamMessage) -> Void
   ) {
     let runsCandles = to / Self.candlePause > from / Self.candlePause
     interest.eachTimed { name, wanted in
-      guard !name.isEmpty else { return tellAll(wanted, since: since, to: to, model, deliver) }
+      guard !name.isEmpty else {
+        return publishAllMarkets(wanted, since: since, to: to, model, deliver)
+      }
       guard let symbol = model.catalog.symbol(named: name.uppercased()) else { return }
       let payload = StreamPayload(symbol, model)
       for item in wanted {
@@ -149,7 +151,7 @@ public struct StreamRenderer: Sendable {
   }
 
   /// Publishes the all-market streams, with the symbols that traded after `since`.
-  private func tellAll(
+  private func publishAllMarkets(
     _ wanted: [StreamInterest.Wanted], since: Int64, to: Int64, _ model: ReadModel,
     _ deliver: (StreamMessage) -> Void
   ) {

@@ -49,7 +49,7 @@ struct StreamRequest {
     do {
       value = try JSONValue.parse(text, depthMax: 8, bytesMax: StreamSession.messageBytesMax)
     } catch {
-      let (line, column) = Self.place(error.offset, in: text)
+      let (line, column) = Self.position(error.offset, in: text)
       throw StreamRejection(
         3, "Invalid JSON: expected value at line \(line) column \(column)", id: null)
     }
@@ -70,19 +70,19 @@ struct StreamRequest {
     }
   }
 
-  func refusal(_ code: Int, _ message: String) -> StreamRejection {
+  func rejection(_ code: Int, _ message: String) -> StreamRejection {
     StreamRejection(code, message, id: id)
   }
 
   /// The stream names in `params`.
   func names() throws(StreamRejection) -> [String] {
     guard let sent else {
-      throw refusal(2, "Invalid request: missing field `params` at line 1 column \(bytes)")
+      throw rejection(2, "Invalid request: missing field `params` at line 1 column \(bytes)")
     }
     var names: [String] = []
     for value in sent {
       guard let name = value.text, StreamName.isWellFormed(name) else {
-        throw refusal(2, "Invalid request: invalid stream")
+        throw rejection(2, "Invalid request: invalid stream")
       }
       names.append(name)
     }
@@ -92,15 +92,15 @@ struct StreamRequest {
   /// Checks that the first parameter is `combined`, the only property.
   func checkProperty(parameters count: Int) throws(StreamRejection) {
     guard let first = parameters.first else {
-      throw refusal(2, "Invalid request: missing field `params` at line 1 column \(bytes)")
+      throw rejection(2, "Invalid request: missing field `params` at line 1 column \(bytes)")
     }
     guard let name = first.text else {
-      throw refusal(2, "Invalid request: property name must be a string")
+      throw rejection(2, "Invalid request: property name must be a string")
     }
     guard parameters.count <= count else {
-      throw refusal(2, "Invalid request: too many parameters")
+      throw rejection(2, "Invalid request: too many parameters")
     }
-    guard name == "combined" else { throw refusal(0, "Unknown property") }
+    guard name == "combined" else { throw rejection(0, "Unknown property") }
   }
 
   // MARK: Parts
@@ -131,7 +131,7 @@ struct StreamRequest {
     }
     if let method = Method(rawValue: name) { return method }
     let all = Method.allCases.map { "`\($0.rawValue)`" }.joined(separator: ", ")
-    let (line, column) = place(end(of: name, in: text), in: text)
+    let (line, column) = position(end(of: name, in: text), in: text)
     throw StreamRejection(
       2,
       "Invalid request: unknown variant `\(name.prefix(64))`, expected one of \(all) "
@@ -150,7 +150,7 @@ struct StreamRequest {
   }
 
   /// Line and column (both from 1) of an offset.
-  private static func place(_ offset: Int, in text: [UInt8]) -> (line: Int, column: Int) {
+  private static func position(_ offset: Int, in text: [UInt8]) -> (line: Int, column: Int) {
     let before = text.prefix(offset)
     let newline = UInt8(ascii: "\n")
     let line = before.count(where: { $0 == newline }) + 1

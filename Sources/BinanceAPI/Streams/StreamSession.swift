@@ -133,13 +133,13 @@ public struct StreamSession: Sendable {
     case .subscribe: return try subscribe(request)
     case .unsubscribe: return try unsubscribe(request)
     case .listSubscriptions:
-      return [answer(request) { json in json.array { for name in streams { $0.string(name) } } }]
+      return [respond(request) { json in json.array { for name in streams { $0.string(name) } } }]
     case .setProperty:
       try setProperty(request)
-      return [answer(request) { $0.null() }]
+      return [respond(request) { $0.null() }]
     case .getProperty:
       try request.checkProperty(parameters: 1)
-      return [answer(request) { $0.bool(combined) }]
+      return [respond(request) { $0.bool(combined) }]
     }
   }
 
@@ -151,10 +151,10 @@ public struct StreamSession: Sendable {
       fresh.append(name)
     }
     guard streams.count + fresh.count <= Self.streamsMax else {
-      throw request.refusal(2, "Invalid request: too many streams; at most \(Self.streamsMax)")
+      throw request.rejection(2, "Invalid request: too many streams; at most \(Self.streamsMax)")
     }
     for name in fresh { add(name) }
-    return [answer(request) { $0.null() }]
+    return [respond(request) { $0.null() }]
       + fresh.map { .subscribe(key($0)) }
   }
 
@@ -163,13 +163,13 @@ public struct StreamSession: Sendable {
     for name in try request.names() where known.remove(name) != nil { gone.append(name) }
     if !gone.isEmpty { streams.removeAll { !known.contains($0) } }
     return gone.map { .unsubscribe(key($0)) }
-      + [answer(request) { $0.null() }]
+      + [respond(request) { $0.null() }]
   }
 
   private mutating func setProperty(_ request: StreamRequest) throws(StreamRejection) {
     try request.checkProperty(parameters: 2)
     guard case .bool(let value)? = request.parameters.dropFirst().first else {
-      throw request.refusal(1, "Invalid value type: expected Boolean")
+      throw request.rejection(1, "Invalid value type: expected Boolean")
     }
     combined = value
   }
@@ -179,7 +179,7 @@ public struct StreamSession: Sendable {
     streams.append(name)
   }
 
-  private func answer(_ request: StreamRequest, _ result: (inout JSONWriter) -> Void) -> Output {
+  private func respond(_ request: StreamRequest, _ result: (inout JSONWriter) -> Void) -> Output {
     var json = JSONWriter(capacity: 64)
     json.object {
       $0.key("result")

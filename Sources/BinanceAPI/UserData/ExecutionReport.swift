@@ -78,7 +78,7 @@ struct ExecutionReport {
     json.field("Q", decimal: order.quoteOrderQuantity, scale: quote)
     if order.workingAt >= 0 { json.time("W", order.workingAt, unit) }
     json.field("V", order.selfTradePrevention.text)
-    rarities(quote, into: &json)
+    optionalFields(quote, into: &json)
   }
 
   // MARK: Parts
@@ -176,7 +176,7 @@ struct ExecutionReport {
     json.field("pY", decimal: worth ?? 0, scale: quote)
   }
 
-  private func rarities(_ quote: Int, into json: inout JSONWriter) {
+  private func optionalFields(_ quote: Int, into json: inout JSONWriter) {
     if order.strategyID != 0 { json.field("j", order.strategyID) }
     if order.strategyType != 0 { json.field("J", order.strategyType) }
     if let peg = order.extras.terms.peg.text {

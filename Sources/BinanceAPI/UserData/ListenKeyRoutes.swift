@@ -55,7 +55,9 @@ enum ListenKeyRoutes {
     return .write(Request(header: header, command: command)) { outcome in
       // At older behaviour versions, listen keys cannot be revoked and only expire.
       if case .refused = outcome { return done }
-      return CallFrame.render(outcome, asked: .setting, limits: .standard, owed: 0) { _ in done }
+      return RequestPipeline.render(outcome, kind: .setting, limits: .standard, failureWeight: 0) {
+        _ in done
+      }
     }
   }
 

@@ -43,7 +43,7 @@ public struct UserDataRenderer {
   private var deferred: (event: Event, number: EventNumber)?
   /// One element for each event of this entry that gave the account two messages. Each message needs a number of its
   /// own, so the account's later numbers in the entry are raised by their count.
-  private var doubled: [AccountID] = []
+  private var extraEvents: [AccountID] = []
 
   /// `units` returns the time units that an account's subscribers use.
   public init(
@@ -60,27 +60,27 @@ public struct UserDataRenderer {
   public mutating func render(index: UInt64, stamp: Int64, _ events: some Sequence<Event>) {
     self.stamp = stamp
     var number = EventNumber(index: index, ordinal: 0)
-    doubled.removeAll()
+    extraEvents.removeAll()
     for event in events {
-      if deferred != nil { endFunds(before: event) }
+      if deferred != nil { flushFunds(before: event) }
       if case .balanceChanged(let change) = event {
         note(change, number)
       } else {
-        endPositions()
+        flushPositions()
         var isWanted = false
         event.forEachAccount { if !units($0).isEmpty { isWanted = true } }
-        if isWanted { tell(event, number) }
+        if isWanted { publish(event, number) }
         if case .people(.sessionEnded(let id)) = event { revoke(Revocation(session: id)) }
       }
       number.ordinal += event.numbers
     }
-    endFunds(before: nil)
-    endPositions()
+    flushFunds(before: nil)
+    flushPositions()
   }
 
   // MARK: Events
 
-  private mutating func tell(_ event: Event, _ number: EventNumber) {
+  private mutating func publish(_ event: Event, _ number: EventNumber) {
     switch event {
     case .orderAccepted(let order), .orderTriggered(let order):
       report(ExecutionReport(order, .new), number)
@@ -103,7 +103,7 @@ public struct UserDataRenderer {
         report(ExecutionReport(match.maker, .prevented(match, isMaker: true)), number.next)
       }
     case .keyChanged(let key): revoke(Revocation(key))
-    case .listChanged(let list): tell(list, number)
+    case .listChanged(let list): publish(list, number)
     case .fundsMoved, .withdrawalChanged: deferred = (event, number)
     default: return
     }
@@ -116,7 +116,7 @@ public struct UserDataRenderer {
     }
   }
 
-  private func tell(_ list: OrderListView, _ number: EventNumber) {
+  private func publish(_ list: OrderListView, _ number: EventNumber) {
     guard let symbol = catalog.symbol(list.symbol) else { return }
     send(list.account, "listStatus", number) { json, unit in
       json.field("s", symbol.name)
@@ -143,7 +143,7 @@ public struct UserDataRenderer {
   // MARK: Funds
 
   /// Sends the messages of the deferred event.
-  private mutating func endFunds(before next: Event?) {
+  private mutating func flushFunds(before next: Event?) {
     guard let (event, number) = deferred else { return }
     deferred = nil
     switch (event, next) {
@@ -152,26 +152,27 @@ public struct UserDataRenderer {
     where paid.state == .confirmed && paid.id == funds.id:
       return
     case (.fundsMoved(let funds), _):
-      tell(funds.account, "balanceUpdate", funds.asset, funds.amount, number)
+      publish(funds.account, "balanceUpdate", funds.asset, funds.amount, number)
     case (.withdrawalChanged(let ended), _) where !ended.state.isOpen:
-      tell(ended, locking: -ended.amount - ended.fee, number)
+      publish(ended, locking: -ended.amount - ended.fee, number)
     // While a withdrawal is open, only the initial request changes a balance.
     case (.withdrawalChanged(let new), .balanceChanged?):
-      tell(new, locking: new.amount + new.fee, number)
+      publish(new, locking: new.amount + new.fee, number)
     default: return
     }
   }
 
   /// Reports that a withdrawal locks `amount`, or unlocks it if negative.
-  private mutating func tell(_ withdrawal: Withdrawal, locking amount: Int64, _ number: EventNumber)
-  {
-    tell(withdrawal.account, "externalLockUpdate", withdrawal.asset, amount, number)
+  private mutating func publish(
+    _ withdrawal: Withdrawal, locking amount: Int64, _ number: EventNumber
+  ) {
+    publish(withdrawal.account, "externalLockUpdate", withdrawal.asset, amount, number)
     guard withdrawal.state != .confirmed else { return }
-    doubled.append(withdrawal.account)
-    tell(withdrawal.account, "balanceUpdate", withdrawal.asset, -amount, number)
+    extraEvents.append(withdrawal.account)
+    publish(withdrawal.account, "balanceUpdate", withdrawal.asset, -amount, number)
   }
 
-  private func tell(
+  private func publish(
     _ account: AccountID, _ name: String, _ asset: AssetID, _ change: Int64, _ number: EventNumber
   ) {
     let asset = catalog.asset(asset)
@@ -193,7 +194,7 @@ public struct UserDataRenderer {
     }
   }
 
-  private mutating func endPositions() {
+  private mutating func flushPositions() {
     for position in positions {
       send(position.account, "outboundAccountPosition", position.number) { json, unit in
         json.time("u", stamp, unit)
@@ -219,7 +220,7 @@ public struct UserDataRenderer {
     _ fields: (inout JSONWriter, TimeUnit) -> Void
   ) {
     var number = number
-    number.ordinal += UInt32(doubled.count { $0 == account })
+    number.ordinal += UInt32(extraEvents.count { $0 == account })
     for unit in units(account) {
       var json = JSONWriter(capacity: 768)
       json.object {

@@ -1,6 +1,6 @@
 // UserDataRequest: the WebSocket API requests that manage user data subscriptions.
 //
-// Not here: authentication (Frame/CallFrame), the streams (Node).
+// Not here: authentication (RequestPipeline), the streams (Node).
 
 import Gateway
 import Market

@@ -102,10 +102,10 @@ public struct UserDataSubscription: Sendable {
       }
       // Stop at the end of the log, so that even an account active in every entry catches up.
       let isLast = entries.last.map { $0.index >= model.appliedIndex } ?? true
-      var answer = Response(status: isLast ? 200 : 206, body: lines)
+      var response = Response(status: isLast ? 200 : 206, body: lines)
       let end = entries.last.map { EventNumber(index: $0.index, ordinal: .max) } ?? last
-      answer.headers = [("Next", end.description)]
-      return answer
+      response.headers = [("Next", end.description)]
+      return response
     }
   }
 

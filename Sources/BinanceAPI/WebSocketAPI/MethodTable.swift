@@ -15,9 +15,9 @@ struct MethodTable: Sendable {
   let operations: [String: Operation]
 
   init(_ routes: [Route]) {
-    var operations = Self.ofTheSession
+    var operations = Self.sessionMethods
     for route in routes {
-      for (name, endpoint) in Self.twins where endpoint == route.operation.endpoint {
+      for (name, endpoint) in Self.restMethods where endpoint == route.operation.endpoint {
         operations[name] = route.operation
       }
     }
@@ -37,7 +37,7 @@ struct MethodTable: Sendable {
   }
 
   /// Methods about the connection itself. The session replaces their empty responses.
-  private static let ofTheSession: [String: Operation] = [
+  private static let sessionMethods: [String: Operation] = [
     "session.logon": session(.session, .userData(logOn)), "session.status": session(),
     "session.logout": session(),
     "session.subscriptions": session(),
@@ -48,7 +48,9 @@ struct MethodTable: Sendable {
     "userDataStream.unsubscribe": session(.userStream, .constant("{}"), ["subscriptionId"]),
   ]
 
-  private static func logOn(_: Parameters, _: Catalog, _ caller: Caller) throws(APIError) -> Draft {
+  private static func logOn(_: Parameters, _: Catalog, _ caller: Caller) throws(APIError)
+    -> HandlerResult
+  {
     guard caller.key.terms.kind == .ed25519 else { throw .logonNeedsEd25519 }
     return .constant("{}")
   }
@@ -61,7 +63,7 @@ struct MethodTable: Sendable {
       endpoint: endpoint, access: access, weight: 2, parameters: parameters, isStrict: true)
   }
 
-  private static let twins: [(String, Endpoint)] = [
+  private static let restMethods: [(String, Endpoint)] = [
     ("ping", .ping), ("time", .time), ("exchangeInfo", .exchangeInfo),
     ("depth", .depth), ("trades.recent", .trades), ("trades.historical", .historicalTrades),
     ("trades.aggregate", .aggTrades), ("klines", .klines), ("uiKlines", .uiKlines),
@@ -70,7 +72,7 @@ struct MethodTable: Sendable {
     ("order.place", .newOrder), ("order.test", .testOrder), ("order.cancel", .cancelOrder),
     ("order.cancelReplace", .cancelReplace), ("order.amend.keepPriority", .amendOrder),
     ("openOrders.cancelAll", .cancelOpenOrders),
-    ("orderList.place", .oldOCO), ("orderList.place.oco", .newOCO),
+    ("orderList.place", .legacyOCO), ("orderList.place.oco", .newOCO),
     ("orderList.place.oto", .newOTO), ("orderList.place.otoco", .newOTOCO),
     ("orderList.place.opo", .newOPO), ("orderList.place.opoco", .newOPOCO),
     ("orderList.cancel", .cancelOrderList),

@@ -1,6 +1,6 @@
 // WebSocketAPI: converts WebSocket API messages into calls.
 //
-// Not here: common checks (Frame/CallFrame), endpoints (Handlers), responses (WebSocketAPISession),
+// Not here: common checks (RequestPipeline), endpoints (Handlers), responses (WebSocketAPISession),
 // sockets (Node).
 
 import Gateway
@@ -24,19 +24,19 @@ public struct WebSocketAPI: Sendable {
   public static let connectionWeight = 2
 
   private let methods = MethodTable.standard
-  private let frame: CallFrame
-  private let door: CookieAuthenticator?
+  private let pipeline: RequestPipeline
+  private let cookies: CookieAuthenticator?
 
   public init(settings: GatewaySettings = GatewaySettings()) {
-    frame = CallFrame(settings: settings)
-    door = CookieAuthenticator(settings)
+    pipeline = RequestPipeline(settings: settings)
+    cookies = CookieAuthenticator(settings)
   }
 
   /// Returns the session token in an upgrade request, if any.
   ///
   /// - Throws: 403 for a cross-origin request.
   public func login(_ headers: BrowserHeaders) throws(APIError) -> SessionToken? {
-    try door?.webSocketToken(headers)
+    try cookies?.webSocketToken(headers)
   }
 
   /// Returns the action for a request. Pass its response to the session's `end`.
@@ -48,11 +48,11 @@ public struct WebSocketAPI: Sendable {
     _ request: WebSocketRequest, of sender: WebSocketSender, catalog: Catalog, secrets: SecretBox,
     time: Int64, limiter: inout RateLimiter, isRetry: Bool = false
   ) -> Action {
-    frame.action(
+    pipeline.action(
       from: sender.address, at: time, catalog: catalog, secrets: secrets, limiter: &limiter,
       isRetry: isRetry
     ) { () throws(APIError) in
-      if let refusal = request.refusal { throw refusal }
+      if let parseError = request.parseError { throw parseError }
       let operation = try methods.operation(request.method)
       let own = request.text("timeUnit")
       let unit = own == nil ? sender.unit : try TimeUnit(named: own)
@@ -69,13 +69,13 @@ public struct WebSocketAPI: Sendable {
     _ request: WebSocketRequest, _ operation: Operation, _ sender: WebSocketSender,
     _ catalog: Catalog
   ) -> RequestCredential {
-    if operation.security == .none { return .nobody }
+    if operation.security == .none { return .anonymous }
     let bytes = SignedBytes(
       parts: [request.signedText()[...]], signature: request.value("signature"))
     guard operation.endpoint != .session, request.value("apiKey") == nil, bytes.signature == nil
     else { return .signature(bytes) }
     guard let apiKey = sender.apiKey else {
-      return sender.person.map { .person($0, nil) } ?? .signature(bytes)
+      return sender.person.map { .cookie($0, nil) } ?? .signature(bytes)
     }
     // An unknown key triggers the usual barrier and retry.
     return .session(catalog.directory.key(named: apiKey)?.id ?? KeyID(0), bytes)

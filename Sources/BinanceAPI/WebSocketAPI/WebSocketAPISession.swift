@@ -2,7 +2,7 @@
 //
 // Invariants: each request gets exactly one response, with its id as sent; a logon completes before
 // the next message is read, so that message uses the new key.
-// Not here: sockets (Node), request checks (WebSocketAPI, Frame/CallFrame).
+// Not here: sockets (Node), request checks (WebSocketAPI, RequestPipeline).
 
 import Gateway
 import Schema
@@ -11,7 +11,7 @@ import Support
 /// The state of a connection. Times are cluster time in microseconds.
 public struct WebSocketAPISession: Sendable {
   /// The maximum number of pending requests.
-  static let unansweredMax = 1024
+  static let pendingMax = 1024
 
   private enum Kind {
     case other, status, logout
@@ -19,7 +19,7 @@ public struct WebSocketAPISession: Sendable {
     case userData(UserDataRequest)
   }
 
-  private struct Unanswered {
+  private struct PendingRequest {
     var id: [UInt8]
     var kind: Kind
     var showsLimits: Bool
@@ -40,7 +40,7 @@ public struct WebSocketAPISession: Sendable {
   private var logon: Logon?
   private let person: SessionToken?
   /// Pending requests by number. Numbers are reused after the response.
-  private var unanswered: [Unanswered?] = []
+  private var pendingRequests: [PendingRequest?] = []
   private var free: [Int] = []
   private var isLoggingOn = false
 
@@ -64,10 +64,10 @@ public struct WebSocketAPISession: Sendable {
   }
 
   /// Whether any requests are pending.
-  public var isBusy: Bool { free.count < unanswered.count }
+  public var isBusy: Bool { free.count < pendingRequests.count }
 
   /// Whether reading further messages must pause.
-  public var isFull: Bool { isLoggingOn || unanswered.count - free.count >= Self.unansweredMax }
+  public var isFull: Bool { isLoggingOn || pendingRequests.count - free.count >= Self.pendingMax }
 
   /// The current context for checking requests.
   public var sender: WebSocketSender {
@@ -87,19 +87,21 @@ public struct WebSocketAPISession: Sendable {
       let listener = logon.map { .key($0.apiKey) } ?? person.map { UserDataListener.person($0) }
       kind = UserDataRequest(request, loggedOn: listener).map { .userData($0) } ?? .other
     }
-    let asked = request.text("returnRateLimits").map { $0.lowercased() != "false" }
-    let entry = Unanswered(id: request.id, kind: kind, showsLimits: asked ?? showsLimits)
+    let requested = request.text("returnRateLimits").map { $0.lowercased() != "false" }
+    let entry = PendingRequest(id: request.id, kind: kind, showsLimits: requested ?? showsLimits)
     if let number = free.popLast() {
-      unanswered[number] = entry
+      pendingRequests[number] = entry
       return UInt64(number)
     }
-    unanswered.append(entry)
-    return UInt64(unanswered.count - 1)
+    pendingRequests.append(entry)
+    return UInt64(pendingRequests.count - 1)
   }
 
   /// Returns the user data change that a pending request implies, if any.
   public func userData(_ number: UInt64) -> UserDataRequest? {
-    guard number < UInt64(unanswered.count), let entry = unanswered[Int(number)] else { return nil }
+    guard number < UInt64(pendingRequests.count), let entry = pendingRequests[Int(number)] else {
+      return nil
+    }
     switch entry.kind {
     case .userData(let request): return request
     case .logout: return .endLogon
@@ -114,22 +116,24 @@ public struct WebSocketAPISession: Sendable {
   ///   - used: the address's request weight in this minute.
   ///   - weightMax: the weight limit per minute.
   public mutating func end(
-    _ number: UInt64, _ answer: Response, at time: Int64, used: Int, weightMax: Int
+    _ number: UInt64, _ response: Response, at time: Int64, used: Int, weightMax: Int
   ) -> [UInt8]? {
-    guard number < UInt64(unanswered.count), let entry = unanswered[Int(number)] else { return nil }
-    unanswered[Int(number)] = nil
+    guard number < UInt64(pendingRequests.count), let entry = pendingRequests[Int(number)] else {
+      return nil
+    }
+    pendingRequests[Int(number)] = nil
     free.append(Int(number))
-    let result = conclude(entry.kind, answer, at: time)
+    let result = updateLogon(entry.kind, response, at: time)
     var json = JSONWriter(capacity: result.count + 320)
     json.object {
       $0.key("id")
       $0.raw(entry.id)
-      $0.field("status", answer.status)
-      $0.key(answer.status == 200 ? "result" : "error")
+      $0.field("status", response.status)
+      $0.key(response.status == 200 ? "result" : "error")
       $0.raw(result)
       guard entry.showsLimits else { return }
       $0.key("rateLimits")
-      $0.array { Self.write(answer, used: used, weightMax: weightMax, into: &$0) }
+      $0.array { Self.write(response, used: used, weightMax: weightMax, into: &$0) }
     }
     return json.bytes
   }
@@ -154,13 +158,13 @@ public struct WebSocketAPISession: Sendable {
     .init("{\"event\":{\"e\":\"serverShutdown\",\"E\":\(unit.print(time))}}".utf8)
   }
 
-  // MARK: The session's own methods
+  // MARK: Session methods
 
-  private mutating func conclude(_ kind: Kind, _ answer: Response, at time: Int64) -> [UInt8] {
+  private mutating func updateLogon(_ kind: Kind, _ response: Response, at time: Int64) -> [UInt8] {
     if case .logon = kind { isLoggingOn = false }
-    guard answer.status == 200 else { return Self.error(answer, at: time) }
+    guard response.status == 200 else { return Self.error(response, at: time) }
     switch kind {
-    case .other, .userData: return answer.body
+    case .other, .userData: return response.body
     case .status: break
     case .logout: logon = nil
     case .logon(let apiKey): logon = Logon(apiKey: apiKey, since: time)
@@ -186,19 +190,20 @@ public struct WebSocketAPISession: Sendable {
   // MARK: Forms
 
   /// Returns the error body, adding `retryAfter` if the client must wait.
-  private static func error(_ answer: Response, at time: Int64) -> [UInt8] {
-    guard let seconds = answer.retryAfter, answer.body.last == UInt8(ascii: "}") else {
-      return answer.body
+  private static func error(_ response: Response, at time: Int64) -> [UInt8] {
+    guard let seconds = response.retryAfter, response.body.last == UInt8(ascii: "}") else {
+      return response.body
     }
     let now = time / 1000
     let times = "\"serverTime\":\(now),\"retryAfter\":\(now + seconds * 1000)}}"
     // Only a cancel-replace error ends with an object, which is its existing `data`.
-    let hasData = answer.body.suffix(2).elementsEqual("}}".utf8)
-    return answer.body.dropLast(hasData ? 2 : 1) + (hasData ? "," : ",\"data\":{").utf8 + times.utf8
+    let hasData = response.body.suffix(2).elementsEqual("}}".utf8)
+    return response.body.dropLast(hasData ? 2 : 1) + (hasData ? "," : ",\"data\":{").utf8
+      + times.utf8
   }
 
   private static func write(
-    _ answer: Response, used: Int, weightMax: Int, into json: inout JSONWriter
+    _ response: Response, used: Int, weightMax: Int, into json: inout JSONWriter
   ) {
     func limit(
       _ type: String, _ interval: String, _ number: Int, _ most: Int, _ count: Int
@@ -211,9 +216,9 @@ public struct WebSocketAPISession: Sendable {
         $0.field("count", count)
       }
     }
-    if let counts = answer.counts {
-      limit("ORDERS", "SECOND", 10, Int(answer.limits.per10Seconds), Int(counts.in10Seconds))
-      limit("ORDERS", "DAY", 1, Int(answer.limits.perDay), Int(counts.inDay))
+    if let counts = response.counts {
+      limit("ORDERS", "SECOND", 10, Int(response.limits.per10Seconds), Int(counts.in10Seconds))
+      limit("ORDERS", "DAY", 1, Int(response.limits.perDay), Int(counts.inDay))
     }
     limit("REQUEST_WEIGHT", "MINUTE", 1, weightMax, used)
   }

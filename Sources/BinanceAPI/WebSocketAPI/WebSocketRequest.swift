@@ -2,7 +2,7 @@
 //
 // Invariants: the id is kept as JSON text and echoed as sent; numbers and booleans keep the
 // characters that the client signed; a malformed message yields a request that carries its error.
-// Not here: methods (MethodTable), parsing values (Frame/Parameters), signatures (Auth).
+// Not here: methods (MethodTable), parsing values (Parameters), signatures (Auth).
 
 import Gateway
 import Support
@@ -17,7 +17,7 @@ public struct WebSocketRequest: Sendable {
   /// The method without its optional `v3/` prefix. Empty if it could not be parsed.
   public private(set) var method = ""
   /// The error, if the message is malformed.
-  private(set) var refusal: APIError?
+  private(set) var parseError: APIError?
   /// Names and values, one after another.
   private var text: [UInt8] = []
   private var pairs: [Parameters.Pair] = []
@@ -30,9 +30,9 @@ public struct WebSocketRequest: Sendable {
     do throws(JSONValue.Failure) {
       try read(&parser)
     } catch {
-      refusal = .invalidJSON
+      parseError = .invalidJSON
     }
-    if refusal == nil, method.isEmpty { refusal = .invalidJSON("method", "a string") }
+    if parseError == nil, method.isEmpty { parseError = .invalidJSON("method", "a string") }
   }
 
   private mutating func read(_ parser: inout JSONParser) throws(JSONValue.Failure) {
@@ -48,7 +48,7 @@ public struct WebSocketRequest: Sendable {
       case "method":
         guard parser.next == UInt8(ascii: "\"") else {
           _ = try parser.value(depth: 8)
-          refusal = .invalidJSON("method", "a string")
+          parseError = .invalidJSON("method", "a string")
           continue
         }
         method = try parser.string()
@@ -67,7 +67,7 @@ public struct WebSocketRequest: Sendable {
     case .null, .number, .string:
       guard parser.offset - start <= Self.idMax else { fallthrough }
       id = Array(parser.bytes[start..<parser.offset])
-    default: refusal = .invalidJSON("id", "an integer, a short string or null")
+    default: parseError = .invalidJSON("id", "an integer, a short string or null")
     }
   }
 
@@ -75,7 +75,7 @@ public struct WebSocketRequest: Sendable {
 
   private mutating func readParameters(_ parser: inout JSONParser) throws(JSONValue.Failure) {
     guard parser.next == UInt8(ascii: "{") else {
-      if try parser.value(depth: 8) != .null { refusal = .invalidJSON("params", "an object") }
+      if try parser.value(depth: 8) != .null { parseError = .invalidJSON("params", "an object") }
       return
     }
     var isFirst = true
@@ -91,9 +91,9 @@ public struct WebSocketRequest: Sendable {
       }
       let name = start..<middle
       if pairs.contains(where: { text[$0.name].elementsEqual(text[name]) }) {
-        refusal = .duplicateParameter
+        parseError = .duplicateParameter
       } else if pairs.count == Parameters.pairsMax || text.count > Parameters.bytesMax {
-        refusal = .tooLarge
+        parseError = .tooLarge
       } else {
         pairs.append(Parameters.Pair(name: name, value: middle..<text.count))
       }
@@ -124,12 +124,14 @@ public struct WebSocketRequest: Sendable {
   /// Returns the operation's parameters, excluding those that the transport handles.
   func parameters(_ unit: TimeUnit, now: Int64) -> Parameters {
     let own = pairs.filter { pair in
-      !Self.ofTheRequest.contains { Parameters.equal($0, text[pair.name]) }
+      !Self.transportParameters.contains { Parameters.equal($0, text[pair.name]) }
     }
     return Parameters(text: text, pairs: own, timeUnit: unit, now: now)
   }
 
-  private static let ofTheRequest: [StaticString] = ["apiKey", "returnRateLimits", "timeUnit"]
+  private static let transportParameters: [StaticString] = [
+    "apiKey", "returnRateLimits", "timeUnit",
+  ]
 
   /// Returns the signed text: all parameters except `signature` as `name=value`, sorted by name and
   /// joined by `&`.

@@ -25,18 +25,18 @@ extension CustomerCall {
     guard let name = LoginName(typed), password.utf8.count <= PasswordRules.bytesMax else {
       throw .wrong
     }
-    return api.flow.login(entry(name, password, code), at: time, answer: greet)
+    return api.flow.login(entry(name, password, code), at: time, answer: loginResponse)
   }
 
   func entry(_ name: LoginName, _ password: String, _ code: LoginCode?) -> LoginFlow.Entry {
     var entry = LoginFlow.Entry(
       name: name, password: password, code: code, scope: .customer, device: device)
-    entry.knownAs = api.cookies.device(headers)
+    entry.deviceCookie = api.cookies.device(headers)
     entry.before = api.cookies.token(headers)
     return entry
   }
 
-  private var greet: @Sendable (LoginFlow.Opened) -> Response {
+  private var loginResponse: @Sendable (LoginFlow.Opened) -> Response {
     { [cookies = api.cookies] opened in
       var response = Response.json {
         $0.object {
@@ -46,22 +46,22 @@ extension CustomerCall {
           $0.field("ends", opened.end)
         }
       }
-      response.headers = cookies.given(opened.token, opened.device)
+      response.headers = cookies.loginHeaders(opened.token, opened.device)
       return response
     }
   }
 
   /// Ends the session, on every node.
-  func logout(_ visitor: AuthenticatedUser) -> Action {
-    let end = EndSessions(person: visitor.person.id, which: .one(visitor.session.id))
-    return write(.people(.endSessions(end)), visitor) { [cookies = api.cookies] _ in
+  func logout(_ user: AuthenticatedUser) -> Action {
+    let end = EndSessions(person: user.person.id, which: .one(user.session.id))
+    return write(.people(.endSessions(end)), user) { [cookies = api.cookies] _ in
       var response = Self.done
-      response.headers = cookies.taken
+      response.headers = cookies.logoutHeaders
       return response
     }
   }
 
-  // MARK: By a link
+  // MARK: Emailed links
 
   /// `{token, password, code?}`: sets the password from an invitation or reset link, and logs in.
   ///
@@ -78,7 +78,7 @@ extension CustomerCall {
     guard link.start <= time else {
       throw .input("This link can be used from \(CivilTime.text(link.start)) UTC.")
     }
-    guard let place = api.flow.places.take(isKnown: false) else { throw .busy }
+    guard let slot = api.flow.places.take(isKnown: false) else { throw .busy }
     let choose: @Sendable () -> Action = { [self] in
       steps.look { model in
         guard let person = model.catalog.directory.person(link.person), link.holds(for: person),
@@ -92,7 +92,7 @@ extension CustomerCall {
           throw UserError.input(objection)
         }
         let proof = try api.flow.proof(code, of: person, secrets, at: time)
-        let job = PasswordJob.fresh(password, place)
+        let job = PasswordJob.fresh(password, slot)
         return steps.hash(job) { hash in
           let verifier = PasswordVerifier(job, hash: hash, vault)
           let change = SetCredentials(
@@ -111,13 +111,13 @@ extension CustomerCall {
 
   /// Opens a session for a user who has just set a password and has no second factor.
   func enter(_ id: PersonID, _ entry: LoginFlow.Entry, _ subject: ShortHash) -> Action {
-    steps.look { [flow = api.flow, steps, greet] model in
+    steps.look { [flow = api.flow, steps, loginResponse] model in
       guard let person = model.catalog.directory.person(id),
         let secrets = try model.secrets(of: id)
       else { throw UserError.link }
       return flow.open(
         person, secrets, Proof(version: person.version, factor: .password), entry,
-        subject: subject, replaced: .edge, steps, greet)
+        subject: subject, replaced: .edge, steps, loginResponse)
     }
   }
 

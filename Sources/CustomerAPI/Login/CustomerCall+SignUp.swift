@@ -33,7 +33,7 @@ extension CustomerCall {
   private func mail(
     to name: LoginName, _ write: @escaping @Sendable (ReadModel) throws -> Mail?
   ) -> Action {
-    guard api.flow.places.takeMail(at: time) else { return UserSteps.fail(.busy) }
+    guard api.flow.places.admitMail(at: time) else { return UserSteps.fail(.busy) }
     return steps.submit(.people(.bookMail(vault.mailSubject(of: name))), as: .edge) {
       [steps] reply, _ in
       steps.look { model in
@@ -52,7 +52,7 @@ extension CustomerCall {
     return name
   }
 
-  // MARK: An account
+  // MARK: Accounts
 
   /// `{name}` -> 202, and emails a link for choosing a password. Without a mail server the body is
   /// `{name, password}`, and an operator must approve the unverified account.
@@ -83,11 +83,11 @@ extension CustomerCall {
 
   private func signUp(_ name: LoginName, _ password: String) throws(UserError) -> Action {
     if let objection = PasswordRules.objection(to: password, of: name) { throw .input(objection) }
-    guard let place = api.flow.places.take(isKnown: false) else { throw .busy }
+    guard let slot = api.flow.places.take(isKnown: false) else { throw .busy }
     // Counted in the log, so that the limit applies across all nodes.
     let subject = ShortHash(SHA256.of("castle signup \(request.address.group)".utf8))
     return steps.book(BookAttempt(subject: subject)) { [self] in
-      add(name, password, place, .pending, level: 0) { _ in .respond(Self.accepted) }
+      add(name, password, slot, .pending, level: 0) { _ in .respond(Self.accepted) }
     }
   }
 
@@ -97,7 +97,7 @@ extension CustomerCall {
     try checkSignUp()
     guard let name = LoginName(link.name), name.isMailAddress else { throw .link }
     if let objection = PasswordRules.objection(to: password, of: name) { throw .input(objection) }
-    guard let place = api.flow.places.take(isKnown: false) else { throw .busy }
+    guard let slot = api.flow.places.take(isKnown: false) else { throw .busy }
     let state = catalog.directory.policy.signUp == .open ? PersonState.active : .pending
     return steps.look { [self] model in
       // A used link must not work again once its account has moved to another address or was erased.
@@ -106,7 +106,7 @@ extension CustomerCall {
           throw UserError.link
         }
       }
-      return add(name, password, place, state, level: 1) { [self] person in
+      return add(name, password, slot, state, level: 1) { [self] person in
         guard let person else { return UserSteps.fail(.link) }
         return enter(person, entry(name, "", nil), .none)
       }
@@ -115,10 +115,10 @@ extension CustomerCall {
 
   /// Adds a customer and an account. `then` receives `nil` if the name is taken.
   private func add(
-    _ name: LoginName, _ password: String, _ place: LoginSlot, _ state: PersonState,
+    _ name: LoginName, _ password: String, _ slot: LoginSlot, _ state: PersonState,
     level: UInt8, then: @escaping @Sendable (PersonID?) -> Action
   ) -> Action {
-    let job = PasswordJob.fresh(password, place)
+    let job = PasswordJob.fresh(password, slot)
     return steps.hash(job) { [steps, vault, catalog] hash in
       // During secret rotation, the name may be stored under a hash that `apply` does not check.
       guard vault.person(named: name, in: catalog.directory) == nil else { return then(nil) }
@@ -134,7 +134,7 @@ extension CustomerCall {
     }
   }
 
-  // MARK: A password
+  // MARK: Passwords
 
   /// `{name}` -> 202, and emails a reset link if the name is registered. Using the link also
   /// requires any second factor.
@@ -155,22 +155,22 @@ extension CustomerCall {
     }
   }
 
-  // MARK: An address
+  // MARK: Email addresses
 
   /// `{name, password, code?}` -> 202, and emails a link to the new address. Without a mail server
   /// the change applies immediately, unverified, and the response is `{}`.
-  func setAddress(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func setAddress(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (typed, sent) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (try fields.text("name"), try ProofFields(&fields))
     }
     let name = try mailAddress(typed)
-    return try prove(sent, visitor, needsPassword: true) {
+    return try prove(sent, user, needsPassword: true) {
       [self] proof, person, secrets throws(UserError) in
-      guard let letters = api.letters else { return rename(visitor, name, proof) }
+      guard let letters = api.letters else { return rename(user, name, proof) }
       // Consumes the code and notifies the old address.
       let note = AuditNote(subject: person.id, action: "person.address", details: "")
       let command = proven(.people(.note(note)), proof, secrets)
-      return steps.submit(command, as: visitor.session.id) { [self] _, _ in
+      return steps.submit(command, as: user.session.id) { [self] _, _ in
         mail(to: name) { [self] model in
           let directory = model.catalog.directory
           // A credentials change in the meantime cancels this request.
@@ -184,15 +184,15 @@ extension CustomerCall {
   }
 
   /// Changes the name, at most three times an hour, so that customers cannot probe for other users.
-  private func rename(_ visitor: AuthenticatedUser, _ name: LoginName, _ proof: Proof) -> Action {
-    let subject = ShortHash(SHA256.of("castle address \(visitor.person.id.value)".utf8))
+  private func rename(_ user: AuthenticatedUser, _ name: LoginName, _ proof: Proof) -> Action {
+    let subject = ShortHash(SHA256.of("castle address \(user.person.id.value)".utf8))
     return steps.submit(.people(.bookMail(subject)), as: .edge) { [self] reply, stamp in
       guard case .wait(let until) = reply, until <= stamp else {
         return UserSteps.fail(.wait(3_600))
       }
-      return change(visitor.person.id, at: proof.version, to: name) { [steps] change in
+      return change(user.person.id, at: proof.version, to: name) { [steps] change in
         steps.submit(
-          .proven(ProvenCommand(proof: proof, command: change)), as: visitor.session.id
+          .proven(ProvenCommand(proof: proof, command: change)), as: user.session.id
         ) { _, _ in .respond(Self.done) }
       }
     }
@@ -214,7 +214,7 @@ extension CustomerCall {
         ) { _, _ in .respond(Self.done) }
       }
     }
-    if let token = api.cookies.token(headers), visitor(token)?.person.id == link.person {
+    if let token = api.cookies.token(headers), authenticate(token)?.person.id == link.person {
       try api.site.check(request.method, headers, token)
       return confirm()
     }
@@ -226,13 +226,13 @@ extension CustomerCall {
   private func compare(
     _ password: String, of link: Link, then: @escaping @Sendable () -> Action
   ) throws(UserError) -> Action {
-    guard let place = api.flow.places.take(isKnown: false) else { throw .busy }
+    guard let slot = api.flow.places.take(isKnown: false) else { throw .busy }
     return steps.book(BookAttempt(subject: link.subject)) { [steps, vault] in
       steps.look { model in
         guard let person = model.catalog.directory.person(link.person), link.holds(for: person),
           let verifier = PasswordVerifier(stored: try model.secrets(of: person.id)?.verifier ?? [])
         else { throw UserError.link }
-        return steps.hash(PasswordJob(password, against: verifier, place)) { hash in
+        return steps.hash(PasswordJob(password, against: verifier, slot)) { hash in
           verifier.fits(hash, vault) ? then() : UserSteps.fail(.wrong)
         }
       }

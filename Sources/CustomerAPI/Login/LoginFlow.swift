@@ -29,7 +29,7 @@ public struct LoginFlow: Sendable {
     public var scope: SessionScope
     public var device: Device
     /// The browser's device cookie, if any.
-    var knownAs: String?
+    var deviceCookie: String?
     /// The browser's previous session, if any.
     var before: SessionToken?
 
@@ -59,8 +59,8 @@ public struct LoginFlow: Sendable {
     _ entry: Entry, at time: Int64, answer: @escaping @Sendable (Opened) -> Response
   ) -> Action {
     let steps = UserSteps(time: time)
-    let device = entry.knownAs.flatMap { DeviceCookie($0, for: entry.name, vault) }
-    guard let place = places.take(isKnown: device != nil) else { return UserSteps.fail(.busy) }
+    let device = entry.deviceCookie.flatMap { DeviceCookie($0, for: entry.name, vault) }
+    guard let slot = places.take(isKnown: device != nil) else { return UserSteps.fail(.busy) }
     var entry = entry
     // Operators' clients keep no device cookie.
     entry.device.isNew = device == nil && entry.scope == .customer
@@ -73,7 +73,7 @@ public struct LoginFlow: Sendable {
         let person = found.flatMap { Self.belongs($0, entry.scope) ? $0 : nil }
         let secrets = try model.secrets(of: person?.id ?? .nobody)
         let verifier = secrets.flatMap { PasswordVerifier(stored: $0.verifier) }
-        let job = PasswordJob(entry.password, against: verifier ?? .nobody, place)
+        let job = PasswordJob(entry.password, against: verifier ?? .nobody, slot)
         let before = entry.before.flatMap { token in
           directory.session(token.session).flatMap { token.opens($0) ? $0.id : nil }
         }
@@ -91,7 +91,7 @@ public struct LoginFlow: Sendable {
               answer)
           } catch {
             guard error == .wrong else { return UserSteps.fail(error) }
-            return tellOfWrongCode(person, secrets, entry.device, steps)
+            return recordWrongCode(person, secrets, entry.device, steps)
           }
         }
       }
@@ -120,18 +120,18 @@ public struct LoginFlow: Sendable {
       guard step > person.lastStep else { throw .used }
       return Proof(version: person.version, factor: .step(step))
     case .recovery(let text):
-      guard let place = RecoveryCodes.place(of: text, in: secrets.codes) else {
+      guard let index = RecoveryCodes.index(of: text, in: secrets.codes) else {
         throw .wrong
       }
-      guard person.codesLeft >> place & 1 == 1 else { throw .used }
-      return Proof(version: person.version, factor: .recovery(place))
+      guard person.codesLeft >> index & 1 == 1 else { throw .used }
+      return Proof(version: person.version, factor: .recovery(index))
     }
   }
 
   /// Opens a session for an authenticated user.
   func open(
     _ person: Person, _ secrets: PersonSecrets, _ proof: Proof, _ entry: Entry, subject: ShortHash,
-    replaced: KeyID, _ steps: UserSteps, _ answer: @escaping @Sendable (Opened) -> Response
+    replaced: KeyID, _ steps: UserSteps, _ response: @escaping @Sendable (Opened) -> Response
   ) -> Action {
     guard let seal = PersonalDataCipher(secrets, vault) else { return UserSteps.fail(.state) }
     let secret = Random.bytes(SessionToken.secretBytes)
@@ -141,7 +141,7 @@ public struct LoginFlow: Sendable {
     return steps.submit(.people(.openSession(command)), as: .edge) { reply, stamp in
       guard case .key(let id) = reply else { return UserSteps.fail(.unclear) }
       return .respond(
-        answer(
+        response(
           Opened(
             person: person, token: SessionToken(session: id, secret: secret),
             end: entry.scope.life.map { stamp + $0.most } ?? .max,
@@ -150,7 +150,7 @@ public struct LoginFlow: Sendable {
   }
 
   /// Records a correct password with a wrong code, so that the user is warned.
-  private func tellOfWrongCode(
+  private func recordWrongCode(
     _ person: Person, _ secrets: PersonSecrets, _ device: Device, _ steps: UserSteps
   ) -> Action {
     let note = AuditNote(

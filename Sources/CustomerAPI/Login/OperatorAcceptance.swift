@@ -36,7 +36,7 @@ extension OperatorAuthenticator {
     guard let link = Link(sent.token, vault, at: time), link.purpose != .freeze else {
       return UserSteps.fail(.link)
     }
-    guard let place = flow.places.take(isKnown: true) else { return UserSteps.fail(.busy) }
+    guard let slot = flow.places.take(isKnown: true) else { return UserSteps.fail(.busy) }
     return steps.look { [self] model in
       guard let person = model.catalog.directory.person(link.person), link.holds(for: person),
         let secrets = try model.secrets(of: person.id),
@@ -56,7 +56,7 @@ extension OperatorAuthenticator {
         throw UserError.input(objection)
       }
       let applicant = Applicant(
-        person: person, secrets: secrets, name: name, place: place,
+        person: person, secrets: secrets, name: name, slot: slot,
         behaviour: try model.settings().behaviour)
       if person.needsCode(at: time) {
         guard let code = sent.code else { throw UserError.code }
@@ -79,7 +79,7 @@ extension OperatorAuthenticator {
     var person: Person
     var secrets: PersonSecrets
     var name: LoginName
-    var place: LoginSlot
+    var slot: LoginSlot
     var behaviour: UInt32
   }
 
@@ -124,7 +124,7 @@ extension OperatorAuthenticator {
     _ password: String, _ applicant: Applicant, _ proof: Proof, _ steps: UserSteps,
     codes: [String] = [], confirmedStep: Int64 = 0
   ) -> Action {
-    let job = PasswordJob.fresh(password, applicant.place)
+    let job = PasswordJob.fresh(password, applicant.slot)
     return steps.hash(job) { [vault] hash in
       var secrets = applicant.secrets
       secrets.verifier = PasswordVerifier(job, hash: hash, vault).stored

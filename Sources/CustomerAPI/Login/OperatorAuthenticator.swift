@@ -90,7 +90,7 @@ public struct ServiceCredentials: Sendable {
 
   /// Generates a secret that works from `addresses`, or from everywhere if there are none.
   public init(_ addresses: [AddressRange], _ seal: PersonalDataCipher) {
-    secret = SessionToken.drawSecret(for: addresses)
+    secret = SessionToken.generateSecret(for: addresses)
     device = seal.seal(
       Device(
         address: addresses.first?.description ?? "",

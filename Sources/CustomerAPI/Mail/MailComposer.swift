@@ -2,7 +2,7 @@
 //
 // Invariants: links use the configured public URL, never a host from a request; tokens follow `#`,
 // so they do not reach server logs.
-// Not here: notifications (Notices), sending (Node).
+// Not here: notifications (MailComposer+Notifications), sending (Node).
 
 import Gateway
 import Schema
@@ -29,7 +29,7 @@ public struct MailComposer: Sendable {
   /// Returns the sign-up email for a new address.
   func signUp(_ name: LoginName, at time: Int64) -> Mail {
     let link = Link(.signUp, named: name, at: time)
-    return letter(
+    return compose(
       to: name.text, "Open your account", end: link.end,
       """
       We received a request to open an account at \(venue) with this email address.
@@ -43,7 +43,7 @@ public struct MailComposer: Sendable {
 
   /// Returns the sign-up email for an address that already has an account.
   func known(_ name: LoginName, at time: Int64) -> Mail {
-    letter(
+    compose(
       to: name.text, "You already have an account", end: time + Link.Purpose.signUp.life,
       """
       We received a request to open an account at \(venue) with this email address.
@@ -58,7 +58,7 @@ public struct MailComposer: Sendable {
   /// Returns the password reset email.
   public func password(_ profile: Profile, _ person: Person, at time: Int64) -> Mail {
     let link = Link(.password, for: person, at: time)
-    return letter(
+    return compose(
       to: profile.login, word: profile.phishingWord, "Reset your password", end: link.end,
       """
       We received a request to reset your password at \(venue).
@@ -76,7 +76,7 @@ public struct MailComposer: Sendable {
   ) -> Mail {
     // Omit the anti-phishing word, because the address may belong to someone else.
     let link = Link(.address, for: person, named: name, at: time)
-    return letter(
+    return compose(
       to: name.text, "Confirm your email address", end: link.end,
       """
       We received a request to use this email address to log in to \(venue).
@@ -91,7 +91,7 @@ public struct MailComposer: Sendable {
   /// Returns the email for a customer invited by an operator.
   public func invitation(_ profile: Profile, _ person: Person, at time: Int64) -> Mail {
     let link = Link(.invitation, for: person, at: time)
-    return letter(
+    return compose(
       to: profile.login, "Set up your account", end: link.end,
       """
       You have been invited to \(venue). Choose a password within three days:
@@ -102,13 +102,13 @@ public struct MailComposer: Sendable {
 
   /// Returns a test email for checking delivery.
   public func test(_ name: LoginName, at time: Int64) -> Mail {
-    letter(
+    compose(
       to: name.text, "Test email", end: time + 600_000_000,
       "An operator of \(venue) sent this message to test email delivery.")
   }
 
   /// Composes an email. `word` is the recipient's anti-phishing word.
-  func letter(
+  func compose(
     to address: String, word: String = "", _ subject: String, record: UInt64? = nil, end: Int64,
     _ text: String
   ) -> Mail {

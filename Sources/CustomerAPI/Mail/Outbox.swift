@@ -3,7 +3,7 @@
 // Invariants: while the server is unreachable, one email is retried after a minute, with the delay
 // doubling up to an hour; an email rejected three times is dropped and blocks no others; link
 // requests are capped at `countMax` and cannot crowd out notifications.
-// Not here: sending (Node), choosing notifications (Notices).
+// Not here: sending (Node), choosing notifications (MailComposer+Notifications).
 
 import Gateway
 
@@ -29,7 +29,7 @@ public struct Outbox: Sendable {
 
   private var entries: [Entry] = []
   private var pause: Int64 = 0
-  private var awayUntil: Int64 = 0
+  private var unavailableUntil: Int64 = 0
 
   public init() {}
 
@@ -42,46 +42,46 @@ public struct Outbox: Sendable {
     guard entries.count < Self.countMax || mail.record != nil else { return false }
     // Users are waiting for links, so these go first unless there is a flood of them.
     let isFirst = mail.record == nil && entries.count - recordCount < Self.firstMax
-    let place = isFirst ? entries.firstIndex { $0.mail.record != nil } : nil
-    entries.insert(Entry(mail: mail, due: time), at: place ?? entries.count)
+    let slot = isFirst ? entries.firstIndex { $0.mail.record != nil } : nil
+    entries.insert(Entry(mail: mail, due: time), at: slot ?? entries.count)
     return true
   }
 
   /// The time of the next attempt in microseconds, or `nil` if the queue is empty.
-  public var due: Int64? { entries.map(\.due).min().map { max($0, awayUntil) } }
+  public var due: Int64? { entries.map(\.due).min().map { max($0, unavailableUntil) } }
 
   /// Drops expired links and returns the next email that is due. It stays queued until `note`.
   public mutating func next(at time: Int64) -> Mail? {
     entries.removeAll { $0.mail.end <= time && $0.mail.record == nil }
-    guard time >= awayUntil else { return nil }
+    guard time >= unavailableUntil else { return nil }
     return entries.first { $0.due <= time }?.mail
   }
 
   /// Records the outcome for the email from `next`. Returns whether it was abandoned.
   public mutating func note(_ outcome: MailOutcome, of mail: Mail, at time: Int64) -> Bool {
-    guard let place = entries.firstIndex(where: { $0.mail == mail }) else { return false }
+    guard let slot = entries.firstIndex(where: { $0.mail == mail }) else { return false }
     if outcome != .away { wake() }
     switch outcome {
-    case .taken: entries.remove(at: place)
+    case .taken: entries.remove(at: slot)
     case .away:
       pause = min(max(Self.minute, 2 * pause), Self.hour)
-      awayUntil = time + pause
+      unavailableUntil = time + pause
       // The failure may be specific to this email, so try a different one next.
-      let entry = entries.remove(at: place)
+      let entry = entries.remove(at: slot)
       entries.append(entry)
     case .refused:
-      entries[place].tries += 1
+      entries[slot].tries += 1
       // Greylisting servers expect a retry after several minutes.
-      entries[place].due = time + (entries[place].tries == 1 ? 1 : 15) * Self.minute
-      guard entries[place].tries >= Self.triesMax else { return false }
-      entries.remove(at: place)
+      entries[slot].due = time + (entries[slot].tries == 1 ? 1 : 15) * Self.minute
+      guard entries[slot].tries >= Self.triesMax else { return false }
+      entries.remove(at: slot)
       return true
     }
     return false
   }
 
   /// Clears the backoff once the server is reachable.
-  public mutating func wake() { (pause, awayUntil) = (0, 0) }
+  public mutating func wake() { (pause, unavailableUntil) = (0, 0) }
 
   /// The oldest audit record with an unsent email, if any.
   public var firstRecord: UInt64? { entries.compactMap(\.mail.record).min() }

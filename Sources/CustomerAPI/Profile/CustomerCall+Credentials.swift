@@ -30,33 +30,33 @@ extension CustomerCall {
   ///
   /// - Parameter needsPassword: require the password even if the user has a second factor.
   func prove(
-    _ sent: ProofFields, _ visitor: AuthenticatedUser, needsPassword: Bool = false,
+    _ sent: ProofFields, _ user: AuthenticatedUser, needsPassword: Bool = false,
     then: @escaping @Sendable (Proof, Person, PersonSecrets) throws(UserError) -> Action
   ) throws(UserError) -> Action {
     // A missing field does not count as an attempt.
-    let needsCode = visitor.person.needsCode(at: time)
+    let needsCode = user.person.needsCode(at: time)
     if needsCode, sent.code == nil { throw .code }
     let needsPassword = needsPassword || !needsCode
     if needsPassword, sent.password == nil { throw .password }
-    guard let place = api.flow.places.take(isKnown: true) else { throw .busy }
-    return steps.book(BookAttempt(session: visitor.session.id)) { [self] in
+    guard let slot = api.flow.places.take(isKnown: true) else { throw .busy }
+    return steps.book(BookAttempt(session: user.session.id)) { [self] in
       steps.look { model in
-        guard let person = model.catalog.directory.person(visitor.person.id),
-          person.version == visitor.person.version, let secrets = try model.secrets(of: person.id),
+        guard let person = model.catalog.directory.person(user.person.id),
+          person.version == user.person.version, let secrets = try model.secrets(of: person.id),
           let verifier = PasswordVerifier(stored: secrets.verifier)
         else { throw UserError.outdated }
-        let goOn: @Sendable () -> Action = {
+        let proceed: @Sendable () -> Action = {
           do throws(UserError) {
             return try then(
               try api.flow.proof(sent.code, of: person, secrets, at: time), person, secrets)
           } catch {
             guard error == .wrong || error == .used else { return UserSteps.fail(error) }
-            return steps.fail(error, in: visitor.session.id)
+            return steps.fail(error, in: user.session.id)
           }
         }
-        guard needsPassword else { return goOn() }
-        return steps.hash(PasswordJob(sent.password ?? "", against: verifier, place)) { hash in
-          verifier.fits(hash, vault) ? goOn() : steps.fail(.wrong, in: visitor.session.id)
+        guard needsPassword else { return proceed() }
+        return steps.hash(PasswordJob(sent.password ?? "", against: verifier, slot)) { hash in
+          verifier.fits(hash, vault) ? proceed() : steps.fail(.wrong, in: user.session.id)
         }
       }
     }
@@ -72,17 +72,17 @@ extension CustomerCall {
 
   private func change(
     _ change: SetCredentials.Change, _ proof: Proof, _ secrets: PersonSecrets,
-    _ visitor: AuthenticatedUser
+    _ user: AuthenticatedUser
   ) -> Action {
     let set = SetCredentials(
-      person: visitor.person.id, version: proof.version, change: change, vault)
-    return write(proven(.people(.setCredentials(set)), proof, secrets), visitor) { _ in Self.done }
+      person: user.person.id, version: proof.version, change: change, vault)
+    return write(proven(.people(.setCredentials(set)), proof, secrets), user) { _ in Self.done }
   }
 
   // MARK: Password
 
   /// `{current, new, code?}` -> `{}`.
-  func setPassword(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func setPassword(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (sent, new) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (
         ProofFields(password: try fields.text("current"), code: try fields.code()),
@@ -90,18 +90,18 @@ extension CustomerCall {
       )
     }
     return steps.look { [self] model in
-      let name = LoginName(try profile(of: visitor.person, model).login)
+      let name = LoginName(try profile(of: user.person, model).login)
       if let objection = PasswordRules.objection(to: new, of: name) {
         throw UserError.input(objection)
       }
-      return try prove(sent, visitor, needsPassword: true) {
+      return try prove(sent, user, needsPassword: true) {
         [self] proof, person, secrets throws(UserError) in
-        guard let place = api.flow.places.take(isKnown: true) else { throw .busy }
-        let job = PasswordJob.fresh(new, place)
+        guard let slot = api.flow.places.take(isKnown: true) else { throw .busy }
+        let job = PasswordJob.fresh(new, slot)
         return steps.hash(job) { hash in
           let verifier = PasswordVerifier(job, hash: hash, vault)
           let new = secrets.with(verifier, of: person, at: time)
-          return change(.password(new), proof, new, visitor)
+          return change(.password(new), proof, new, user)
         }
       }
     }
@@ -111,31 +111,31 @@ extension CustomerCall {
 
   /// `{password, code?}` -> `{secret, uri, qr, setup}`. Nothing is stored yet: `setup` holds the
   /// encrypted secret until the client confirms it with a code.
-  func beginFactor(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func beginFactor(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    return try prove(sent, visitor, needsPassword: true) {
+    return try prove(sent, user, needsPassword: true) {
       [self] proof, person, secrets throws(UserError) in
       steps.look { [self] model in
         guard try model.settings().behaviour >= Behaviour.accountRecovery else {
           // Older versions require the code in the command that stores the factor, and consume it there.
-          return showNewFactor(visitor, proof)
+          return showNewFactor(user, proof)
         }
         let note = AuditNote(subject: person.id, action: "person.factorSetup", details: "")
-        return steps.submit(proven(.people(.note(note)), proof, secrets), as: visitor.session.id) {
+        return steps.submit(proven(.people(.note(note)), proof, secrets), as: user.session.id) {
           [self] _, _ in
-          showNewFactor(visitor, Proof(version: proof.version, factor: .password))
+          showNewFactor(user, Proof(version: proof.version, factor: .password))
         }
       }
     }
   }
 
   /// Generates a second factor. `proof` is the one that its confirmation will carry.
-  private func showNewFactor(_ visitor: AuthenticatedUser, _ proof: Proof) -> Action {
+  private func showNewFactor(_ user: AuthenticatedUser, _ proof: Proof) -> Action {
     let factor = TOTP.draw()
     let setup = FactorSetup(
-      session: visitor.session.id, proof: proof, end: time + FactorSetup.life, secret: factor.secret
+      session: user.session.id, proof: proof, end: time + FactorSetup.life, secret: factor.secret
     )
-    return read(visitor) { [self] model, person in
+    return read(user) { [self] model, person in
       let login = try profile(of: person, model).login
       let uri = factor.uri(venue: api.venue, name: login)
       return .json(capacity: 4096) {
@@ -151,19 +151,19 @@ extension CustomerCall {
   }
 
   /// `{setup, code}` -> `{recoveryCodes}`, which are shown this once.
-  func confirmFactor(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func confirmFactor(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (text, code) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (try fields.text("setup"), try fields.code())
     }
-    guard let setup = FactorSetup(text, vault), setup.session == visitor.session.id,
+    guard let setup = FactorSetup(text, vault), setup.session == user.session.id,
       time < setup.end
     else { throw .link }
     guard case .digits(let digits) = code else { throw .code }
-    return steps.book(BookAttempt(session: visitor.session.id)) { [self] in
+    return steps.book(BookAttempt(session: user.session.id)) { [self] in
       guard let step = TOTP(secret: setup.secret).step(of: digits, at: time) else {
-        return steps.fail(.wrong, in: visitor.session.id)
+        return steps.fail(.wrong, in: user.session.id)
       }
-      return replace(visitor, setup.proof, confirmedStep: step) { secrets, codes in
+      return replace(user, setup.proof, confirmedStep: step) { secrets, codes in
         secrets.factor = vault.people.seal(setup.secret)
         secrets.codes = codes.hashes
         return .factor(secrets)
@@ -172,26 +172,26 @@ extension CustomerCall {
   }
 
   /// `{password, code}` -> `{}`.
-  func endFactor(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func endFactor(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    guard visitor.person.hasFactor else { throw .state }
+    guard user.person.hasFactor else { throw .state }
     guard !catalog.directory.policy.requiresFactor else { throw .forbidden }
-    return try prove(sent, visitor, needsPassword: true) {
+    return try prove(sent, user, needsPassword: true) {
       [self] proof, _, secrets throws(UserError) in
       var secrets = secrets
       secrets.factor = []
       secrets.codes = []
-      return change(.factor(secrets), proof, secrets, visitor)
+      return change(.factor(secrets), proof, secrets, user)
     }
   }
 
   /// `{password, code}` -> `{recoveryCodes}`. Invalidates the previous codes.
-  func drawCodes(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func regenerateRecoveryCodes(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    guard visitor.person.hasFactor else { throw .state }
-    return try prove(sent, visitor, needsPassword: true) {
+    guard user.person.hasFactor else { throw .state }
+    return try prove(sent, user, needsPassword: true) {
       [self] proof, _, _ throws(UserError) in
-      replace(visitor, proof) { secrets, codes in
+      replace(user, proof) { secrets, codes in
         secrets.codes = codes.hashes
         return .codes(secrets)
       }
@@ -200,28 +200,28 @@ extension CustomerCall {
 
   /// Generates recovery codes, stores them through `change`, and returns them.
   private func replace(
-    _ visitor: AuthenticatedUser, _ proof: Proof, confirmedStep: Int64 = 0,
+    _ user: AuthenticatedUser, _ proof: Proof, confirmedStep: Int64 = 0,
     _ change: @escaping @Sendable (inout PersonSecrets, RecoveryCodes) -> SetCredentials.Change
   ) -> Action {
     steps.look { [self] model in
-      guard var secrets = try model.secrets(of: visitor.person.id) else {
+      guard var secrets = try model.secrets(of: user.person.id) else {
         throw UserError.outdated
       }
       let codes = RecoveryCodes.draw()
       var set = SetCredentials(
-        person: visitor.person.id, version: proof.version, change: change(&secrets, codes), vault)
+        person: user.person.id, version: proof.version, change: change(&secrets, codes), vault)
       if try model.settings().behaviour >= Behaviour.accountRecovery {
         set.confirmedStep = confirmedStep
       }
       let command = proven(.people(.setCredentials(set)), proof, secrets)
-      let answer = Response.json {
+      let response = Response.json {
         $0.object {
           $0.key("recoveryCodes")
           $0.array { json in for text in codes.texts { json.string(text) } }
         }
       }
-      return write(command, visitor, showing: answer) { model, _ in
-        try model.secrets(of: visitor.person.id)?.codes == codes.hashes
+      return write(command, user, showing: response) { model, _ in
+        try model.secrets(of: user.person.id)?.codes == codes.hashes
       }
     }
   }
@@ -256,9 +256,9 @@ private struct FactorSetup {
     case .step(let step):
       w.u8(1)
       w.i64(step)
-    case .recovery(let place):
+    case .recovery(let slot):
       w.u8(2)
-      w.i64(Int64(place))
+      w.i64(Int64(slot))
     }
     w.i64(end)
     w.raw(secret)

@@ -12,15 +12,15 @@ import Wire
 
 extension CustomerCall {
   /// The maximum number of active keys.
-  private static let livingMax = 30
-  private static let letters = 64
+  private static let activeKeysMax = 30
+  private static let keyLength = 64
   private static let daysMax: Int64 = 3650
-  private static let daysUnbound: Int64 = 30
+  private static let unrestrictedDaysMax: Int64 = 30
   private static let day: Int64 = 86_400_000_000
 
   /// Lists active keys as `{keys: [{apiKey, label, permissions, addresses, until, created}]}`.
-  func listKeys(_ visitor: AuthenticatedUser) -> Action {
-    read(visitor) { [time] model, person in
+  func listKeys(_ user: AuthenticatedUser) -> Action {
+    read(user) { [time] model, person in
       let keys = model.catalog.directory.keys(of: person.account).filter { $0.isLiving(at: time) }
       return .json(capacity: 256 * keys.count + 32) {
         $0.object {
@@ -41,41 +41,41 @@ extension CustomerCall {
 
   /// `{label?, permissions?, addresses?, days?, publicKey?, code}` -> `{apiKey, secretKey, ...}`.
   /// Users without a second factor send `password`. With `publicKey` there is no `secretKey`.
-  func createKey(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func createKey(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (permissions, terms, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
       let permissions = try Self.permissions(&fields)
       return (permissions, try self.terms(permissions, &fields), try ProofFields(&fields))
     }
-    let living = catalog.directory.keys(of: visitor.person.account).count {
+    let active = catalog.directory.keys(of: user.person.account).count {
       $0.isLiving(at: time)
     }
-    guard living < Self.livingMax else { throw .full }
-    guard visitor.person.hasFactor || !catalog.directory.policy.requiresFactor else {
+    guard active < Self.activeKeysMax else { throw .full }
+    guard user.person.hasFactor || !catalog.directory.policy.requiresFactor else {
       throw .factor
     }
-    return try prove(sent, visitor) { [self] proof, person, own throws(UserError) in
-      let key = Random.alphanumeric(Self.letters)
-      let secret = terms.kind == .hmac ? Random.alphanumeric(Self.letters) : nil
+    return try prove(sent, user) { [self] proof, person, own throws(UserError) in
+      let key = Random.alphanumeric(Self.keyLength)
+      let secret = terms.kind == .hmac ? Random.alphanumeric(Self.keyLength) : nil
       let create = CreateKey(
         account: person.account, permissions: permissions, apiKey: key,
         sealedSecret: secret.map { secrets.seal(Array($0.utf8)) } ?? [], terms: terms)
-      let answer = Response.json {
+      let response = Response.json {
         $0.object {
           $0.field("apiKey", key)
           if let secret { $0.field("secretKey", secret) }
           Self.write(permissions, terms, to: &$0)
         }
       }
-      return write(proven(.createKey(create), proof, own), visitor, showing: answer) { model, _ in
+      return write(proven(.createKey(create), proof, own), user, showing: response) { model, _ in
         model.catalog.directory.key(named: key) != nil
       }
     }
   }
 
   /// Revokes a key. No code is required, so that a stolen key can be disabled quickly.
-  func revokeKey(_ name: String, _ visitor: AuthenticatedUser) -> Action {
-    write(.revokeKey(RevokeKey(apiKey: String(name.prefix(Self.letters)))), visitor) { _ in
+  func revokeKey(_ name: String, _ user: AuthenticatedUser) -> Action {
+    write(.revokeKey(RevokeKey(apiKey: String(name.prefix(Self.keyLength)))), user) { _ in
       Self.done
     }
   }
@@ -125,7 +125,7 @@ extension CustomerCall {
     guard isBound || !permissions.contains(.withdraw) else {
       throw .input("A key with withdrawal permission must be restricted to IP addresses.")
     }
-    let most = isBound ? Self.daysMax : Self.daysUnbound
+    let most = isBound ? Self.daysMax : Self.unrestrictedDaysMax
     let days = try fields.integer("days", in: 1...most)
     if let days = days ?? (isBound ? nil : most) { terms.end = time + days * Self.day }
     return terms

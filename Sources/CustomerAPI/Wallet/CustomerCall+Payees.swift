@@ -1,7 +1,7 @@
 // CustomerCall+Payees: a customer's available networks and address book.
 //
 // Invariant: payees can be added only here, with a fresh code, so a stolen API key cannot add one.
-// Not here: deposits and withdrawals (CustomerCall+Money).
+// Not here: deposits and withdrawals (CustomerCall+Funds).
 
 import Gateway
 import Market
@@ -14,8 +14,8 @@ extension CustomerCall {
   /// Returns `{networks: [{asset, network, default, deposits, withdrawals, fee, min, max, step,
   /// confirmations, depositMin, addressPattern, tagPattern, needsTag, allowance, left}]}`. A `max`
   /// of 0 is unlimited. `allowance` and `left` are per asset and 24 hours, across all networks.
-  func listNetworks(_ visitor: AuthenticatedUser) -> Action {
-    read(visitor) { [time] model, person in
+  func listNetworks(_ user: AuthenticatedUser) -> Action {
+    read(user) { [time] model, person in
       let allowances = WithdrawalLimits(of: person.account, model, at: time)
       let networks = try model.catalog.networks.compactMap { network in
         try model.catalog.asset(network.asset).map {
@@ -59,8 +59,8 @@ extension CustomerCall {
   }
 
   /// `{payees: [{number, asset, network, address, tag, label, added, usableFrom}]}`, the oldest first.
-  func listPayees(_ visitor: AuthenticatedUser) -> Action {
-    read(visitor) { [self] model, person in
+  func listPayees(_ user: AuthenticatedUser) -> Action {
+    read(user) { [self] model, person in
       let seal = PersonalDataCipher(try model.secrets(of: person.id), vault)
       let payees = try model.payees(person.account)
       return .json(capacity: 32 + 256 * payees.count) {
@@ -86,7 +86,7 @@ extension CustomerCall {
   }
 
   /// `{asset, network?, address, tag?, label?, code}` -> `{number, usableFrom}`.
-  func addPayee(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func addPayee(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (network, address, tag, label, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
       let (_, network) = try terms(
@@ -100,12 +100,12 @@ extension CustomerCall {
     do throws(FundsRejection) { try network.check(address: address, tag: tag) } catch {
       throw .money(error)
     }
-    return try prove(sent, visitor) { [self] proof, person, secrets throws(UserError) in
+    return try prove(sent, user) { [self] proof, person, secrets throws(UserError) in
       guard let seal = PersonalDataCipher(secrets, vault) else { throw .outdated }
       let add = AddPayee(
         account: person.account, asset: network.asset, network: network.name, address: address,
         tag: tag, label: seal.seal(text: label))
-      return write(proven(.money(.addPayee(add)), proof, secrets), visitor) { reply in
+      return write(proven(.money(.addPayee(add)), proof, secrets), user) { reply in
         guard case .payee(let number, let usableFrom) = reply else {
           return UserError.unclear.response
         }
@@ -119,9 +119,9 @@ extension CustomerCall {
     }
   }
 
-  func removePayee(_ number: String, _ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func removePayee(_ number: String, _ user: AuthenticatedUser) throws(UserError) -> Action {
     guard let number = UInt64(number) else { throw .unknown("address") }
-    return write(.money(.removePayee(visitor.person.account, number: number)), visitor) { _ in
+    return write(.money(.removePayee(user.person.account, number: number)), user) { _ in
       Self.done
     }
   }

@@ -1,6 +1,6 @@
 // CustomerCall+Wallet: an account's balances and CSV statement.
 //
-// Not here: computing the statement (Market's Statement), moving funds (CustomerCall+Money).
+// Not here: computing the statement (Market's Statement), moving funds (CustomerCall+Funds).
 
 import Gateway
 import Market
@@ -13,7 +13,7 @@ extension CustomerCall {
   func parameters() throws(UserError) -> Parameters {
     do throws(APIError) {
       var parameters = try Parameters(query: request.query, now: time)
-      parameters.takesAnyCase = true
+      parameters.ignoresSymbolCase = true
       return parameters
     } catch {
       throw .input(error.message)
@@ -32,18 +32,18 @@ extension CustomerCall {
   /// Returns `{quote, total, balances: [{asset, free, locked, withdrawing, value}]}`. Values are in
   /// `?quote=`, defaulting to the profile's quote asset and then the first market's. A value is
   /// null if there is no price.
-  func wallet(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func wallet(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
     let name: String?
     do throws(APIError) { name = try parameters.text("quote") } catch {
       throw .input(error.message)
     }
-    let asked = name.flatMap { catalog.asset(named: PlainText.trimmed($0).uppercased()) }
-    if name != nil, asked == nil { throw .unknown("asset") }
-    return read(visitor) { [self, asked] model, person in
+    let requested = name.flatMap { catalog.asset(named: PlainText.trimmed($0).uppercased()) }
+    if name != nil, requested == nil { throw .unknown("asset") }
+    return read(user) { [self, requested] model, person in
       let own = try profile(of: person, model).quote
       let first = model.catalog.symbols.first.flatMap { model.catalog.asset($0.quote) }
-      let quote = asked ?? model.catalog.asset(named: own) ?? first
+      let quote = requested ?? model.catalog.asset(named: own) ?? first
       let valuation = quote.map { Valuation(model, in: $0.id) }
       let scale = Int(quote?.scale ?? 8)
       let holdings = try Holdings(of: person.account, model)
@@ -79,19 +79,19 @@ extension CustomerCall {
 
   /// Returns all balance changes as CSV (RFC 4180). `?from=&to=` are in microseconds and default to
   /// the last 31 days. After 5,000 lines, `X-Castle-Next` holds the query for the next page.
-  func statement(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func statement(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
     let to = min(try Self.integer("to", parameters) ?? time, time)
     let from = try Self.integer("from", parameters) ?? max(0, to - Self.month)
     let after = try Self.integer("after", parameters) ?? from
     guard from < to else { throw .input("from must be before to.") }
     guard (from..<to).contains(after) else { throw .input("after must be between from and to.") }
-    return look(visitor) { [self] model, person in
+    return look(user) { [self] model, person in
       let reader = try StatementReader(
         of: person.account, from: from, to: to, start: after, model)
       return try StatementTable.page(
         reader, model, next: { "from=\(from)&to=\(to)&after=\($0)" },
-        again: { then in look(visitor) { model, _ in try then(model) } })
+        again: { then in look(user) { model, _ in try then(model) } })
     }
   }
 }

@@ -34,7 +34,7 @@ extension APIError {
       400, -1101, "Too many parameters; expected '\(expected)' and received '\(received)'.")
   }
 
-  package static func notRead(read: Int, sent: Int) -> APIError {
+  package static func unreadParameters(read: Int, sent: Int) -> APIError {
     APIError(
       400, -1104,
       "Not all sent parameters were read; read '\(read)' parameter(s) but was sent '\(sent)'.")
@@ -78,7 +78,7 @@ extension APIError {
     APIError(400, -1130, "Data sent for parameter '\(name)' is not valid.")
   }
 
-  package static func tooGreat(_ name: StaticString, most: Int64) -> APIError {
+  package static func tooLargeValue(_ name: StaticString, most: Int64) -> APIError {
     APIError(400, -1102, "'\(name)' contains unexpected value. Cannot be greater than \(most).")
   }
 

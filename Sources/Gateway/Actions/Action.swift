@@ -41,11 +41,11 @@ extension Action {
     switch self {
     case .respond(let response): .respond(change(response))
     case .write(let request, let render): .write(request) { change(render($0)) }
-    case .read(let linearizable, let answer):
-      .read(linearizable: linearizable) { change(answer($0)) }
+    case .read(let linearizable, let result):
+      .read(linearizable: linearizable) { change(result($0)) }
     case .barrier: .barrier
-    case .check(let signature, let then, let refusal):
-      .check(signature, then: then.answering(change), refusal: change(refusal))
+    case .check(let signature, let then, let failure):
+      .check(signature, then: then.answering(change), refusal: change(failure))
     case .submit(let request, let then): .submit(request) { then($0).answering(change) }
     case .look(let then, let failure):
       .look(then: { then($0).answering(change) }, failure: change(failure))

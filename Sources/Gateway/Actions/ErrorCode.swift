@@ -18,28 +18,28 @@ public enum ErrorCode {
     _ rejection: Rejection, type: OrderType = .limit, limits: OrderLimits = .standard,
     stamp: Int64 = 0
   ) -> APIError {
-    error(rejection, asked: .order(type, .none), limits: limits, stamp: stamp)
+    error(rejection, kind: .order(type, .none), limits: limits, stamp: stamp)
   }
 
   /// Returns the error for a rejected command, worded for the kind of request.
   package static func error(
-    _ rejection: Rejection, asked: Asked, limits: OrderLimits = .standard, stamp: Int64 = 0
+    _ rejection: Rejection, kind: RequestKind, limits: OrderLimits = .standard, stamp: Int64 = 0
   ) -> APIError {
     switch rejection {
     case .tooManyOrders10Seconds:
       return tooManyOrders(limits.per10Seconds, "10 SECOND", window: 10_000_000, stamp)
     case .tooManyOrdersDay:
       return tooManyOrders(limits.perDay, "1 DAY", window: 86_400_000_000, stamp)
-    case .orderTypeNotSupported: return unsupported(asked)
+    case .orderTypeNotSupported: return unsupported(kind)
     case .featureRefused:
-      var error = unsupported(asked)
+      var error = unsupported(kind)
       if error.code == -1013 { error.code = -2010 }
       return error
     case .timestampAhead: return .timestampAhead
     case .deadlinePassed: return .outsideWindow
     case .keyUnknown, .keyRevoked, .permissionMissing, .accountUnknown, .proofMissing:
-      return .keyRefused
-    case .addressesOut: return FundsRejection.noStock.error
+      return .keyRejected
+    case .addressesOut: return FundsRejection.noDepositAddress.error
     case .symbolUnknown: return .invalidSymbol
     case .amountInvalid, .invalidDefinition, .assetUnknown, .permissionsExceedAccount:
       return APIError(400, -1130, "Invalid data sent for a parameter.")
@@ -47,24 +47,24 @@ public enum ErrorCode {
       .genesisRepeated, .levelRefused:
       return .notSupported
     default:
-      if rejection == .limitReached, case .setting = asked {
+      if rejection == .limitReached, case .setting = kind {
         return rejected("Too many countdowns are running.")
       }
       var error = order(rejection)
-      if case .amendment = asked, error.code == -2010 || error.code == -2011 { error.code = -2038 }
+      if case .amendment = kind, error.code == -2010 || error.code == -2011 { error.code = -2038 }
       return error
     }
   }
 
   /// Returns the error for a feature that is unsupported or disabled.
-  private static func unsupported(_ asked: Asked) -> APIError {
-    switch asked {
+  private static func unsupported(_ kind: RequestKind) -> APIError {
+    switch kind {
     case .order(let type, let terms):
       if terms.trailingDelta != 0 { return unsupported("Trailing stop orders", ".") }
       if terms.icebergQuantity != 0 { return unsupported("Iceberg orders", ".") }
       if terms.peg != .none { return unsupported("Pegged orders", ".") }
       return unsupported("\(type.plural) orders", ".")
-    case .cancel, .setting, .money, .address: return .notSupported
+    case .cancel, .setting, .withdrawal, .address: return .notSupported
     case .cancelReplace: return unsupported("Order cancel-replace is", ".", verb: "")
     case .amendment: return APIError(400, -2038, "Order amend is not supported for this symbol.")
     case .list(let kind): return unsupported("\(kind.text) orders", kind == .oco ? "" : ".")
@@ -102,18 +102,18 @@ public enum ErrorCode {
 
   private static func order(_ rejection: Rejection) -> APIError {
     switch rejection {
-    case .marketClosed, .engineFault: refused("Market is closed.")
-    case .filterPrice: refused("Filter failure: PRICE_FILTER")
-    case .filterLotSize, .quantityTooLarge: refused("Filter failure: LOT_SIZE")
-    case .filterMarketLotSize: refused("Filter failure: MARKET_LOT_SIZE")
-    case .filterNotional: refused("Filter failure: NOTIONAL")
-    case .priceTimesQuantityZero: refused("Price * QTY is zero or less.")
+    case .marketClosed, .engineFault: filterError("Market is closed.")
+    case .filterPrice: filterError("Filter failure: PRICE_FILTER")
+    case .filterLotSize, .quantityTooLarge: filterError("Filter failure: LOT_SIZE")
+    case .filterMarketLotSize: filterError("Filter failure: MARKET_LOT_SIZE")
+    case .filterNotional: filterError("Filter failure: NOTIONAL")
+    case .priceTimesQuantityZero: filterError("Price * QTY is zero or less.")
     case .selfTradePreventionNotAllowed:
-      refused("This symbol does not allow the specified self-trade prevention mode.")
-    case .filterPercentPrice: refused("Filter failure: PERCENT_PRICE")
-    case .filterPercentPriceBySide: refused("Filter failure: PERCENT_PRICE_BY_SIDE")
-    case .filterIcebergParts: refused("Filter failure: ICEBERG_PARTS")
-    case .filterTrailingDelta: refused("Filter failure: TRAILING_DELTA")
+      filterError("This symbol does not allow the specified self-trade prevention mode.")
+    case .filterPercentPrice: filterError("Filter failure: PERCENT_PRICE")
+    case .filterPercentPriceBySide: filterError("Filter failure: PERCENT_PRICE_BY_SIDE")
+    case .filterIcebergParts: filterError("Filter failure: ICEBERG_PARTS")
+    case .filterTrailingDelta: filterError("Filter failure: TRAILING_DELTA")
     case .filterMaxOpenOrders: rejected("Filter failure: MAX_NUM_ORDERS")
     case .filterMaxAlgoOrders: rejected("Filter failure: MAX_NUM_ALGO_ORDERS")
     case .filterMaxIcebergOrders: rejected("Filter failure: MAX_NUM_ICEBERG_ORDERS")
@@ -168,7 +168,7 @@ public enum ErrorCode {
     }
   }
 
-  private static func refused(_ message: String) -> APIError { APIError(400, -1013, message) }
+  private static func filterError(_ message: String) -> APIError { APIError(400, -1013, message) }
   private static func rejected(_ message: String) -> APIError { APIError(400, -2010, message) }
 
   private static func tooManyOrders(
@@ -182,7 +182,7 @@ public enum ErrorCode {
 }
 
 /// The kind of request behind a command, used to word its errors.
-package enum Asked: Sendable {
+package enum RequestKind: Sendable {
   case order(OrderType, ConditionalTerms)
   case cancel
   case cancelReplace
@@ -191,7 +191,7 @@ package enum Asked: Sendable {
   /// An account setting.
   case setting
   /// A withdrawal.
-  case money(PayOut)
+  case withdrawal(PayOut)
   /// A deposit address.
   case address
 }
@@ -218,7 +218,7 @@ extension APIError {
   }
 
   package static let keyFormat = APIError(401, -2014, "API-key format invalid.")
-  package static let keyRefused = APIError(
+  package static let keyRejected = APIError(
     401, -2015, "Invalid API-key, IP, or permissions for action.")
   package static let signature = APIError(400, -1022, "Signature for this request is not valid.")
   static let unknownOrder = APIError(400, -2011, "Unknown order sent.")

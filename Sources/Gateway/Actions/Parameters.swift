@@ -1,7 +1,7 @@
 // Parameters: a request's named values, validated as they are read.
 //
 // Invariants: names are unique; sizes and counts are bounded.
-// Not here: decoding (REST/QueryString), signatures (Auth), valid combinations (the handlers).
+// Not here: decoding (QueryString), signatures (Auth), valid combinations (the handlers).
 
 import Market
 import Schema
@@ -32,7 +32,7 @@ public struct Parameters: Sendable {
   var text: [UInt8] = []
   var pairs: [Pair] = []
   /// Whether symbol names are case-insensitive, as they are outside the Binance API.
-  package var takesAnyCase = false
+  package var ignoresSymbolCase = false
   /// The unit of times in the response.
   public let timeUnit: TimeUnit
   /// Cluster time at which the request was read, microseconds.
@@ -140,7 +140,7 @@ public struct Parameters: Sendable {
   /// - Throws: -1100 for invalid characters (including lower case), -1121 for an unknown symbol.
   public func symbolIfSent(_ catalog: Catalog) throws(APIError) -> SymbolInfo? {
     guard let sent = try text("symbol") else { return nil }
-    let name = takesAnyCase ? PastedText.name(sent) : sent
+    let name = ignoresSymbolCase ? PastedText.name(sent) : sent
     guard Self.isSymbolName(name) else { throw .illegal("symbol", range: Self.symbolRange) }
     guard let symbol = catalog.symbol(named: name) else { throw .invalidSymbol }
     return symbol
@@ -168,14 +168,14 @@ public struct Parameters: Sendable {
   /// Parses a non-empty JSON array of strings, or returns `nil` if absent. Otherwise throws -1100.
   public func nameList(_ name: StaticString) throws(APIError) -> [String]? {
     guard let bytes = try bytes(name) else { return nil }
-    let refused = APIError.illegal(name, range: Self.symbolListRange)
+    let malformed = APIError.illegal(name, range: Self.symbolListRange)
     guard let parsed = try? JSONValue.parse(Array(bytes), depthMax: 2),
       let values = parsed.elements,
       !values.isEmpty, values.count <= 1000
-    else { throw refused }
+    else { throw malformed }
     var names: [String] = []
     for value in values {
-      guard let text = value.text else { throw refused }
+      guard let text = value.text else { throw malformed }
       names.append(text)
     }
     return names
@@ -222,7 +222,7 @@ public struct Parameters: Sendable {
     guard read < pairs.count else { return }
     let most = known.count + (signed ? 3 : 0)
     if pairs.count > most { throw .tooMany(expected: most, received: pairs.count) }
-    throw .notRead(read: read, sent: pairs.count)
+    throw .unreadParameters(read: read, sent: pairs.count)
   }
 
   private func find(_ name: StaticString) -> Pair? {

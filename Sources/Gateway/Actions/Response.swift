@@ -1,6 +1,6 @@
 // Response: the result of a request, independent of the transport.
 //
-// Not here: HTTP headers (HTTPResponse), error codes (Binance/Frame/APIError).
+// Not here: HTTP headers (HTTPResponse), error codes (APIError).
 
 import Schema
 import Support
@@ -43,13 +43,13 @@ public struct Response: Sendable {
 
   /// Binance's error body, `{"code":...,"msg":"..."}`.
   public static func error(_ error: APIError) -> Response {
-    var answer = Response.json(status: error.status, capacity: 160) {
+    var response = Response.json(status: error.status, capacity: 160) {
       $0.object {
         $0.field("code", error.code)
         $0.field("msg", error.message)
       }
     }
-    answer.retryAfter = error.retryAfter
-    return answer
+    response.retryAfter = error.retryAfter
+    return response
   }
 }

@@ -26,7 +26,7 @@ public enum TimeUnit: Sendable {
 }
 
 extension JSONWriter {
-  /// A time field in the unit that the client asked for.
+  /// A time field in the unit that the client requested.
   @inlinable
   public mutating func time(_ name: StaticString, _ microseconds: Int64, _ unit: TimeUnit) {
     field(name, unit.print(microseconds))

@@ -2,7 +2,7 @@
 //
 // During rotation each node has two. The replicated state selects the one that encrypts
 // (`PeopleCommand.setSecret`), so no node encrypts data that another cannot decrypt.
-// Not here: loading the secrets (Node), encryption (SecretBox, Vault), re-encryption (Reseal).
+// Not here: loading the secrets (Node), encryption (SecretBox, Vault), re-encryption (ResealPass).
 
 import Schema
 import Wire
@@ -16,21 +16,21 @@ public struct ClusterSecrets: Sendable {
   /// The secret to which all values should be re-encrypted.
   public let wanted: SecretName
   /// Returns `nil` while some nodes run a version without fingerprints.
-  private let inForce: @Sendable () -> SecretName?
+  private let activeName: @Sendable () -> SecretName?
 
   /// - Parameters:
   ///   - secrets: one or more secrets, starting with the exchange's original one.
   ///   - next: the secrets in the replacement file; usually empty.
-  ///   - inForce: returns the secret selected by the replicated state, or `nil` while older
+  ///   - activeName: returns the secret selected by the replicated state, or `nil` while older
   ///     versions may need to decrypt new values.
   public init(
     _ secrets: [[UInt8]], next: [[UInt8]] = [], genesisHash: [UInt8],
-    inForce: @escaping @Sendable () -> SecretName? = { .first }
+    activeName: @escaping @Sendable () -> SecretName? = { .first }
   ) {
     precondition(!secrets.isEmpty, "at least one cluster secret is required")
     self.secrets = secrets + next
     self.genesisHash = genesisHash
-    self.inForce = inForce
+    self.activeName = activeName
     names = self.secrets.map { secret in
       let code = HMACKey(secret: secret).sign(Array("name".utf8)[...], genesisHash[...])
       // 0 is reserved.
@@ -46,11 +46,11 @@ public struct ClusterSecrets: Sendable {
 
   /// The current secret according to the replicated state. Read it before encrypting or hashing for
   /// a command, so that the command is rejected if the secret changes in between.
-  package var named: SecretName { inForce() ?? .first }
+  package var named: SecretName { activeName() ?? .first }
 
   /// The index of the current secret, and whether encrypted values include its fingerprint.
   package var present: (index: Int, isNamed: Bool) {
-    let name = inForce()
+    let name = activeName()
     return (names.firstIndex { $0 == name } ?? 0, name != nil)
   }
 }

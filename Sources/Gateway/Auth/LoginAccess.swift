@@ -20,15 +20,17 @@ public struct PublicURL: Hashable, Sendable, CustomStringConvertible {
       return nil
     }
     isSecure = scheme == "https://"
-    var place = String(text.dropFirst(scheme.count))
-    if place.hasSuffix("/") { place.removeLast() }
-    let standard = isSecure ? 443 : 80
-    let hasPort = place.hasSuffix("]") ? false : place.contains(":")
-    guard let address = NodeAddress(hasPort ? place : "\(place):\(standard)"), address.port > 0,
+    var authority = String(text.dropFirst(scheme.count))
+    if authority.hasSuffix("/") { authority.removeLast() }
+    let defaultPort = isSecure ? 443 : 80
+    let hasPort = authority.hasSuffix("]") ? false : authority.contains(":")
+    guard let address = NodeAddress(hasPort ? authority : "\(authority):\(defaultPort)"),
+      address.port > 0,
       address.host.utf8.allSatisfy({ !"?#@\\\"<>'%".utf8.contains($0) })
     else { return nil }
     let all = address.description
-    origin = scheme + (address.port == standard ? String(all.dropLast(":\(standard)".count)) : all)
+    origin =
+      scheme + (address.port == defaultPort ? String(all.dropLast(":\(defaultPort)".count)) : all)
   }
 
   public var description: String { origin }

@@ -63,7 +63,7 @@ public struct RecoveryCodes: Sendable {
   }
 
   /// Returns the index of `code` in `hashes`, or `nil`.
-  package static func place(of code: String, in hashes: [ShortHash]) -> UInt8? {
+  package static func index(of code: String, in hashes: [ShortHash]) -> UInt8? {
     hashes.firstIndex(of: hash(code)).map { UInt8($0) }
   }
 

@@ -84,22 +84,22 @@ public struct PasswordJob: Sendable {
   private let passes: UInt32
   private let kibibytes: UInt32
   /// Released when the job is deallocated.
-  private let place: LoginSlot
+  private let slot: LoginSlot
 
   /// Creates a job for checking `password` against `verifier`.
-  public init(_ password: String, against verifier: PasswordVerifier, _ place: LoginSlot) {
+  public init(_ password: String, against verifier: PasswordVerifier, _ slot: LoginSlot) {
     self.password = Array(password.utf8)
     salt = verifier.salt
     passes = verifier.passes
     kibibytes = verifier.kibibytes
-    self.place = place
+    self.slot = slot
   }
 
   /// Creates a job for storing `password` with a new salt.
-  public static func fresh(_ password: String, _ place: LoginSlot) -> PasswordJob {
+  public static func fresh(_ password: String, _ slot: LoginSlot) -> PasswordJob {
     var verifier = PasswordVerifier.nobody
     verifier.salt = Random.bytes(verifier.salt.count)
-    return PasswordJob(password, against: verifier, place)
+    return PasswordJob(password, against: verifier, slot)
   }
 
   /// Returns the 32-byte hash, or an empty array if memory runs out. Takes about 40 ms.
@@ -115,11 +115,11 @@ public struct PasswordJob: Sendable {
 /// can be checked.
 public final class LoginConcurrencyLimit: Sendable {
   /// About 2.5 seconds of hashing.
-  private static let most = 64
+  private static let slotsMax = 64
 
   private static let mailsPerSecond: Int64 = 50
 
-  private let taken = Atomic<Int>(0)
+  private let inUse = Atomic<Int>(0)
   /// The start of the current second in microseconds, plus the emails requested in it.
   private let mails = Atomic<Int64>(0)
 
@@ -127,19 +127,19 @@ public final class LoginConcurrencyLimit: Sendable {
 
   /// Returns whether an anonymous client may request an email now. No password hash slows these
   /// requests, and too many would evict recorded login attempts.
-  package func takeMail(at time: Int64) -> Bool {
+  package func admitMail(at time: Int64) -> Bool {
     mails.max(time / 1_000_000 * 1_000_000, ordering: .relaxed)
     return mails.add(1, ordering: .relaxed).newValue % 1_000_000 <= Self.mailsPerSecond
   }
 
   /// Acquires a slot, or returns `nil`. Half of the slots are reserved for known devices.
   public func take(isKnown: Bool) -> LoginSlot? {
-    let limit = isKnown ? Self.most : Self.most / 2
-    guard taken.add(1, ordering: .relaxed).newValue <= limit else {
-      taken.subtract(1, ordering: .relaxed)
+    let limit = isKnown ? Self.slotsMax : Self.slotsMax / 2
+    guard inUse.add(1, ordering: .relaxed).newValue <= limit else {
+      inUse.subtract(1, ordering: .relaxed)
       return nil
     }
-    return LoginSlot { [self] in taken.subtract(1, ordering: .relaxed) }
+    return LoginSlot { [self] in inUse.subtract(1, ordering: .relaxed) }
   }
 }
 

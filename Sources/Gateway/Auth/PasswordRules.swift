@@ -11,7 +11,7 @@ public enum PasswordRules {
   /// The minimum length in characters.
   public static let shortest = (customer: 12, operator: 15)
   public static let bytesMax = 256
-  private static let differentMin = 5
+  private static let distinctCharactersMin = 5
   /// The fewest freely chosen digits and signs that make a common word acceptable.
   private static let choicesMin = 8
 
@@ -25,8 +25,8 @@ public enum PasswordRules {
       return "The password must be at most \(bytesMax) bytes long."
     }
     let plain = password.lowercased()
-    if Set(plain).count < differentMin {
-      return "The password must have at least \(differentMin) different characters."
+    if Set(plain).count < distinctCharactersMin {
+      return "The password must have at least \(distinctCharactersMin) different characters."
     }
     if let name, contains(plain, name) { return "The password must not contain your name." }
     if isCommon(Array(plain.utf8)) {

@@ -60,7 +60,7 @@ public struct PublicKey: Hashable, Sendable {
   }
 
   private init(der: [UInt8]) throws(Refusal) {
-    guard let key = OpenedKey(der) else {
+    guard let key = ParsedKey(der) else {
       throw Refusal(reason: "contains no public key in PEM format")
     }
     switch EVP_PKEY_get_base_id(key.pointer) {
@@ -140,12 +140,12 @@ public struct PublicSignature: Sendable {
 /// A cache of parsed keys. Parsing a key costs more than verifying a signature.
 package final class PublicKeys: Sendable {
   private static let keysMax = 4096
-  private let opened = Mutex<[[UInt8]: OpenedKey]>([:])
+  private let parsed = Mutex<[[UInt8]: ParsedKey]>([:])
 
-  fileprivate func open(_ der: [UInt8]) -> OpenedKey? {
-    if let known = opened.withLock({ $0[der] }) { return known }
-    guard let key = OpenedKey(der) else { return nil }
-    opened.withLock { cache in
+  fileprivate func open(_ der: [UInt8]) -> ParsedKey? {
+    if let known = parsed.withLock({ $0[der] }) { return known }
+    guard let key = ParsedKey(der) else { return nil }
+    parsed.withLock { cache in
       if cache.count >= Self.keysMax { cache.removeAll() }
       cache[der] = key
     }
@@ -154,7 +154,7 @@ package final class PublicKeys: Sendable {
 }
 
 /// A key parsed by libcrypto.
-private final class OpenedKey: @unchecked Sendable {  // libcrypto keys are thread-safe
+private final class ParsedKey: @unchecked Sendable {  // libcrypto keys are thread-safe
   let pointer: OpaquePointer
 
   init?(_ der: [UInt8]) {

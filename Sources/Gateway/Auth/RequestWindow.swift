@@ -11,9 +11,9 @@ public struct RequestWindow: Equatable, Sendable {
 
   /// 2017-01-01, in microseconds: no market data is older.
   static let earliest: Int64 = 1_483_228_800_000_000
-  private static let standardWindow: Int64 = 5_000_000
+  private static let defaultWindow: Int64 = 5_000_000
   /// The minimum time for which replicas retain a request's outcome after its deadline.
-  private static let outcomesKept: Int64 = 55_000_000
+  private static let outcomeRetention: Int64 = 55_000_000
   private static let longestWindow: Int64 = 60_000_000
 
   /// Reads `timestamp` and `recvWindow` (milliseconds, up to three decimals).
@@ -22,7 +22,7 @@ public struct RequestWindow: Equatable, Sendable {
   package init(_ parameters: Parameters) throws(APIError) {
     guard let sent = try parameters.integer("timestamp") else { throw .missing("timestamp") }
     timestamp = Self.microseconds(sent)
-    let window = try parameters.decimal("recvWindow", scale: 3) ?? Self.standardWindow
+    let window = try parameters.decimal("recvWindow", scale: 3) ?? Self.defaultWindow
     guard window <= Self.longestWindow else { throw .receiveWindowTooLong }
     let (end, overflow) = timestamp.addingReportingOverflow(window)
     guard !overflow else { throw .invalid("timestamp") }
@@ -32,7 +32,7 @@ public struct RequestWindow: Equatable, Sendable {
   /// Creates a window starting now, for browser requests, which have no timestamp.
   package init(from now: Int64) {
     timestamp = now
-    deadline = now + Self.standardWindow
+    deadline = now + Self.defaultWindow
   }
 
   /// Rejects a request that is dated in the future or has expired.
@@ -52,7 +52,7 @@ public struct RequestWindow: Equatable, Sendable {
   /// - Throws: -1021.
   package func checkWrite(at now: Int64) throws(APIError) {
     guard timestamp < now + 1_000_000 else { throw .timestampAhead }
-    guard now <= deadline + Self.outcomesKept else { throw .outsideWindow }
+    guard now <= deadline + Self.outcomeRetention else { throw .outsideWindow }
   }
 
   /// Converts a client's timestamp to microseconds. It is read as milliseconds unless that would

@@ -21,7 +21,7 @@ public struct ResealPass: Sendable {
   public var lostPersons: [PersonID] = []
 
   /// The maximum number of keys, and of users, scanned per batch.
-  private static let looksMax = 512
+  private static let scannedMax = 512
 
   /// Scans the batch that follows `key` and `person`.
   public init(
@@ -29,28 +29,28 @@ public struct ResealPass: Sendable {
   ) throws {
     (self.key, self.person) = (key, person)
     let directory = model.catalog.directory
-    for _ in 0..<Self.looksMax where moved.keys.count < Reseal.countMax {
+    for _ in 0..<Self.scannedMax where moved.keys.count < Reseal.countMax {
       guard let next = directory.key(KeyID(self.key.value + 1)) else { break }
       self.key = next.id
-      look(at: next, secrets)
+      scan(at: next, secrets)
     }
-    for _ in 0..<Self.looksMax where moved.logins.count < Reseal.countMax {
+    for _ in 0..<Self.scannedMax where moved.logins.count < Reseal.countMax {
       guard let next = directory.person(PersonID(self.person.value + 1)) else { break }
       self.person = next.id
-      try look(at: next, model, vault)
+      try scan(at: next, model, vault)
     }
     isLast =
       directory.key(KeyID(self.key.value + 1)) == nil
       && directory.person(PersonID(self.person.value + 1)) == nil
   }
 
-  private mutating func look(at key: KeyInfo, _ secrets: SecretBox) {
+  private mutating func scan(at key: KeyInfo, _ secrets: SecretBox) {
     guard !key.revoked, !key.sealedSecret.isEmpty else { return }
     guard let new = secrets.renewed(key.sealedSecret) else { return lostKeys.append(key.id) }
     if new != key.sealedSecret { moved.keys.append(Reseal.Key(id: key.id, sealedSecret: new)) }
   }
 
-  private mutating func look(at person: Person, _ model: ReadModel, _ vault: Vault) throws {
+  private mutating func scan(at person: Person, _ model: ReadModel, _ vault: Vault) throws {
     guard person.state != .erased, let old = try model.secrets(of: person.id) else { return }
     guard let new = old.renewed(vault), let profile = try model.profile(of: person.id),
       let seal = PersonalDataCipher(old, vault), let name = LoginName(seal.profile(profile).login)

@@ -24,7 +24,7 @@ public final class SecretBox: Sendable {
   private let secrets: ClusterSecrets?
   /// Public keys are not secret, but are cached in the same way.
   package let publicKeys = PublicKeys()
-  private let opened = Mutex<[[UInt8]: HMACKey]>([:])
+  private let signers = Mutex<[[UInt8]: HMACKey]>([:])
 
   /// Derives a fixed encryption key from `clusterKey`, which must have at least 16 bytes.
   public init(clusterKey: [UInt8]) {
@@ -84,10 +84,10 @@ public final class SecretBox: Sendable {
   ///
   /// - Complexity: about 0.1 us when cached, 10 us otherwise.
   public func signer(_ sealed: [UInt8]) -> HMACKey? {
-    if let known = opened.withLock({ $0[sealed] }) { return known }
+    if let known = signers.withLock({ $0[sealed] }) { return known }
     guard let secret = open(sealed) else { return nil }
     let signer = HMACKey(secret: secret)
-    opened.withLock { cache in
+    signers.withLock { cache in
       if cache.count >= Self.keysMax { cache.removeAll() }
       cache[sealed] = signer
     }

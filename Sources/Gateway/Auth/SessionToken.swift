@@ -1,7 +1,7 @@
 // SessionToken: session tokens and device cookies.
 //
 // The server generates each token at login, which prevents session fixation.
-// Not here: HTTP headers (People/Browser), session state (Schema's Session).
+// Not here: HTTP headers (BrowserAuthentication), session state (Schema's Session).
 
 import Schema
 import Support
@@ -36,7 +36,7 @@ public struct SessionToken: Hashable, Sendable {
   }
 
   /// Generates a secret restricted to `addresses`, or unrestricted if there are none.
-  package static func drawSecret(for addresses: [AddressRange] = []) -> [UInt8] {
+  package static func generateSecret(for addresses: [AddressRange] = []) -> [UInt8] {
     addresses.reduce(into: Random.bytes(secretBytes)) { bytes, range in
       bytes += withUnsafeBytes(of: range.first.bits.bigEndian) { Array($0) } + [range.length]
     }

@@ -2,7 +2,7 @@
 //
 // For HTTP these are the query and body as sent, concatenated without the signature parameter. As
 // at Binance, nothing is decoded or sorted.
-// Not here: decoded parameters (Binance/Frame/Parameters), verification (SHA256, PublicKey).
+// Not here: decoded parameters (Parameters), verification (SHA256, PublicKey).
 
 import Schema
 import Wire
@@ -10,13 +10,13 @@ import Wire
 /// The credential that authenticates a request.
 package enum RequestCredential {
   /// None: the endpoint is public.
-  case nobody
+  case anonymous
   /// A signature over these bytes, made with the request's API key.
   case signature(SignedBytes)
   /// A WebSocket session that has logged on with this key, and the bytes it would otherwise sign.
   case session(KeyID, SignedBytes)
   /// A logged-in browser. The bytes identify retries; if `nil`, every request is distinct.
-  case person(SessionToken, SignedBytes?)
+  case cookie(SessionToken, SignedBytes?)
 }
 
 /// A request's signature and the bytes it covers.

@@ -26,7 +26,7 @@ extension UserError {
   public init(_ rejection: Rejection) {
     self =
       switch rejection {
-      case .personUnknown: .unknown("person")
+      case .personUnknown: .unknown("user")
       case .personExists: .taken
       case .proofOutdated: .outdated
       case .proofUsed: .used
@@ -37,8 +37,8 @@ extension UserError {
       case .limitReached, .payeesFull: .full
       case .payeeUnknown: .unknown("address")
       case .payeeExists: .money(.known)
-      case .addressesOut: .money(.noStock)
-      case .fundsIDReused: .money(.otherID)
+      case .addressesOut: .money(.noDepositAddress)
+      case .fundsIDReused: .money(.idReused)
       case .withdrawalUnknown: .unknown("withdrawal")
       case .deadlinePassed, .secretOutdated: .busy
       case .featureRefused:
@@ -50,21 +50,21 @@ extension UserError {
 
   /// The response, with the body `{"code": ..., "error": message}`.
   public var response: Response {
-    let (status, code, sentence) = terms
-    var answer = Response.json(status: status, capacity: 160) {
+    let (status, code, message) = details
+    var result = Response.json(status: status, capacity: 160) {
       $0.object {
         $0.field("code", code)
-        $0.field("error", sentence)
+        $0.field("error", message)
       }
     }
-    if case .wait(let seconds) = self { answer.retryAfter = seconds }
-    if self == .busy { answer.retryAfter = 1 }
-    return answer
+    if case .wait(let seconds) = self { result.retryAfter = seconds }
+    if self == .busy { result.retryAfter = 1 }
+    return result
   }
 
-  private var terms: (status: Int, code: String, sentence: String) {
+  private var details: (status: Int, code: String, message: String) {
     switch self {
-    case .input(let sentence): (400, "input", sentence)
+    case .input(let message): (400, "input", message)
     case .wrong: (401, "wrong", "The name, password or code is incorrect.")
     case .code: (401, "code", "Enter your authenticator code.")
     case .password: (401, "password", "Enter your password.")
@@ -73,7 +73,7 @@ extension UserError {
     case .csrf: (403, "csrf", "Reload the page and try again.")
     case .forbidden: (403, "forbidden", "You do not have permission to do this.")
     case .factor: (403, "factor", "Enable two-factor authentication first.")
-    case .unknown(let thing): (404, "unknown", "There is no such \(thing).")
+    case .unknown(let noun): (404, "unknown", "There is no such \(noun).")
     case .used: (409, "used", "This code has already been used. Wait for the next one.")
     case .outdated: (409, "outdated", "Your login details have changed. Log in again.")
     case .taken: (409, "taken", "This name is taken.")
@@ -84,18 +84,19 @@ extension UserError {
         409, "shown",
         "This was already created, and its secret cannot be shown again. Replace it."
       )
-    case .money(let refusal): (refusal.status, refusal.name, refusal.sentence)
+    case .money(let funds): (funds.status, funds.name, funds.message)
     case .link: (410, "link", "This link was used or has expired. Request a new one.")
-    case .wait(let seconds): (429, "wait", "Too many attempts. Try again in \(Self.span(seconds)).")
+    case .wait(let seconds):
+      (429, "wait", "Too many attempts. Try again in \(Self.duration(seconds)).")
     case .busy: (503, "busy", "The exchange is busy. Try again in a moment.")
     case .unclear:
       (504, "unclear", "The request may or may not have succeeded. Check before you try again.")
-    case .unavailable(let sentence): (503, "unavailable", sentence)
+    case .unavailable(let message): (503, "unavailable", message)
     }
   }
 
   /// Formats a duration in seconds, minutes or hours, rounded up.
-  private static func span(_ seconds: Int64) -> String {
+  private static func duration(_ seconds: Int64) -> String {
     let (length, unit): (Int64, String) =
       seconds <= 90 ? (1, "second") : seconds <= 5400 ? (60, "minute") : (3600, "hour")
     let count = (seconds + length - 1) / length

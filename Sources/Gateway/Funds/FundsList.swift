@@ -2,7 +2,7 @@
 //
 // A customer's entries appear as soon as they are detected or requested. Accounts without a user
 // list only booked movements. Internal transfers are excluded.
-// Not here: response formats (FundsHistory, People), storage (Market).
+// Not here: response formats (FundsHistory, CustomerAPI), storage (Market).
 
 import Market
 import Schema
@@ -46,7 +46,7 @@ extension FundsEntry {
 
 package struct FundsList {
   /// The maximum number of rows scanned per query.
-  private static let looksMax = 10_000
+  private static let scannedMax = 10_000
   private static let page = 500
 
   package let model: ReadModel
@@ -85,7 +85,7 @@ package struct FundsList {
   /// Returns the entries that changed the balance; only manual bookings if `byHand`.
   private func booked(limit: Int, byHand: Bool) throws -> [FundsEntry] {
     var entries: [FundsEntry] = []
-    for transfer in try model.transfers(account, limit: Self.looksMax).reversed() {
+    for transfer in try model.transfers(account, limit: Self.scannedMax).reversed() {
       // A request always precedes its booking, so older transfers cannot match.
       guard transfer.time >= start else { break }
       if entries.count >= limit, transfer.time != entries.last?.doneAt { break }
@@ -112,11 +112,11 @@ package struct FundsList {
   private func listed(limit: Int) throws -> [FundsEntry] {
     var entries: [FundsEntry] = []
     var before = end == .max ? nil : end + 1
-    var looks = 0
-    while entries.count < limit, looks < Self.looksMax {
+    var scanned = 0
+    while entries.count < limit, scanned < Self.scannedMax {
       let page = try page(before)
       entries += page.filter(isWanted)
-      looks += page.count
+      scanned += page.count
       guard page.count >= Self.page, let last = page.last, last.time >= start else { break }
       before = last.time
     }

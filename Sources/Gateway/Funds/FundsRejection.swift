@@ -1,7 +1,7 @@
 // FundsRejection: withdrawal and address errors, shared by the web page and the API.
 //
 // The codes are those that Binance clients expect.
-// Not here: the rules (Engine/Money), parameter errors (APIError).
+// Not here: the rules (Engine/Funds), parameter errors (APIError).
 
 import Market
 import Schema
@@ -13,18 +13,18 @@ public struct FundsRejection: Error, Hashable, Sendable {
   package var code: Int
   /// The error code used by the web page.
   package var name: String
-  var sentence: String
+  var message: String
 
-  private init(_ code: Int, _ name: String, _ sentence: String) {
+  private init(_ code: Int, _ name: String, _ message: String) {
     self.code = code
     self.name = name
-    self.sentence = sentence
+    self.message = message
   }
 
   /// 400 if a different amount or address might succeed, otherwise 409.
   package var status: Int { name == "amount" || name == "input" ? 400 : 409 }
 
-  package var error: APIError { APIError(400, code, sentence) }
+  package var error: APIError { APIError(400, code, message) }
 }
 
 // Withdrawals.
@@ -61,12 +61,12 @@ extension FundsRejection {
     case .insufficientBalance: self.init(-4026, "balance", "Your available balance is too low.")
     case .withdrawalsOpen:
       self.init(-4005, "open", "You have too many open withdrawals. Wait for one to complete.")
-    case .fundsIDReused: self = .otherID
+    case .fundsIDReused: self = .idReused
     default: return nil
     }
   }
 
-  static let otherID = FundsRejection(-4032, "taken", "Another withdrawal has this id.")
+  static let idReused = FundsRejection(-4032, "taken", "Another withdrawal has this id.")
 
   private init(_ rejection: Rejection, _ asset: AssetInfo, _ network: Network?) {
     let network = network ?? Network(asset: asset.id, name: "")
@@ -101,7 +101,7 @@ extension FundsRejection {
 
 // Addresses.
 extension FundsRejection {
-  static let noStock = FundsRejection(
+  static let noDepositAddress = FundsRejection(
     -4042, "closed", "No deposit address is available. Try again later.")
   package static let known = FundsRejection(
     -4007, "taken", "This address is already in your address book.")
@@ -119,7 +119,7 @@ extension FundsRejection {
   static func tagMissing(_ network: String) -> FundsRejection {
     FundsRejection(-4008, "input", "Withdrawals on \(network) require a tag.")
   }
-  static func tagNotTaken(_ network: String) -> FundsRejection {
+  static func tagNotAllowed(_ network: String) -> FundsRejection {
     FundsRejection(-4106, "input", "Withdrawals on \(network) do not use a tag.")
   }
 }

@@ -19,7 +19,7 @@ extension Network {
       if needsTag { throw .tagMissing(name) }
       return
     }
-    guard !tagPattern.isEmpty else { throw .tagNotTaken(name) }
+    guard !tagPattern.isEmpty else { throw .tagNotAllowed(name) }
     guard Self.fits(tag, tagPattern) else { throw .noTag(name) }
   }
 

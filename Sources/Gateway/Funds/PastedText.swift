@@ -1,7 +1,7 @@
 // PastedText: normalises amounts and addresses that users type or paste.
 //
 // Invariant: ambiguous input is rejected with both readings, never guessed.
-// Not here: API parameters, which have a fixed format (Binance/Frame/Parameters).
+// Not here: API parameters, which have a fixed format (Parameters).
 
 import Support
 import Wire
@@ -34,7 +34,7 @@ public enum PastedText {
   /// Parses an amount into units of 10^-scale. Accepts `1.5`, `1,5`, `1 500.25`, `1,500.25`,
   /// `1.500,25` and `1.5e-3`, but rejects `1,500` as ambiguous.
   public static func units(_ typed: String, scale: Int) throws(Failure) -> Int64 {
-    let text = try moved(typed)
+    let text = try withoutExponent(typed)
     do {
       return try Decimal.parse(text.utf8, scale: scale)
     } catch {
@@ -63,7 +63,7 @@ public enum PastedText {
   }
 
   /// Removes any exponent by moving the decimal point.
-  private static func moved(_ typed: String) throws(Failure) -> String {
+  private static func withoutExponent(_ typed: String) throws(Failure) -> String {
     let halves = typed.split(omittingEmptySubsequences: false) { $0 == "e" || $0 == "E" }
     let text = try decimal(String(halves[0]))
     guard halves.count > 1 else { return text }

@@ -21,7 +21,7 @@ package enum WithdrawalID {
   }
 
   /// Generates a random id.
-  package static func draw() -> String { Hex.encode(Random.bytes(16)) }
+  package static func generate() -> String { Hex.encode(Random.bytes(16)) }
 
   private static func of(_ account: AccountID, _ kind: StaticString, _ name: String) -> String {
     var hash = SHA256()

@@ -1,6 +1,6 @@
 // WithdrawalLimits: a customer's daily withdrawal limits and their usage.
 //
-// Not here: enforcement (Engine/Money).
+// Not here: enforcement (Engine/Funds).
 
 import Market
 import Schema

@@ -1,7 +1,7 @@
 // HTTPRequest: the parts of an HTTP request that the gateway needs.
 //
 // Invariant: the query and body are the raw bytes as sent, because signatures cover them.
-// Not here: sockets and HTTP parsing (Node), parameters (Binance/Frame/Parameters).
+// Not here: sockets and HTTP parsing (Node), parameters (Parameters).
 
 /// An HTTP request received from the network layer.
 public struct HTTPRequest: Sendable {

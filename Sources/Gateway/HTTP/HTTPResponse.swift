@@ -18,22 +18,22 @@ public struct HTTPResponse: Sendable {
   }
 
   /// Wraps an API response. All of them forbid caching and type sniffing, so that no private route can be missed.
-  public init(_ answer: Response) {
-    status = answer.status
-    body = answer.body
+  public init(_ response: Response) {
+    status = response.status
+    body = response.body
     headers = []
     // Enough for an order response, to avoid reallocation.
     headers.reserveCapacity(8)
-    headers.append(("Content-Type", answer.type))
+    headers.append(("Content-Type", response.type))
     headers.append(("Cache-Control", "no-store"))
     headers.append(("X-Content-Type-Options", "nosniff"))
-    if let seconds = answer.retryAfter { headers.append(("Retry-After", String(seconds))) }
-    if let counts = answer.counts {
+    if let seconds = response.retryAfter { headers.append(("Retry-After", String(seconds))) }
+    if let counts = response.counts {
       headers.append(("X-MBX-ORDER-COUNT-10S", String(counts.in10Seconds)))
       headers.append(("X-MBX-ORDER-COUNT-1D", String(counts.inDay)))
     }
-    if let index = answer.index { headers.append(("X-Castle-Index", String(index))) }
-    headers += answer.headers
+    if let index = response.index { headers.append(("X-Castle-Index", String(index))) }
+    headers += response.headers
   }
 
   /// The value of the header called `name` (compared as written), or `nil`.

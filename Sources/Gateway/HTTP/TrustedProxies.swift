@@ -66,9 +66,9 @@ public enum ProxyHeader: Equatable, Sendable {
   private static let word = Array("PROXY ".utf8)
   private static let lineMax = 107
   /// Addresses need 36 bytes, and proxies may add extension fields.
-  private static let factsMax = 4096
+  private static let payloadMax = 4096
   /// The maximum size of a header.
-  public static let bytesMax = 16 + factsMax
+  public static let bytesMax = 16 + payloadMax
 
   /// Reads the first bytes of a connection.
   public init(_ bytes: [UInt8]) {
@@ -79,15 +79,15 @@ public enum ProxyHeader: Equatable, Sendable {
     } else if bytes.starts(with: Self.word) {
       self = Self.line(bytes)
     } else {
-      let mayBecome = Self.mark.starts(with: bytes) || Self.word.starts(with: bytes)
-      self = mayBecome ? .incomplete : .absent
+      let isPrefix = Self.mark.starts(with: bytes) || Self.word.starts(with: bytes)
+      self = isPrefix ? .incomplete : .absent
     }
   }
 
   private static func binary(_ bytes: [UInt8]) -> ProxyHeader {
     guard bytes.count >= 16 else { return .incomplete }
     let size = Int(bytes[14]) << 8 | Int(bytes[15])
-    guard bytes[12] >> 4 == 2, bytes[12] & 15 <= 1, size <= factsMax else { return .malformed }
+    guard bytes[12] >> 4 == 2, bytes[12] & 15 <= 1, size <= payloadMax else { return .malformed }
     guard bytes.count >= 16 + size else { return .incomplete }
     func source(_ count: Int) -> UInt128 {
       bytes[16..<16 + count].reduce(0) { $0 << 8 | UInt128($1) }

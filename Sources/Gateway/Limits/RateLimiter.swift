@@ -20,9 +20,9 @@ public struct RateLimiter: Sendable {
 
   /// The configured limits.
   public var settings: GatewaySettings
-  // Active addresses move to `young`. When it is full, it replaces `old`.
-  private var young: [String: Usage] = [:]
-  private var old: [String: Usage] = [:]
+  // Active addresses move to `recent`. When it is full, it replaces `previous`.
+  private var recent: [String: Usage] = [:]
+  private var previous: [String: Usage] = [:]
 
   private static let minute: Int64 = 60_000_000
   private static let rawWindow: Int64 = 300_000_000
@@ -30,14 +30,14 @@ public struct RateLimiter: Sendable {
   public init(settings: GatewaySettings = GatewaySettings()) { self.settings = settings }
 
   /// How many addresses are tracked.
-  public var trackedCount: Int { young.count + old.count }
+  public var trackedCount: Int { recent.count + previous.count }
 
   /// Counts one request.
   ///
   /// - Throws: 418 for a banned address, 429 above the raw limit; both with Retry-After.
   public mutating func admit(_ address: String, at time: Int64) throws(APIError) {
     var usage = take(address, at: time)
-    defer { young[address] = usage }
+    defer { recent[address] = usage }
     if usage.bannedUntil > time { throw Self.banned(usage, time) }
     usage.raw += 1
     guard usage.raw <= settings.rawRequestsPer5Minutes else {
@@ -53,7 +53,7 @@ public struct RateLimiter: Sendable {
   /// - Throws: 429, or 418 once banned, with Retry-After.
   public mutating func use(_ weight: Int, _ address: String, at time: Int64) throws(APIError) {
     var usage = take(address, at: time)
-    defer { young[address] = usage }
+    defer { recent[address] = usage }
     guard usage.weight + weight > settings.weightPerMinute else {
       usage.weight += weight
       return
@@ -71,7 +71,7 @@ public struct RateLimiter: Sendable {
   public mutating func charge(_ weight: Int, _ address: String, at time: Int64) -> Int {
     var usage = take(address, at: time)
     usage.weight += weight
-    young[address] = usage
+    recent[address] = usage
     return usage.weight
   }
 
@@ -79,13 +79,13 @@ public struct RateLimiter: Sendable {
 
   private mutating func take(_ address: String, at time: Int64) -> Usage {
     var usage: Usage
-    if let known = young[address] {
+    if let known = recent[address] {
       usage = known
     } else {
-      usage = old.removeValue(forKey: address) ?? Usage()
-      if young.count >= max(1, settings.addressesMax / 2) {
-        old = young
-        young = [:]
+      usage = previous.removeValue(forKey: address) ?? Usage()
+      if recent.count >= max(1, settings.addressesMax / 2) {
+        previous = recent
+        recent = [:]
       }
     }
     if time / Self.minute > usage.minute {

@@ -58,7 +58,7 @@ package struct CommandBuilder {
   package func cancelAllOrders() throws(APIError) -> SymbolCommand {
     let symbol = try parameters.symbol(catalog)
     let cancel = CancelAllOrders(
-      account: account, symbol: symbol.id, cancelClientOrderID: OrderParser.drawClientOrderID())
+      account: account, symbol: symbol.id, cancelClientOrderID: OrderParser.generateClientOrderID())
     return SymbolCommand(command: .cancelAllOrders(cancel), symbol: symbol)
   }
 
@@ -106,7 +106,7 @@ package struct CommandBuilder {
 
   /// Builds an OCO from the parameters of the deprecated `POST /api/v3/order/oco`.
   package func placeLegacyOCO() throws(APIError) -> NewOrderList {
-    try OrderListParser(order: parser).parseOld()
+    try OrderListParser(order: parser).parseLegacy()
   }
 
   package func cancelOrderList() throws(APIError) -> SymbolCommand {

@@ -89,7 +89,7 @@ package struct LegNames: Sendable {
     pegOffsetType: "pendingBelowPegOffsetType", pegOffsetValue: "pendingBelowPegOffsetValue")
 
   /// The limit order of the old OCO form (`POST /api/v3/order/oco`).
-  package static let oldLimit = LegNames(
+  package static let legacyLimit = LegNames(
     type: "limitType", clientOrderID: "limitClientOrderId", iceberg: "limitIcebergQty",
     price: "price", stopPrice: "limitStopPrice", trailingDelta: "limitTrailingDelta",
     timeInForce: "limitTimeInForce", strategyID: "limitStrategyId",
@@ -97,7 +97,7 @@ package struct LegNames: Sendable {
     pegOffsetType: "limitPegOffsetType", pegOffsetValue: "limitPegOffsetValue")
 
   /// The stop order of the old OCO form.
-  package static let oldStop = LegNames(
+  package static let legacyStop = LegNames(
     type: "stopType", clientOrderID: "stopClientOrderId", iceberg: "stopIcebergQty",
     price: "stopLimitPrice", stopPrice: "stopPrice", trailingDelta: "trailingDelta",
     timeInForce: "stopLimitTimeInForce", strategyID: "stopStrategyId",

@@ -20,7 +20,7 @@ package struct OrderJSON: Sendable {
     self.unit = unit
   }
 
-  // MARK: Answers to writes
+  // MARK: Write responses
 
   /// A placed order: ACK, RESULT or FULL.
   package func placed(
@@ -90,7 +90,7 @@ package struct OrderJSON: Sendable {
     }
   }
 
-  // MARK: Answers to queries
+  // MARK: Query responses
 
   /// An order as queries show it.
   package func queried(_ order: OrderView, into json: inout JSONWriter) {

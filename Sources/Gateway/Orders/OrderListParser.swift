@@ -48,16 +48,16 @@ struct OrderListParser {
   }
 
   /// Parses the legacy `POST /api/v3/order/oco`: a LIMIT_MAKER with a STOP_LOSS or STOP_LOSS_LIMIT.
-  func parseOld() throws(APIError) -> NewOrderList {
+  func parseLegacy() throws(APIError) -> NewOrderList {
     let symbol = try parameters.symbol(order.catalog)
     let side = try order.side("side")
     let quantity = try order.quantity("quantity", symbol)
     guard parameters.has("stopPrice") else { throw .missing("stopPrice") }
     let hasLimit = parameters.has("stopLimitPrice")
     let limit = try order.leg(
-      .oldLimit, side: side, type: .limitMaker, quantity: quantity, symbol)
+      .legacyLimit, side: side, type: .limitMaker, quantity: quantity, symbol)
     let stop = try order.leg(
-      .oldStop, side: side, type: hasLimit ? .stopLossLimit : .stopLoss, quantity: quantity,
+      .legacyStop, side: side, type: hasLimit ? .stopLossLimit : .stopLoss, quantity: quantity,
       symbol)
     return try list(.oco, symbol, side == .sell ? [limit, stop] : [stop, limit])
   }

@@ -16,7 +16,7 @@ package struct NewOrder: Sendable {
 
   package var command: Command { .placeOrder(order) }
   /// Selects the wording of errors for this order.
-  package var kind: Asked { .order(order.type, order.conditional) }
+  package var kind: RequestKind { .order(order.type, order.conditional) }
 }
 
 /// Reads the parameters of new orders.
@@ -51,7 +51,7 @@ struct OrderParser {
       quantity: amounts.quantity, quoteOrderQuantity: amounts.quote, price: amounts.price,
       clientOrderID: try newClientOrderID("newClientOrderId"))
     try addStrategy(.order, to: &order)
-    order.conditional = try special(.order, order, symbol, inList: false)
+    order.conditional = try conditionalTerms(.order, order, symbol, inList: false)
     order.selfTradePrevention = try selfTradePrevention()
     return NewOrder(order: order, symbol: symbol, responseType: response)
   }
@@ -72,7 +72,7 @@ struct OrderParser {
       quantity: quantity, quoteOrderQuantity: 0, price: price ?? 0,
       clientOrderID: try newClientOrderID(names.clientOrderID))
     try addStrategy(names, to: &order)
-    order.conditional = try special(names, order, symbol, inList: true)
+    order.conditional = try conditionalTerms(names, order, symbol, inList: true)
     order.selfTradePrevention = try selfTradePrevention()
     return order
   }
@@ -81,14 +81,14 @@ struct OrderParser {
 
   /// Returns the client's id, or generates one.
   func newClientOrderID(_ name: StaticString) throws(APIError) -> ShortText {
-    try parameters.clientOrderID(name) ?? Self.drawClientOrderID()
+    try parameters.clientOrderID(name) ?? Self.generateClientOrderID()
   }
 
   /// Generates a client order id of 22 alphanumeric characters.
   ///
   /// It starts with `x`, because nautilus_trader mistakes a cancel id starting with `O` for one of
   /// its own orders.
-  static func drawClientOrderID() -> ShortText {
+  static func generateClientOrderID() -> ShortText {
     guard let id = ShortText([UInt8(ascii: "x")] + Random.letters(21)) else {
       preconditionFailure("22 alphanumerics fit a client order id")
     }
@@ -201,7 +201,7 @@ struct OrderParser {
 
   // MARK: Stop, trailing, iceberg, peg
 
-  private func special(
+  private func conditionalTerms(
     _ names: LegNames, _ order: PlaceOrder, _ symbol: SymbolInfo, inList: Bool
   ) throws(APIError) -> ConditionalTerms {
     var terms = ConditionalTerms()
@@ -254,7 +254,7 @@ struct OrderParser {
     guard let offset else { return }
     guard price != nil else { throw .missing(names.pegPrice) }
     guard offset <= Self.pegOffsetMax else {
-      throw .tooGreat(names.pegOffsetValue, most: Self.pegOffsetMax)
+      throw .tooLargeValue(names.pegOffsetValue, most: Self.pegOffsetMax)
     }
     terms.pegLevels = UInt8(offset)
   }

@@ -37,10 +37,10 @@ public struct FrameReader: Sendable {
   private var bytes: [UInt8] = []
   private var start = 0
   /// The fragments of an incomplete message.
-  private var begun: [UInt8] = []
-  /// The number of frames in `begun`.
+  private var partial: [UInt8] = []
+  /// The number of frames in `partial`.
   private var fragments = 0
-  private var isOver = false
+  private var isClosed = false
 
   public init() {}
 
@@ -49,7 +49,7 @@ public struct FrameReader: Sendable {
 
   /// Buffers bytes received from the client.
   public mutating func append(_ new: UnsafeRawBufferPointer) {
-    if isOver { return }
+    if isClosed { return }
     if start > 0 {
       bytes.removeSubrange(..<start)
       start = 0
@@ -60,12 +60,12 @@ public struct FrameReader: Sendable {
   /// The next message, or `nil` if more bytes are needed.
   public mutating func next() -> Message? {
     do throws(Failure) {
-      while !isOver, let frame = try frame() {
+      while !isClosed, let frame = try frame() {
         if let message = try message(frame) { return message }
       }
       return nil
     } catch {
-      isOver = true
+      isClosed = true
       bytes = []
       start = 0
       return .failure(code: error.code, reason: error.reason)
@@ -96,7 +96,7 @@ public struct FrameReader: Sendable {
     let length =
       short < 126
       ? UInt64(short) : bytes[start + 2..<start + head].reduce(0) { $0 << 8 | UInt64($1) }
-    guard length <= UInt64(Self.messageBytesMax - (opcode == 0 ? begun.count : 0)) else {
+    guard length <= UInt64(Self.messageBytesMax - (opcode == 0 ? partial.count : 0)) else {
       throw Failure(code: 1009, reason: "Message too long")
     }
     guard ready >= head + 4 + Int(length) else { return nil }
@@ -146,10 +146,10 @@ public struct FrameReader: Sendable {
       throw Failure(code: 1009, reason: "Message has too many frames")
     }
     // Append in place; copying for each frame would take quadratic time.
-    begun += frame.payload
+    partial += frame.payload
     guard frame.isFinal else { return nil }
-    let text = begun
-    begun = []
+    let text = partial
+    partial = []
     fragments = 0
     guard Self.isUTF8(text) else { throw Failure(code: 1007, reason: "Invalid UTF-8") }
     return .text(text)

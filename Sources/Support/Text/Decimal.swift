@@ -1,7 +1,7 @@
 // Decimal: exact conversion between integers and decimal text.
 //
 // Invariants: no floating point; text matches Binance's `[0-9]{1,20}(\.[0-9]{1,20})?`.
-// Not here: each parameter's precision (Binance/Frame/Parameters).
+// Not here: each parameter's precision (Parameters).
 
 /// Decimal text of integers in units of 10^-scale.
 public enum Decimal {

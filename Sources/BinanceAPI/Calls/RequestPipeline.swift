@@ -1,10 +1,10 @@
-// CallFrame: runs the checks common to all handlers and transports, in Binance's order.
+// RequestPipeline: runs the checks common to all handlers and transports, in Binance's order.
 //
-// The order is: address limits, key, parameters, time, signature. The handler's draft then becomes
+// The order is: address limits, key, parameters, time, signature. The handler's result then becomes
 // an action. A handler's -11xx errors are returned before the signature is checked, and its other
 // errors afterwards.
 // Invariants: no clock or sockets; untrusted input never traps; each request is charged once.
-// Not here: parsing (REST), endpoints (Handlers), request ids and outcomes (CallFrame+Outcome).
+// Not here: parsing (REST), endpoints (Handlers), request ids and outcomes (RequestPipeline+Outcome).
 
 import Gateway
 import Market
@@ -23,7 +23,7 @@ struct Call {
 }
 
 /// Checks calls and dispatches them to handlers. Stateless and safe to share.
-struct CallFrame: Sendable {
+struct RequestPipeline: Sendable {
   let settings: GatewaySettings
 
   /// Returns the action for the request that `read` parses. Parse errors are charged too.
@@ -37,7 +37,7 @@ struct CallFrame: Sendable {
     limiter: inout RateLimiter, isRetry: Bool, read: () throws(APIError) -> Call
   ) -> Action {
     let call: Call
-    let owed: Int
+    let failureWeight: Int
     do throws(APIError) {
       if !isRetry { try limiter.admit(address.group, at: time) }
       do throws(APIError) {
@@ -47,25 +47,27 @@ struct CallFrame: Sendable {
         throw error
       }
       let weight = Weight.of(call.operation, call.parameters)
-      owed = Weight.isFreeOnSuccess(call.operation.endpoint) ? weight : 0
-      if !isRetry { try limiter.use(weight - owed, address.group, at: time) }
+      failureWeight = Weight.isFreeOnSuccess(call.operation.endpoint) ? weight : 0
+      if !isRetry { try limiter.use(weight - failureWeight, address.group, at: time) }
     } catch {
       return .respond(.error(error))
     }
     do throws(APIError) {
-      if let action = try checked(call, address, catalog, secrets, owed: owed) { return action }
+      if let action = try checked(call, address, catalog, secrets, failureWeight: failureWeight) {
+        return action
+      }
       // The key may be too new for this node. Looking it up costs a round trip, so charge for it.
-      if isRetry { throw APIError.keyRefused }
+      if isRetry { throw APIError.keyRejected }
       try limiter.use(1, address.group, at: time)
       return .barrier
     } catch {
-      return .respond(Self.refusal(error, owed))
+      return .respond(Self.errorResponse(error, failureWeight))
     }
   }
 
-  private static func refusal(_ error: APIError, _ owed: Int) -> Response {
+  private static func errorResponse(_ error: APIError, _ failureWeight: Int) -> Response {
     var response = Response.error(error)
-    response.weight = owed
+    response.weight = failureWeight
     return response
   }
 
@@ -73,7 +75,8 @@ struct CallFrame: Sendable {
 
   /// Returns `nil` if this node does not know the key.
   private func checked(
-    _ call: Call, _ address: ClientAddress, _ catalog: Catalog, _ secrets: SecretBox, owed: Int
+    _ call: Call, _ address: ClientAddress, _ catalog: Catalog, _ secrets: SecretBox,
+    failureWeight: Int
   ) throws(APIError) -> Action? {
     let (operation, parameters) = (call.operation, call.parameters)
     switch operation.access {
@@ -91,7 +94,7 @@ struct CallFrame: Sendable {
       return try handler(parameters, caller, secrets)
     case .userData(let handler), .trade(let handler):
       guard let caller = try caller(call, address, catalog) else { return nil }
-      let action = try signed(call, handler, catalog, caller, secrets, owed: owed)
+      let action = try signed(call, handler, catalog, caller, secrets, failureWeight: failureWeight)
       return Self.refreshingSession(before: action, call, catalog)
     }
   }
@@ -100,7 +103,7 @@ struct CallFrame: Sendable {
   private static func refreshingSession(before action: Action, _ call: Call, _ catalog: Catalog)
     -> Action
   {
-    guard case .person(let token, _) = call.credential,
+    guard case .cookie(let token, _) = call.credential,
       let session = catalog.directory.session(token.session),
       session.isStale(at: call.parameters.now)
     else { return action }
@@ -114,10 +117,10 @@ struct CallFrame: Sendable {
     guard let key = try key(call, catalog) else { return nil }
     guard key.isLiving(at: call.parameters.now), key.allows(address.ip),
       let account = catalog.directory.account(key.account)
-    else { throw .keyRefused }
+    else { throw .keyRejected }
     if call.operation.security == .trade {
       guard key.permissions.contains(.trade), account.permissions.contains(.trade) else {
-        throw .keyRefused
+        throw .keyRejected
       }
     }
     return Caller(account: account, key: key)
@@ -126,11 +129,11 @@ struct CallFrame: Sendable {
   private func key(_ call: Call, _ catalog: Catalog) throws(APIError) -> KeyInfo? {
     switch call.credential {
     case .session(let id, _): return catalog.directory.credential(id)
-    case .person(let token, _):
+    case .cookie(let token, _):
       guard let session = catalog.directory.session(token.session) else { return nil }
-      guard token.opens(session) else { throw .keyRefused }
+      guard token.opens(session) else { throw .keyRejected }
       return catalog.directory.credential(session.id)
-    case .nobody, .signature: break
+    case .anonymous, .signature: break
     }
     guard let name = call.apiKey, Self.isKeyFormat(name) else { throw .keyFormat }
     return catalog.directory.key(named: name)
@@ -146,7 +149,7 @@ struct CallFrame: Sendable {
 
   private func signed(
     _ call: Call, _ handler: Operation.SignedHandler, _ catalog: Catalog, _ caller: Caller,
-    _ secrets: SecretBox, owed: Int
+    _ secrets: SecretBox, failureWeight: Int
   ) throws(APIError) -> Action {
     let (operation, parameters) = (call.operation, call.parameters)
     let window =
@@ -154,15 +157,15 @@ struct CallFrame: Sendable {
       ? RequestWindow(from: parameters.now) : try RequestWindow(parameters)
     let (bytes, signature) = try Self.proof(call)
     if operation.isStrict { try parameters.checkNames(operation) }
-    var late: APIError?
-    var draft: Draft?
+    var deferredError: APIError?
+    var result: HandlerResult?
     do throws(APIError) {
-      draft = try handler(parameters, catalog, caller)
+      result = try handler(parameters, catalog, caller)
     } catch {
-      if error.isAboutParameters { throw error }
-      late = error
+      if error.isParameterError { throw error }
+      deferredError = error
     }
-    if case .write? = draft {
+    if case .write? = result {
       try window.checkWrite(at: parameters.now)
     } else {
       try window.check(at: parameters.now)
@@ -174,12 +177,12 @@ struct CallFrame: Sendable {
       else { throw .signature }
     }
     let then =
-      draft.map { action($0, call, bytes, window, caller, owed: owed) }
-      ?? .respond(Self.refusal(late ?? .unexpected, owed))
+      result.map { action($0, call, bytes, window, caller, failureWeight: failureWeight) }
+      ?? .respond(Self.errorResponse(deferredError ?? .unexpected, failureWeight))
     guard let signature, !isHMAC else { return then }
     let claim = PublicSignature(signature, over: bytes, by: caller.key.terms, secrets.publicKeys)
     guard let claim else { throw .signature }
-    return .check(claim, then: then, refusal: Self.refusal(.signature, owed))
+    return .check(claim, then: then, refusal: Self.errorResponse(.signature, failureWeight))
   }
 
   /// Returns the bytes that identify the request, and the signature if one is required.
@@ -188,8 +191,8 @@ struct CallFrame: Sendable {
   ) throws(APIError) -> (SignedBytes, signature: ArraySlice<UInt8>?) {
     switch call.credential {
     case .session(_, let bytes): return (bytes, nil)
-    case .person(_, let bytes): return (bytes ?? SignedBytes(parts: [], signature: nil), nil)
-    case .nobody: throw .missing("signature")
+    case .cookie(_, let bytes): return (bytes ?? SignedBytes(parts: [], signature: nil), nil)
+    case .anonymous: throw .missing("signature")
     case .signature(let bytes):
       guard let signature = bytes.signature else { throw .missing("signature") }
       if signature.isEmpty { throw .empty("signature") }
@@ -198,11 +201,11 @@ struct CallFrame: Sendable {
   }
 
   /// Returns the action for a public handler's result, which cannot be a write.
-  private static func unsigned(_ draft: Draft) throws(APIError) -> Action {
-    switch draft {
-    case .respond(let answer): return .respond(answer)
-    case .read(let linearizable, let answer):
-      return Self.indexed(.read(linearizable: linearizable, answer: Self.shielded(answer)))
+  private static func unsigned(_ result: HandlerResult) throws(APIError) -> Action {
+    switch result {
+    case .respond(let response): return .respond(response)
+    case .read(let linearizable, let response):
+      return Self.indexed(.read(linearizable: linearizable, answer: Self.catchingErrors(response)))
     case .write, .look: throw .unexpected
     }
   }
@@ -210,5 +213,5 @@ struct CallFrame: Sendable {
 
 extension APIError {
   /// Whether this is a parameter error (-1100 to -1199).
-  fileprivate var isAboutParameters: Bool { code <= -1100 && code >= -1199 }
+  fileprivate var isParameterError: Bool { code <= -1100 && code >= -1199 }
 }

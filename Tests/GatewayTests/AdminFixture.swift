@@ -1,4 +1,4 @@
-// OperatorDesk: a fixture with the admin API, the real engine and operators who log in.
+// AdminFixture: a fixture with the admin API, the real engine and operators who log in.
 
 import Market
 import Raft
@@ -11,7 +11,7 @@ import Wire
 @testable import CustomerAPI
 @testable import Gateway
 
-final class OperatorDesk {
+final class AdminFixture {
   static let token = "0123456789abcdef-token"
   static let password = "seven tall ships at dawn"
 
@@ -58,9 +58,9 @@ final class OperatorDesk {
         status: NodeStatus(ReplicaStatus(id: NodeID(1), incarnation: 1)), time: venue.time,
         isRetry: isRetry)
       guard case .exchange(let action) = action else { return Response(status: 1, body: []) }
-      let answer = venue.finish(action)
+      let response = venue.finish(action)
       // Status 0 marks a read barrier.
-      if answer.status != 0 { return answer }
+      if response.status != 0 { return response }
     }
     return Response(status: 0, body: [])
   }
@@ -79,7 +79,7 @@ final class OperatorDesk {
   }
 
   /// Invites an operator, accepts the invitation and logs in. Returns the session token.
-  func enter(_ name: String, _ roles: String, as inviter: String = token, code: String? = nil)
+  func addOperator(_ name: String, _ roles: String, as inviter: String = token, code: String? = nil)
     throws
     -> String
   {
@@ -104,8 +104,8 @@ final class OperatorDesk {
   }
 
   func login(_ name: String) throws -> String {
-    let answer = post("login", try entry(name), as: nil)
-    return try #require(field(answer, "token"), "\(answer.text)")
+    let response = post("login", try entry(name), as: nil)
+    return try #require(field(response, "token"), "\(response.text)")
   }
 
   /// Tries a wrong password on the customer login endpoint.

@@ -1,4 +1,4 @@
-// Notices: emails, derived from the audit log, that notify users of account activity and operators
+// MailComposer+Notifications: emails, derived from the audit log, that notify users of account activity and operators
 // of pending work.
 //
 // A user's notification includes the anti-phishing word, time, device and a link that locks the
@@ -14,7 +14,7 @@ import Support
 extension MailComposer {
   /// Returns the emails to send for an audit record, if any.
   public func notices(_ record: AuditRecord, _ model: ReadModel, at time: Int64) throws -> [Mail] {
-    try owners(record, model, at: time) + duties(record, model)
+    try owners(record, model, at: time) + operatorNotifications(record, model)
   }
 
   /// Returns the notifications for the affected user.
@@ -40,7 +40,7 @@ extension MailComposer {
     }
     return [profile.login, device.formerLogin].compactMap { LoginName($0) }
       .filter(\.isMailAddress).map {
-        var mail = letter(
+        var mail = compose(
           to: $0.text, word: profile.phishingWord, event, record: record.number, end: .max, text)
         mail.person = person.id
         return mail
@@ -79,7 +79,7 @@ extension MailComposer {
   }
 
   /// Returns the notifications for operators whose roles require them to act.
-  private func duties(_ record: AuditRecord, _ model: ReadModel) throws -> [Mail] {
+  private func operatorNotifications(_ record: AuditRecord, _ model: ReadModel) throws -> [Mail] {
     guard let (roles, event, verb) = try Self.duty(record, model) else { return [] }
     // The holder of the token may have locked the operators who would object to a delayed invitation.
     let isDelayed = Self.details(of: record.note)["delayedUntil"] != nil
@@ -94,7 +94,7 @@ extension MailComposer {
         else { return nil }
         let profile = seal.profile(sealed)
         guard let name = LoginName(profile.login), name.isMailAddress else { return nil }
-        var mail = letter(
+        var mail = compose(
           to: name.text, word: profile.phishingWord, event, record: record.number, end: .max,
           "\(event).\n\nWhen: \(CivilTime.text(record.stamp)) UTC\nCommand: \(verb)\n")
         mail.person = person.id

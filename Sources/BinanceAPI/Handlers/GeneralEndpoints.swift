@@ -1,4 +1,4 @@
-// General: ping, time and exchangeInfo, which advertises only supported features.
+// GeneralEndpoints: ping, time and exchangeInfo, which advertises only supported features.
 //
 // Not here: market data (MarketRoutes).
 
@@ -8,12 +8,12 @@ import Schema
 import Support
 
 /// Endpoints about the exchange as a whole.
-enum General {
-  static func openAPI(_: Parameters, _: Catalog, _: GatewaySettings) -> Draft {
+enum GeneralEndpoints {
+  static func openAPI(_: Parameters, _: Catalog, _: GatewaySettings) -> HandlerResult {
     .respond(Response(body: OpenAPIDocument.standard))
   }
 
-  static func time(_ parameters: Parameters, _: Catalog, _: GatewaySettings) -> Draft {
+  static func time(_ parameters: Parameters, _: Catalog, _: GatewaySettings) -> HandlerResult {
     .respond(
       .json(capacity: 40) {
         $0.object { $0.time("serverTime", parameters.now, parameters.timeUnit) }
@@ -22,7 +22,7 @@ enum General {
 
   /// Returns status 1 during a maintenance notice that announces downtime.
   static func systemStatus(_ parameters: Parameters, _ catalog: Catalog, _: GatewaySettings)
-    -> Draft
+    -> HandlerResult
   {
     let notice = catalog.directory.notice
     let isStopped =
@@ -34,7 +34,7 @@ enum General {
 
   // MARK: exchangeInfo
 
-  /// Which symbols a client asked for.
+  /// The symbols that a client requested.
   private enum Selection: Sendable {
     case all
     case symbols([SymbolID])
@@ -43,7 +43,7 @@ enum General {
   }
 
   static func exchangeInfo(_ parameters: Parameters, _ catalog: Catalog, _ gateway: GatewaySettings)
-    throws(APIError) -> Draft
+    throws(APIError) -> HandlerResult
   {
     let selection = try selection(parameters, catalog)
     let withSets = try parameters.flag("showPermissionSets") ?? true
@@ -69,7 +69,7 @@ enum General {
           $0.key("symbols")
           $0.array { json in
             for symbol in symbols {
-              SymbolJSON(symbol, catalog, refused: settings.refused)
+              SymbolJSON(symbol, catalog, disabled: settings.refused)
                 .write(permissionSets: withSets, into: &json)
             }
           }
@@ -134,15 +134,15 @@ enum General {
 struct SymbolJSON {
   let symbol: SymbolInfo
   /// The features that an operator has disabled.
-  let refused: Features
+  let disabled: Features
   let base: AssetInfo?
   let quote: AssetInfo?
   let baseScale: Int
   let quoteScale: Int
 
-  init(_ symbol: SymbolInfo, _ catalog: Catalog, refused: Features) {
+  init(_ symbol: SymbolInfo, _ catalog: Catalog, disabled: Features) {
     self.symbol = symbol
-    self.refused = refused
+    self.disabled = disabled
     base = catalog.asset(symbol.base)
     quote = catalog.asset(symbol.quote)
     baseScale = catalog.baseScale(symbol)
@@ -185,7 +185,7 @@ struct SymbolJSON {
     return types.map(\.text)
   }
 
-  private func serves(_ feature: Features) -> Bool { refused.isDisjoint(with: feature) }
+  private func serves(_ feature: Features) -> Bool { disabled.isDisjoint(with: feature) }
 
   private func switches(into json: inout JSONWriter) {
     // Every OCO has a leg with a trigger price.

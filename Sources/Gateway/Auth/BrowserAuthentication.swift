@@ -1,4 +1,4 @@
-// Browser: browser headers, cookies and CSRF protection.
+// BrowserAuthentication: browser headers, cookies and CSRF protection.
 //
 // Invariants: cookies are host-only, `HttpOnly` and `SameSite=Strict`; every write requires a
 // header that other sites cannot send.
@@ -65,7 +65,7 @@ package struct Cookies: Sendable {
 
   /// Browsers accept `__Host-` cookies only from the exact host, and only over TLS.
   private var prefix: String { isSecure ? "__Host-" : "" }
-  private var terms: String {
+  private var attributes: String {
     "; Path=/; HttpOnly; SameSite=Strict" + (isSecure ? "; Secure" : "")
   }
 
@@ -78,20 +78,20 @@ package struct Cookies: Sendable {
   }
 
   /// Returns the headers that set the session and device cookies.
-  package func given(_ token: SessionToken, _ device: DeviceCookie) -> [(String, String)] {
+  package func loginHeaders(_ token: SessionToken, _ device: DeviceCookie) -> [(String, String)] {
     [
-      ("Set-Cookie", "\(prefix)castle=\(token.text)\(terms)"),
+      ("Set-Cookie", "\(prefix)castle=\(token.text)\(attributes)"),
       (
         "Set-Cookie",
-        "\(prefix)castle-device=\(device.text)\(terms); Max-Age=\(Self.deviceSeconds)"
+        "\(prefix)castle-device=\(device.text)\(attributes); Max-Age=\(Self.deviceSeconds)"
       ),
     ]
   }
 
   /// The headers that delete the session cookie and the page's cached data.
-  package var taken: [(String, String)] {
+  package var logoutHeaders: [(String, String)] {
     [
-      ("Set-Cookie", "\(prefix)castle=\(terms); Max-Age=0"),
+      ("Set-Cookie", "\(prefix)castle=\(attributes); Max-Age=0"),
       ("Clear-Site-Data", "\"cache\", \"storage\""),
     ]
   }
@@ -143,7 +143,9 @@ package struct CookieAuthenticator: Sendable {
   package func token(_ method: String, _ headers: BrowserHeaders) throws(APIError) -> SessionToken?
   {
     guard let token = cookies.token(headers) else { return nil }
-    do throws(UserError) { try site.check(method, headers, token) } catch { throw .foreignPage }
+    do throws(UserError) { try site.check(method, headers, token) } catch {
+      throw .crossSiteRequest
+    }
     return token
   }
 
@@ -151,11 +153,13 @@ package struct CookieAuthenticator: Sendable {
   /// required and must match.
   package func webSocketToken(_ headers: BrowserHeaders) throws(APIError) -> SessionToken? {
     guard let token = cookies.token(headers) else { return nil }
-    guard let origin = headers.origin, site.isOwn(origin, headers.host) else { throw .foreignPage }
+    guard let origin = headers.origin, site.isOwn(origin, headers.host) else {
+      throw .crossSiteRequest
+    }
     return token
   }
 }
 
 extension APIError {
-  static let foreignPage = APIError(403, -1020, "Reload the page and try again.")
+  static let crossSiteRequest = APIError(403, -1020, "Reload the page and try again.")
 }

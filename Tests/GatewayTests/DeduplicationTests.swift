@@ -1,4 +1,4 @@
-// RepetitionTests: which writes are deduplicated when the same signed bytes are sent twice.
+// DeduplicationTests: which writes are deduplicated when the same signed bytes are sent twice.
 
 import Market
 import Schema
@@ -7,19 +7,19 @@ import Testing
 @testable import BinanceAPI
 @testable import Gateway
 
-@Suite struct RepetitionTests {
+@Suite struct DeduplicationTests {
   /// A write, and whether a repeat of it is deduplicated.
   struct Case: CustomTestStringConvertible, Sendable {
     var method: String
     var path: String
     var parameters: String
-    var isOne: Bool
+    var isDeduplicated: Bool
 
-    init(_ method: String, _ path: String, _ parameters: String, isOne: Bool) {
+    init(_ method: String, _ path: String, _ parameters: String, isDeduplicated: Bool) {
       self.method = method
       self.path = path
       self.parameters = parameters
-      self.isOne = isOne
+      self.isDeduplicated = isDeduplicated
     }
 
     var testDescription: String { "\(method) \(path)?\(parameters)" }
@@ -27,7 +27,7 @@ import Testing
 
   static let order = "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=1&price=60000"
   static let replace = order + "&cancelReplaceMode=ALLOW_FAILURE&cancelOrderId=7"
-  static let oldOCO = "symbol=BTCUSDT&side=SELL&quantity=1&price=61000&stopPrice=59000"
+  static let legacyOCO = "symbol=BTCUSDT&side=SELL&quantity=1&price=61000&stopPrice=59000"
   static let oto = OrderListTests.working + "&pendingQuantity=3&pendingType=MARKET"
   static let otoco = OrderListTests.working + "&pendingQuantity=3" + OrderListTests.pair
   static let opo = OrderListTests.working + "&pendingType=MARKET"
@@ -36,21 +36,25 @@ import Testing
   /// Every supported signed write.
   static let cases: [Case] =
     [
-      Case("POST", "/api/v3/order", order, isOne: false),
-      Case("POST", "/api/v3/order", order + "&newClientOrderId=a", isOne: true),
-      Case("POST", "/api/v3/order/cancelReplace", replace, isOne: false),
+      Case("POST", "/api/v3/order", order, isDeduplicated: false),
+      Case("POST", "/api/v3/order", order + "&newClientOrderId=a", isDeduplicated: true),
+      Case("POST", "/api/v3/order/cancelReplace", replace, isDeduplicated: false),
       Case(
-        "POST", "/api/v3/order/cancelReplace", replace + "&cancelNewClientOrderId=a", isOne: false),
-      Case("POST", "/api/v3/order/cancelReplace", replace + "&newClientOrderId=a", isOne: true),
-      Case("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=7", isOne: true),
-      Case("DELETE", "/api/v3/openOrders", "symbol=BTCUSDT", isOne: true),
-      Case("DELETE", "/api/v3/orderList", "symbol=BTCUSDT&orderListId=7", isOne: true),
+        "POST", "/api/v3/order/cancelReplace", replace + "&cancelNewClientOrderId=a",
+        isDeduplicated: false),
       Case(
-        "PUT", "/api/v3/order/amend/keepPriority", "symbol=BTCUSDT&orderId=7&newQty=1", isOne: true),
-      Case("POST", "/sapi/v1/bnbBurn", "spotBNBBurn=true", isOne: true),
-      Case("POST", "/castle/v1/countdownCancelAll", "countdownTime=5000", isOne: true),
+        "POST", "/api/v3/order/cancelReplace", replace + "&newClientOrderId=a", isDeduplicated: true
+      ),
+      Case("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=7", isDeduplicated: true),
+      Case("DELETE", "/api/v3/openOrders", "symbol=BTCUSDT", isDeduplicated: true),
+      Case("DELETE", "/api/v3/orderList", "symbol=BTCUSDT&orderListId=7", isDeduplicated: true),
+      Case(
+        "PUT", "/api/v3/order/amend/keepPriority", "symbol=BTCUSDT&orderId=7&newQty=1",
+        isDeduplicated: true),
+      Case("POST", "/sapi/v1/bnbBurn", "spotBNBBurn=true", isDeduplicated: true),
+      Case("POST", "/castle/v1/countdownCancelAll", "countdownTime=5000", isDeduplicated: true),
     ]
-    + lists("/api/v3/order/oco", oldOCO, ["limitClientOrderId", "stopClientOrderId"])
+    + lists("/api/v3/order/oco", legacyOCO, ["limitClientOrderId", "stopClientOrderId"])
     + lists(
       "/api/v3/orderList/oco", OrderListTests.oco, ["aboveClientOrderId", "belowClientOrderId"])
     + lists("/api/v3/orderList/oto", oto, ["workingClientOrderId", "pendingClientOrderId"])
@@ -63,26 +67,26 @@ import Testing
       ["workingClientOrderId", "pendingAboveClientOrderId", "pendingBelowClientOrderId"])
 
   private static func lists(_ path: String, _ parameters: String, _ legs: [String]) -> [Case] {
-    [Case("POST", path, parameters, isOne: false)]
+    [Case("POST", path, parameters, isDeduplicated: false)]
       + (["listClientOrderId"] + legs).map {
-        Case("POST", path, parameters + "&\($0)=a", isOne: true)
+        Case("POST", path, parameters + "&\($0)=a", isDeduplicated: true)
       }
   }
 
   @Test(arguments: cases)
-  func `the same bytes are one request only under an id, or where twice is once`(
+  func `deduplicates identical bytes only with a client id or for idempotent operations`(
     _ sent: Case
   ) throws {
-    var edge = Edge()
+    var fixture = RESTFixture()
     let requests = try (0..<2).map { _ in
-      let action = edge.signed(sent.method, sent.path, sent.parameters)
+      let action = fixture.signed(sent.method, sent.path, sent.parameters)
       return try #require(action.request, "\(action.response?.failure ?? "")")
     }
-    #expect((requests[0].header.requestID == requests[1].header.requestID) == sent.isOne)
+    #expect((requests[0].header.requestID == requests[1].header.requestID) == sent.isDeduplicated)
   }
 
   // Withdrawals need a customer with a login, so CapitalTests covers their repeats.
-  @Test func `no signed write is left out`() {
+  @Test func `every signed write has a deduplication case`() {
     let known = Set(Self.cases.map { $0.method + $0.path })
     let writes = RouteTable.all.filter {
       ![.none, .key].contains($0.operation.security) && $0.method != "GET"
@@ -91,27 +95,27 @@ import Testing
     #expect(Set(writes.map { $0.method + $0.path }) == known)
   }
 
-  @Test func `an empty id is refused, not taken for one`() {
-    var edge = Edge()
+  @Test func `rejects an empty client id`() {
+    var fixture = RESTFixture()
     #expect(
-      edge.signed("POST", "/api/v3/order", Self.order + "&newClientOrderId=").response?.failure
+      fixture.signed("POST", "/api/v3/order", Self.order + "&newClientOrderId=").response?.failure
         == "400 -1105 Parameter 'newClientOrderId' was empty.")
     #expect(
-      edge.signed(
+      fixture.signed(
         "POST", "/api/v3/orderList/oco", OrderListTests.oco + "&listClientOrderId="
       ).response?.failure == "400 -1105 Parameter 'listClientOrderId' was empty.")
   }
 
   /// A request that is handled again after a barrier must not have been submitted before it.
-  @Test func `an order under a key that is new here is written once`() throws {
-    var edge = Edge()
-    let known = edge.catalog
-    edge.catalog = Catalog()
-    let request = Edge.request(
-      "POST", "/api/v3/order", Edge.sign(Self.order + "&timestamp=\(edge.time / 1000)"))
-    #expect(edge.handle(request).isBarrier)
-    edge.catalog = known
-    let written = try #require(edge.handle(request, isRetry: true).request)
+  @Test func `an order with a key that is new to this node is submitted once`() throws {
+    var fixture = RESTFixture()
+    let known = fixture.catalog
+    fixture.catalog = Catalog()
+    let request = RESTFixture.request(
+      "POST", "/api/v3/order", RESTFixture.sign(Self.order + "&timestamp=\(fixture.time / 1000)"))
+    #expect(fixture.handle(request).isBarrier)
+    fixture.catalog = known
+    let written = try #require(fixture.handle(request, isRetry: true).request)
     guard case .placeOrder(let order) = written.command else {
       Issue.record("not an order: \(written.command)")
       return

@@ -1,48 +1,49 @@
-// CallFrame+Outcome: turns an authenticated handler's draft into an action, and its outcome into a
+// RequestPipeline+Outcome: turns an authenticated handler's result into an action, and its outcome into a
 // response. Assigns request ids to writes.
 //
 // Invariant: an endpoint that is free on success is still charged on failure.
-// Not here: request checks (CallFrame), error codes (ErrorCode).
+// Not here: request checks (RequestPipeline), error codes (ErrorCode).
 
 import Gateway
 import Market
 import Schema
 import Support
 
-extension CallFrame {
+extension RequestPipeline {
   func action(
-    _ draft: Draft, _ call: Call, _ bytes: SignedBytes, _ window: RequestWindow, _ caller: Caller,
-    owed: Int
+    _ result: HandlerResult, _ call: Call, _ bytes: SignedBytes, _ window: RequestWindow,
+    _ caller: Caller,
+    failureWeight: Int
   ) -> Action {
-    switch draft {
-    case .respond(let answer): return .respond(answer)
+    switch result {
+    case .respond(let response): return .respond(response)
     case .look(let next):
       let (key, time) = (caller.key.id, call.parameters.now)
       return .look(
         then: { model in
           guard let now = model.catalog.directory.credential(key), now.isLiving(at: time) else {
-            return .respond(.error(.keyRefused))
+            return .respond(.error(.keyRejected))
           }
-          guard let draft = try? next(model) else { return .respond(.error(.unexpected)) }
-          return action(draft, call, bytes, window, caller, owed: owed)
+          guard let result = try? next(model) else { return .respond(.error(.unexpected)) }
+          return action(result, call, bytes, window, caller, failureWeight: failureWeight)
         }, failure: .error(ErrorCode.noLeader))
-    case .read(let linearizable, let answer):
+    case .read(let linearizable, let response):
       let (key, time) = (caller.key.id, call.parameters.now)
       return Self.indexed(
         .read(
           linearizable: linearizable,
-          answer: Self.shielded { model in
+          answer: Self.catchingErrors { model in
             // The earlier check may have used a stale catalog. Check again after the read index, so
             // that a revoked key cannot read through a lagging node.
             guard let now = model.catalog.directory.credential(key), now.isLiving(at: time) else {
-              return .error(.keyRefused)
+              return .error(.keyRejected)
             }
-            return try answer(model)
+            return try response(model)
           }))
-    case .write(let command, let asked, let success):
+    case .write(let command, let kind, let success):
       // Generated once per request: if the leader fails, the node resubmits under the same id.
       let id =
-        Self.isOne(call)
+        Self.isDeduplicated(call)
         ? bytes.requestID(key: caller.key.id.value, method: call.method, path: call.name)
         : Random.bytes(32)
       let header = CommandHeader(
@@ -51,84 +52,84 @@ extension CallFrame {
       let limits = caller.account.limits
       let request = Request(header: header, command: command)
       let render: @Sendable (WriteOutcome) -> Response = { outcome in
-        Self.render(outcome, asked: asked, limits: limits, owed: owed, success)
+        Self.render(outcome, kind: kind, limits: limits, failureWeight: failureWeight, success)
       }
-      guard case .money(let pay) = asked else { return .write(request, render: render) }
+      guard case .withdrawal(let pay) = kind else { return .write(request, render: render) }
       return .submit(request) { outcome in Self.explain(outcome, pay, render(outcome)) }
     }
   }
 
   /// Reads the state to add details, such as times and amounts, to a rejected withdrawal's error.
-  /// Falls back to `answer`.
+  /// Falls back to `result`.
   private static func explain(
-    _ outcome: WriteOutcome, _ pay: PayOut, _ answer: Response
+    _ outcome: WriteOutcome, _ pay: PayOut, _ result: Response
   ) -> Action {
     guard case .reply(.rejected(let rejection), _, let stamp) = outcome else {
-      return .respond(answer)
+      return .respond(result)
     }
     return .look(
       then: { model in
-        guard let refusal = try? FundsRejection(rejection, of: pay, model, at: stamp) else {
-          return .respond(answer)
+        guard let detail = try? FundsRejection(rejection, of: pay, model, at: stamp) else {
+          return .respond(result)
         }
-        var response = Response.error(refusal.error)
-        response.index = answer.index
+        var response = Response.error(detail.error)
+        response.index = result.index
         return .respond(response)
-      }, failure: answer)
+      }, failure: result)
   }
 
   /// Returns whether identical bytes mean a retry. Browser requests have no timestamp, so they need
   /// an idempotency key.
-  private static func isOne(_ call: Call) -> Bool {
-    if case .person(_, let bytes) = call.credential { return bytes != nil }
-    return call.operation.endpoint.repetition.isOne(call.parameters)
+  private static func isDeduplicated(_ call: Call) -> Bool {
+    if case .cookie(_, let bytes) = call.credential { return bytes != nil }
+    return call.operation.endpoint.deduplication.isDeduplicated(call.parameters)
   }
 
   static func render(
-    _ outcome: WriteOutcome, asked: Asked, limits: OrderLimits, owed: Int,
+    _ outcome: WriteOutcome, kind: RequestKind, limits: OrderLimits, failureWeight: Int,
     _ success: (Reply) -> Response?
   ) -> Response {
-    var answer: Response
+    var response: Response
     switch outcome {
     case .reply(.rejected(let rejection), let index, let stamp):
-      answer = .error(ErrorCode.error(rejection, asked: asked, limits: limits, stamp: stamp))
-      answer.index = index
+      response = .error(ErrorCode.error(rejection, kind: kind, limits: limits, stamp: stamp))
+      response.index = index
     case .reply(let reply, let index, _):
       if var done = success(reply) {
         // One half of a cancel-replace may have failed.
-        if done.status != 200 { done.weight = owed }
+        if done.status != 200 { done.weight = failureWeight }
         done.index = index
         done.limits = limits
         return done
       }
-      answer = .error(ErrorCode.unknown)
-    case .expired: answer = .error(ErrorCode.expired)
-    case .unknown: answer = .error(ErrorCode.unknown)
-    case .overloaded: answer = .error(ErrorCode.overloaded)
+      response = .error(ErrorCode.unknown)
+    case .expired: response = .error(ErrorCode.expired)
+    case .unknown: response = .error(ErrorCode.unknown)
+    case .overloaded: response = .error(ErrorCode.overloaded)
     // Occurs only for operator commands.
-    case .refused: answer = .error(.notSupported)
-    case .noLeader: answer = .error(ErrorCode.noLeader)
+    case .refused: response = .error(.notSupported)
+    case .noLeader: response = .error(ErrorCode.noLeader)
     }
-    answer.weight = owed
-    return answer
+    response.weight = failureWeight
+    return response
   }
 
   /// Adds the applied log index to a read's response.
   static func indexed(_ action: Action) -> Action {
-    guard case .read(let linearizable, let answer) = action else { return action }
+    guard case .read(let linearizable, let response) = action else { return action }
     return .read(linearizable: linearizable) { model in
-      var answer = answer(model)
-      answer.index = model.appliedIndex
-      return answer
+      var response = response(model)
+      response.index = model.appliedIndex
+      return response
     }
   }
 
   /// Converts storage errors into an error response, so that they do not stop the process.
-  static func shielded(
-    _ answer: @escaping @Sendable (ReadModel) throws -> Response
+  static func catchingErrors(
+    _ response: @escaping @Sendable (ReadModel) throws -> Response
   ) -> @Sendable (ReadModel) -> Response {
     { model in
-      do { return try answer(model) } catch { return .error(.unexpected) }
+      do { return try response(model) } catch { return .error(.unexpected) }
     }
   }
 }

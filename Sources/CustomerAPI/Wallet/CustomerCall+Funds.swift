@@ -1,9 +1,9 @@
-// CustomerCall+Money: a customer's deposits and withdrawals.
+// CustomerCall+Funds: a customer's deposits and withdrawals.
 //
 // Invariant: a withdrawal is prechecked before its code is verified, because five rejections would
 // otherwise end the session.
 // Not here: the address book (CustomerCall+Payees), error messages (FundsRejection), API clients
-// (Binance/Handlers).
+// (BinanceAPI).
 
 import Gateway
 import Market
@@ -17,8 +17,8 @@ extension CustomerCall {
 
   /// Returns `{deposits: [{id, asset, network, amount, address, tag, txId, confirmations, needed,
   /// state, time}], next}`, newest first. Pass `?before=next` for the next page.
-  func listDeposits(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
-    try list("deposits", visitor) { entry, w in
+  func listDeposits(_ user: AuthenticatedUser) throws(UserError) -> Action {
+    try list("deposits", user) { entry, w in
       w.field("amount", decimal: entry.amount, scale: Int(entry.asset.scale))
       w.field("confirmations", entry.deposit?.confirmations ?? 0)
       w.field("needed", entry.deposit?.needed ?? 0)
@@ -28,8 +28,8 @@ extension CustomerCall {
 
   /// Returns `{withdrawals: [{id, asset, network, address, tag, txId, amount, arrives, fee, state,
   /// time, updated}], next}`, paged like `listDeposits`. `amount` includes the fee.
-  func listWithdrawals(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
-    try list("withdrawals", visitor) { entry, w in
+  func listWithdrawals(_ user: AuthenticatedUser) throws(UserError) -> Action {
+    try list("withdrawals", user) { entry, w in
       let (scale, fee) = (Int(entry.asset.scale), entry.withdrawal?.fee ?? 0)
       w.field("amount", decimal: entry.amount + fee, scale: scale)
       w.field("arrives", decimal: entry.amount, scale: scale)
@@ -40,14 +40,14 @@ extension CustomerCall {
   }
 
   private func list(
-    _ name: StaticString, _ visitor: AuthenticatedUser,
+    _ name: StaticString, _ user: AuthenticatedUser,
     _ write: @escaping @Sendable (FundsEntry, inout JSONWriter) -> Void
   ) throws(UserError) -> Action {
     let parameters = try parameters()
     let before = try Self.integer("before", parameters) ?? .max
     let limit = Int(min(max(1, try Self.integer("limit", parameters) ?? 50), Self.entriesMax))
     let areDeposits = "\(name)" == "deposits"
-    return read(visitor) { model, person in
+    return read(user) { model, person in
       var list = FundsList(model: model, account: person.account, areDeposits: areDeposits)
       list.end = before - 1
       let entries = try list.entries(limit: limit)
@@ -83,7 +83,7 @@ extension CustomerCall {
 
   /// `?asset=&network=` -> `{asset, network, address, tag, qr}`, where `qr` is `QRCode.rows`. The
   /// first call assigns an address.
-  func depositAddress(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func depositAddress(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
     let names: (asset: String?, network: String?)
     do throws(APIError) {
@@ -94,7 +94,7 @@ extension CustomerCall {
     guard let name = names.asset else { throw .input("asset is missing.") }
     let (asset, network) = try terms(of: name, over: names.network)
     guard network.takesDeposits else { throw .money(.depositsClosed(asset, network.name)) }
-    let answer: @Sendable (DepositAddress) -> Response = { address in
+    let response: @Sendable (DepositAddress) -> Response = { address in
       .json {
         $0.object {
           $0.field("asset", asset.name)
@@ -107,13 +107,13 @@ extension CustomerCall {
       }
     }
     return steps.look { [self] model in
-      let account = visitor.person.account
+      let account = user.person.account
       if let known = try model.depositAddress(account, network: network.name) {
-        return read(visitor) { _, _ in answer(known) }
+        return read(user) { _, _ in response(known) }
       }
-      return write(.money(.takeAddress(account, network: network.name)), visitor) { reply in
+      return write(.money(.takeAddress(account, network: network.name)), user) { reply in
         guard case .address(let address) = reply else { return UserError.unclear.response }
-        return answer(address)
+        return response(address)
       }
     }
   }
@@ -122,7 +122,7 @@ extension CustomerCall {
 
   /// `{payee, amount, asset?, code}` -> `{id, state, arrives, fee}`. `amount` includes the fee, and
   /// `asset` defaults to the payee's.
-  func withdraw(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func withdraw(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (number, amount, name, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
       guard let payee = try fields.integer("payee", in: 1...Int64.max) else {
@@ -137,9 +137,9 @@ extension CustomerCall {
     if case .recovery = sent.code {
       throw .input("Withdrawals require a 6-digit authenticator code, not a recovery code.")
     }
-    let account = visitor.person.account
+    let account = user.person.account
     let id =
-      headers.idempotencyKey.map { WithdrawalID.of(account, page: $0) } ?? WithdrawalID.draw()
+      headers.idempotencyKey.map { WithdrawalID.of(account, page: $0) } ?? WithdrawalID.generate()
     return steps.look { [self] model in
       guard let payee = try model.payees(account).first(where: { $0.number == number }) else {
         throw UserError.unknown("address")
@@ -155,22 +155,22 @@ extension CustomerCall {
       // A retry after a lost response carries a code that is already consumed.
       if let known = try model.withdrawal(id) {
         guard known.isSame(as: pay) else { throw UserError(.fundsIDReused) }
-        return .respond(Self.answer(known, asset))
+        return .respond(Self.response(known, asset))
       }
       if let refusal = try WithdrawalPrecheck(pay, to: payee, model, at: time).refusal() {
         throw UserError.money(refusal)
       }
-      return try prove(sent, visitor) { [self] proof, _, secrets throws(UserError) in
-        submit(proven(.money(.withdraw(pay)), proof, secrets), pay, asset, visitor)
+      return try prove(sent, user) { [self] proof, _, secrets throws(UserError) in
+        submit(proven(.money(.withdraw(pay)), proof, secrets), pay, asset, user)
       }
     }
   }
 
   private func submit(
-    _ command: Command, _ pay: PayOut, _ asset: AssetInfo, _ visitor: AuthenticatedUser
+    _ command: Command, _ pay: PayOut, _ asset: AssetInfo, _ user: AuthenticatedUser
   ) -> Action {
     steps.submit(
-      command, as: visitor.session.id, id: repeatedID(visitor.session.id),
+      command, as: user.session.id, id: idempotentRequestID(user.session.id),
       refused: { [steps, time] rejection in
         steps.look { model in
           let refusal = try FundsRejection(rejection, of: pay, model, at: time)
@@ -180,12 +180,12 @@ extension CustomerCall {
       then: { [steps] _, _ in
         steps.look { model in
           guard let made = try model.withdrawal(pay.id) else { return UserSteps.fail(.unclear) }
-          return .respond(Self.answer(made, asset))
+          return .respond(Self.response(made, asset))
         }
       })
   }
 
-  private static func answer(_ withdrawal: Withdrawal, _ asset: AssetInfo) -> Response {
+  private static func response(_ withdrawal: Withdrawal, _ asset: AssetInfo) -> Response {
     .json {
       $0.object {
         $0.field("id", withdrawal.id)
@@ -196,12 +196,12 @@ extension CustomerCall {
     }
   }
 
-  func cancelWithdrawal(_ id: String, _ visitor: AuthenticatedUser) -> Action {
+  func cancelWithdrawal(_ id: String, _ user: AuthenticatedUser) -> Action {
     let cancel = MoveWithdrawal(
-      account: visitor.person.account, id: String(id.prefix(CommandCodec.Limit.evidence)),
+      account: user.person.account, id: String(id.prefix(CommandCodec.Limit.evidence)),
       state: .cancelled)
     return steps.submit(
-      .moveWithdrawal(cancel), as: visitor.session.id,
+      .moveWithdrawal(cancel), as: user.session.id,
       refused: { [steps] rejection in
         // This may be a retry of a cancel that succeeded.
         steps.look { model in

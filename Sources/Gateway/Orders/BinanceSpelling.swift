@@ -1,4 +1,4 @@
-// Terms: converts the engine's enumerations to and from Binance's strings.
+// BinanceSpelling: converts the engine's enumerations to and from Binance's strings.
 //
 // Not here: their meaning (Schema/Values/Terms).
 

@@ -1,4 +1,4 @@
-// SpecialOrderTests: stop, trailing, iceberg and pegged orders and self-trade prevention: the
+// ConditionalOrderTests: stop, trailing, iceberg and pegged orders and self-trade prevention: the
 // command for each request, the exact JSON for each reply, and the error for each invalid
 // combination.
 
@@ -8,21 +8,21 @@ import Testing
 
 @testable import Gateway
 
-@Suite struct SpecialOrderTests {
+@Suite struct ConditionalOrderTests {
   static let base = "symbol=BTCUSDT&side=SELL&quantity=1"
   static let limit = base + "&type=LIMIT&timeInForce=GTC&price=60000"
   static let stop = base + "&type=STOP_LOSS_LIMIT&timeInForce=GTC&price=59000"
 
   func command(_ parameters: String) -> PlaceOrder? {
-    var edge = Edge()
-    let action = edge.signed("POST", "/api/v3/order", parameters)
+    var fixture = RESTFixture()
+    let action = fixture.signed("POST", "/api/v3/order", parameters)
     guard case .placeOrder(let order) = action.request?.command else { return nil }
     return order
   }
 
   func failure(_ parameters: String, path: String = "/api/v3/order") -> String {
-    var edge = Edge()
-    return edge.signed("POST", path, parameters).response?.failure ?? "none"
+    var fixture = RESTFixture()
+    return fixture.signed("POST", path, parameters).response?.failure ?? "none"
   }
 
   @Test func `stop and trailing orders keep their terms`() {
@@ -62,7 +62,7 @@ import Testing
     #expect(command(Self.limit)?.selfTradePrevention == nil)
   }
 
-  static let bad: [(String, String)] = [
+  static let invalid: [(String, String)] = [
     (
       base + "&type=TAKE_PROFIT",
       "-1102 Param 'stopPrice' or 'trailingDelta' must be sent, but both were empty/null!"
@@ -116,15 +116,15 @@ import Testing
     ),
   ]
 
-  @Test(arguments: bad)
-  func `a bad combination is answered with Binance's code and words`(
-    _ parameters: String, _ said: String
+  @Test(arguments: invalid)
+  func `an invalid combination gets Binance's code and message`(
+    _ parameters: String, _ expected: String
   ) {
-    #expect(failure(parameters) == "400 " + said)
-    #expect(failure(parameters, path: "/api/v3/order/test") == "400 " + said)
+    #expect(failure(parameters) == "400 " + expected)
+    #expect(failure(parameters, path: "/api/v3/order/test") == "400 " + expected)
   }
 
-  static let dry: [(String, String)] = [
+  static let testOrders: [(String, String)] = [
     (base + "&type=STOP_LOSS&stopPrice=0.001", "-1013 Filter failure: PRICE_FILTER"),
     (base + "&type=STOP_LOSS&trailingDelta=10000", "-1013 Filter failure: TRAILING_DELTA"),
     (limit + "&icebergQty=1.1", "-2010 IcebergQty exceeds QTY."),
@@ -140,16 +140,16 @@ import Testing
     ),
   ]
 
-  @Test(arguments: dry)
-  func `order test and the engine refuse the same terms`(
-    _ parameters: String, _ said: String
+  @Test(arguments: testOrders)
+  func `a test order and the engine reject the same terms`(
+    _ parameters: String, _ expected: String
   ) throws {
     let venue = try Venue()
-    #expect(venue.send("POST", "/api/v3/order/test", parameters).failure == "400 " + said)
-    #expect(venue.send("POST", "/api/v3/order", parameters).failure == "400 " + said)
+    #expect(venue.send("POST", "/api/v3/order/test", parameters).failure == "400 " + expected)
+    #expect(venue.send("POST", "/api/v3/order", parameters).failure == "400 " + expected)
   }
 
-  @Test func `a mode that the symbol does not allow is refused`() throws {
+  @Test func `rejects a mode that the symbol does not allow`() throws {
     let venue = try Venue()
     let id = try #require(venue.model.catalog.symbol(named: "BTCUSDT")?.id)
     try venue.administer(
@@ -163,10 +163,10 @@ import Testing
     }
   }
 
-  @Test func `what the operator switched off is called by its name`() throws {
+  @Test func `the error names the feature that the operator disabled`() throws {
     let venue = try Venue()
     try venue.administer(.setFeatures(.all))
-    for (parameters, said) in [
+    for (parameters, expected) in [
       (Self.limit, "-2010 Limit orders are not supported for this symbol."),
       (
         Self.stop + "&stopPrice=1",
@@ -186,14 +186,14 @@ import Testing
         "-2010 Pegged orders are not supported for this symbol."
       ),
     ] {
-      #expect(venue.send("POST", "/api/v3/order", parameters).failure == "400 " + said)
+      #expect(venue.send("POST", "/api/v3/order", parameters).failure == "400 " + expected)
     }
   }
 
-  // MARK: Answers
+  // MARK: Responses
 
   static func view(_ extras: OrderExtras, type: OrderType = .stopLossLimit) -> OrderView {
-    var view = OrderAnswerTests.view(status: .new, type: type)
+    var view = OrderResponseTests.view(status: .new, type: type)
     view.executed = 0
     view.executedQuote = 0
     view.workingAt = -1
@@ -209,15 +209,15 @@ import Testing
     + "\"origQuoteOrderQty\":\"0.00000000\",\"cummulativeQuoteQty\":\"0.00000000\","
 
   func placed(_ view: OrderView, _ preventions: [Prevention] = []) -> String {
-    var edge = Edge()
-    let action = edge.signed("POST", "/api/v3/order", Self.limit + "&newOrderRespType=FULL")
+    var fixture = RESTFixture()
+    let action = fixture.signed("POST", "/api/v3/order", Self.limit + "&newOrderRespType=FULL")
     let placed = Placed(
       order: view, fills: [], counts: OrderCounts(in10Seconds: 1, inDay: 1),
       preventions: preventions)
     return action.rendered(.reply(.placed(placed), index: 9, stamp: 1))?.text ?? ""
   }
 
-  @Test func `special terms are shown where an order has them`() {
+  @Test func `shows stop, iceberg and peg fields only for orders that have them`() {
     let terms = ConditionalTerms(
       stopPrice: 59_000_000_000, trailingDelta: 75, icebergQuantity: 10_000_000)
     let expected =
@@ -234,7 +234,7 @@ import Testing
     #expect(placed(Self.view(peg, type: .limit)).contains(pegged))
   }
 
-  @Test func `prevented matches are told`() {
+  @Test func `reports prevented matches`() {
     var view = Self.view(
       OrderExtras(prevented: 100_000_000, preventedMatch: PreventedMatchID(8)), type: .limit)
     view.status = .expiredInMatch

@@ -1,4 +1,4 @@
-// VenueTests: request sequences with the real engine. Queries must reflect the client's writes.
+// TradingTests: request sequences with the real engine. Queries must reflect the client's writes.
 
 import Market
 import Schema
@@ -8,11 +8,11 @@ import Wire
 
 @testable import Gateway
 
-@Suite struct VenueTests {
+@Suite struct TradingTests {
   static let sell = "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&quantity=0.5&price=60000"
   static let buy = "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=IOC&quantity=0.2&price=60000"
 
-  @Test func `an account shows what is free and what orders hold`() throws {
+  @Test func `an account shows free and locked balances`() throws {
     let venue = try Venue()
     #expect(venue.send("POST", "/api/v3/order", Self.sell).status == 200)
     let head =
@@ -70,7 +70,7 @@ import Wire
         == "400 -2011 Unknown order sent.")
   }
 
-  @Test func `cancelling all answers with all, and with an error when there is none`() throws {
+  @Test func `cancel all returns every order, or an error if there is none`() throws {
     let venue = try Venue()
     for number in 1...3 {
       _ = venue.send("POST", "/api/v3/order", Self.sell + "&newClientOrderId=s\(number)")
@@ -116,11 +116,11 @@ import Wire
         "400 -2010 Account has insufficient balance for requested action."
       ),
     ] as [(String, String)])
-  func `the engine's refusals reach the client`(_ order: String, _ said: String) throws {
-    #expect(try Venue().send("POST", "/api/v3/order", order).failure == said)
+  func `the engine's rejections reach the client`(_ order: String, _ expected: String) throws {
+    #expect(try Venue().send("POST", "/api/v3/order", order).failure == expected)
   }
 
-  @Test func `a maker order that would take, and a client id used twice, are refused`() throws {
+  @Test func `rejects a maker order that would take, and a duplicate client id`() throws {
     let venue = try Venue()
     _ = venue.send("POST", "/api/v3/order", Self.sell + "&newClientOrderId=s1")
     #expect(
@@ -133,9 +133,9 @@ import Wire
         == "400 -2010 Duplicate order sent.")
   }
 
-  @Test func `order test and the engine agree on filters`() throws {
+  @Test func `a test order and the engine agree on filters`() throws {
     var generator = SeededRandom(21)
-    var refused = 0
+    var rejected = 0
     for round in 0..<400 {
       let venue = try Venue()
       let price = Int64.random(in: 0...2_000_000_000_000, using: &generator) >> Int64(round % 40)
@@ -152,15 +152,15 @@ import Wire
       // Skip successful responses, whose random order id could contain the words below.
       let words = real.status == 200 ? "" : real.failure
       let filtered = words.contains("Filter") || words.contains("QTY")
-      if filtered { refused += 1 }
+      if filtered { rejected += 1 }
       #expect(
         dry.status == (filtered ? 400 : 200), "seed 21, round \(round): \(order): \(real.text)")
       if filtered { #expect(dry.failure == real.failure, "seed 21, round \(round): \(order)") }
     }
-    #expect(refused > 50 && refused < 350, "the generator is one-sided: \(refused)")
+    #expect(rejected > 50 && rejected < 350, "the generator is one-sided: \(rejected)")
   }
 
-  @Test func `an account that does not call again loses its open orders`() throws {
+  @Test func `an expired countdown cancels the account's open orders`() throws {
     let venue = try Venue()
     let path = "/castle/v1/countdownCancelAll"
     let order = "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=1&price=60000"
@@ -170,7 +170,7 @@ import Wire
     }
     #expect(venue.send("POST", path, "countdownTime=5000").failure.hasPrefix("400 -1020"))
     try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
-    for key in [Edge.apiKey, Venue.bobKey] {
+    for key in [RESTFixture.apiKey, Venue.bobKey] {
       #expect(venue.send("POST", "/api/v3/order", order, key: key).status == 200)
     }
     #expect(venue.send("POST", path, "countdownTime=5000").text == "{\"countdownTime\":\"5000\"}")
@@ -179,10 +179,10 @@ import Wire
         == "{\"symbol\":\"BTCUSDT\",\"countdownTime\":\"0\"}")
     venue.time += 4_999_000
     _ = venue.send("POST", "/api/v3/order", order, key: Venue.bobKey)
-    #expect(open(Edge.apiKey) == 1)
+    #expect(open(RESTFixture.apiKey) == 1)
     venue.time += 1_000
     _ = venue.send("POST", "/api/v3/order", order, key: Venue.bobKey)
-    #expect(open(Edge.apiKey) == 0 && open(Venue.bobKey) == 3)
+    #expect(open(RESTFixture.apiKey) == 0 && open(Venue.bobKey) == 3)
     #expect(
       field(venue.send("GET", "/api/v3/order", "symbol=BTCUSDT&orderId=1"), "status") == "CANCELED")
     for (wrong, code) in [

@@ -1,4 +1,4 @@
-// MoneyHouse: a fixture with deposit and withdrawal networks and a customer with a second factor.
+// FundsFixture: a fixture with deposit and withdrawal networks and a customer with a second factor.
 
 import Market
 import Schema
@@ -7,32 +7,32 @@ import Wire
 
 @testable import Gateway
 
-final class MoneyHouse {
+final class FundsFixture {
   static let address = "bc1qar0srrr7xfkvy5l643lydnw9re59gtzzwf5mdq"
   /// A key that may withdraw.
-  static let program = String(repeating: "W", count: 64)
+  static let withdrawalKey = String(repeating: "W", count: 64)
   /// A key that may only trade.
-  static let trader = String(repeating: "T", count: 64)
+  static let tradingKey = String(repeating: "T", count: 64)
 
-  let house: PeopleVenue
+  let customers: CustomerFixture
   let ada: TestBrowser
   let account: AccountID
   let bitcoin: AssetID
   private let factor: Factor
 
-  var venue: Venue { house.venue }
+  var venue: Venue { customers.venue }
 
   /// Gives Ada 10 BTC, a daily withdrawal limit of 2 BTC and a network with a fee of 0.0001.
   init() throws {
-    house = try PeopleVenue()
-    bitcoin = try #require(house.venue.model.catalog.asset(named: "BTC")?.id)
-    ada = try house.customer("ada@example.com")
-    account = try house.person("ada@example.com").account
-    try house.venue.administer(
+    customers = try CustomerFixture()
+    bitcoin = try #require(customers.venue.model.catalog.asset(named: "BTC")?.id)
+    ada = try customers.customer("ada@example.com")
+    account = try customers.person("ada@example.com").account
+    try customers.venue.administer(
       .deposit(Funds(account: account, asset: bitcoin, amount: 1_000_000_000, id: "by-hand")))
-    factor = try house.addFactor(ada).factor
-    try house.venue.administer(.money(.setNetwork(network())))
-    try house.venue.administer(
+    factor = try customers.addFactor(ada).factor
+    try customers.venue.administer(.money(.setNetwork(network())))
+    try customers.venue.administer(
       .money(.setAllowances([Allowance(asset: bitcoin, level: 0, amount: 200_000_000)])))
   }
 
@@ -60,7 +60,7 @@ final class MoneyHouse {
 
   /// Returns Ada's next authenticator code.
   func code() -> String {
-    house.pass(30)
+    customers.advance(30)
     return factor.code(at: venue.time)
   }
 
@@ -69,28 +69,28 @@ final class MoneyHouse {
   ) -> Response {
     ada.idempotencyKey = key
     defer { ada.idempotencyKey = nil }
-    return house.send(method, path, body, query: query, by: ada)
+    return customers.send(method, path, body, query: query, by: ada)
   }
 
   /// Adds a payee and returns its number.
-  func enter(_ address: String = address, label: String = "cold") throws -> Int64 {
-    let answer = send(
+  func addPayee(_ address: String = address, label: String = "cold") throws -> Int64 {
+    let response = send(
       "POST", "payees",
       #"{"asset":"BTC","address":"\#(address)","label":"\#(label)","code":"\#(code())"}"#)
-    return try #require(answer.json["number"]?.integer, "\(answer.text)")
+    return try #require(response.json["number"]?.integer, "\(response.text)")
   }
 
   /// Adds a payee that is ready for use.
   func payee() throws -> Int64 {
-    let number = try enter()
-    house.pass(86_400)
+    let number = try addPayee()
+    customers.advance(86_400)
     try login()
     return number
   }
 
   func login() throws {
-    let answer = house.login("ada@example.com", code: code(), by: ada)
-    try #require(answer.status == 200, "\(answer.text)")
+    let response = customers.login("ada@example.com", code: code(), by: ada)
+    try #require(response.status == 200, "\(response.text)")
   }
 
   func withdraw(
@@ -102,24 +102,26 @@ final class MoneyHouse {
   }
 
   /// Creates both API keys, restricted to the tests' IP address.
-  func addPrograms() throws {
+  func addAPIKeys() throws {
     let range = try #require(AddressRange("1.2.3.4/32"))
-    for (key, permissions) in [(Self.program, Permissions.withdraw), (Self.trader, .trade)] {
+    for (key, permissions) in [
+      (Self.withdrawalKey, Permissions.withdraw), (Self.tradingKey, .trade),
+    ] {
       try venue.administer(
         .createKey(
           CreateKey(
             account: account, permissions: permissions, apiKey: key,
-            sealedSecret: venue.secrets.seal(Array(Edge.secret.utf8)),
+            sealedSecret: venue.secrets.seal(Array(RESTFixture.secret.utf8)),
             terms: KeyTerms(addresses: [range]))))
     }
   }
 
   /// Sends a request with Ada's API key.
-  func ask(_ method: String, _ path: String, _ parameters: String = "") -> Response {
-    venue.send(method, "/sapi/v1/" + path, parameters, key: Self.program)
+  func call(_ method: String, _ path: String, _ parameters: String = "") -> Response {
+    venue.send(method, "/sapi/v1/" + path, parameters, key: Self.withdrawalKey)
   }
 
-  func apply(_ parameters: String, key: String = program) -> Response {
+  func apply(_ parameters: String, key: String = withdrawalKey) -> Response {
     venue.send("POST", "/sapi/v1/capital/withdraw/apply", parameters, key: key)
   }
 

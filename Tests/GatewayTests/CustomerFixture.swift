@@ -1,4 +1,4 @@
-// PeopleVenue: a fixture with the `/castle/v1/` API, the real engine and simulated browsers.
+// CustomerFixture: a fixture with the `/castle/v1/` API, the real engine and simulated browsers.
 
 import Market
 import Schema
@@ -35,7 +35,7 @@ final class TestBrowser {
   }
 }
 
-final class PeopleVenue {
+final class CustomerFixture {
   static let password = "correct horse, 7 batteries"
   static let site = PublicURL("https://castle.example")!
 
@@ -149,7 +149,7 @@ final class PeopleVenue {
       "POST", "factor/confirm",
       #"{"setup":"\#(setup)","code":"\#(factor.code(at: venue.time))"}"#, by: browser)
     let codes = try #require(done.json["recoveryCodes"]?.elements, "\(done.text)")
-    pass(60)
+    advance(60)
     return (factor, codes.compactMap(\.text))
   }
 
@@ -170,7 +170,7 @@ final class PeopleVenue {
   }
 
   /// Advances the clock by `seconds`.
-  func pass(_ seconds: Int64) { venue.time += seconds * 1_000_000 }
+  func advance(_ seconds: Int64) { venue.time += seconds * 1_000_000 }
 }
 
 /// An authenticator app, set up from the displayed secret.

@@ -1,4 +1,4 @@
-// Fixture: an edge with two symbols and three keys, and helpers for sending requests to it.
+// RESTFixture: the REST API with two symbols and three keys, and helpers for sending requests to it.
 
 import Market
 import Schema
@@ -10,13 +10,13 @@ import Wire
 @testable import BinanceAPI
 @testable import Gateway
 
-struct Edge {
+struct RESTFixture {
   /// The example key and secret from Binance's documentation.
   static let apiKey = "vmPUZE6mv9SD5VNHk4HlWFsOr6aKE2zvsw0MuIgwCIPy6utIco14y7Ju91duEh8A"
   static let secret = "NhqPtmdSJYdKjVHjA7PZj4Mge3R5YNiP1e3UZjInClVN65XAbvqqM6A7H5fATj0j"
   static let readOnlyKey = String(repeating: "R", count: 64)
   static let revokedKey = String(repeating: "V", count: 64)
-  static let strangerKey = String(repeating: "S", count: 64)
+  static let unknownKey = String(repeating: "S", count: 64)
   static let account = AccountID(1001)
 
   static let btc = AssetInfo(id: AssetID(1), name: "BTC", scale: 8)
@@ -44,7 +44,7 @@ struct Edge {
   let secrets = SecretBox(clusterKey: Array("a cluster key of the tests".utf8))
   var catalog = Catalog()
   var limiter: RateLimiter
-  var time = Edge.start
+  var time = RESTFixture.start
 
   init(settings: GatewaySettings = GatewaySettings()) {
     api = RESTAPI(settings: settings)
@@ -92,7 +92,7 @@ struct Edge {
 
   /// Sends a request with a timestamp and signature appended to its query or body.
   mutating func signed(
-    _ method: String, _ path: String, _ parameters: String = "", key: String = Edge.apiKey,
+    _ method: String, _ path: String, _ parameters: String = "", key: String = RESTFixture.apiKey,
     timeUnit: String? = nil, inBody: Bool = false
   ) -> Action {
     let stamped =
@@ -103,7 +103,7 @@ struct Edge {
   }
 
   static func request(
-    _ method: String, _ path: String, _ parameters: String, key: String? = Edge.apiKey,
+    _ method: String, _ path: String, _ parameters: String, key: String? = RESTFixture.apiKey,
     timeUnit: String? = nil, inBody: Bool = false
   ) -> HTTPRequest {
     HTTPRequest(
@@ -126,7 +126,7 @@ struct Edge {
     let model = try ReadModel(rows: rows, appliedIndex: 0, stamp: 0)
     for (at, list) in ([definitions] + events).enumerated() {
       var batch = EventBatch()
-      batch.begin(index: UInt64(at + 1), stamp: Edge.start + Int64(at) * 1_000_000)
+      batch.begin(index: UInt64(at + 1), stamp: RESTFixture.start + Int64(at) * 1_000_000)
       for event in list { batch.append(event) }
       var changes = RowBatch()
       var updates: [MarketUpdate] = []
@@ -157,9 +157,9 @@ extension Action {
   }
 
   /// Returns a read's response from `model`.
-  func answered(_ model: ReadModel) -> Response? {
-    guard case .read(_, let answer) = self else { return nil }
-    return answer(model)
+  func result(from model: ReadModel) -> Response? {
+    guard case .read(_, let response) = self else { return nil }
+    return response(model)
   }
 
   var isBarrier: Bool {

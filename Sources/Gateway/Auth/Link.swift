@@ -1,4 +1,4 @@
-// Links: stateless tokens for invitations and other links. A token holds the purpose, user,
+// Link: stateless tokens for invitations and other links. A token holds the purpose, user,
 // credentials version, expiry, an optional login name and a MAC.
 //
 // Changing the credentials invalidates earlier links.

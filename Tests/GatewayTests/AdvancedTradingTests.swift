@@ -1,4 +1,4 @@
-// SpecialVenueTests: order lists, cancel-replace, amendments, self-trade prevention and stop orders
+// AdvancedTradingTests: order lists, cancel-replace, amendments, self-trade prevention and stop orders
 // with the real engine. Queries must reflect the client's writes.
 
 import Market
@@ -8,7 +8,7 @@ import Testing
 
 @testable import Gateway
 
-@Suite struct SpecialVenueTests {
+@Suite struct AdvancedTradingTests {
   static let sell = "symbol=BTCUSDT&side=SELL&type=LIMIT&timeInForce=GTC&quantity=0.5&price=60000"
   static let buy = "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=0.5&price=60000"
 
@@ -65,10 +65,10 @@ import Testing
         == "400 -2011 Unknown order list sent.")
   }
 
-  @Test func `the stop of a pair stands before its partner, whichever lies above`() throws {
+  @Test func `lists the stop order of a pair first, whichever leg is above`() throws {
     let venue = try traded()
-    func types(_ answer: Response) throws -> [String?]? {
-      try JSONValue.parse(answer.body)["orderReports"]?.elements?.map { $0["type"]?.text }
+    func types(_ response: Response) throws -> [String?]? {
+      try JSONValue.parse(response.body)["orderReports"]?.elements?.map { $0["type"]?.text }
     }
     let buy = venue.send(
       "POST", "/api/v3/orderList/oco",
@@ -91,7 +91,7 @@ import Testing
     #expect(field(venue.send("GET", "/api/v3/allOrderList"), "1", "orders", "1", "orderId") == stop)
   }
 
-  @Test func `an OCO on the wrong side of the market is refused`() throws {
+  @Test func `rejects an OCO on the wrong side of the market`() throws {
     let venue = try traded()
     #expect(
       venue.send(
@@ -122,7 +122,7 @@ import Testing
     #expect(field(ended, "1", "listOrderStatus") == "ALL_DONE")
   }
 
-  @Test func `a trailing order shows when it began to follow`() throws {
+  @Test func `a trailing order shows when it began trailing`() throws {
     let venue = try traded()
     let order = "symbol=BTCUSDT&side=SELL&type=STOP_LOSS&quantity=0.5&trailingDelta=100"
     let placed = venue.send("POST", "/api/v3/order", order + "&newOrderRespType=RESULT")
@@ -135,7 +135,7 @@ import Testing
       ).failure == "400 -2010 Order would trigger immediately.")
   }
 
-  @Test func `prevented matches are told to both sides and kept`() throws {
+  @Test func `reports prevented matches to both sides and stores them`() throws {
     let venue = try Venue()
     let maker = venue.send("POST", "/api/v3/order", Self.sell)
     let taker = venue.send(
@@ -171,7 +171,7 @@ import Testing
         == "400 -1128 Combination of optional parameters invalid.")
   }
 
-  @Test func `amendments are answered, kept, and refused in Binance's words`() throws {
+  @Test func `amendments are returned, stored, and rejected with Binance's errors`() throws {
     let venue = try Venue()
     _ = venue.send("POST", "/api/v3/order", Self.sell + "&newClientOrderId=a")
     let path = "/api/v3/order/amend/keepPriority"
@@ -196,21 +196,23 @@ import Testing
     #expect(
       venue.send("GET", "/api/v3/order/amendments", "symbol=BTCUSDT&orderId=1&fromExecutionId=99")
         .text == "[]")
-    for (quantity, said) in [
+    for (quantity, expected) in [
       ("0.5", "-2038 Order amend (quantity increase) is not supported."),
       ("0.40", "-2038 The requested action would change no state; rejecting"),
       ("0", "-1013 Price * QTY is zero or less."),
     ] {
       #expect(
         venue.send("PUT", path, "symbol=BTCUSDT&orderId=1&newQty=\(quantity)").failure
-          == "400 " + said)
+          == "400 " + expected)
     }
     #expect(
       venue.send("PUT", path, "symbol=BTCUSDT&orderId=9&newQty=0.1").failure
         == "400 -2038 Unknown order sent.")
   }
 
-  @Test func `a cancel-replace tells both halves, and its status how many succeeded`() throws {
+  @Test func `a cancel-replace reports both results, and its status shows how many succeeded`()
+    throws
+  {
     let venue = try Venue()
     let path = "/api/v3/order/cancelReplace"
     _ = venue.send("POST", "/api/v3/order", Self.sell + "&newClientOrderId=a")
@@ -252,7 +254,7 @@ import Testing
     #expect(
       field(cancelled, "data", "newOrderResponse", "msg")
         == "Account has insufficient balance for requested action.")
-    for (rest, said) in [
+    for (rest, expected) in [
       (
         "cancelOrderId=1",
         "-1102 Mandatory parameter 'cancelReplaceMode' was not sent, was empty/null, or malformed."
@@ -267,7 +269,7 @@ import Testing
         "-1130 Data sent for parameter 'cancelReplaceMode' is not valid."
       ),
     ] {
-      #expect(venue.send("POST", path, Self.sell + "&" + rest).failure == "400 " + said)
+      #expect(venue.send("POST", path, Self.sell + "&" + rest).failure == "400 " + expected)
     }
   }
 

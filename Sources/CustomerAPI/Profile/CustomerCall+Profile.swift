@@ -1,4 +1,4 @@
-// CustomerCall+Person: a user's profile, sessions and account activity.
+// CustomerCall+Profile: a user's profile, sessions and account activity.
 //
 // Not here: credentials (CustomerCall+Credentials), balances (CustomerCall+Wallet).
 
@@ -19,8 +19,8 @@ extension CustomerCall {
 
   /// `{person, account, login, name, phishingWord, quote, state, level, heldUntil, factor, codesLeft, factorRequired,
   /// csrf, ends}`
-  func showMe(_ visitor: AuthenticatedUser) -> Action {
-    read(visitor) { [self] model, person in
+  func showMe(_ user: AuthenticatedUser) -> Action {
+    read(user) { [self] model, person in
       let profile = try profile(of: person, model)
       let directory = model.catalog.directory
       return .json {
@@ -38,15 +38,15 @@ extension CustomerCall {
           $0.field("factor", person.needsCode(at: time))
           $0.field("factorRequired", directory.policy.requiresFactor)
           $0.field("codesLeft", person.codesLeft.nonzeroBitCount)
-          $0.field("csrf", visitor.token.csrf)
-          $0.field("ends", visitor.session.openedAt + (visitor.session.scope.life?.most ?? 0))
+          $0.field("csrf", user.token.csrf)
+          $0.field("ends", user.session.openedAt + (user.session.scope.life?.most ?? 0))
         }
       }
     }
   }
 
   /// `{name?, phishingWord?, quote?}` -> `{}`. Absent fields are unchanged.
-  func setProfile(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func setProfile(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (name, word, quote) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (
         try Self.line("name", Profile.nameMax, &fields),
@@ -56,8 +56,8 @@ extension CustomerCall {
     }
     if let quote, !quote.isEmpty, catalog.asset(named: quote) == nil { throw .unknown("asset") }
     return steps.look { [self] model in
-      guard let seal = PersonalDataCipher(try model.secrets(of: visitor.person.id), vault),
-        let sealed = try model.profile(of: visitor.person.id)
+      guard let seal = PersonalDataCipher(try model.secrets(of: user.person.id), vault),
+        let sealed = try model.profile(of: user.person.id)
       else { throw UserError.outdated }
       var profile = seal.profile(sealed)
       if let name { profile.name = name }
@@ -66,8 +66,8 @@ extension CustomerCall {
       guard profile.bytes.count <= Profile.bytesMax else {
         throw UserError.input("The profile is too long.")
       }
-      let change = PeopleCommand.setProfile(visitor.person.id, profile: seal.seal(profile))
-      return write(.people(change), visitor) { _ in Self.done }
+      let change = PeopleCommand.setProfile(user.person.id, profile: seal.seal(profile))
+      return write(.people(change), user) { _ in Self.done }
     }
   }
 
@@ -85,15 +85,15 @@ extension CustomerCall {
   }
 
   /// `{password, code?}` -> `{}`: closes the account, which must be empty.
-  func close(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func close(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
-    return try prove(sent, visitor, needsPassword: true) {
+    return try prove(sent, user, needsPassword: true) {
       [self] proof, person, secrets throws(UserError) in
       let close = SetPerson(person: person.id, change: .state(.closed))
-      return write(proven(.people(.setPerson(close)), proof, secrets), visitor) {
+      return write(proven(.people(.setPerson(close)), proof, secrets), user) {
         [cookies = api.cookies] _ in
         var response = Self.done
-        response.headers = cookies.taken
+        response.headers = cookies.logoutHeaders
         return response
       }
     }
@@ -102,8 +102,8 @@ extension CustomerCall {
   // MARK: Sessions
 
   /// `{sessions: [{number, address, program, opened, used, isThis}]}`, the newest first.
-  func listSessions(_ visitor: AuthenticatedUser) -> Action {
-    read(visitor) { [self] model, person in
+  func listSessions(_ user: AuthenticatedUser) -> Action {
+    read(user) { [self] model, person in
       let seal = PersonalDataCipher(try model.secrets(of: person.id), vault)
       let sessions = try model.catalog.directory.sessions(of: person.id)
         .filter { time < $0.end }
@@ -121,7 +121,7 @@ extension CustomerCall {
                 $0.field("program", device?.program ?? "")
                 $0.field("opened", session.openedAt)
                 $0.field("used", session.usedAt)
-                $0.field("isThis", session.id == visitor.session.id)
+                $0.field("isThis", session.id == user.session.id)
               }
             }
           }
@@ -130,16 +130,16 @@ extension CustomerCall {
     }
   }
 
-  func endSessions(_ which: EndSessions.Which, _ visitor: AuthenticatedUser) -> Action {
-    let end = EndSessions(person: visitor.person.id, which: which)
-    return write(.people(.endSessions(end)), visitor) { _ in Self.done }
+  func endSessions(_ which: EndSessions.Which, _ user: AuthenticatedUser) -> Action {
+    let end = EndSessions(person: user.person.id, which: which)
+    return write(.people(.endSessions(end)), user) { _ in Self.done }
   }
 
-  func endSession(_ number: String, _ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func endSession(_ number: String, _ user: AuthenticatedUser) throws(UserError) -> Action {
     guard let record = UInt64(number), record < 1 << 63 else { throw .unknown("session") }
-    let end = EndSessions(person: visitor.person.id, which: .one(KeyID(openedIn: record)))
+    let end = EndSessions(person: user.person.id, which: .one(KeyID(openedIn: record)))
     return steps.submit(
-      .people(.endSessions(end)), as: visitor.session.id,
+      .people(.endSessions(end)), as: user.session.id,
       refused: { rejection in
         // The unknown session is either the caller's or the one to be ended.
         rejection == .sessionUnknown ? UserSteps.fail(.unknown("session")) : nil
@@ -152,11 +152,11 @@ extension CustomerCall {
 
   /// Returns `{records: [{number, time, action, details, address, program, byOther}], next}`,
   /// newest first. Pass `?before=next` for the next page.
-  func activity(_ visitor: AuthenticatedUser) throws(UserError) -> Action {
+  func activity(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
     let before = try Self.integer("before", parameters).map { UInt64($0) }
     let limit = Int(min(max(1, try Self.integer("limit", parameters) ?? 50), Self.linesMax))
-    return read(visitor) { [self] model, person in
+    return read(user) { [self] model, person in
       let seal = PersonalDataCipher(try model.secrets(of: person.id), vault)
       let records = try model.records(of: person.id, before: before, limit: limit)
       return .json(capacity: 256 * records.count + 32) {

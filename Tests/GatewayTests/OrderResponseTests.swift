@@ -1,4 +1,4 @@
-// OrderAnswerTests: the exact JSON and headers for each reply and each write outcome.
+// OrderResponseTests: the exact JSON and headers for each reply and each write outcome.
 
 import Market
 import Schema
@@ -6,14 +6,14 @@ import Testing
 
 @testable import Gateway
 
-@Suite struct OrderAnswerTests {
+@Suite struct OrderResponseTests {
   static let limit = "symbol=BTCUSDT&side=BUY&type=LIMIT&timeInForce=GTC&quantity=1&price=60000"
 
   static func view(
     status: OrderStatus = .partiallyFilled, type: OrderType = .limit, reason: ExpiryReason = .none
   ) -> OrderView {
     OrderView(
-      symbol: Edge.btcusdt.id, id: OrderID(28), account: Edge.account,
+      symbol: RESTFixture.btcusdt.id, id: OrderID(28), account: RESTFixture.account,
       clientOrderID: ShortText("6gCrw2kRUAF9CvJDGP16IP") ?? .empty, side: .buy, type: type,
       timeInForce: .gtc, status: status, expiryReason: reason, price: 60_000_000_000,
       quantity: 100_000_000, executed: 40_000_000, executedQuote: 23_999_990_000,
@@ -23,10 +23,12 @@ import Testing
 
   static let fills = [
     Fill(
-      price: 60_000_000_000, quantity: 30_000_000, commission: 45_000, commissionAsset: Edge.btc.id,
+      price: 60_000_000_000, quantity: 30_000_000, commission: 45_000,
+      commissionAsset: RESTFixture.btc.id,
       trade: TradeID(56)),
     Fill(
-      price: 59_999_900_000, quantity: 10_000_000, commission: 15_000, commissionAsset: Edge.btc.id,
+      price: 59_999_900_000, quantity: 10_000_000, commission: 15_000,
+      commissionAsset: RESTFixture.btc.id,
       trade: TradeID(57)),
   ]
 
@@ -53,12 +55,12 @@ import Testing
     + "\"commissionAsset\":\"BTC\",\"tradeId\":57}]"
 
   func placed(_ parameters: String, timeUnit: String? = nil) -> Response? {
-    var edge = Edge()
-    return edge.signed("POST", "/api/v3/order", parameters, timeUnit: timeUnit)
+    var fixture = RESTFixture()
+    return fixture.signed("POST", "/api/v3/order", parameters, timeUnit: timeUnit)
       .rendered(Self.reply())
   }
 
-  @Test func `the three forms of a placed order have Binance's fields in order`() {
+  @Test func `ACK, RESULT and FULL have Binance's fields in order`() {
     #expect(placed(Self.limit + "&newOrderRespType=ACK")?.text == "{\(Self.ack)}")
     #expect(placed(Self.limit + "&newOrderRespType=RESULT")?.text == "{\(Self.result)}")
     #expect(placed(Self.limit + "&newOrderRespType=FULL")?.text == "{\(Self.full)}")
@@ -82,21 +84,21 @@ import Testing
     #expect(response?.weight == 0)
   }
 
-  @Test func `times are printed in the unit that was asked for`() {
+  @Test func `prints times in the requested unit`() {
     for unit in ["MICROSECOND", "microsecond"] {
       let text = placed(Self.limit + "&newOrderRespType=ACK", timeUnit: unit)?.text
       #expect(text?.hasSuffix("\"transactTime\":1507725176595123}") == true)
     }
     #expect(placed(Self.limit, timeUnit: "MILLISECOND")?.text == "{\(Self.full)}")
-    var edge = Edge()
+    var fixture = RESTFixture()
     #expect(
-      edge.signed("POST", "/api/v3/order", Self.limit, timeUnit: "NANOSECOND").response?.failure
+      fixture.signed("POST", "/api/v3/order", Self.limit, timeUnit: "NANOSECOND").response?.failure
         == "400 -1194 Invalid value for time unit; expected either MICROSECOND or MILLISECOND.")
   }
 
-  @Test func `an expired order says why, and an untraded one has no fills`() {
-    var edge = Edge()
-    let action = edge.signed(
+  @Test func `an expired order shows its reason, and an unfilled one has no fills`() {
+    var fixture = RESTFixture()
+    let action = fixture.signed(
       "POST", "/api/v3/order", "symbol=BTCUSDT&side=BUY&type=MARKET&quantity=1")
     var view = Self.view(status: .expired, type: .market, reason: .insufficientLiquidity)
     view.workingAt = -1
@@ -109,9 +111,9 @@ import Testing
       ))
   }
 
-  @Test func `strategies are shown only when there are any`() {
-    var edge = Edge()
-    let action = edge.signed("POST", "/api/v3/order", Self.limit)
+  @Test func `shows strategy fields only when they are set`() {
+    var fixture = RESTFixture()
+    let action = fixture.signed("POST", "/api/v3/order", Self.limit)
     var view = Self.view()
     view.strategyID = 5
     view.strategyType = 1_000_001
@@ -129,20 +131,20 @@ import Testing
     + "\"selfTradePreventionMode\":\"NONE\"}"
 
   @Test func `cancels show both client ids`() {
-    var edge = Edge()
+    var fixture = RESTFixture()
     let cancelled = Cancelled(
       order: Self.view(status: .canceled), cancelClientOrderID: ShortText("cancel1") ?? .empty)
-    let one = edge.signed("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=28")
+    let one = fixture.signed("DELETE", "/api/v3/order", "symbol=BTCUSDT&orderId=28")
     #expect(
       one.rendered(.reply(.cancelled(cancelled), index: 5, stamp: 1))?.text == Self.cancelledText)
-    let all = edge.signed("DELETE", "/api/v3/openOrders", "symbol=BTCUSDT")
+    let all = fixture.signed("DELETE", "/api/v3/openOrders", "symbol=BTCUSDT")
     let both = all.rendered(.reply(.cancelledAll([cancelled, cancelled]), index: 5, stamp: 1))
     #expect(both?.text == "[\(Self.cancelledText),\(Self.cancelledText)]")
     #expect(both?.header("X-Castle-Index") == "5")
     #expect(both?.header("X-MBX-ORDER-COUNT-10S") == nil)
   }
 
-  static let ends: [(WriteOutcome, String)] = [
+  static let outcomes: [(WriteOutcome, String)] = [
     (.expired, "400 -1021 Timestamp for this request is outside of the recvWindow."),
     (
       .unknown,
@@ -162,16 +164,17 @@ import Testing
     ),
   ]
 
-  @Test(arguments: ends)
-  func `an outcome without a result has its own error`(_ outcome: WriteOutcome, _ said: String) {
-    var edge = Edge()
-    let response = edge.signed("POST", "/api/v3/order", Self.limit).rendered(outcome)
-    #expect(response?.failure == said)
+  @Test(arguments: outcomes)
+  func `an outcome without a result has its own error`(_ outcome: WriteOutcome, _ expected: String)
+  {
+    var fixture = RESTFixture()
+    let response = fixture.signed("POST", "/api/v3/order", Self.limit).rendered(outcome)
+    #expect(response?.failure == expected)
     #expect(response?.header("Content-Type")?.hasPrefix("application/json") == true)
     #expect(response?.weight == 1)
   }
 
-  static let refusals: [(Rejection, String)] = [
+  static let rejections: [(Rejection, String)] = [
     (
       .timestampAhead, "400 -1021 Timestamp for this request was 1000ms ahead of the server's time."
     ),
@@ -217,19 +220,19 @@ import Testing
     (.engineFault, "400 -1013 Market is closed."),
   ]
 
-  @Test(arguments: refusals)
-  func `a refusal by the engine has Binance's code and words`(
-    _ rejection: Rejection, _ said: String
+  @Test(arguments: rejections)
+  func `an engine rejection has Binance's code and message`(
+    _ rejection: Rejection, _ expected: String
   ) {
-    var edge = Edge()
-    let response = edge.signed("POST", "/api/v3/order", Self.limit).rendered(
+    var fixture = RESTFixture()
+    let response = fixture.signed("POST", "/api/v3/order", Self.limit).rendered(
       .reply(.rejected(rejection), index: 7, stamp: 1_507_725_176_595_123))
-    #expect(response?.failure == said)
+    #expect(response?.failure == expected)
     #expect(response?.header("X-Castle-Index") == "7")
     #expect(response?.weight == 1)
   }
 
-  @Test func `no refusal is reported as an unknown outcome`() {
+  @Test func `no rejection is reported as an unknown outcome`() {
     for rejection in Rejection.allCases {
       let error = ErrorCode.error(rejection)
       #expect((400..<500).contains(error.status), "\(rejection)")
@@ -237,7 +240,7 @@ import Testing
     }
   }
 
-  @Test func `too many orders tell when the window ends`() {
+  @Test func `the order rate limit error says when the window ends`() {
     func wait(_ rejection: Rejection, _ stamp: Int64) -> Int64? {
       ErrorCode.error(rejection, stamp: stamp).retryAfter
     }

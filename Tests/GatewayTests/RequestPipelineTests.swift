@@ -1,4 +1,4 @@
-// CallFrameTests: the checks that wrap the handlers also work for calls that do not come from REST.
+// RequestPipelineTests: the checks that wrap the handlers also work for calls that do not come from REST.
 
 import Market
 import Schema
@@ -8,12 +8,12 @@ import Testing
 @testable import BinanceAPI
 @testable import Gateway
 
-@Suite struct CallFrameTests {
+@Suite struct RequestPipelineTests {
   /// The example order from Binance's WebSocket API documentation. Its signature covers the
   /// parameters sorted by name, including the API key.
   static let order = """
     {"symbol":"BTCUSDT","side":"SELL","type":"LIMIT","timeInForce":"GTC","quantity":"0.01000000",\
-    "price":"52000.00","recvWindow":100,"timestamp":1645423376532,"apiKey":"\(Edge.apiKey)"}
+    "price":"52000.00","recvWindow":100,"timestamp":1645423376532,"apiKey":"\(RESTFixture.apiKey)"}
     """
   static let signature = "aa1b5712c094bc4e57c05a1a5c1fd8d88dcd628338ea863fec7b88e59fe2db24"
 
@@ -34,47 +34,47 @@ import Testing
   }
 
   func place(signature: String, session: KeyID? = nil) throws -> Action {
-    var edge = Edge()
+    var fixture = RESTFixture()
     let time: Int64 = 1_645_423_376_540_000
     let texts = try texts(Self.order)
     let operation = try #require(RouteTable.all.first { $0.operation.endpoint == .newOrder })
       .operation
-    return CallFrame(settings: GatewaySettings()).action(
-      from: ClientAddress("1.2.3.4"), at: time, catalog: edge.catalog, secrets: edge.secrets,
-      limiter: &edge.limiter, isRetry: false
+    return RequestPipeline(settings: GatewaySettings()).action(
+      from: ClientAddress("1.2.3.4"), at: time, catalog: fixture.catalog, secrets: fixture.secrets,
+      limiter: &fixture.limiter, isRetry: false
     ) { () throws(APIError) in
       let bytes = SignedBytes(
         query: Array("\(texts.signed)&signature=\(signature)".utf8), body: [])
       return Call(
         operation: operation, method: "", name: "order.place",
         parameters: try Parameters(query: Array(texts.parameters.utf8), now: time),
-        apiKey: session == nil ? Edge.apiKey : nil,
+        apiKey: session == nil ? RESTFixture.apiKey : nil,
         credential: session.map { .session($0, bytes) } ?? .signature(bytes))
     }
   }
 
-  @Test func `an order that came as JSON is checked and placed like one of REST`() throws {
+  @Test func `an order sent as JSON is checked and placed like a REST order`() throws {
     let action = try place(signature: Self.signature)
     guard case .placeOrder(let order)? = action.request?.command else {
       Issue.record("not an order: \(action.response?.failure ?? "")")
       return
     }
-    #expect(order.account == Edge.account)
+    #expect(order.account == RESTFixture.account)
     #expect(order.quantity == 1_000_000)
-    let placed = try #require(action.rendered(OrderAnswerTests.reply()))
+    let placed = try #require(action.rendered(OrderResponseTests.reply()))
     #expect(placed.status == 200 && placed.counts != nil && placed.index != nil)
     #expect(
       try place(signature: String(Self.signature.reversed())).response?.failure
         == "400 -1022 Signature for this request is not valid.")
   }
 
-  @Test func `a session that has logged on signs nothing, and is bound to what its key may do`()
+  @Test func `a logged-on session needs no signature and has only its key's permissions`()
     throws
   {
     #expect(try place(signature: "", session: KeyID(1)).request?.header.key == KeyID(1))
-    let refused = "401 -2015 Invalid API-key, IP, or permissions for action."
+    let rejected = "401 -2015 Invalid API-key, IP, or permissions for action."
     for key: UInt64 in [2, 3] {
-      #expect(try place(signature: "", session: KeyID(key)).response?.failure == refused)
+      #expect(try place(signature: "", session: KeyID(key)).response?.failure == rejected)
     }
   }
 }

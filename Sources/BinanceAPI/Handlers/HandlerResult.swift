@@ -1,0 +1,34 @@
+// HandlerResult: the input and output types of endpoint handlers.
+//
+// Handlers have no side effects: they run before the signature is verified, and their result is
+// discarded if it is invalid.
+// Not here: the handlers (Orders, OrderQueries, AccountQueries, GeneralEndpoints, SAPI), the order of checks
+// (RequestPipeline).
+
+import Gateway
+import Market
+import Schema
+
+/// The account and key that signed a request.
+struct Caller: Sendable {
+  var account: AccountInfo
+  var key: KeyInfo
+}
+
+/// A handler's result. RequestPipeline adds signature verification, headers and error handling.
+enum HandlerResult: Sendable {
+  case respond(Response)
+  case read(linearizable: Bool, @Sendable (ReadModel) throws -> Response)
+  /// Reads the state, then continues with the returned result.
+  case look(@Sendable (ReadModel) throws -> HandlerResult)
+  /// `success` renders a successful reply, or returns `nil` if the reply does not match the
+  /// command.
+  case write(Command, kind: RequestKind, success: @Sendable (Reply) -> Response?)
+}
+
+extension HandlerResult {
+  /// Returns a fixed JSON response.
+  static func constant(_ json: StaticString) -> HandlerResult {
+    .respond(Response(body: json.withUTF8Buffer { Array($0) }))
+  }
+}
