@@ -10,6 +10,7 @@ import Testing
 @Suite struct ScenarioCodeTests {
   @Test func `each rejection in a scenario has the code that a client would get`() throws {
     let folder = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+      .deletingLastPathComponent()
       .appending(path: "EngineTests/Scenarios")
     var seen = 0
     for name in try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted() {

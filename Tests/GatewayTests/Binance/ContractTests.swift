@@ -11,6 +11,7 @@ import Testing
 
 @Suite struct ContractTests {
   private static let list = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
+    .deletingLastPathComponent()
     .deletingLastPathComponent().appendingPathComponent("Releases/contract.txt")
 
   /// Returns the rest of each line of the list that starts with `kind`.

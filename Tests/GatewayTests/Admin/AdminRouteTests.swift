@@ -13,6 +13,7 @@ import Testing
 
 @Suite struct AdminRouteTests {
   private static let manual = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
+    .deletingLastPathComponent()
     .deletingLastPathComponent().deletingLastPathComponent().appending(
       path: "docs/reference/permissions.md")
 

@@ -11,6 +11,7 @@ import Testing
 
 @Suite struct CompatibilityPageTests {
   private static let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent()
+    .deletingLastPathComponent()
     .deletingLastPathComponent().deletingLastPathComponent()
 
   private static func text(_ path: String) throws -> String {
