@@ -1,4 +1,4 @@
-// CommandCodec+Admin: encodes and decodes the bodies of the commands in AdminCommands.
+// CommandCodec+Admin: encodes and decodes the bodies of the commands in MarketCommands.
 
 import Wire
 

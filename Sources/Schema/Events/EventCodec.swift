@@ -4,7 +4,7 @@
 // timestamp.
 // Invariants: decode(encode(x)) == x, except that API key secrets are omitted. Decoding never
 // traps.
-// Not here: row keys and versions (Market), definitions (EventCodec+Definitions).
+// Not here: row keys and versions (Market), definitions (EventCodec+Infrequent).
 
 import Wire
 

@@ -1,7 +1,7 @@
 // DepositReversal: a credited deposit that a later report contradicts.
 //
 // Raw values are stored: never renumber, only add.
-// Not here: its effect on withdrawals (Engine/Money/Exchange+Reversals).
+// Not here: its effect on withdrawals (Engine/Funds/Exchange+Reversals).
 
 /// Records that a credited deposit may no longer exist on its chain. The credit itself stays.
 public struct DepositReversal: Hashable, Sendable {

@@ -2,7 +2,7 @@
 //
 // A chain is identified by name, and an address on it serves all of its assets. Fees and limits
 // apply to one asset on one chain.
-// Not here: enforcement (Engine/Money), address pattern matching (the API layer).
+// Not here: enforcement (Engine/Funds), address pattern matching (the API layer).
 
 /// The deposit and withdrawal settings of one asset on one network. Amounts are in units of the
 /// asset.

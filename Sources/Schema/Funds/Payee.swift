@@ -1,6 +1,6 @@
 // Payee: an entry in an account's address book. Customers can withdraw only to payees.
 //
-// Not here: who may add a payee, and when it becomes usable (Engine/Money).
+// Not here: who may add a payee, and when it becomes usable (Engine/Funds).
 
 /// A saved withdrawal address, valid for all assets on its network.
 public struct Payee: Hashable, Sendable {

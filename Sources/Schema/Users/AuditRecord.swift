@@ -4,7 +4,7 @@
 // node is detectable.
 // Invariant: `details` contains no secrets or personal data. Those belong in `sealed`, encrypted
 // with the key of `subject`.
-// Not here: which commands are audited (Engine/People), storage (Market).
+// Not here: which commands are audited (Engine/Users), storage (Market).
 
 import Wire
 

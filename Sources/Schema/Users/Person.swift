@@ -3,7 +3,7 @@
 // The API layer encrypts or hashes names, secrets and other personal data, so only a node with the
 // cluster secret can read them from the replicated state. Raw values are stored: add new ones, but
 // never renumber.
-// Not here: authorisation (Engine/People), encrypting and verifying secrets (Gateway).
+// Not here: authorisation (Engine/Users), encrypting and verifying secrets (Gateway).
 
 import Wire
 

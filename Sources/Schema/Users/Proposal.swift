@@ -2,7 +2,7 @@
 //
 // Invariant: a proposal stores the command itself, so the command cannot change before the final
 // approval.
-// Not here: which commands need approval, and their execution (Engine/People).
+// Not here: which commands need approval, and their execution (Engine/Users).
 
 import Wire
 

@@ -1,7 +1,7 @@
 // Reseal: values re-encrypted by the API layer during cluster secret rotation.
 //
 // Invariant: these types hold only ciphertext, keyed hashes and secret identifiers, never a secret.
-// Not here: encryption (Gateway), applying the new values (Engine/People).
+// Not here: encryption (Gateway), applying the new values (Engine/Users).
 
 import Wire
 

@@ -2,7 +2,7 @@
 //
 // A session id takes the place of an API key id in command headers, so every replica rejects the
 // session from the log index at which it ended.
-// Not here: cookies and tokens (Gateway), ending sessions (Engine/People).
+// Not here: cookies and tokens (Gateway), ending sessions (Engine/Users).
 
 import Wire
 

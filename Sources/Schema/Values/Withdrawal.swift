@@ -7,7 +7,7 @@
 // approved -> requested (a deposit of the account was reversed)
 //
 // Raw values are stored: add new ones, but never renumber.
-// Not here: state transitions (Exchange+Withdrawals), customer requests (Engine/Money).
+// Not here: state transitions (Exchange+Withdrawals), customer requests (Engine/Funds).
 
 /// The state of a withdrawal.
 public enum WithdrawalState: UInt8, Sendable, CaseIterable {

@@ -1,4 +1,4 @@
-// EventCodec+Definitions: encodes and decodes infrequent events: conditional orders, funds
+// EventCodec+Infrequent: encodes and decodes infrequent events: conditional orders, funds
 // movements and definitions.
 //
 // Not here: frequent order events and the event kinds (EventCodec).

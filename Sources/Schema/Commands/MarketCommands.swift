@@ -1,4 +1,4 @@
-// AdminCommands: operator commands that reconfigure a running exchange.
+// MarketCommands: operator commands that reconfigure a running exchange.
 //
 // Not here: encoding (CommandCodec+Admin), execution (Exchange+Settings).
 

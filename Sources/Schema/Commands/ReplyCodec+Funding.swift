@@ -1,4 +1,4 @@
-// MoneyFields: field encodings shared by funding commands, replies and rows.
+// ReplyCodec+Funding: field encodings shared by funding commands, replies and rows.
 //
 // Layouts are stored and replicated: a change requires a new row or command version.
 

@@ -1,8 +1,8 @@
-// MoneyCodec: the binary encoding of funding commands.
+// MoneyCommand: the binary encoding of funding commands.
 //
 // Raw values are replicated: add new ones, but never renumber.
 // Invariant: decoding never traps, and rejects out-of-range values.
-// Not here: framing (CommandCodec), rows (MoneyRows).
+// Not here: framing (CommandCodec), rows (FundingRows).
 
 import Wire
 

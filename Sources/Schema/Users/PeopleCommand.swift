@@ -1,8 +1,8 @@
-// PeopleCodec: the binary encoding of user commands.
+// PeopleCommand: the binary encoding of user commands.
 //
 // Raw values are replicated: add new ones, but never renumber.
 // Invariant: decoding never traps, and rejects out-of-range values.
-// Not here: framing (CommandCodec), rows (PeopleRows).
+// Not here: framing (CommandCodec), rows (UserRows).
 
 import Wire
 

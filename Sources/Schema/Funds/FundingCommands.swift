@@ -1,8 +1,8 @@
-// MoneyCommands: commands for customer deposits and withdrawals.
+// FundingCommands: commands for customer deposits and withdrawals.
 //
 // All require `Behaviour.people`. Strings are printable ASCII without spaces, within
 // `CommandCodec.Limit`.
-// Not here: encoding (MoneyCodec), execution and authorisation (Engine/Money, Permits), deposits
+// Not here: encoding (MoneyCodec), execution and authorisation (Engine/Funds, Permits), deposits
 // and withdrawals booked manually by operators (FundsCommands).
 
 import Wire

@@ -1,7 +1,7 @@
-// PeopleRows: row encodings for users, sessions and audit records.
+// UserRows: row encodings for users, sessions and audit records.
 //
 // Invariants: decoding never traps, and rejects trailing bytes.
-// Not here: writing rows (Engine/People, Market).
+// Not here: writing rows (Engine/Users, Market).
 
 import Wire
 

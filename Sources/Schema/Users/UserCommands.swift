@@ -1,7 +1,7 @@
-// PeopleCommands: commands that change users, credentials and sessions.
+// UserCommands: commands that change users, credentials and sessions.
 //
 // All require `Behaviour.people`.
-// Not here: encoding (PeopleCodec), execution and authorisation (Engine/People).
+// Not here: encoding (PeopleCodec), execution and authorisation (Engine/Users).
 
 import Wire
 

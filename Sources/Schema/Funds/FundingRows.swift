@@ -1,8 +1,8 @@
-// MoneyRows: row encodings for networks, withdrawal limits, address books, deposits and addresses.
+// FundingRows: row encodings for networks, withdrawal limits, address books, deposits and addresses.
 //
 // A string in a key has a length prefix unless it is the last field.
 // Invariants: decoding never traps, and rejects trailing bytes.
-// Not here: writing rows (Engine/Money), derived data (Market).
+// Not here: writing rows (Engine/Funds), derived data (Market).
 
 import Wire
 
