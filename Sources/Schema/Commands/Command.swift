@@ -1,8 +1,11 @@
-// Command: the commands that change the replicated state.
+// Command: the commands that change the replicated state, and their kind numbers.
 //
 // Times are microseconds since 1970. Amounts are integers in units of the asset. Commands refer to
 // symbols and assets by id: the API layer resolves names, and `apply` validates the ids again.
-// Not here: encoding (CommandCodec), execution (Exchange), Binance's parameter names (Gateway).
+// Not here: the bodies (OrderCommands, MarketCommands, AccountCommands, FundsCommands), framing
+// (CommandCodec), execution (Exchange), Binance's parameter names (BinanceAPI).
+
+import Wire
 
 /// Identifies the sender of a command and its deadline. Every replica checks the header against the
 /// entry timestamp.
@@ -88,253 +91,154 @@ public enum Command: Hashable, Sendable {
   indirect case proven(ProvenCommand)
 }
 
-/// Places an order for the signing key's account.
-public struct PlaceOrder: Hashable, Sendable {
-  public var account: AccountID
-  public var symbol: SymbolID
-  public var side: Side
-  public var type: OrderType
-  /// Ignored (and reported as GTC) for MARKET and LIMIT_MAKER.
-  public var timeInForce: TimeInForce
-  /// The base quantity, or 0 if a MARKET order specifies `quoteOrderQuantity`.
-  public var quantity: Int64
-  public var quoteOrderQuantity: Int64
-  /// The limit price, or 0 for a MARKET order.
-  public var price: Int64
-  /// Never empty: the API layer generates an id if the client sends none.
-  public var clientOrderID: ShortText
-  /// The self-trade prevention mode, or `nil` for the symbol's default.
-  public var selfTradePrevention: SelfTradePrevention?
-  /// The client's strategy id, or 0 if omitted.
-  public var strategyID: Int64
-  public var strategyType: Int64
-  /// The stop price, trailing delta, iceberg quantity and peg.
-  public var conditional: ConditionalTerms
+/// The number that identifies a command in the log. Never renumber or reuse one.
+package enum CommandKind: UInt16, CaseIterable {
+  case placeOrder = 1
+  case cancelOrder = 2
+  case cancelAllOrders = 3
+  case cancelReplace = 4
+  case amendOrder = 5
+  case placeOrderList = 6
+  case cancelOrderList = 7
+  case setCountdown = 8
+  case endListening = 9
+  case createAccount = 10
+  case createKey = 11
+  case revokeKey = 12
+  case setOrderLimits = 13
+  case deposit = 14
+  case withdraw = 15
+  case transfer = 16
+  case requestWithdrawal = 17
+  case moveWithdrawal = 18
+  case addAsset = 20
+  case addSymbol = 21
+  case setSymbolStatus = 22
+  case setSymbolFilters = 23
+  case setAssetLimit = 24
+  case setExchangeLimits = 25
+  case setCommission = 26
+  case setDiscount = 27
+  case setSymbolDiscount = 28
+  case setAccountDiscount = 29
+  case genesis = 30
+  case setBehaviour = 31
+  case setFeatures = 32
+  case setTradeGroup = 40
+  case setSelfTradeRules = 41
+  case people = 50
+  case proven = 51
+  case money = 52
 
-  public init(
-    account: AccountID, symbol: SymbolID, side: Side, type: OrderType, timeInForce: TimeInForce,
-    quantity: Int64, quoteOrderQuantity: Int64, price: Int64, clientOrderID: ShortText,
-    selfTradePrevention: SelfTradePrevention? = nil, strategyID: Int64 = 0,
-    strategyType: Int64 = 0, conditional: ConditionalTerms = .none
-  ) {
-    self.account = account
-    self.symbol = symbol
-    self.side = side
-    self.type = type
-    self.timeInForce = timeInForce
-    self.quantity = quantity
-    self.quoteOrderQuantity = quoteOrderQuantity
-    self.price = price
-    self.clientOrderID = clientOrderID
-    self.selfTradePrevention = selfTradePrevention
-    self.strategyID = strategyID
-    self.strategyType = strategyType
-    self.conditional = conditional
+  /// The highest layout version that can be decoded. A command is written in an older layout when
+  /// that suffices, so that older binaries can decode it.
+  var newestVersion: UInt16 {
+    switch self {
+    // Version 2 adds the symbol rules. Version 3 has the same fields and lists the symbol as halted.
+    case .addSymbol: 3
+    // Version 2 adds order flags, the parent account and the key terms, respectively.
+    case .placeOrder, .createAccount, .createKey: 2
+    default: 1
+    }
   }
 }
 
-/// Cancels an open order by order id or client order id. If both are given, they must match.
-public struct CancelOrder: Hashable, Sendable {
-  public var account: AccountID
-  public var symbol: SymbolID
-  public var orderID: OrderID?
-  /// The order's client order id, or empty if omitted.
-  public var originalClientOrderID: ShortText
-  /// The client id of the cancel request. Never empty.
-  public var cancelClientOrderID: ShortText
-  public var restriction: CancelRestriction
-
-  public init(
-    account: AccountID, symbol: SymbolID, orderID: OrderID?, originalClientOrderID: ShortText,
-    cancelClientOrderID: ShortText, restriction: CancelRestriction
-  ) {
-    self.account = account
-    self.symbol = symbol
-    self.orderID = orderID
-    self.originalClientOrderID = originalClientOrderID
-    self.cancelClientOrderID = cancelClientOrderID
-    self.restriction = restriction
+extension Command {
+  /// A command's body, grouped by how it is encoded, authorised and audited.
+  enum Body {
+    /// An order command, with its privilege and behaviour version. Its codec is handwritten.
+    case order(Privilege, UInt32 = Behaviour.first)
+    case admin(any AdminCommand)
+    case people(PeopleCommand)
+    case money(MoneyCommand)
+    case proven(ProvenCommand)
   }
-}
 
-/// Cancels every open order of an account on a symbol, oldest first.
-public struct CancelAllOrders: Hashable, Sendable {
-  public var account: AccountID
-  public var symbol: SymbolID
-  public var cancelClientOrderID: ShortText
-
-  public init(account: AccountID, symbol: SymbolID, cancelClientOrderID: ShortText) {
-    self.account = account
-    self.symbol = symbol
-    self.cancelClientOrderID = cancelClientOrderID
+  /// The command's kind and body.
+  var parts: (kind: CommandKind, body: Body) {
+    switch self {
+    case .placeOrder: (.placeOrder, .order(.trade))
+    case .cancelOrder: (.cancelOrder, .order(.cancelOrders))
+    case .cancelAllOrders: (.cancelAllOrders, .order(.cancelOrders))
+    case .cancelReplace(let replace) where replace.mode == .allOrNothing:
+      (.cancelReplace, .order(.trade, Behaviour.atomicReplace))
+    case .cancelReplace: (.cancelReplace, .order(.trade))
+    case .amendOrder: (.amendOrder, .order(.trade))
+    case .placeOrderList: (.placeOrderList, .order(.trade))
+    case .cancelOrderList: (.cancelOrderList, .order(.cancelOrders))
+    case .setCountdown: (.setCountdown, .order(.trade, Behaviour.countdowns))
+    case .endListening: (.endListening, .order(.trade, Behaviour.endedListenKeys))
+    case .createAccount(let body): (.createAccount, .admin(body))
+    case .createKey(let body): (.createKey, .admin(body))
+    case .revokeKey(let body): (.revokeKey, .admin(body))
+    case .setOrderLimits(let body): (.setOrderLimits, .admin(body))
+    case .deposit(let body): (.deposit, .admin(body))
+    case .withdraw(let body): (.withdraw, .admin(body))
+    case .transfer(let body): (.transfer, .admin(body))
+    case .requestWithdrawal(let body): (.requestWithdrawal, .admin(body))
+    case .moveWithdrawal(let body): (.moveWithdrawal, .admin(body))
+    case .addAsset(let body): (.addAsset, .admin(body))
+    case .addSymbol(let body): (.addSymbol, .admin(body))
+    case .setSymbolStatus(let body): (.setSymbolStatus, .admin(body))
+    case .setSymbolFilters(let body): (.setSymbolFilters, .admin(body))
+    case .setAssetLimit(let body): (.setAssetLimit, .admin(body))
+    case .setExchangeLimits(let body): (.setExchangeLimits, .admin(body))
+    case .setCommission(let body): (.setCommission, .admin(body))
+    case .setDiscount(let body): (.setDiscount, .admin(body))
+    case .setSymbolDiscount(let body): (.setSymbolDiscount, .admin(body))
+    case .setAccountDiscount(let body): (.setAccountDiscount, .admin(body))
+    case .genesis(let body): (.genesis, .admin(body))
+    case .setTradeGroup(let body): (.setTradeGroup, .admin(body))
+    case .setSelfTradeRules(let body): (.setSelfTradeRules, .admin(body))
+    case .setBehaviour(let body): (.setBehaviour, .admin(body))
+    case .setFeatures(let body): (.setFeatures, .admin(body))
+    case .people(let body): (.people, .people(body))
+    case .proven(let body): (.proven, .proven(body))
+    case .money(let body): (.money, .money(body))
+    }
   }
-}
 
-/// Starts or resets a countdown that cancels the account's open orders when it expires.
-public struct SetCountdown: Hashable, Sendable {
-  public var account: AccountID
-  /// The symbol, or `nil` for all symbols. The all-symbols countdown runs independently of the
-  /// per-symbol ones.
-  public var symbol: SymbolID?
-  /// Microseconds from the entry timestamp, at most `durationMax`. 0 stops the countdown.
-  public var duration: Int64
-
-  /// The longest countdown: 30 days.
-  public static let durationMax: Int64 = 30 * 86_400_000_000
-
-  public init(account: AccountID, symbol: SymbolID?, duration: Int64) {
-    self.account = account
-    self.symbol = symbol
-    self.duration = duration
-  }
-}
-
-/// Invalidates the listen keys issued to the signing API key up to a given time.
-public struct EndListening: Hashable, Sendable {
-  /// The cutoff in microseconds since 1970. Must be positive.
-  public var until: Int64
-
-  public init(until: Int64) { self.until = until }
-}
-
-/// Creates an account with its first key. Rejected if the name or the API key already exists.
-public struct CreateAccount: Hashable, Sendable {
-  /// 1 to 64 characters of `[A-Za-z0-9._-]`.
-  public var name: String
-  public var permissions: Permissions
-  public var limits: OrderLimits
-  public var apiKey: String
-  public var sealedSecret: [UInt8]
-  /// The parent account, or `.operator` if there is none.
-  public var parent: AccountID
-
-  public init(
-    name: String, permissions: Permissions, limits: OrderLimits, apiKey: String,
-    sealedSecret: [UInt8], parent: AccountID = .operator
-  ) {
-    self.parent = parent
-    self.name = name
-    self.permissions = permissions
-    self.limits = limits
-    self.apiKey = apiKey
-    self.sealedSecret = sealedSecret
-  }
-}
-
-/// Adds a key to an account. Its permissions must be a subset of the account's.
-public struct CreateKey: Hashable, Sendable {
-  public var account: AccountID
-  public var permissions: Permissions
-  public var apiKey: String
-  /// The encrypted HMAC secret. Empty for other key kinds.
-  public var sealedSecret: [UInt8]
-  /// Terms other than `.plain` require `Behaviour.publicKeys`.
-  public var terms: KeyTerms
-
-  public init(
-    account: AccountID, permissions: Permissions, apiKey: String, sealedSecret: [UInt8],
-    terms: KeyTerms = .plain
-  ) {
-    self.account = account
-    self.permissions = permissions
-    self.apiKey = apiKey
-    self.sealedSecret = sealedSecret
-    self.terms = terms
-  }
-}
-
-/// Revokes a key permanently. Revoking it again succeeds and has no effect.
-public struct RevokeKey: Hashable, Sendable {
-  public var apiKey: String
-  public init(apiKey: String) { self.apiKey = apiKey }
-}
-
-/// Changes the ORDERS limits of an account.
-public struct SetOrderLimits: Hashable, Sendable {
-  public var account: AccountID
-  public var limits: OrderLimits
-  public init(account: AccountID, limits: OrderLimits) {
-    self.account = account
-    self.limits = limits
-  }
-}
-
-/// A deposit or withdrawal booked by an operator.
-///
-/// The command is idempotent by `id`: an identical retry has no effect, and reusing the id with
-/// different contents is rejected. Deposits and withdrawals have separate id spaces.
-public struct Funds: Hashable, Sendable {
-  public var account: AccountID
-  public var asset: AssetID
-  /// Must be positive.
-  public var amount: Int64
-  /// An external reference, such as a transaction hash: 1 to 64 printable ASCII characters without
-  /// spaces.
-  public var id: String
-
-  public init(account: AccountID, asset: AssetID, amount: Int64, id: String) {
-    self.account = account
-    self.asset = asset
-    self.amount = amount
-    self.id = id
-  }
-}
-
-/// Adds an asset whose name matches `[A-Z0-9]{1,20}`. If the asset already exists, the command has
-/// no effect when the scale matches and is rejected otherwise.
-public struct AddAsset: Hashable, Sendable {
-  public var name: String
-  public var scale: UInt8
-  public init(name: String, scale: UInt8) {
-    self.name = name
-    self.scale = scale
-  }
-}
-
-/// Lists a symbol, in status TRADING by default. Rejected if the name already exists.
-public struct AddSymbol: Hashable, Sendable {
-  /// Matches `[A-Z0-9]{1,20}`. Usually the base name followed by the quote name.
-  public var name: String
-  /// The names of existing base and quote assets.
-  public var base: String
-  public var quote: String
-  public var filters: SymbolFilters
-  public var makerRate: Int64
-  public var takerRate: Int64
-  /// Lists the symbol as HALT instead of TRADING. Requires `Behaviour.symbolCorrections`.
-  public var isHalted = false
-
-  public init(
-    name: String, base: String, quote: String, filters: SymbolFilters, makerRate: Int64,
-    takerRate: Int64
-  ) {
-    self.name = name
-    self.base = base
-    self.quote = quote
-    self.filters = filters
-    self.makerRate = makerRate
-    self.takerRate = takerRate
-  }
-}
-
-/// Sets a symbol's trading status. Setting the current status succeeds and has no effect.
-public struct SetSymbolStatus: Hashable, Sendable {
-  public var symbol: SymbolID
-  public var status: SymbolStatus
-  public init(symbol: SymbolID, status: SymbolStatus) {
-    self.symbol = symbol
-    self.status = status
-  }
-}
-
-/// Sets the identity of the cluster. Accepted only as the first command.
-public struct GenesisMark: Hashable, Sendable {
-  /// 1 to 64 characters.
-  public var clusterID: String
-  /// SHA-256 of the genesis file.
-  public var hash: [UInt8]
-  public init(clusterID: String, hash: [UInt8]) {
-    self.clusterID = clusterID
-    self.hash = hash
+  /// Decodes the body of a command.
+  static func decode(
+    _ kind: CommandKind, version: UInt16, _ r: inout ByteReader
+  ) throws(WireError) -> Command {
+    switch kind {
+    case .placeOrder: try .placeOrder(CommandCodec.placeOrder(&r, version: version))
+    case .cancelOrder: try .cancelOrder(CommandCodec.cancelOrder(&r))
+    case .cancelAllOrders: try .cancelAllOrders(CommandCodec.cancelAllOrders(&r))
+    case .cancelReplace: try .cancelReplace(CommandCodec.cancelReplace(&r))
+    case .amendOrder: try .amendOrder(CommandCodec.amendOrder(&r))
+    case .placeOrderList: try .placeOrderList(CommandCodec.placeOrderList(&r))
+    case .cancelOrderList: try .cancelOrderList(CommandCodec.cancelOrderList(&r))
+    case .setCountdown: try .setCountdown(CommandCodec.setCountdown(&r))
+    case .endListening: try .endListening(EndListening(until: r.i64()))
+    case .createAccount: try .createAccount(.decode(&r, version: version))
+    case .createKey: try .createKey(.decode(&r, version: version))
+    case .revokeKey: try .revokeKey(.decode(&r, version: version))
+    case .setOrderLimits: try .setOrderLimits(.decode(&r, version: version))
+    case .deposit: try .deposit(.decode(&r, version: version))
+    case .withdraw: try .withdraw(.decode(&r, version: version))
+    case .transfer: try .transfer(.decode(&r, version: version))
+    case .requestWithdrawal: try .requestWithdrawal(.decode(&r, version: version))
+    case .moveWithdrawal: try .moveWithdrawal(.decode(&r, version: version))
+    case .addAsset: try .addAsset(.decode(&r, version: version))
+    case .addSymbol: try .addSymbol(.decode(&r, version: version))
+    case .setSymbolStatus: try .setSymbolStatus(.decode(&r, version: version))
+    case .setSymbolFilters: try .setSymbolFilters(.decode(&r, version: version))
+    case .setAssetLimit: try .setAssetLimit(.decode(&r, version: version))
+    case .setExchangeLimits: try .setExchangeLimits(.decode(&r, version: version))
+    case .setCommission: try .setCommission(.decode(&r, version: version))
+    case .setDiscount: try .setDiscount(.decode(&r, version: version))
+    case .setSymbolDiscount: try .setSymbolDiscount(.decode(&r, version: version))
+    case .setAccountDiscount: try .setAccountDiscount(.decode(&r, version: version))
+    case .genesis: try .genesis(.decode(&r, version: version))
+    case .setTradeGroup: try .setTradeGroup(.decode(&r, version: version))
+    case .setSelfTradeRules: try .setSelfTradeRules(.decode(&r, version: version))
+    case .setBehaviour: try .setBehaviour(.decode(&r, version: version))
+    case .setFeatures: try .setFeatures(.decode(&r, version: version))
+    case .people: try .people(r.read())
+    case .proven: try .proven(r.read())
+    case .money: try .money(r.read())
+    }
   }
 }

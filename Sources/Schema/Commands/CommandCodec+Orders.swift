@@ -2,13 +2,29 @@
 //
 // A new order has two layouts. Version 1 always includes the self-trade prevention mode. In version
 // 2, a flags byte indicates whether a mode and conditional terms follow.
-// Not here: framing and other commands (CommandCodec).
+// Not here: framing (CommandCodec), other commands (Record).
 
 import Wire
 
 extension CommandCodec {
   private static let givesMode: UInt8 = 1
   private static let isConditional: UInt8 = 2
+
+  /// Appends the body of an order command.
+  static func encodeOrder(_ command: Command, into writer: inout ByteWriter) {
+    switch command {
+    case .placeOrder(let order): encode(order, into: &writer)
+    case .cancelOrder(let cancel): encode(cancel, into: &writer)
+    case .cancelAllOrders(let cancel): encode(cancel, into: &writer)
+    case .cancelReplace(let replace): encode(replace, into: &writer)
+    case .amendOrder(let amend): encode(amend, into: &writer)
+    case .placeOrderList(let list): encode(list, into: &writer)
+    case .cancelOrderList(let cancel): encode(cancel, into: &writer)
+    case .setCountdown(let set): encode(set, into: &writer)
+    case .endListening(let end): writer.i64(end.until)
+    default: preconditionFailure("expected an order command")
+    }
+  }
 
   static func encode(_ order: PlaceOrder, into writer: inout ByteWriter) {
     let conditional = order.conditional != .none
@@ -185,6 +201,31 @@ extension CommandCodec {
       list: (try r.optionalID()).map { OrderListID($0) }, clientListID: try ShortText.decode(&r),
       cancelClientOrderID: try ShortText.decode(&r))
   }
+
+  static func encode(_ cancel: CancelAllOrders, into writer: inout ByteWriter) {
+    writer.u64(cancel.account.value)
+    writer.u32(cancel.symbol.value)
+    cancel.cancelClientOrderID.encode(into: &writer)
+  }
+
+  static func cancelAllOrders(_ r: inout ByteReader) throws(WireError) -> CancelAllOrders {
+    CancelAllOrders(
+      account: AccountID(try r.u64()), symbol: SymbolID(try r.u32()),
+      cancelClientOrderID: try ShortText.decode(&r))
+  }
+
+  static func encode(_ set: SetCountdown, into writer: inout ByteWriter) {
+    writer.u64(set.account.value)
+    writer.u32(set.symbol?.value ?? 0)
+    writer.i64(set.duration)
+  }
+
+  static func setCountdown(_ r: inout ByteReader) throws(WireError) -> SetCountdown {
+    let account = AccountID(try r.u64())
+    let symbol = try r.u32()
+    return SetCountdown(
+      account: account, symbol: symbol == 0 ? nil : SymbolID(symbol), duration: try r.i64())
+  }
 }
 
 extension ByteWriter {
@@ -192,11 +233,6 @@ extension ByteWriter {
   package mutating func optional(_ id: Int64?) {
     bool(id != nil)
     i64(id ?? 0)
-  }
-
-  package mutating func selfTradeRules(_ rules: SelfTradeRules) {
-    u8(rules.allowed)
-    u8(rules.standard.rawValue)
   }
 }
 
@@ -206,9 +242,5 @@ extension ByteReader {
     let id = try i64()
     guard given || id == 0 else { throw .invalid("id that is not given") }
     return given ? id : nil
-  }
-
-  package mutating func selfTradeRules() throws(WireError) -> SelfTradeRules {
-    SelfTradeRules(allowed: try u8(), standard: try selfTradePrevention())
   }
 }

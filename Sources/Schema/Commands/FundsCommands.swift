@@ -1,6 +1,43 @@
-// FundsCommands: commands for internal transfers and two-phase withdrawals.
+// FundsCommands: commands for manual deposits and withdrawals, internal transfers and two-phase
+// withdrawals.
 //
-// Not here: encoding (CommandCodec+Funds), execution (Exchange+Funds, Exchange+Withdrawals).
+// Not here: kind numbers (Command), execution (Engine/Funds).
+
+import Wire
+
+/// A deposit or withdrawal booked by an operator.
+///
+/// The command is idempotent by `id`: an identical retry has no effect, and reusing the id with
+/// different contents is rejected. Deposits and withdrawals have separate id spaces.
+public struct Funds: Hashable, Sendable {
+  public var account: AccountID
+  public var asset: AssetID
+  /// Must be positive.
+  public var amount: Int64
+  /// An external reference, such as a transaction hash: 1 to 64 printable ASCII characters without
+  /// spaces.
+  public var id: String
+
+  public init(account: AccountID, asset: AssetID, amount: Int64, id: String) {
+    self.account = account
+    self.asset = asset
+    self.amount = amount
+    self.id = id
+  }
+}
+
+extension Funds: AdminCommand {
+  var privilege: Privilege { .bookFunds }
+  var behaviour: UInt32 { Behaviour.first }
+
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
+      id: c.text(v?.id, limit: Limit.evidence))
+  }
+
+  func describe(in fields: inout CommandFields) { fields.add(account, asset, amount, id) }
+}
 
 /// Transfers free funds between two accounts. Idempotent by `id`, like `Funds`.
 ///
@@ -21,6 +58,22 @@ public struct InternalTransfer: Hashable, Sendable {
     self.asset = asset
     self.amount = amount
     self.id = id
+  }
+}
+
+extension InternalTransfer: AdminCommand {
+  var privilege: Privilege { .transfer }
+  var behaviour: UInt32 { Behaviour.first }
+
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      from: c.field(v?.from), to: c.field(v?.to), asset: c.field(v?.asset),
+      amount: c.field(v?.amount), id: c.text(v?.id, limit: Limit.evidence))
+  }
+
+  func describe(in fields: inout CommandFields) {
+    fields.add(from, asset, amount, id)
+    fields.add("to", to.value)
   }
 }
 
@@ -55,6 +108,25 @@ public struct RequestWithdrawal: Hashable, Sendable {
   }
 }
 
+extension RequestWithdrawal: AdminCommand {
+  var privilege: Privilege { .requestWithdrawal }
+  var behaviour: UInt32 { Behaviour.first }
+
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
+      fee: c.field(v?.fee), network: c.text(v?.network, limit: Limit.network),
+      address: c.text(v?.address, limit: Limit.address), id: c.text(v?.id, limit: Limit.evidence))
+  }
+
+  func describe(in fields: inout CommandFields) {
+    fields.add(account, asset, amount, id)
+    fields.add("fee", fee, of: asset)
+    fields.add("network", network)
+    fields.add("address", address)
+  }
+}
+
 /// Moves a withdrawal to another state. Repeating the current state succeeds.
 ///
 /// The owner may cancel a withdrawal; all other transitions require an operator or a wallet
@@ -73,5 +145,31 @@ public struct MoveWithdrawal: Hashable, Sendable {
     self.id = id
     self.state = state
     self.note = note
+  }
+}
+
+extension MoveWithdrawal: AdminCommand {
+  var privilege: Privilege {
+    switch state {
+    case .approved: .approveWithdrawal
+    case .rejected: .rejectWithdrawal
+    case .cancelled: .cancelWithdrawal
+    case .failed: .failWithdrawal
+    case .requested, .sending, .sent, .confirmed: .settleWithdrawal
+    }
+  }
+  var behaviour: UInt32 { state == .sending ? Behaviour.people : Behaviour.first }
+
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      account: c.field(v?.account), id: c.text(v?.id, limit: Limit.evidence),
+      state: c.tag(v?.state, "withdrawal state"), note: c.text(v?.note, limit: Limit.address))
+  }
+
+  func describe(in fields: inout CommandFields) {
+    if account != .operator { fields.add("account", account.value) }
+    fields.add("id", id)
+    fields.add("state", "\(state)")
+    fields.add(optional: "note", note)
   }
 }

@@ -1,7 +1,115 @@
-// OrderCommands: commands for cancel-replace, amendments, order lists and self-trade prevention
-// settings.
+// OrderCommands: commands that place, cancel, replace and amend orders and order lists.
 //
-// Not here: encoding (CommandCodec+Orders), execution (Exchange+Replace, +Amend, +Lists, +Admin).
+// Not here: encoding (CommandCodec+Orders), execution (Exchange+Replace, +Amend, +Lists).
+
+/// Places an order for the signing key's account.
+public struct PlaceOrder: Hashable, Sendable {
+  public var account: AccountID
+  public var symbol: SymbolID
+  public var side: Side
+  public var type: OrderType
+  /// Ignored (and reported as GTC) for MARKET and LIMIT_MAKER.
+  public var timeInForce: TimeInForce
+  /// The base quantity, or 0 if a MARKET order specifies `quoteOrderQuantity`.
+  public var quantity: Int64
+  public var quoteOrderQuantity: Int64
+  /// The limit price, or 0 for a MARKET order.
+  public var price: Int64
+  /// Never empty: the API layer generates an id if the client sends none.
+  public var clientOrderID: ShortText
+  /// The self-trade prevention mode, or `nil` for the symbol's default.
+  public var selfTradePrevention: SelfTradePrevention?
+  /// The client's strategy id, or 0 if omitted.
+  public var strategyID: Int64
+  public var strategyType: Int64
+  /// The stop price, trailing delta, iceberg quantity and peg.
+  public var conditional: ConditionalTerms
+
+  public init(
+    account: AccountID, symbol: SymbolID, side: Side, type: OrderType, timeInForce: TimeInForce,
+    quantity: Int64, quoteOrderQuantity: Int64, price: Int64, clientOrderID: ShortText,
+    selfTradePrevention: SelfTradePrevention? = nil, strategyID: Int64 = 0,
+    strategyType: Int64 = 0, conditional: ConditionalTerms = .none
+  ) {
+    self.account = account
+    self.symbol = symbol
+    self.side = side
+    self.type = type
+    self.timeInForce = timeInForce
+    self.quantity = quantity
+    self.quoteOrderQuantity = quoteOrderQuantity
+    self.price = price
+    self.clientOrderID = clientOrderID
+    self.selfTradePrevention = selfTradePrevention
+    self.strategyID = strategyID
+    self.strategyType = strategyType
+    self.conditional = conditional
+  }
+}
+
+/// Cancels an open order by order id or client order id. If both are given, they must match.
+public struct CancelOrder: Hashable, Sendable {
+  public var account: AccountID
+  public var symbol: SymbolID
+  public var orderID: OrderID?
+  /// The order's client order id, or empty if omitted.
+  public var originalClientOrderID: ShortText
+  /// The client id of the cancel request. Never empty.
+  public var cancelClientOrderID: ShortText
+  public var restriction: CancelRestriction
+
+  public init(
+    account: AccountID, symbol: SymbolID, orderID: OrderID?, originalClientOrderID: ShortText,
+    cancelClientOrderID: ShortText, restriction: CancelRestriction
+  ) {
+    self.account = account
+    self.symbol = symbol
+    self.orderID = orderID
+    self.originalClientOrderID = originalClientOrderID
+    self.cancelClientOrderID = cancelClientOrderID
+    self.restriction = restriction
+  }
+}
+
+/// Cancels every open order of an account on a symbol, oldest first.
+public struct CancelAllOrders: Hashable, Sendable {
+  public var account: AccountID
+  public var symbol: SymbolID
+  public var cancelClientOrderID: ShortText
+
+  public init(account: AccountID, symbol: SymbolID, cancelClientOrderID: ShortText) {
+    self.account = account
+    self.symbol = symbol
+    self.cancelClientOrderID = cancelClientOrderID
+  }
+}
+
+/// Starts or resets a countdown that cancels the account's open orders when it expires.
+public struct SetCountdown: Hashable, Sendable {
+  public var account: AccountID
+  /// The symbol, or `nil` for all symbols. The all-symbols countdown runs independently of the
+  /// per-symbol ones.
+  public var symbol: SymbolID?
+  /// Microseconds from the entry timestamp, at most `durationMax`. 0 stops the countdown.
+  public var duration: Int64
+
+  /// The longest countdown: 30 days.
+  public static let durationMax: Int64 = 30 * 86_400_000_000
+
+  public init(account: AccountID, symbol: SymbolID?, duration: Int64) {
+    self.account = account
+    self.symbol = symbol
+    self.duration = duration
+  }
+}
+
+/// Invalidates the listen keys issued to the signing API key up to a given time.
+public struct EndListening: Hashable, Sendable {
+  /// The cutoff in microseconds since 1970. Must be positive.
+  public var until: Int64
+
+  public init(until: Int64) { self.until = until }
+}
 
 /// How a cancel-replace handles the failure of one half (Binance's `cancelReplaceMode`).
 public enum ReplaceMode: UInt8, Sendable, CaseIterable {
@@ -109,25 +217,5 @@ public struct CancelOrderList: Hashable, Sendable {
     self.list = list
     self.clientListID = clientListID
     self.cancelClientOrderID = cancelClientOrderID
-  }
-}
-
-/// Assigns an account to a trade group, or removes it with `.none`. Applies to later orders.
-public struct SetTradeGroup: Hashable, Sendable {
-  public var account: AccountID
-  public var group: TradeGroupID
-  public init(account: AccountID, group: TradeGroupID) {
-    self.account = account
-    self.group = group
-  }
-}
-
-/// Sets the allowed and default self-trade prevention modes for new orders on a symbol.
-public struct SetSelfTradeRules: Hashable, Sendable {
-  public var symbol: SymbolID
-  public var rules: SelfTradeRules
-  public init(symbol: SymbolID, rules: SelfTradeRules) {
-    self.symbol = symbol
-    self.rules = rules
   }
 }

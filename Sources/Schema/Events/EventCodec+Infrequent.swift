@@ -24,40 +24,16 @@ extension EventCodec {
     case .listChanged(let list):
       w.u8(Kind.list.rawValue)
       OrderListCodec.encode(list, into: &w)
-    case .fundsMoved(let funds):
-      w.u8(Kind.funds.rawValue)
-      w.u64(funds.account.value)
-      w.u32(funds.asset.value)
-      w.i64(funds.amount)
-      w.text(funds.id)
-      w.i64(funds.stamp)
+    case .fundsMoved(let funds): w.tagged(Kind.funds, funds)
     case .withdrawalChanged(let withdrawal):
-      w.u8((withdrawal.isPlain ? Kind.withdrawal : .payOut).rawValue)
-      w.text(withdrawal.id)
-      w.withdrawal(withdrawal)
-    case .commissionChanged(let terms):
-      w.u8(Kind.commission.rawValue)
-      w.u64(terms.account.value)
-      w.u32(terms.symbol.value)
-      w.commission(terms.commission)
-    case .discountChanged(let discount):
-      w.u8(Kind.discount.rawValue)
-      w.discount(discount)
-    case .settingsChanged(let settings):
-      w.u8(Kind.settings.rawValue)
-      w.u32(settings.behaviour)
-      w.u32(settings.refused.rawValue)
-      w.exchangeLimits(settings.limits)
-      w.discount(settings.discount)
-    case .assetAdded(let asset):
-      w.u8(Kind.asset.rawValue)
-      w.u32(asset.id.value)
-      w.text(asset.name)
-      w.u8(asset.scale)
-      w.i64(asset.orderMax)
-    case .symbolChanged(let symbol): encode(symbol, into: &w)
-    case .accountChanged(let account): encode(account, into: &w)
-    case .keyChanged(let key): encode(key, into: &w)
+      w.tagged(withdrawal.isPlain ? Kind.withdrawal : .payOut, withdrawal)
+    case .commissionChanged(let commission): w.tagged(Kind.commission, commission)
+    case .discountChanged(let discount): w.tagged(Kind.discount, discount)
+    case .settingsChanged(let settings): w.tagged(Kind.settings, settings)
+    case .assetAdded(let asset): w.tagged(Kind.asset, asset)
+    case .symbolChanged(let symbol): w.tagged(Kind.symbol, symbol)
+    case .accountChanged(let account): w.tagged(Kind.account, account)
+    case .keyChanged(let key): w.tagged(Kind.key, key)
     }
   }
 
@@ -73,35 +49,16 @@ extension EventCodec {
       return .orderRejected(
         try OrderViewCodec.decode(&r, at: stamp), reason: try ReplyCodec.rejection(&r))
     case .list: return .listChanged(try OrderListCodec.decode(&r))
-    case .funds:
-      return .fundsMoved(
-        FundsMoved(
-          account: AccountID(try r.u64()), asset: AssetID(try r.u32()), amount: try r.i64(),
-          id: try r.text(), stamp: try r.i64()))
-    case .withdrawal, .payOut:
-      let id = try r.text()
-      return .withdrawalChanged(try r.withdrawal(id: id, isPlain: kind == .withdrawal))
-    case .commission:
-      return .commissionChanged(
-        AccountCommission(
-          account: AccountID(try r.u64()), symbol: SymbolID(try r.u32()),
-          commission: try r.commission()))
-    case .discount: return .discountChanged(try r.discount())
-    case .settings:
-      var settings = ExchangeSettings()
-      settings.behaviour = try r.u32()
-      settings.refused = Features(rawValue: try r.u32())
-      settings.limits = try r.exchangeLimits()
-      settings.discount = try r.discount()
-      return .settingsChanged(settings)
-    case .asset:
-      return .assetAdded(
-        AssetInfo(
-          id: AssetID(try r.u32()), name: try r.text(limit: CommandCodec.Limit.asset),
-          scale: try r.u8(), orderMax: try r.i64()))
-    case .symbol: return .symbolChanged(try symbol(&r))
-    case .account: return .accountChanged(try account(&r))
-    case .key: return .keyChanged(try key(&r))
+    case .funds: return .fundsMoved(try r.read())
+    case .withdrawal: return .withdrawalChanged(try .decode(&r, version: 1))
+    case .payOut: return .withdrawalChanged(try .decode(&r, version: 2))
+    case .commission: return .commissionChanged(try r.read())
+    case .discount: return .discountChanged(try r.read())
+    case .settings: return .settingsChanged(try r.read())
+    case .asset: return .assetAdded(try r.read())
+    case .symbol: return .symbolChanged(try r.read())
+    case .account: return .accountChanged(try r.read())
+    case .key: return .keyChanged(try r.read())
     }
   }
 
@@ -134,80 +91,85 @@ extension EventCodec {
       symbol: maker.symbol, id: id, price: price, mode: mode, group: group, maker: maker,
       taker: taker, makerQuantity: makerQuantity, takerQuantity: takerQuantity, stamp: time)
   }
+}
 
-  private static func encode(_ symbol: SymbolInfo, into w: inout ByteWriter) {
-    w.u8(Kind.symbol.rawValue)
-    w.u32(symbol.id.value)
-    w.text(symbol.name)
-    w.u32(symbol.base.value)
-    w.u32(symbol.quote.value)
-    w.u8(symbol.status.rawValue)
-    w.filters(symbol.filters)
-    w.rules(symbol.filters.rules)
-    w.i64(symbol.makerRate)
-    w.i64(symbol.takerRate)
-    w.selfTradeRules(symbol.selfTrade)
-    w.bool(symbol.offersDiscount)
+// MARK: Event layouts
+
+/// The maximum length of a funds movement's id in an event.
+private let eventIDMax = 1024
+
+extension FundsMoved: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
+      id: c.text(v?.id, limit: eventIDMax), stamp: c.field(v?.stamp))
   }
+}
 
-  private static func symbol(_ r: inout ByteReader) throws(WireError) -> SymbolInfo {
-    let id = SymbolID(try r.u32())
-    let name = try r.text(limit: CommandCodec.Limit.symbol)
-    let (base, quote) = (AssetID(try r.u32()), AssetID(try r.u32()))
-    let status = try r.symbolStatus()
-    var filters = try r.filters()
-    filters.rules = try r.rules()
-    return SymbolInfo(
-      id: id, name: name, base: base, quote: quote, status: status, filters: filters,
-      makerRate: try r.i64(), takerRate: try r.i64(), selfTrade: try r.selfTradeRules(),
-      offersDiscount: try r.bool())
+extension Withdrawal: Record {
+  var layoutVersion: UInt16 { UInt16(rowVersion) }
+
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try rowLayout(v, id: c.text(v?.id, limit: eventIDMax), &c)
   }
+}
 
-  private static func encode(_ account: AccountInfo, into w: inout ByteWriter) {
-    w.u8(Kind.account.rawValue)
-    w.u64(account.id.value)
-    w.text(account.name)
-    w.u16(account.permissions.rawValue)
-    w.orderLimits(account.limits)
-    w.i64(account.createdAt)
-    w.i64(account.tradeGroup.value)
-    w.u64(account.parent.value)
-    w.bool(account.usesDiscount)
+extension ExchangeSettings: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var settings = Self()
+    settings.behaviour = try c.field(v?.behaviour)
+    settings.refused = try c.field(v?.refused)
+    settings.limits = try c.field(v?.limits)
+    settings.discount = try c.field(v?.discount)
+    return settings
   }
+}
 
-  private static func account(_ r: inout ByteReader) throws(WireError) -> AccountInfo {
-    AccountInfo(
-      id: AccountID(try r.u64()), name: try r.text(limit: CommandCodec.Limit.name),
-      permissions: try r.permissions(), limits: try r.orderLimits(), createdAt: try r.i64(),
-      tradeGroup: TradeGroupID(try r.i64()), parent: AccountID(try r.u64()),
-      usesDiscount: try r.bool())
+extension AssetInfo: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      id: c.field(v?.id), name: c.text(v?.name, limit: Limit.asset), scale: c.field(v?.scale),
+      orderMax: c.field(v?.orderMax))
   }
+}
 
-  private static func encode(_ key: KeyInfo, into w: inout ByteWriter) {
-    w.u8(Kind.key.rawValue)
-    w.u64(key.id.value)
-    w.u64(key.account.value)
-    w.text(key.apiKey)
-    w.u16(key.permissions.rawValue)
-    let hasTerms = key.terms != .plain
-    let isEnded = key.listensAfter != 0
-    w.u8((key.revoked ? 1 : 0) | (hasTerms ? 2 : 0) | (isEnded ? 4 : 0))
-    w.i64(key.createdAt)
-    if hasTerms { w.keyTerms(key.terms) }
-    if isEnded { w.i64(key.listensAfter) }
+extension SymbolInfo: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var info = try Self(
+      id: c.field(v?.id), name: c.text(v?.name, limit: Limit.symbol), base: c.field(v?.base),
+      quote: c.field(v?.quote), status: c.tag(v?.status, "symbol status"),
+      filters: c.field(v?.filters), makerRate: 0, takerRate: 0)
+    info.filters.rules = try c.field(v?.filters.rules)
+    info.makerRate = try c.field(v?.makerRate)
+    info.takerRate = try c.field(v?.takerRate)
+    info.selfTrade = try c.field(v?.selfTrade)
+    info.offersDiscount = try c.field(v?.offersDiscount)
+    return info
   }
+}
 
-  private static func key(_ r: inout ByteReader) throws(WireError) -> KeyInfo {
-    var key = KeyInfo(
-      id: KeyID(try r.u64()), account: AccountID(try r.u64()),
-      apiKey: try r.text(limit: CommandCodec.Limit.apiKey), sealedSecret: [],
-      permissions: try r.permissions(), revoked: false, createdAt: 0)
-    let flags = try r.u8()
-    guard flags <= 7 else { throw .invalid("key") }
-    key.revoked = flags & 1 != 0
-    key.createdAt = try r.i64()
-    if flags & 2 != 0 { key.terms = try r.keyTerms() }
-    if flags & 4 != 0 { key.listensAfter = try r.i64() }
+extension AccountInfo: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      id: c.field(v?.id), name: c.text(v?.name, limit: Limit.name),
+      permissions: c.field(v?.permissions), limits: c.field(v?.limits),
+      createdAt: c.field(v?.createdAt), tradeGroup: c.field(v?.tradeGroup),
+      parent: c.field(v?.parent), usesDiscount: c.field(v?.usesDiscount))
+  }
+}
+
+extension KeyInfo: Record {
+  /// Omits the secret, because events leave the cluster.
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var key = try Self(
+      id: c.field(v?.id), account: c.field(v?.account),
+      apiKey: c.text(v?.apiKey, limit: Limit.apiKey), sealedSecret: [],
+      permissions: c.field(v?.permissions), revoked: false, createdAt: 0)
+    let flags = try c.flags(v?.revoked, v?.terms != .plain, v?.listensAfter != 0)
+    key.revoked = flags[0]
+    key.createdAt = try c.field(v?.createdAt)
+    if flags[1] { key.terms = try c.field(v?.terms) }
+    if flags[2] { key.listensAfter = try c.field(v?.listensAfter) }
     return key
   }
 }

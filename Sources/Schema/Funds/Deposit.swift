@@ -5,6 +5,8 @@
 // Raw values are stored: add new ones, but never renumber.
 // Not here: deposits booked manually by an operator (`Funds`).
 
+import Wire
+
 /// The state of a deposit.
 public enum DepositState: UInt8, Sendable, CaseIterable {
   /// Detected but not yet credited, usually because it needs more confirmations.
@@ -55,6 +57,21 @@ public struct Deposit: Hashable, Sendable {
     self.state = state
     self.seenAt = seenAt
     self.updatedAt = updatedAt
+  }
+}
+
+extension Deposit: RowRecord {
+  var rowID: String { id }
+
+  static func rowLayout(_ v: Self?, id: String, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      id: id, account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
+      network: c.text(v?.network, limit: Limit.network),
+      address: c.text(v?.address, limit: Limit.address), tag: c.text(v?.tag, limit: Limit.address),
+      transaction: c.text(v?.transaction, limit: Limit.address), output: c.field(v?.output),
+      confirmations: c.field(v?.confirmations), needed: c.field(v?.needed),
+      state: c.tag(v?.state, "deposit state"), seenAt: c.field(v?.seenAt),
+      updatedAt: c.field(v?.updatedAt))
   }
 }
 

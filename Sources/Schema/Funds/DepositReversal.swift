@@ -3,6 +3,8 @@
 // Raw values are stored: never renumber, only add.
 // Not here: its effect on withdrawals (Engine/Funds/Exchange+Reversals).
 
+import Wire
+
 /// Records that a credited deposit may no longer exist on its chain. The credit itself stays.
 public struct DepositReversal: Hashable, Sendable {
   /// The connector's latest report of the deposit.
@@ -46,5 +48,18 @@ public struct DepositReversal: Hashable, Sendable {
     self.status = status
     self.reportedAt = reportedAt
     self.isCleared = isCleared
+  }
+}
+
+extension DepositReversal: RowRecord {
+  var rowID: String { id }
+
+  static func rowLayout(_ v: Self?, id: String, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      id: id, account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
+      network: c.text(v?.network, limit: Limit.network),
+      transaction: c.text(v?.transaction, limit: Limit.address), output: c.field(v?.output),
+      status: c.tag(v?.status, "reversal status"), reportedAt: c.field(v?.reportedAt),
+      isCleared: c.field(v?.isCleared))
   }
 }

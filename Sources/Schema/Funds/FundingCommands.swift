@@ -1,43 +1,8 @@
-// FundingCommands: commands for customer deposits and withdrawals.
+// FundingCommands: the bodies of the commands in `MoneyCommand`, and the reply to a withdrawal.
 //
-// All require `Behaviour.people`. Strings are printable ASCII without spaces, within
-// `CommandCodec.Limit`.
-// Not here: encoding (MoneyCodec), execution and authorisation (Engine/Funds, Permits), deposits
-// and withdrawals booked manually by operators (FundsCommands).
+// Not here: execution and authorisation (Engine/Funds).
 
 import Wire
-
-/// A command for networks, address books, deposits or withdrawals.
-public enum MoneyCommand: Hashable, Sendable {
-  /// Adds or updates a network for an asset. Existing withdrawals keep their terms.
-  case setNetwork(Network)
-  /// Sets 1 to `Allowance.countMax` daily withdrawal limits of one asset, so that a single
-  /// authenticator code and approval cover several verification levels.
-  case setAllowances([Allowance])
-  /// Adds unused deposit addresses, skipping known ones. Returns `Reply.stock`.
-  case addAddresses(AddAddresses)
-  /// Returns the account's deposit address as `Reply.address`. The first call assigns an unused
-  /// one.
-  case takeAddress(AccountID, network: String)
-  /// Returns `Reply.deposit`, or `Reply.done` if a credited deposit is reported as gone or with other contents, which
-  /// records a `DepositReversal`.
-  case reportDeposit(ReportDeposit)
-  /// Clears the `DepositReversal` of a deposit. Requires `Behaviour.custodyChecks`. `note` is the reason for the audit
-  /// log: 0 to 128 printable ASCII characters.
-  case clearReversal(id: String, note: String = "")
-  /// Reports the wallets' current holdings of an asset.
-  case reportHolding(asset: AssetID, amount: Int64)
-  /// Adds a payee. Requires a proof and is not available to API keys. Returns `Reply.payee`.
-  case addPayee(AddPayee)
-  case removePayee(AccountID, number: UInt64)
-  /// Requests a customer withdrawal to a payee. Returns `Reply.withdrawal`.
-  case withdraw(PayOut)
-  /// Claims an approved withdrawal, so that no other wallet connector can send it. Idempotent.
-  case claim(id: String)
-  /// Returns a claimed withdrawal to `approved` after operators have verified that it was not sent.
-  /// `note` is the reason for the audit log: 0 to 128 printable ASCII characters.
-  case release(id: String, note: String = "")
-}
 
 /// Adds deposit addresses to a network's pool of unused addresses.
 public struct AddAddresses: Hashable, Sendable {
@@ -53,6 +18,14 @@ public struct AddAddresses: Hashable, Sendable {
   public init(network: String, addresses: [String]) {
     self.network = network
     self.addresses = addresses
+  }
+}
+
+extension AddAddresses: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      network: c.text(v?.network, limit: Limit.network),
+      addresses: c.texts(v?.addresses, countMax: countMax, limit: Limit.address))
   }
 }
 
@@ -96,6 +69,17 @@ public struct ReportDeposit: Hashable, Sendable {
   }
 }
 
+extension ReportDeposit: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      network: c.text(v?.network, limit: Limit.network),
+      transaction: c.text(v?.transaction, limit: Limit.address), output: c.field(v?.output),
+      address: c.text(v?.address, limit: Limit.address), tag: c.text(v?.tag, limit: Limit.address),
+      asset: c.field(v?.asset), amount: c.field(v?.amount),
+      confirmations: c.field(v?.confirmations), isGone: c.field(v?.isGone))
+  }
+}
+
 /// Adds a withdrawal address to an account's address book.
 public struct AddPayee: Hashable, Sendable {
   public var account: AccountID
@@ -116,6 +100,16 @@ public struct AddPayee: Hashable, Sendable {
     self.address = address
     self.tag = tag
     self.label = label
+  }
+}
+
+extension AddPayee: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      account: c.field(v?.account), asset: c.field(v?.asset),
+      network: c.text(v?.network, limit: Limit.network),
+      address: c.text(v?.address, limit: Limit.address), tag: c.text(v?.tag, limit: Limit.address),
+      label: c.bytes(v?.label, limit: Payee.labelMax))
   }
 }
 
@@ -143,6 +137,16 @@ public struct PayOut: Hashable, Sendable {
     self.address = address
     self.tag = tag
     self.id = id
+  }
+}
+
+extension PayOut: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
+      network: c.text(v?.network, limit: Limit.network),
+      address: c.text(v?.address, limit: Limit.address), tag: c.text(v?.tag, limit: Limit.address),
+      id: c.text(v?.id, limit: Limit.evidence))
   }
 }
 

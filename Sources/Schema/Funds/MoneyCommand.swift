@@ -1,13 +1,72 @@
-// MoneyCommand: the binary encoding of funding commands.
+// MoneyCommand: the commands for customer deposits and withdrawals, with their tags and privileges.
 //
-// Raw values are replicated: add new ones, but never renumber.
-// Invariant: decoding never traps, and rejects out-of-range values.
-// Not here: framing (CommandCodec), rows (FundingRows).
+// Tags are replicated: add new ones, but never renumber. Strings are printable ASCII without
+// spaces, within `CommandCodec.Limit`.
+// Not here: the bodies (FundingCommands), execution (Engine/Funds), deposits and withdrawals booked
+// manually by operators (FundsCommands).
 
 import Wire
 
-enum MoneyCodec {
-  private enum Kind: UInt8 {
+/// A command for networks, address books, deposits or withdrawals.
+public enum MoneyCommand: Hashable, Sendable {
+  /// Adds or updates a network for an asset. Existing withdrawals keep their terms.
+  case setNetwork(Network)
+  /// Sets 1 to `Allowance.countMax` daily withdrawal limits of one asset, so that a single
+  /// authenticator code and approval cover several verification levels.
+  case setAllowances([Allowance])
+  /// Adds unused deposit addresses, skipping known ones. Returns `Reply.stock`.
+  case addAddresses(AddAddresses)
+  /// Returns the account's deposit address as `Reply.address`. The first call assigns an unused
+  /// one.
+  case takeAddress(AccountID, network: String)
+  /// Returns `Reply.deposit`, or `Reply.done` if a credited deposit is reported as gone or with other contents, which
+  /// records a `DepositReversal`.
+  case reportDeposit(ReportDeposit)
+  /// Clears the `DepositReversal` of a deposit. Requires `Behaviour.custodyChecks`. `note` is the reason for the audit
+  /// log: 0 to 128 printable ASCII characters.
+  case clearReversal(id: String, note: String = "")
+  /// Reports the wallets' current holdings of an asset.
+  case reportHolding(asset: AssetID, amount: Int64)
+  /// Adds a payee. Requires a proof and is not available to API keys. Returns `Reply.payee`.
+  case addPayee(AddPayee)
+  case removePayee(AccountID, number: UInt64)
+  /// Requests a customer withdrawal to a payee. Returns `Reply.withdrawal`.
+  case withdraw(PayOut)
+  /// Claims an approved withdrawal, so that no other wallet connector can send it. Idempotent.
+  case claim(id: String)
+  /// Returns a claimed withdrawal to `approved` after operators have verified that it was not sent.
+  /// `note` is the reason for the audit log: 0 to 128 printable ASCII characters.
+  case release(id: String, note: String = "")
+}
+
+extension MoneyCommand {
+  /// The privilege that the sender needs.
+  var privilege: Privilege {
+    switch self {
+    case .setNetwork, .setAllowances: .configureNetworks
+    case .addAddresses: .addAddresses
+    case .takeAddress: .takeAddress
+    case .reportDeposit, .reportHolding, .claim: .runConnector
+    case .addPayee, .withdraw: .payOut
+    case .removePayee: .removePayee
+    case .release: .releaseWithdrawal
+    case .clearReversal: .clearReversal
+    }
+  }
+
+  /// The lowest behaviour version at which the command may enter the log.
+  var behaviour: UInt32 {
+    switch self {
+    case .clearReversal: Behaviour.custodyChecks
+    case .setNetwork, .setAllowances, .addAddresses, .takeAddress, .reportDeposit, .reportHolding,
+      .addPayee, .removePayee, .withdraw, .claim, .release:
+      Behaviour.people
+    }
+  }
+}
+
+extension MoneyCommand: BinaryCodable {
+  private enum Tag: UInt8 {
     case setNetwork = 1
     case setAllowances = 2
     case addAddresses = 3
@@ -22,144 +81,51 @@ enum MoneyCodec {
     case clearReversal = 18
   }
 
-  static func encode(_ command: MoneyCommand, into w: inout ByteWriter) {
-    w.u8(kind(of: command).rawValue)
-    switch command {
-    case .setNetwork(let network):
-      w.u32(network.asset.value)
-      w.text(network.name)
-      w.network(network)
-    case .setAllowances(let allowances):
-      w.u8(UInt8(clamping: allowances.count))
-      for allowance in allowances {
-        w.u32(allowance.asset.value)
-        w.u8(allowance.level)
-        w.i64(allowance.amount)
-      }
-    case .addAddresses(let add):
-      w.text(add.network)
-      w.u8(UInt8(clamping: add.addresses.count))
-      for address in add.addresses { w.text(address) }
+  func encode(into w: inout ByteWriter) {
+    switch self {
+    case .setNetwork(let network): w.tagged(Tag.setNetwork, network)
+    case .setAllowances(let limits):
+      w.tagged(Tag.setAllowances)
+      w.list(limits)
+    case .addAddresses(let body): w.tagged(Tag.addAddresses, body)
     case .takeAddress(let account, let network):
-      w.u64(account.value)
+      w.tagged(Tag.takeAddress, account)
       w.text(network)
-    case .reportDeposit(let report): encode(report, into: &w)
-    case .reportHolding(let asset, let amount):
-      w.u32(asset.value)
-      w.i64(amount)
-    case .addPayee(let add):
-      w.u64(add.account.value)
-      w.u32(add.asset.value)
-      w.text(add.network)
-      w.text(add.address)
-      w.text(add.tag)
-      w.blob16(add.label)
-    case .removePayee(let account, let number):
-      w.u64(account.value)
-      w.u64(number)
-    case .withdraw(let pay): encode(pay, into: &w)
-    case .claim(let id): w.text(id)
-    case .release(let id, let note), .clearReversal(let id, let note):
+    case .reportDeposit(let body): w.tagged(Tag.reportDeposit, body)
+    case .reportHolding(let asset, let amount): w.tagged(Tag.reportHolding, asset, amount)
+    case .addPayee(let body): w.tagged(Tag.addPayee, body)
+    case .removePayee(let account, let number): w.tagged(Tag.removePayee, account, number)
+    case .withdraw(let body): w.tagged(Tag.withdraw, body)
+    case .claim(let id):
+      w.tagged(Tag.claim)
+      w.text(id)
+    case .release(let id, let note):
+      w.tagged(Tag.release)
+      w.text(id)
+      w.text(note)
+    case .clearReversal(let id, let note):
+      w.tagged(Tag.clearReversal)
       w.text(id)
       w.text(note)
     }
   }
 
-  static func decode(_ r: inout ByteReader) throws(WireError) -> MoneyCommand {
-    guard let kind = Kind(rawValue: try r.u8()) else { throw .invalid("money command") }
-    switch kind {
-    case .setNetwork:
-      let asset = AssetID(try r.u32())
-      return .setNetwork(try r.network(of: asset, name: try r.network()))
-    case .setAllowances:
-      let count = Int(try r.u8())
-      guard count <= Allowance.countMax else { throw .invalid("allowances") }
-      var allowances: [Allowance] = []
-      for _ in 0..<count {
-        allowances.append(
-          Allowance(asset: AssetID(try r.u32()), level: try r.u8(), amount: try r.i64()))
-      }
-      return .setAllowances(allowances)
-    case .addAddresses:
-      let network = try r.network()
-      let count = Int(try r.u8())
-      guard count <= AddAddresses.countMax else { throw .invalid("addresses") }
-      var addresses: [String] = []
-      for _ in 0..<count { addresses.append(try r.address()) }
-      return .addAddresses(AddAddresses(network: network, addresses: addresses))
-    case .takeAddress: return .takeAddress(AccountID(try r.u64()), network: try r.network())
-    case .reportDeposit: return .reportDeposit(try reportDeposit(&r))
-    case .clearReversal:
-      return .clearReversal(
-        id: try r.text(limit: CommandCodec.Limit.evidence), note: try r.address())
-    case .reportHolding:
-      return .reportHolding(asset: AssetID(try r.u32()), amount: try r.i64())
-    case .addPayee:
-      return .addPayee(
-        AddPayee(
-          account: AccountID(try r.u64()), asset: AssetID(try r.u32()), network: try r.network(),
-          address: try r.address(), tag: try r.address(),
-          label: try r.blob16(limit: Payee.labelMax)))
-    case .removePayee: return .removePayee(AccountID(try r.u64()), number: try r.u64())
-    case .withdraw: return .withdraw(try payOut(&r))
-    case .claim: return .claim(id: try r.text(limit: CommandCodec.Limit.evidence))
+  static func decode(_ r: inout ByteReader) throws(WireError) -> Self {
+    switch try r.tag("funding command") as Tag {
+    case .setNetwork: try .setNetwork(r.read())
+    case .setAllowances: try .setAllowances(r.list(countMax: Allowance.countMax))
+    case .addAddresses: try .addAddresses(r.read())
+    case .takeAddress: try .takeAddress(r.read(), network: r.text(limit: Limit.network))
+    case .reportDeposit: try .reportDeposit(r.read())
+    case .reportHolding: try .reportHolding(asset: r.read(), amount: r.read())
+    case .addPayee: try .addPayee(r.read())
+    case .removePayee: try .removePayee(r.read(), number: r.read())
+    case .withdraw: try .withdraw(r.read())
+    case .claim: try .claim(id: r.text(limit: Limit.evidence))
     case .release:
-      return .release(
-        id: try r.text(limit: CommandCodec.Limit.evidence),
-        note: try r.text(limit: CommandCodec.Limit.address))
+      try .release(id: r.text(limit: Limit.evidence), note: r.text(limit: Limit.address))
+    case .clearReversal:
+      try .clearReversal(id: r.text(limit: Limit.evidence), note: r.text(limit: Limit.address))
     }
-  }
-
-  private static func kind(of command: MoneyCommand) -> Kind {
-    switch command {
-    case .setNetwork: .setNetwork
-    case .setAllowances: .setAllowances
-    case .addAddresses: .addAddresses
-    case .takeAddress: .takeAddress
-    case .reportDeposit: .reportDeposit
-    case .clearReversal: .clearReversal
-    case .reportHolding: .reportHolding
-    case .addPayee: .addPayee
-    case .removePayee: .removePayee
-    case .withdraw: .withdraw
-    case .claim: .claim
-    case .release: .release
-    }
-  }
-
-  private static func encode(_ report: ReportDeposit, into w: inout ByteWriter) {
-    w.text(report.network)
-    w.text(report.transaction)
-    w.u32(report.output)
-    w.text(report.address)
-    w.text(report.tag)
-    w.u32(report.asset.value)
-    w.i64(report.amount)
-    w.u32(report.confirmations)
-    w.bool(report.isGone)
-  }
-
-  private static func reportDeposit(_ r: inout ByteReader) throws(WireError) -> ReportDeposit {
-    ReportDeposit(
-      network: try r.network(), transaction: try r.address(), output: try r.u32(),
-      address: try r.address(), tag: try r.address(), asset: AssetID(try r.u32()),
-      amount: try r.i64(), confirmations: try r.u32(), isGone: try r.bool())
-  }
-
-  private static func encode(_ pay: PayOut, into w: inout ByteWriter) {
-    w.u64(pay.account.value)
-    w.u32(pay.asset.value)
-    w.i64(pay.amount)
-    w.text(pay.network)
-    w.text(pay.address)
-    w.text(pay.tag)
-    w.text(pay.id)
-  }
-
-  private static func payOut(_ r: inout ByteReader) throws(WireError) -> PayOut {
-    PayOut(
-      account: AccountID(try r.u64()), asset: AssetID(try r.u32()), amount: try r.i64(),
-      network: try r.network(), address: try r.address(), tag: try r.address(),
-      id: try r.text(limit: CommandCodec.Limit.evidence))
   }
 }

@@ -4,6 +4,8 @@
 // apply to one asset on one chain.
 // Not here: enforcement (Engine/Funds), address pattern matching (the API layer).
 
+import Wire
+
 /// The deposit and withdrawal settings of one asset on one network. Amounts are in units of the
 /// asset.
 public struct Network: Hashable, Sendable {
@@ -67,6 +69,37 @@ public struct Network: Hashable, Sendable {
   }
 }
 
+extension Network: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try rowLayout(v, id: (c.field(v?.asset), c.text(v?.name, limit: Limit.network)), &c)
+  }
+}
+
+extension Network: RowRecord {
+  var rowID: (asset: AssetID, name: String) { (asset, name) }
+
+  static func rowLayout(_ v: Self?, id: (asset: AssetID, name: String), _ c: inout FieldCoder)
+    throws(WireError) -> Self
+  {
+    var network = Self(asset: id.asset, name: id.name)
+    let flags = try c.flags(v?.takesDeposits, v?.takesWithdrawals, v?.isDefault, v?.needsTag)
+    (network.takesDeposits, network.takesWithdrawals) = (flags[0], flags[1])
+    (network.isDefault, network.needsTag) = (flags[2], flags[3])
+    network.fee = try c.field(v?.fee)
+    network.withdrawalMin = try c.field(v?.withdrawalMin)
+    network.withdrawalMax = try c.field(v?.withdrawalMax)
+    network.step = try c.field(v?.step)
+    network.aloneMax = try c.field(v?.aloneMax)
+    network.oneMax = try c.field(v?.oneMax)
+    network.confirmations = try c.field(v?.confirmations)
+    network.depositMin = try c.field(v?.depositMin)
+    network.sharedAddress = try c.text(v?.sharedAddress, limit: Limit.address)
+    network.addressPattern = try c.text(v?.addressPattern, limit: patternMax)
+    network.tagPattern = try c.text(v?.tagPattern, limit: patternMax)
+    return network
+  }
+}
+
 /// The daily withdrawal limit for one asset and verification level. It covers 24 hours and includes
 /// fees. An unset limit is zero.
 public struct Allowance: Hashable, Sendable {
@@ -85,6 +118,12 @@ public struct Allowance: Hashable, Sendable {
   }
 }
 
+extension Allowance: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(asset: c.field(v?.asset), level: c.field(v?.level), amount: c.field(v?.amount))
+  }
+}
+
 /// The wallets' holdings of an asset, as last reported by the connector.
 public struct Holding: Hashable, Sendable {
   public var asset: AssetID
@@ -96,5 +135,13 @@ public struct Holding: Hashable, Sendable {
     self.asset = asset
     self.amount = amount
     self.toldAt = toldAt
+  }
+}
+
+extension Holding: RowRecord {
+  var rowID: AssetID { asset }
+
+  static func rowLayout(_ v: Self?, id: AssetID, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(asset: id, amount: c.field(v?.amount), toldAt: c.field(v?.toldAt))
   }
 }

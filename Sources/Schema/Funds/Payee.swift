@@ -2,6 +2,8 @@
 //
 // Not here: who may add a payee, and when it becomes usable (Engine/Funds).
 
+import Wire
+
 /// A saved withdrawal address, valid for all assets on its network.
 public struct Payee: Hashable, Sendable {
   public var account: AccountID
@@ -35,5 +37,20 @@ public struct Payee: Hashable, Sendable {
     self.addedAt = addedAt
     self.usableFrom = usableFrom
     self.label = label
+  }
+}
+
+extension Payee: RowRecord {
+  var rowID: (account: AccountID, number: UInt64) { (account, number) }
+
+  static func rowLayout(_ v: Self?, id: (account: AccountID, number: UInt64), _ c: inout FieldCoder)
+    throws(WireError) -> Self
+  {
+    try Self(
+      account: id.account, number: id.number, asset: c.field(v?.asset),
+      network: c.text(v?.network, limit: Limit.network),
+      address: c.text(v?.address, limit: Limit.address), tag: c.text(v?.tag, limit: Limit.address),
+      addedAt: c.field(v?.addedAt), usableFrom: c.field(v?.usableFrom),
+      label: c.bytes(v?.label, limit: labelMax))
   }
 }

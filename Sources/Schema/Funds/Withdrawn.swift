@@ -4,6 +4,8 @@
 // Invariants: hours are in ascending order, and each has a positive amount.
 // Not here: the limits (Allowance).
 
+import Wire
+
 /// An account's recent withdrawals of an asset, including fees and open withdrawals and excluding
 /// refunds.
 public struct Withdrawn: Hashable, Sendable {
@@ -36,8 +38,6 @@ public struct Withdrawn: Hashable, Sendable {
     return hours.reduce(0) { $1.number >= first ? $0 + $1.amount : $0 }
   }
 
-  mutating func append(_ hour: Hour) { hours.append(hour) }
-
   /// Adds an amount requested at `stamp`. A negative amount is a refund, and is ignored if its hour
   /// was already removed.
   package mutating func add(_ amount: Int64, at stamp: Int64) {
@@ -54,5 +54,24 @@ public struct Withdrawn: Hashable, Sendable {
   package mutating func forget(at stamp: Int64) {
     let first = Self.hour(of: stamp) - Self.span + 1
     hours.removeAll { $0.number < first }
+  }
+}
+
+extension Withdrawn: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var withdrawn = Self()
+    withdrawn.hours = try c.list(v?.hours, countMax: 255)
+    var previous: Int64 = -1
+    for hour in withdrawn.hours {
+      try c.check(hour.amount > 0 && hour.number > previous, "withdrawal totals")
+      previous = hour.number
+    }
+    return withdrawn
+  }
+}
+
+extension Withdrawn.Hour: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(number: c.field(v?.number), amount: c.field(v?.amount))
   }
 }

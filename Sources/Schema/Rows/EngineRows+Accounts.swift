@@ -1,5 +1,6 @@
 // EngineRows+Accounts: encodes account and API key rows. There can be a million of each, so they
-// are also held in memory in this form.
+// are also held in memory in this form. They are decoded to authenticate requests, so their codecs
+// are handwritten.
 //
 // Not here: decoding (EngineRows), writing rows (Engine).
 
@@ -12,7 +13,7 @@ extension EngineRows {
     w.u8(info.usesDiscount ? 4 : 3)
     w.text(info.name)
     w.u16(info.permissions.rawValue)
-    w.orderLimits(info.limits)
+    w.write(info.limits)
     w.i64(info.createdAt)
     w.i64(info.tradeGroup.value)
     w.u64(info.parent.value)
@@ -34,7 +35,7 @@ extension EngineRows {
       w.i64(info.listensAfter)
       w.bool(info.terms != .plain)
     }
-    if info.terms != .plain { w.keyTerms(info.terms) }
+    if info.terms != .plain { w.write(info.terms) }
     return w.bytes
   }
 }

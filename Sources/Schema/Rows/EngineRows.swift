@@ -115,32 +115,18 @@ public enum EngineRows {
     return view
   }
 
+  package static func row(_ asset: AssetInfo) -> [UInt8] { asset.rowValue }
+
   /// Reads an asset.
   public static func decodeAsset(key: [UInt8], value: [UInt8]) throws(WireError) -> AssetInfo {
-    let id = AssetID(try RowKeys.id32(key, RowKind.asset))
-    var v = ByteReader(value)
-    let version = try v.rowVersion(upTo: 2)
-    var info = AssetInfo(
-      id: id, name: try v.text(limit: CommandCodec.Limit.asset), scale: try v.u8())
-    if version >= 2 { info.orderMax = try v.i64() }
-    try v.finish()
-    return info
+    try .decode(rowValue: value, id: AssetID(RowKeys.id32(key, RowKind.asset)))
   }
+
+  package static func row(_ symbol: SymbolInfo) -> [UInt8] { symbol.rowValue }
 
   /// Reads a symbol.
   public static func decodeSymbol(key: [UInt8], value: [UInt8]) throws(WireError) -> SymbolInfo {
-    let id = SymbolID(try RowKeys.id32(key, RowKind.symbol))
-    var v = ByteReader(value)
-    let version = try v.rowVersion(upTo: 4)
-    var info = SymbolInfo(
-      id: id, name: try v.text(limit: CommandCodec.Limit.symbol), base: AssetID(try v.u32()),
-      quote: AssetID(try v.u32()), status: try v.symbolStatus(), filters: try v.filters(),
-      makerRate: try v.i64(), takerRate: try v.i64())
-    if version >= 2 { info.selfTrade = try v.selfTradeRules() }
-    if version >= 3 { info.filters.rules = try v.rules() }
-    if version >= 4 { info.offersDiscount = try v.isTrue() }
-    try v.finish()
-    return info
+    try .decode(rowValue: value, id: SymbolID(RowKeys.id32(key, RowKind.symbol)))
   }
 
   /// Reads an account.
@@ -149,8 +135,8 @@ public enum EngineRows {
     var v = ByteReader(value)
     let version = try v.rowVersion(upTo: 4)
     var info = AccountInfo(
-      id: id, name: try v.text(limit: CommandCodec.Limit.name), permissions: try v.permissions(),
-      limits: try v.orderLimits(), createdAt: try v.i64())
+      id: id, name: try v.text(limit: CommandCodec.Limit.name), permissions: try v.read(),
+      limits: try v.read(), createdAt: try v.i64())
     if version >= 2 { info.tradeGroup = TradeGroupID(try v.i64()) }
     if version >= 3 { info.parent = AccountID(try v.u64()) }
     if version >= 4 { info.usesDiscount = try v.isTrue() }
@@ -167,25 +153,21 @@ public enum EngineRows {
       id: id, account: AccountID(try v.u64()),
       apiKey: try v.text(limit: CommandCodec.Limit.apiKey),
       sealedSecret: try v.blob16(limit: CommandCodec.Limit.sealedSecret),
-      permissions: try v.permissions(), revoked: try v.bool(), createdAt: try v.i64())
+      permissions: try v.read(), revoked: try v.bool(), createdAt: try v.i64())
     if version >= 3 {
       info.listensAfter = try v.i64()
       guard info.listensAfter > 0 else { throw .invalid("end of listen keys") }
     }
-    if version == 2 ? true : version > 2 ? try v.bool() : false { info.terms = try v.keyTerms() }
+    if version == 2 ? true : version > 2 ? try v.bool() : false { info.terms = try v.read() }
     try v.finish()
     return info
   }
 
+  package static func row(_ mark: GenesisMark) -> [UInt8] { value(of: mark) }
+
   /// Reads the cluster identity from the row at `genesisKey`.
   public static func decodeGenesis(value: [UInt8]) throws(WireError) -> GenesisMark {
-    var v = ByteReader(value)
-    try v.rowVersion()
-    let mark = GenesisMark(
-      clusterID: try v.text(limit: CommandCodec.Limit.name),
-      hash: try v.blob16(limit: CommandCodec.Limit.hash))
-    try v.finish()
-    return mark
+    try read(value)
   }
 
   /// Returns the row key of an account's commission rates on a symbol. `.operator` selects the
@@ -197,6 +179,8 @@ public enum EngineRows {
   /// The key prefix of all commission overrides.
   public static let commissionPrefix = RowKeys.of(RowKind.commission)
 
+  package static func row(_ commission: Commission) -> [UInt8] { value(of: commission) }
+
   /// Reads an account's commission rates on a symbol.
   public static func decodeCommission(
     key: [UInt8], value: [UInt8]
@@ -206,11 +190,7 @@ public enum EngineRows {
     let account = AccountID(try k.u64())
     let symbol = SymbolID(try k.u32())
     try k.finish()
-    var v = ByteReader(value)
-    try v.rowVersion()
-    let commission = try v.commission()
-    try v.finish()
-    return AccountCommission(account: account, symbol: symbol, commission: commission)
+    return AccountCommission(account: account, symbol: symbol, commission: try read(value))
   }
 
   /// Returns the row key of an internal transfer.
@@ -235,35 +215,21 @@ public enum EngineRows {
   /// The key prefix of all two-phase withdrawals, ordered by id.
   public static let withdrawalPrefix = RowKeys.of(RowKind.withdrawal)
 
+  package static func row(_ withdrawal: Withdrawal) -> [UInt8] { withdrawal.rowValue }
+
   /// Reads a withdrawal.
   public static func decodeWithdrawal(key: [UInt8], value: [UInt8]) throws(WireError) -> Withdrawal
   {
     var k = ByteReader(key)
     try k.keyStart(RowKind.withdrawal)
-    guard let id = String(validating: try k.raw(k.left), as: UTF8.self) else {
-      throw .invalid("withdrawal id")
-    }
-    var v = ByteReader(value)
-    let version = try v.rowVersion(upTo: 2)
-    let withdrawal = try v.withdrawal(id: id, isPlain: version == 1)
-    try v.finish()
-    return withdrawal
+    return try .decode(rowValue: value, id: k.remainingText())
   }
+
+  package static func row(_ settings: ExchangeSettings) -> [UInt8] { settings.rowValue }
 
   /// Reads the exchange settings from the row at `settingsKey`.
   public static func decodeSettings(value: [UInt8]) throws(WireError) -> ExchangeSettings {
-    var v = ByteReader(value)
-    let version = try v.rowVersion(upTo: 2)
-    var settings = ExchangeSettings()
-    settings.behaviour = try v.u32()
-    settings.refused = Features(rawValue: try v.u32())
-    settings.limits = try v.exchangeLimits()
-    if version >= 2 {
-      settings.discount = try v.discount()
-      guard settings.discount != .none else { throw .invalid("discount") }
-    }
-    try v.finish()
-    return settings
+    try .decode(rowValue: value, id: ())
   }
 
   /// Reads the order counts of an account.

@@ -16,7 +16,7 @@ package enum FundsKind: UInt8 {
 }
 
 /// The fields of a booked movement that a retry with the same id must match.
-package struct FundsRecord: Equatable {
+package struct FundsRecord: Equatable, Sendable {
   package var account: AccountID
   package var asset: AssetID
   package var amount: Int64
@@ -62,34 +62,28 @@ package struct FundsRecord: Equatable {
   }
 }
 
+extension FundsRecord: RowRecord {
+  var rowID: Void { () }
+  var rowVersion: UInt8 { Self.version }
+  static var newestRowVersion: UInt8 { version }
+
+  static func rowLayout(_ v: Self?, id: Void, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var record = try Self(
+      account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount))
+    if c.version == 1 { return record }
+    record.to = try c.field(v?.to)
+    record.fee = try c.field(v?.fee)
+    record.detail = try c.text(v?.detail, limit: CommandCodec.frameBytesMax)
+    return record
+  }
+}
+
 extension FundsRecord {
   package static let version: UInt8 = 2
 
   /// The encoded row value.
-  package var row: [UInt8] {
-    var writer = ByteWriter(capacity: 256)
-    writer.u8(Self.version)
-    writer.u64(account.value)
-    writer.u32(asset.value)
-    writer.i64(amount)
-    writer.u64(to.value)
-    writer.i64(fee)
-    writer.text(detail)
-    return writer.bytes
-  }
+  package var row: [UInt8] { rowValue }
 
   /// Decodes a row value.
-  package init(row: [UInt8]) throws(WireError) {
-    var reader = ByteReader(row)
-    let version = try reader.rowVersion(upTo: Self.version)
-    self.init(
-      account: AccountID(try reader.u64()), asset: AssetID(try reader.u32()),
-      amount: try reader.i64())
-    if version >= 2 {
-      to = AccountID(try reader.u64())
-      fee = try reader.i64()
-      detail = try reader.text(limit: CommandCodec.frameBytesMax)
-    }
-    try reader.finish()
-  }
+  package init(row: [UInt8]) throws(WireError) { self = try .decode(rowValue: row, id: ()) }
 }

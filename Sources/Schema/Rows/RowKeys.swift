@@ -175,6 +175,14 @@ extension ByteReader {
     guard try u8() == kind, try u16() == 0 else { throw .invalid("row key") }
   }
 
+  /// Reads the remainder of a key as a string.
+  mutating func remainingText() throws(WireError) -> String {
+    guard let text = String(validating: try raw(left), as: UTF8.self) else {
+      throw .invalid("text in a row key")
+    }
+    return text
+  }
+
   /// Reads the version byte of a row with several layouts. Versions start at 1.
   package mutating func rowVersion(upTo newest: UInt8) throws(WireError) -> UInt8 {
     let version = try u8()

@@ -41,6 +41,20 @@ public struct AuditNote: Hashable, Sendable {
   }
 }
 
+extension AuditNote: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try layout(v, detailsMax: detailsMax, &c)
+  }
+
+  fileprivate static func layout(_ v: Self?, detailsMax: Int, _ c: inout FieldCoder)
+    throws(WireError) -> Self
+  {
+    try Self(
+      subject: c.field(v?.subject), action: c.text(v?.action, limit: actionMax),
+      details: c.text(v?.details, limit: detailsMax), sealed: c.bytes(v?.sealed, limit: sealedMax))
+  }
+}
+
 /// A position in the audit log's hash chain, on which all replicas agree.
 public struct TrailHead: Hashable, Sendable {
   /// The number of the last record up to this position.
@@ -91,5 +105,15 @@ public struct AuditRecord: Hashable, Sendable {
     self.person = person
     self.note = note
     self.hash = hash
+  }
+}
+
+extension AuditRecord: Record {
+  /// Omits `hash`, which is computed over these fields.
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      number: c.field(v?.number), stamp: c.field(v?.stamp), actor: c.field(v?.actor),
+      person: c.field(v?.person),
+      note: AuditNote.layout(v?.note, detailsMax: AuditNote.recordedDetailsMax, &c), hash: [])
   }
 }

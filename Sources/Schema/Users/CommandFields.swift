@@ -3,7 +3,8 @@
 // Invariants: values are printable ASCII without spaces. Secrets and personal data (login names, and the labels and IP
 // ranges of API keys) are omitted, because the audit log cannot be erased. The text is hashed into the audit log, so
 // changing it requires a new behaviour version.
-// Not here: action names and results (Engine's Exchange+AuditNotes), personal data for approvers (AdminProposals).
+// Not here: the fields of admin commands (AdminCommand), action names and results (Engine), personal data for
+// approvers (AdminProposals).
 
 import Wire
 
@@ -63,67 +64,18 @@ package struct CommandFields {
   // MARK: Commands
 
   private mutating func add(_ command: Command) {
-    switch command {
-    case .createAccount(let create):
-      add("name", create.name)
-      if create.parent != .operator { add("parent", create.parent.value) }
-      add(key: create.apiKey, create.permissions)
-      add(create.limits)
-    case .createKey(let create): add(create)
-    case .revokeKey(let revoke): add("key", revoke.apiKey.prefix(8) + "...")
-    case .setOrderLimits(let set):
-      add("account", set.account.value)
-      add(set.limits)
-    case .setTradeGroup(let set):
-      add("account", set.account.value)
-      add("group", set.group.value)
-    case .setAccountDiscount(let set):
-      add("account", set.account.value)
-      add("used", set.isUsed)
-    case .deposit(let funds), .withdraw(let funds):
-      add(funds.account, funds.asset, funds.amount, funds.id)
-    case .transfer(let transfer):
-      add(transfer.from, transfer.asset, transfer.amount, transfer.id)
-      add("to", transfer.to.value)
-    case .requestWithdrawal(let request):
-      add(request.account, request.asset, request.amount, request.id)
-      add("fee", request.fee, of: request.asset)
-      add("network", request.network)
-      add("address", request.address)
-    case .moveWithdrawal(let move):
-      if move.account != .operator { add("account", move.account.value) }
-      add("id", move.id)
-      add("state", "\(move.state)")
-      add(optional: "note", move.note)
-    case .cancelOrder(let cancel):
-      if let id = cancel.orderID { add("order", id.value) }
-    case .cancelOrderList(let cancel):
-      if let id = cancel.list { add("list", id.value) }
+    switch command.parts.body {
+    case .admin(let command): command.describe(in: &self)
     case .people(let command): add(command)
     case .money(let command): add(command)
     case .proven(let proven): add(proven.command)
-    case .addAsset, .addSymbol, .setSymbolStatus, .setSelfTradeRules, .setSymbolFilters,
-      .setAssetLimit, .setExchangeLimits, .setCommission, .setDiscount, .setSymbolDiscount,
-      .setBehaviour, .setFeatures:
-      add(setting: command)
-    case .placeOrder, .cancelAllOrders, .cancelReplace, .amendOrder, .placeOrderList, .setCountdown,
-      .endListening, .genesis:
-      break
+    case .order:
+      if case .cancelOrder(let cancel) = command, let id = cancel.orderID { add("order", id.value) }
+      if case .cancelOrderList(let cancel) = command, let id = cancel.list { add("list", id.value) }
     }
   }
 
-  private mutating func add(_ create: CreateKey) {
-    add("account", create.account.value)
-    add(key: create.apiKey, create.permissions)
-    add("kind", "\(create.terms.kind)")
-    if !create.terms.publicKey.isEmpty {
-      add("publicKeySha256", Hex.encode(SHA256.of(create.terms.publicKey)))
-    }
-    add("ranges", create.terms.addresses.count)
-    if create.terms.end != 0 { add("until", create.terms.end) }
-  }
-
-  private mutating func add(key: String, _ permissions: Permissions) {
+  mutating func add(key: String, _ permissions: Permissions) {
     let names: [(Permissions, String)] = [
       (.trade, "trade"), (.withdraw, "withdraw"), (.transfer, "transfer"),
     ]
@@ -132,12 +84,12 @@ package struct CommandFields {
     add("permissions", granted.isEmpty ? "read" : granted.joined(separator: ","))
   }
 
-  private mutating func add(_ limits: OrderLimits) {
+  mutating func add(_ limits: OrderLimits) {
     add("per10s", limits.per10Seconds)
     add("perDay", limits.perDay)
   }
 
-  // MARK: Money
+  // MARK: Funding
 
   private mutating func add(_ command: MoneyCommand) {
     switch command {
@@ -198,7 +150,7 @@ package struct CommandFields {
     add("needsTag", network.needsTag)
   }
 
-  private mutating func add(_ account: AccountID, _ asset: AssetID, _ units: Int64, _ id: String) {
+  mutating func add(_ account: AccountID, _ asset: AssetID, _ units: Int64, _ id: String) {
     add("account", account.value)
     add(asset: asset)
     add("amount", units, of: asset)
@@ -270,70 +222,16 @@ package struct CommandFields {
 
   // MARK: Markets
 
-  private mutating func add(setting command: Command) {
-    switch command {
-    case .addAsset(let asset):
-      add("asset", asset.name)
-      add("scale", asset.scale)
-    case .addSymbol(let symbol): add(symbol)
-    case .setSymbolStatus(let set):
-      add(symbol: set.symbol)
-      add("status", "\(set.status)")
-    case .setSelfTradeRules(let set):
-      add(symbol: set.symbol)
-      let allowed = SelfTradePrevention.allCases.filter { set.rules.allows($0) }
-      add("allowed", allowed.map { "\($0)" }.joined(separator: ","))
-      add("standard", "\(set.rules.standard)")
-    case .setSymbolFilters(let set):
-      add(symbol: set.symbol)
-      let symbol = symbols.first { $0.id == set.symbol }
-      add(set.filters, base: scale(symbol?.base), quote: scale(symbol?.quote))
-    case .setAssetLimit(let set):
-      add(asset: set.asset)
-      add("max", set.orderMax, of: set.asset)
-    case .setExchangeLimits(let limits):
-      add("maxOrders", limits.maxOrders)
-      add("maxAlgoOrders", limits.maxAlgoOrders)
-      add("maxIcebergOrders", limits.maxIcebergOrders)
-      add("maxOrderLists", limits.maxOrderLists)
-    case .setCommission(let set): add(set)
-    case .setDiscount(let discount):
-      add(asset: discount.asset)
-      add("factor", discount.factor, scale: 8)
-    case .setSymbolDiscount(let set):
-      add(symbol: set.symbol)
-      add("offered", set.isOffered)
-    case .setBehaviour(let set): add("level", set.version)
-    case .setFeatures(let refused): add("features", refused.rawValue)
-    default: break
-    }
+  /// Adds the filters of an existing symbol.
+  mutating func add(_ filters: SymbolFilters, of id: SymbolID) {
+    let symbol = symbols.first { $0.id == id }
+    add(filters, base: scale(symbol?.base), quote: scale(symbol?.quote))
   }
 
-  private mutating func add(_ symbol: AddSymbol) {
-    add("symbol", symbol.name)
-    add("base", symbol.base)
-    add("quote", symbol.quote)
-    add("halted", symbol.isHalted)
-    add("makerFee", symbol.makerRate, scale: 8)
-    add("takerFee", symbol.takerRate, scale: 8)
-    let scales = [symbol.base, symbol.quote].map { name in
-      scale(assets.first { $0.name == name }?.id)
-    }
-    add(symbol.filters, base: scales[0], quote: scales[1])
-  }
-
-  private mutating func add(_ set: AccountCommission) {
-    add(symbol: set.symbol)
-    add("account", set.account == .operator ? "all" : String(set.account.value))
-    let terms = set.commission
-    guard terms != .ended else { return add("none", true) }
-    let layers = [("standard", terms.standard), ("tax", terms.tax), ("special", terms.special)]
-    for (layer, rates) in layers where layer == "standard" || rates != .none {
-      add(layer + "Maker", rates.maker, scale: 8)
-      add(layer + "Taker", rates.taker, scale: 8)
-      add(layer + "Buyer", rates.buyer, scale: 8)
-      add(layer + "Seller", rates.seller, scale: 8)
-    }
+  /// Adds the filters of a new symbol, given the names of its assets.
+  mutating func add(_ filters: SymbolFilters, base: String, quote: String) {
+    let scales = [base, quote].map { name in scale(assets.first { $0.name == name }?.id) }
+    add(filters, base: scales[0], quote: scales[1])
   }
 
   /// Adds the filters that are switched on.
@@ -373,29 +271,29 @@ package struct CommandFields {
 
   // MARK: Values
 
-  private mutating func add(_ name: String, _ value: Bool) { add(name, String(value)) }
+  mutating func add(_ name: String, _ value: Bool) { add(name, String(value)) }
 
-  private mutating func add(_ name: String, _ value: some BinaryInteger) {
+  mutating func add(_ name: String, _ value: some BinaryInteger) {
     add(name, String(value))
   }
 
-  private mutating func add(optional name: String, _ value: String) {
+  mutating func add(optional name: String, _ value: String) {
     if !value.isEmpty { add(name, value) }
   }
 
-  private mutating func add(_ name: String, _ units: Int64, scale: Int) {
+  mutating func add(_ name: String, _ units: Int64, scale: Int) {
     add(name, Self.decimal(units, scale: scale))
   }
 
-  private mutating func add(_ name: String, _ units: Int64, of asset: AssetID) {
+  mutating func add(_ name: String, _ units: Int64, of asset: AssetID) {
     add(name, units, scale: scale(asset))
   }
 
-  private mutating func add(asset id: AssetID) {
+  mutating func add(asset id: AssetID) {
     add("asset", assets.first { $0.id == id }?.name ?? String(id.value))
   }
 
-  private mutating func add(symbol id: SymbolID) {
+  mutating func add(symbol id: SymbolID) {
     add("symbol", symbols.first { $0.id == id }?.name ?? String(id.value))
   }
 

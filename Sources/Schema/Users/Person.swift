@@ -134,6 +134,35 @@ public struct Person: Hashable, Sendable {
   }
 }
 
+extension Person: RowRecord {
+  var rowID: PersonID { id }
+
+  static func rowLayout(_ v: Self?, id: PersonID, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var person = Self(id: id, name: .none, state: .invited, createdAt: 0)
+    person.account = try c.field(v?.account)
+    person.name = try c.field(v?.name)
+    person.lastStep = try c.field(v?.lastStep)
+    person.heldUntil = try c.field(v?.heldUntil)
+    person.factorEnds = try c.field(v?.factorEnds)
+    person.createdAt = try c.field(v?.createdAt)
+    person.version = try c.field(v?.version)
+    person.roles = try c.field(v?.roles)
+    person.keysMade = try c.field(v?.keysMade)
+    person.keysDay = try c.field(v?.keysDay)
+    person.closedOn = try c.field(v?.closedOn)
+    person.levelEnds = try c.field(v?.levelEnds)
+    person.keysToday = try c.field(v?.keysToday)
+    person.state = try c.tag(v?.state, "user state")
+    person.level = try c.field(v?.level)
+    person.codesLeft = try c.field(v?.codesLeft)
+    person.hasPassword = try c.field(v?.hasPassword)
+    person.hasFactor = try c.field(v?.hasFactor)
+    person.isWatched = try c.field(v?.isWatched)
+    person.hasWithdrawn = try c.field(v?.hasWithdrawn)
+    return person
+  }
+}
+
 /// A user's credentials and the key that encrypts their personal data.
 public struct PersonSecrets: Hashable, Sendable {
   /// The encrypted password hash and its parameters, at most `verifierMax` bytes. Empty if unset.
@@ -167,5 +196,14 @@ public struct PersonSecrets: Hashable, Sendable {
     verifier.count <= Self.verifierMax && factor.count <= Self.factorMax
       && codes.count <= Self.codesMax && key.count <= Self.keyMax
       && (codes.isEmpty || !factor.isEmpty)
+  }
+}
+
+extension PersonSecrets: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      verifier: c.bytes(v?.verifier, limit: verifierMax),
+      factor: c.bytes(v?.factor, limit: factorMax), codes: c.list(v?.codes, countMax: codesMax),
+      key: c.bytes(v?.key, limit: keyMax))
   }
 }

@@ -1,9 +1,10 @@
 // Privilege: declares every permission once, for engine commands and admin routes alike.
 //
-// The engine maps each command to one privilege, and each admin route lists the privileges that it needs. A test
+// Each command needs one privilege, and each admin route lists the privileges that it needs. A test
 // generates the permission tables in docs/reference/permissions.md from this file.
 // Invariant: permits decide how log entries apply, so changing one requires a new behaviour version.
-// Not here: the mapping of commands (Engine's Permits) and of routes (Admin's AdminRoutes).
+// Not here: the privileges of commands (AdminCommand, MoneyCommand, Engine's UserState+Privileges) and of routes
+// (Admin's AdminRoutes).
 
 /// Who holds a privilege, and what using it requires. Everything that is not granted is denied.
 package struct Permit: Sendable {

@@ -42,6 +42,19 @@ public struct Proposal: Hashable, Sendable {
   }
 }
 
+extension Proposal: RowRecord {
+  var rowID: UInt64 { number }
+
+  static func rowLayout(_ v: Self?, id: UInt64, _ c: inout FieldCoder) throws(WireError) -> Self {
+    let (person, key) = try (c.field(v?.person), c.field(v?.key))
+    let (end, base) = try (c.field(v?.end), c.field(v?.base))
+    let agreed = try c.list(v?.agreed, countMax: 255)
+    return Self(
+      number: id, person: person, key: key, command: try c.field(v?.command), agreed: agreed,
+      end: end, base: base)
+  }
+}
+
 /// Approves or rejects a proposal. The final approval runs the command and returns its reply.
 public struct Decide: Hashable, Sendable {
   public var proposal: UInt64
@@ -53,6 +66,12 @@ public struct Decide: Hashable, Sendable {
   }
 }
 
+extension Decide: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(proposal: c.field(v?.proposal), agrees: c.field(v?.agrees))
+  }
+}
+
 extension EngineRows {
   /// The key prefix of all pending proposals, oldest first.
   public static let proposalPrefix = RowKeys.of(RowKind.proposal)
@@ -61,31 +80,9 @@ extension EngineRows {
     RowKeys.of(RowKind.proposal, number)
   }
 
-  package static func row(_ proposal: Proposal) -> [UInt8] {
-    var w = ByteWriter(capacity: 256)
-    w.u8(1)
-    w.u64(proposal.person.value)
-    w.u64(proposal.key.value)
-    w.i64(proposal.end)
-    w.shortHash(proposal.base)
-    w.u8(UInt8(clamping: proposal.agreed.count))
-    for person in proposal.agreed { w.u64(person.value) }
-    CommandCodec.encode(inner: proposal.command, into: &w)
-    return w.bytes
-  }
+  package static func row(_ proposal: Proposal) -> [UInt8] { proposal.rowValue }
 
   public static func decodeProposal(key: [UInt8], value: [UInt8]) throws(WireError) -> Proposal {
-    let number = try RowKeys.id64(key, RowKind.proposal)
-    var r = ByteReader(value)
-    try r.rowVersion()
-    let (person, by, end) = (PersonID(try r.u64()), KeyID(try r.u64()), try r.i64())
-    let base = try r.shortHash()
-    var agreed: [PersonID] = []
-    for _ in 0..<(try r.u8()) { agreed.append(PersonID(try r.u64())) }
-    let proposal = Proposal(
-      number: number, person: person, key: by, command: try CommandCodec.inner(&r), agreed: agreed,
-      end: end, base: base)
-    try r.finish()
-    return proposal
+    try .decode(rowValue: value, id: RowKeys.id64(key, RowKind.proposal))
   }
 }

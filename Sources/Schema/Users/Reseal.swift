@@ -67,44 +67,24 @@ public struct Reseal: Hashable, Sendable {
   }
 }
 
-extension ByteWriter {
-  mutating func reseal(_ reseal: Reseal) {
-    u8(UInt8(clamping: reseal.keys.count))
-    for key in reseal.keys {
-      u64(key.id.value)
-      blob16(key.sealedSecret)
-    }
-    u8(UInt8(clamping: reseal.logins.count))
-    for login in reseal.logins {
-      u64(login.person.value)
-      u32(login.version)
-      shortHash(login.name)
-      secrets(login.secrets)
-    }
+extension Reseal: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      keys: c.list(v?.keys, countMax: countMax), logins: c.list(v?.logins, countMax: countMax))
   }
 }
 
-extension ByteReader {
-  mutating func reseal() throws(WireError) -> Reseal {
-    var reseal = Reseal()
-    for _ in 0..<(try resealCount()) {
-      reseal.keys.append(
-        Reseal.Key(
-          id: KeyID(try u64()), sealedSecret: try blob16(limit: CommandCodec.Limit.sealedSecret)))
-    }
-    for _ in 0..<(try resealCount()) {
-      reseal.logins.append(
-        Reseal.Login(
-          person: PersonID(try u64()), version: try u32(), name: try shortHash(),
-          secrets: try secrets()))
-    }
-    return reseal
+extension Reseal.Key: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(id: c.field(v?.id), sealedSecret: c.bytes(v?.sealedSecret, limit: Limit.sealedSecret))
   }
+}
 
-  private mutating func resealCount() throws(WireError) -> Int {
-    let count = Int(try u8())
-    guard count <= Reseal.countMax else { throw .invalid("sealed values") }
-    return count
+extension Reseal.Login: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      person: c.field(v?.person), version: c.field(v?.version), name: c.field(v?.name),
+      secrets: c.field(v?.secrets))
   }
 }
 
@@ -113,13 +93,9 @@ extension EngineRows {
   /// rotation.
   public static let secretKey = RowKeys.of(RowKind.secret)
 
-  package static func row(_ secret: SecretName) -> [UInt8] { value { $0.u32(secret.value) } }
+  package static func row(_ secret: SecretName) -> [UInt8] { value(of: secret) }
 
   public static func decodeSecret(value: [UInt8]) throws(WireError) -> SecretName {
-    var r = ByteReader(value)
-    try r.rowVersion()
-    let secret = SecretName(try r.u32())
-    try r.finish()
-    return secret
+    try read(value)
   }
 }

@@ -70,3 +70,13 @@ public struct Session: Hashable, Sendable {
     return min(openedAt + life.most, usedAt + life.idle)
   }
 }
+
+extension Session: RowRecord {
+  var rowID: KeyID { id }
+
+  static func rowLayout(_ v: Self?, id: KeyID, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      id: id, person: c.field(v?.person), scope: c.tag(v?.scope, "session scope"),
+      token: c.field(v?.token), openedAt: c.field(v?.openedAt), usedAt: c.field(v?.usedAt))
+  }
+}

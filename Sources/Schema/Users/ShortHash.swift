@@ -45,3 +45,8 @@ public struct ShortHash: Hashable, Comparable, Sendable {
 
   public static func < (a: Self, b: Self) -> Bool { (a.high, a.low) < (b.high, b.low) }
 }
+
+extension ShortHash: BinaryCodable {
+  func encode(into w: inout ByteWriter) { w.u128(bits) }
+  static func decode(_ r: inout ByteReader) throws(WireError) -> Self { Self(bits: try r.u128()) }
+}

@@ -1,7 +1,7 @@
-// UserCommands: commands that change users, credentials and sessions.
+// UserCommands: the bodies of the commands in `PeopleCommand`, and authentication proofs.
 //
-// All require `Behaviour.people`.
-// Not here: encoding (PeopleCodec), execution and authorisation (Engine/Users).
+// Tags are replicated: add new ones, but never renumber.
+// Not here: the policy (UserPolicy), execution and authorisation (Engine/Users).
 
 import Wire
 
@@ -30,6 +30,36 @@ public struct Proof: Hashable, Sendable {
   }
 }
 
+extension Proof: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(version: c.field(v?.version), factor: c.field(v?.factor))
+  }
+}
+
+extension Proof.Factor: BinaryCodable {
+  private enum Tag: UInt8 {
+    case password = 0
+    case step = 1
+    case recovery = 2
+  }
+
+  func encode(into w: inout ByteWriter) {
+    switch self {
+    case .password: w.tagged(Tag.password)
+    case .step(let step): w.tagged(Tag.step, step)
+    case .recovery(let index): w.tagged(Tag.recovery, index)
+    }
+  }
+
+  static func decode(_ r: inout ByteReader) throws(WireError) -> Self {
+    switch try r.tag("proof") as Tag {
+    case .password: .password
+    case .step: try .step(r.read())
+    case .recovery: try .recovery(r.read())
+    }
+  }
+}
+
 /// A command with the proof that it requires. The proof is consumed only if the command is
 /// accepted.
 public struct ProvenCommand: Hashable, Sendable {
@@ -47,40 +77,12 @@ public struct ProvenCommand: Hashable, Sendable {
   }
 }
 
-/// A command for users, sessions, policy or approvals.
-public enum PeopleCommand: Hashable, Sendable {
-  /// Counts a password or code attempt before it is verified. Returns `Reply.wait`.
-  case bookAttempt(BookAttempt)
-  /// Adds a user. Returns `Reply.person`.
-  case addPerson(AddPerson)
-  /// Adds a service and opens its session. Returns `Reply.key`. Needs `Behaviour.strictApprovals`.
-  case addService(AddService)
-  case setCredentials(SetCredentials)
-  /// Opens a session. Returns `Reply.key` with the session id.
-  case openSession(OpenSession)
-  /// Updates the last-used time of the session in the header.
-  case useSession
-  case endSessions(EndSessions)
-  case setPerson(SetPerson)
-  /// Replaces a user's encrypted profile.
-  case setProfile(PersonID, profile: [UInt8])
-  /// Erases a user's personal data. The user must be closed and have no balances.
-  case erasePerson(PersonID)
-  case setPolicy(PeoplePolicy)
-  /// Audits an action that changes no other state, such as viewing a profile or exporting a report.
-  case note(AuditNote)
-  /// Approves or rejects a proposal.
-  case decide(Decide)
-  /// Counts an email to a login name before it is sent. The limit is three per hour, whether or not
-  /// the name is registered. Returns `Reply.wait`.
-  case bookMail(ShortHash)
-  /// Marks the notification emails for all audit records up to this number as sent or unnecessary.
-  case noteMailed(UInt64)
-  /// Sets the public notice, or removes it with `nil`.
-  case setNotice(VenueNotice?)
-  /// Selects the cluster secret that nodes encrypt with from now on.
-  case setSecret(SecretName)
-  case reseal(Reseal)
+extension ProvenCommand: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    let proof = try c.field(v?.proof)
+    let device = try c.bytes(v?.device, limit: AuditNote.sealedMax)
+    return Self(proof: proof, command: try c.field(v?.command), device: device)
+  }
 }
 
 /// An attempt to authenticate with a password or code.
@@ -109,6 +111,14 @@ public struct BookAttempt: Hashable, Sendable {
   /// Returns the rate limit key for a session's attempts.
   public static func subject(of session: KeyID) -> ShortHash {
     ShortHash(bits: UInt128(session.value))
+  }
+}
+
+extension BookAttempt: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var attempt = try Self(subject: c.field(v?.subject))
+    attempt.session = try c.field(v?.session)
+    return attempt
   }
 }
 
@@ -151,6 +161,39 @@ public struct AddPerson: Hashable, Sendable {
   }
 }
 
+extension AddPerson: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      owner: c.field(v?.owner), state: c.tag(v?.state, "user state"), roles: c.field(v?.roles),
+      level: c.field(v?.level), secret: c.field(v?.secret), name: c.field(v?.name),
+      secrets: c.field(v?.secrets), profile: c.bytes(v?.profile, limit: PersonSecrets.profileMax))
+  }
+}
+
+extension AddPerson.Owner: BinaryCodable {
+  private enum Tag: UInt8 {
+    case none = 0
+    case newAccount = 1
+    case account = 2
+  }
+
+  func encode(into w: inout ByteWriter) {
+    switch self {
+    case .none: w.tagged(Tag.none)
+    case .newAccount: w.tagged(Tag.newAccount)
+    case .account(let account): w.tagged(Tag.account, account)
+    }
+  }
+
+  static func decode(_ r: inout ByteReader) throws(WireError) -> Self {
+    switch try r.tag("owner") as Tag {
+    case .none: .none
+    case .newAccount: .newAccount
+    case .account: try .account(r.read())
+    }
+  }
+}
+
 /// Adds a service together with its session, so that both can wait in one proposal.
 ///
 /// The session is numbered after the audit record of the request: the proposal's, if there is one. The requester can
@@ -170,6 +213,15 @@ public struct AddService: Hashable, Sendable {
     self.token = token
     self.addresses = addresses
     self.device = device
+  }
+}
+
+extension AddService: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      person: c.field(v?.person), token: c.field(v?.token),
+      addresses: c.list(v?.addresses, countMax: KeyTerms.rangesMax),
+      device: c.bytes(v?.device, limit: AuditNote.sealedMax))
   }
 }
 
@@ -211,6 +263,54 @@ public struct SetCredentials: Hashable, Sendable {
   }
 }
 
+extension SetCredentials: Record {
+  var layoutVersion: UInt16 { confirmedStep == 0 ? 1 : 2 }
+
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var set = try Self(
+      person: c.field(v?.person), version: c.field(v?.version), secret: c.field(v?.secret),
+      change: c.field(v?.change))
+    if c.version >= 2 {
+      set.confirmedStep = try c.field(v?.confirmedStep)
+      try c.check(set.confirmedStep > 0, "confirmed time step")
+    }
+    return set
+  }
+}
+
+extension SetCredentials.Change: BinaryCodable {
+  private enum Tag: UInt8 {
+    case password = 1
+    case factor = 2
+    case codes = 3
+    case name = 4
+  }
+
+  func encode(into w: inout ByteWriter) {
+    switch self {
+    case .password(let secrets): w.tagged(Tag.password, secrets)
+    case .factor(let secrets): w.tagged(Tag.factor, secrets)
+    case .codes(let secrets): w.tagged(Tag.codes, secrets)
+    case .name(let name, let profile, let before):
+      w.tagged(Tag.name, name)
+      w.blob16(profile)
+      w.blob16(before)
+    }
+  }
+
+  static func decode(_ r: inout ByteReader) throws(WireError) -> Self {
+    switch try r.tag("credentials") as Tag {
+    case .password: try .password(r.read())
+    case .factor: try .factor(r.read())
+    case .codes: try .codes(r.read())
+    case .name:
+      try .name(
+        r.read(), profile: r.blob16(limit: PersonSecrets.profileMax),
+        before: r.blob16(limit: AuditNote.sealedMax))
+    }
+  }
+}
+
 /// Opens a session. A node sends this after verifying a login.
 public struct OpenSession: Hashable, Sendable {
   public var person: PersonID
@@ -238,6 +338,15 @@ public struct OpenSession: Hashable, Sendable {
   }
 }
 
+extension OpenSession: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      person: c.field(v?.person), proof: c.field(v?.proof), scope: c.tag(v?.scope, "session scope"),
+      token: c.field(v?.token), device: c.bytes(v?.device, limit: AuditNote.sealedMax),
+      subject: c.field(v?.subject), replaced: c.field(v?.replaced))
+  }
+}
+
 /// Ends a user's sessions.
 public struct EndSessions: Hashable, Sendable {
   /// The sessions to end.
@@ -253,6 +362,36 @@ public struct EndSessions: Hashable, Sendable {
   public init(person: PersonID, which: Which) {
     self.person = person
     self.which = which
+  }
+}
+
+extension EndSessions: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(person: c.field(v?.person), which: c.field(v?.which))
+  }
+}
+
+extension EndSessions.Which: BinaryCodable {
+  private enum Tag: UInt8 {
+    case all = 0
+    case one = 1
+    case allBut = 2
+  }
+
+  func encode(into w: inout ByteWriter) {
+    switch self {
+    case .all: w.tagged(Tag.all)
+    case .one(let session): w.tagged(Tag.one, session)
+    case .allBut(let session): w.tagged(Tag.allBut, session)
+    }
+  }
+
+  static func decode(_ r: inout ByteReader) throws(WireError) -> Self {
+    switch try r.tag("sessions") as Tag {
+    case .all: .all
+    case .one: try .one(r.read())
+    case .allBut: try .allBut(r.read())
+    }
   }
 }
 
@@ -284,60 +423,43 @@ public struct SetPerson: Hashable, Sendable {
   }
 }
 
-/// The exchange's policy for sign-up, authentication, approvals and retention.
-public struct PeoplePolicy: Hashable, Sendable {
-  /// Whether customers can register themselves.
-  public enum SignUp: UInt8, Sendable, CaseIterable {
-    case off = 0
-    /// An operator must approve each sign-up.
-    case approval = 1
-    case open = 2
+extension SetPerson: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      person: c.field(v?.person), change: c.field(v?.change),
+      note: c.text(v?.note, limit: Limit.address))
+  }
+}
+
+extension SetPerson.Change: BinaryCodable {
+  private enum Tag: UInt8 {
+    case state = 1
+    case roles = 2
+    case level = 3
+    case heldUntil = 4
+    case isWatched = 5
+    case factorEnds = 6
   }
 
-  public var signUp: SignUp
-  /// Whether every customer must have a second factor.
-  public var requiresFactor: Bool
-  /// Whether operators must use personal logins. If set, the admin token keeps only the privileges
-  /// that `Privilege` grants it.
-  public var requiresPeople: Bool
-  /// The number of additional operators, 0 to 2, who must approve sensitive actions (see
-  /// `Privilege`).
-  public var others: UInt8
-  /// The delay before a new payee becomes usable, from 0 to 168 hours.
-  public var newAddressHours: UInt16
-  /// The retention period in days for closed customers' data. The data cannot be erased earlier,
-  /// and is erased automatically afterwards. 0 keeps it until it is erased manually.
-  public var keepDays: UInt16
-  /// The retention period of the audit log in days, or 0 to keep records forever.
-  public var auditDays: UInt16
-  /// The maximum total number of funds movements. Every node keeps each movement's id in memory.
-  public var movementsMax: UInt32
-
-  /// The shortest audit log retention. Emails and proposals refer to records that are days old.
-  public static let auditDaysMin: UInt16 = 30
-  /// The valid range of `movementsMax`.
-  public static let movementsRange: ClosedRange<Int64> = 1...1_000_000_000
-
-  public static let standard = PeoplePolicy(
-    signUp: .off, requiresFactor: false, requiresPeople: false, others: 0, newAddressHours: 24)
-
-  public init(
-    signUp: SignUp, requiresFactor: Bool, requiresPeople: Bool, others: UInt8,
-    newAddressHours: UInt16, keepDays: UInt16 = 0, auditDays: UInt16 = 0,
-    movementsMax: UInt32 = 16_000_000
-  ) {
-    self.signUp = signUp
-    self.requiresFactor = requiresFactor
-    self.requiresPeople = requiresPeople
-    self.others = others
-    self.newAddressHours = newAddressHours
-    self.keepDays = keepDays
-    self.auditDays = auditDays
-    self.movementsMax = movementsMax
+  func encode(into w: inout ByteWriter) {
+    switch self {
+    case .state(let state): w.tagged(Tag.state, state.rawValue)
+    case .roles(let roles): w.tagged(Tag.roles, roles)
+    case .level(let level, let ends): w.tagged(Tag.level, level, ends)
+    case .heldUntil(let time): w.tagged(Tag.heldUntil, time)
+    case .isWatched(let isWatched): w.tagged(Tag.isWatched, isWatched)
+    case .factorEnds(let ends): w.tagged(Tag.factorEnds, ends)
+    }
   }
 
-  public var isValid: Bool {
-    others <= 2 && newAddressHours <= 168 && (auditDays == 0 || auditDays >= Self.auditDaysMin)
-      && Self.movementsRange.contains(Int64(movementsMax))
+  static func decode(_ r: inout ByteReader) throws(WireError) -> Self {
+    switch try r.tag("user change") as Tag {
+    case .state: try .state(r.tag("user state"))
+    case .roles: try .roles(r.read())
+    case .level: try .level(r.read(), ends: r.read())
+    case .heldUntil: try .heldUntil(r.read())
+    case .isWatched: try .isWatched(r.read())
+    case .factorEnds: try .factorEnds(r.read())
+    }
   }
 }

@@ -1,6 +1,6 @@
 // VenueNotice: a public announcement, such as planned maintenance or a market closure.
 //
-// Not here: who may set it (Engine's Permits), displaying it (Gateway, the web page).
+// Not here: who may set it (Privilege), displaying it (Gateway, the web page).
 
 import Wire
 
@@ -29,14 +29,18 @@ public struct VenueNotice: Hashable, Sendable {
   }
 }
 
+extension VenueNotice: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      text: c.text(v?.text, limit: textMax), begins: c.field(v?.begins), ends: c.field(v?.ends),
+      stops: c.field(v?.stops))
+  }
+}
+
 extension EngineRows {
-  package static func row(_ notice: VenueNotice) -> [UInt8] { value { $0.notice(notice) } }
+  package static func row(_ notice: VenueNotice) -> [UInt8] { value(of: notice) }
 
   public static func decodeNotice(value: [UInt8]) throws(WireError) -> VenueNotice {
-    var r = ByteReader(value)
-    try r.rowVersion()
-    let notice = try r.notice()
-    try r.finish()
-    return notice
+    try read(value)
   }
 }

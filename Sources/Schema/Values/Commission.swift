@@ -5,6 +5,8 @@
 // Not here: rounding (Amounts), charging (Exchange+Matching, TradeFees), crediting the fee
 // (Ledger).
 
+import Wire
+
 /// The rates of one commission component.
 public struct CommissionRates: Hashable, Sendable {
   public var maker: Int64
@@ -24,6 +26,14 @@ public struct CommissionRates: Hashable, Sendable {
 
   public var isValid: Bool {
     [maker, taker, buyer, seller].allSatisfy { $0 >= 0 && $0 <= Amounts.rateMax }
+  }
+}
+
+extension CommissionRates: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      maker: c.field(v?.maker), taker: c.field(v?.taker), buyer: c.field(v?.buyer),
+      seller: c.field(v?.seller))
   }
 }
 
@@ -65,6 +75,12 @@ public struct Commission: Hashable, Sendable {
       let rates = rates($0)
       return max(rates.maker, rates.taker) <= Amounts.rateMax
     }
+  }
+}
+
+extension Commission: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(standard: c.field(v?.standard), tax: c.field(v?.tax), special: c.field(v?.special))
   }
 }
 

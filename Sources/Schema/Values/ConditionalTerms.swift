@@ -6,6 +6,8 @@
 // Not here: their effects (SymbolTriggers, Exchange+Icebergs, Exchange+ConditionalAdmission),
 // Binance's names for them (Gateway).
 
+import Wire
+
 /// The reference price of a pegged order (Binance's `pegPriceType`).
 public enum PegPrice: UInt8, Sendable, CaseIterable {
   case none = 0
@@ -121,5 +123,11 @@ public struct SelfTradeRules: Hashable, Sendable {
   /// Whether the default mode is allowed and all allowed modes are known.
   public var isValid: Bool {
     allows(standard) && allowed >> UInt8(SelfTradePrevention.allCases.count) == 0
+  }
+}
+
+extension SelfTradeRules: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(allowed: c.field(v?.allowed), standard: c.tag(v?.standard, "self-trade prevention"))
   }
 }

@@ -23,6 +23,18 @@ public struct AssetInfo: Hashable, Sendable {
   }
 }
 
+extension AssetInfo: RowRecord {
+  var rowID: AssetID { id }
+  var rowVersion: UInt8 { 2 }
+  static var newestRowVersion: UInt8 { 2 }
+
+  static func rowLayout(_ v: Self?, id: AssetID, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      id: id, name: c.text(v?.name, limit: Limit.asset), scale: c.field(v?.scale),
+      orderMax: c.version >= 2 ? c.field(v?.orderMax) : 0)
+  }
+}
+
 /// The filters of a symbol. As on Binance, 0 disables a bound.
 public struct SymbolFilters: Hashable, Sendable {
   /// PRICE_FILTER, in quote units per whole base asset. `tickSize` is never 0.
@@ -99,6 +111,22 @@ public struct SymbolFilters: Hashable, Sendable {
   }
 }
 
+extension SymbolFilters: Record {
+  /// Omits `rules`, which were added later and have their own position in each enclosing layout.
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      minPrice: c.field(v?.minPrice), maxPrice: c.field(v?.maxPrice),
+      tickSize: c.field(v?.tickSize), minQuantity: c.field(v?.minQuantity),
+      maxQuantity: c.field(v?.maxQuantity), stepSize: c.field(v?.stepSize),
+      marketMinQuantity: c.field(v?.marketMinQuantity),
+      marketMaxQuantity: c.field(v?.marketMaxQuantity), marketStepSize: c.field(v?.marketStepSize),
+      minNotional: c.field(v?.minNotional), applyMinToMarket: c.field(v?.applyMinToMarket),
+      maxNotional: c.field(v?.maxNotional), applyMaxToMarket: c.field(v?.applyMaxToMarket),
+      averagePriceMinutes: c.field(v?.averagePriceMinutes), maxOpenOrders: c.field(v?.maxOpenOrders)
+    )
+  }
+}
+
 /// A trading pair.
 public struct SymbolInfo: Hashable, Sendable {
   public var id: SymbolID
@@ -133,6 +161,27 @@ public struct SymbolInfo: Hashable, Sendable {
   }
 }
 
+extension SymbolInfo: RowRecord {
+  var rowID: SymbolID { id }
+  var rowVersion: UInt8 { offersDiscount ? 4 : 3 }
+  static var newestRowVersion: UInt8 { 4 }
+
+  static func rowLayout(_ v: Self?, id: SymbolID, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var info = try Self(
+      id: id, name: c.text(v?.name, limit: Limit.symbol), base: c.field(v?.base),
+      quote: c.field(v?.quote), status: c.tag(v?.status, "symbol status"),
+      filters: c.field(v?.filters), makerRate: c.field(v?.makerRate),
+      takerRate: c.field(v?.takerRate))
+    if c.version >= 2 { info.selfTrade = try c.field(v?.selfTrade) }
+    if c.version >= 3 { info.filters.rules = try c.field(v?.filters.rules) }
+    if c.version >= 4 {
+      info.offersDiscount = try c.field(v?.offersDiscount)
+      try c.check(info.offersDiscount, "symbol discount")
+    }
+    return info
+  }
+}
+
 /// An account's order rate limits, in fixed windows of cluster time (Binance's ORDERS limiter).
 public struct OrderLimits: Hashable, Sendable {
   public var per10Seconds: UInt32
@@ -145,6 +194,12 @@ public struct OrderLimits: Hashable, Sendable {
 
   /// Binance's production values.
   public static let standard = OrderLimits(per10Seconds: 100, perDay: 200_000)
+}
+
+extension OrderLimits: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(per10Seconds: c.field(v?.per10Seconds), perDay: c.field(v?.perDay))
+  }
 }
 
 /// An account.

@@ -59,26 +59,3 @@ extension Commission {
       taker: UInt32(taker + rest + tax.taker + special.taker))
   }
 }
-
-/// Enables or disables the discount on a symbol. Resting orders keep their rates.
-public struct SetSymbolDiscount: Hashable, Sendable {
-  public var symbol: SymbolID
-  /// Whether new orders on the symbol may pay in the discount asset.
-  public var isOffered: Bool
-  public init(symbol: SymbolID, isOffered: Bool) {
-    self.symbol = symbol
-    self.isOffered = isOffered
-  }
-}
-
-/// Enables or disables the discount for an account (Binance's `spotBNBBurn`). An operator, or a key
-/// of the account with the `trade` permission, may send it.
-public struct SetAccountDiscount: Hashable, Sendable {
-  public var account: AccountID
-  /// Whether new orders of the account pay commission in the discount asset when possible.
-  public var isUsed: Bool
-  public init(account: AccountID, isUsed: Bool) {
-    self.account = account
-    self.isUsed = isUsed
-  }
-}

@@ -4,6 +4,8 @@
 // The settings are replicated in one row. Raw values are stored: add new ones, but never renumber.
 // Not here: changing them (Exchange+Settings).
 
+import Wire
+
 /// Features that an operator can disable individually. Cancels cannot be disabled.
 public struct Features: OptionSet, Hashable, Sendable {
   public let rawValue: UInt32
@@ -37,6 +39,24 @@ public struct ExchangeSettings: Hashable, Sendable {
   public var discount = DiscountSettings.none
 
   public init() {}
+}
+
+extension ExchangeSettings: RowRecord {
+  var rowID: Void { () }
+  var rowVersion: UInt8 { discount == .none ? 1 : 2 }
+  static var newestRowVersion: UInt8 { 2 }
+
+  static func rowLayout(_ v: Self?, id: Void, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var settings = Self()
+    settings.behaviour = try c.field(v?.behaviour)
+    settings.refused = try c.field(v?.refused)
+    settings.limits = try c.field(v?.limits)
+    if c.version >= 2 {
+      settings.discount = try c.field(v?.discount)
+      try c.check(settings.discount != .none, "discount")
+    }
+    return settings
+  }
 }
 
 /// The behaviour versions, named after the changes that they introduced.

@@ -53,72 +53,24 @@ public struct KeyTerms: Hashable, Sendable {
   }
 }
 
-extension Command {
-  /// The lowest behaviour version at which the command may enter the log. Older binaries cannot
-  /// decode it.
-  public var behaviour: UInt32 {
-    switch self {
-    case .createKey(let create) where create.terms != .plain: Behaviour.publicKeys
-    case .setCountdown: Behaviour.countdowns
-    case .endListening: Behaviour.endedListenKeys
-    case .people(.setCredentials(let set)) where set.confirmedStep != 0: Behaviour.accountRecovery
-    case .people(.addService): Behaviour.strictApprovals
-    case .cancelReplace(let replace) where replace.mode == .allOrNothing: Behaviour.atomicReplace
-    case .addSymbol(let symbol) where symbol.isHalted: Behaviour.symbolCorrections
-    case .money(.clearReversal): Behaviour.custodyChecks
-    case .people, .money: Behaviour.people
-    case .moveWithdrawal(let move) where move.state == .sending: Behaviour.people
-    case .proven(let proven): max(Behaviour.people, proven.command.behaviour)
-    default: Behaviour.first
-    }
-  }
-}
-
-extension ByteWriter {
-  package mutating func keyTerms(_ terms: KeyTerms) {
-    u8(terms.kind.rawValue)
-    blob16(terms.publicKey)
-    text(terms.label)
-    addressRanges(terms.addresses)
-    i64(terms.end)
-  }
-
-  mutating func addressRanges(_ ranges: [AddressRange]) {
-    u8(UInt8(clamping: ranges.count))
-    for range in ranges {
-      u128(range.first.bits)
-      u8(range.length)
-    }
-  }
-}
-
-extension ByteReader {
-  /// Reads key terms. Plain terms are never encoded, and are rejected so that each key has one
-  /// encoding.
-  package mutating func keyTerms() throws(WireError) -> KeyTerms {
-    guard let kind = KeyKind(rawValue: try u8()) else { throw .invalid("kind of key") }
-    var terms = KeyTerms(
-      kind: kind, publicKey: try blob16(limit: CommandCodec.Limit.publicKey),
-      label: try text(limit: CommandCodec.Limit.label))
-    terms.addresses = try addressRanges()
-    terms.end = try i64()
-    guard terms != .plain else { throw .invalid("terms of a key") }
+extension KeyTerms: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    let terms = try Self(
+      kind: c.tag(v?.kind, "key kind"), publicKey: c.bytes(v?.publicKey, limit: Limit.publicKey),
+      label: c.text(v?.label, limit: Limit.label),
+      addresses: c.list(v?.addresses, countMax: rangesMax), end: c.field(v?.end))
+    // Plain terms are never encoded, so that each key has one encoding.
+    try c.check(terms != .plain, "key terms")
     return terms
   }
+}
 
-  mutating func addressRanges() throws(WireError) -> [AddressRange] {
-    let count = Int(try u8())
-    guard count <= KeyTerms.rangesMax else {
-      throw .tooLong(length: count, limit: KeyTerms.rangesMax)
+extension AddressRange: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    let first = IPAddress(bits: try c.field(v?.first.bits))
+    guard let range = Self(first, length: try c.field(v?.length)), range.first == first else {
+      throw .invalid("address range")
     }
-    var ranges: [AddressRange] = []
-    for _ in 0..<count {
-      let first = IPAddress(bits: try u128())
-      guard let range = AddressRange(first, length: try u8()), range.first == first else {
-        throw .invalid("address range")
-      }
-      ranges.append(range)
-    }
-    return ranges
+    return range
   }
 }

@@ -5,6 +5,8 @@
 // Not here: checking orders (Exchange+Rules), tick size, lot size and notional filters
 // (SymbolFilters).
 
+import Wire
+
 /// A band around a reference price, as multipliers in units of 10^-4. 0 leaves that side unbounded.
 public struct PriceBand: Hashable, Sendable {
   public var up: UInt32
@@ -39,6 +41,12 @@ public struct PriceBand: Hashable, Sendable {
       down == 0
       ? nil : Amounts.scaled(reference, times: Int64(down), over: Self.unit, up: true)
     return PriceRange(low: low ?? 0, high: high ?? .max)
+  }
+}
+
+extension PriceBand: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(up: c.field(v?.up), down: c.field(v?.down))
   }
 }
 
@@ -77,6 +85,14 @@ public struct TrailingBounds: Hashable, Sendable {
   }
 }
 
+extension TrailingBounds: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    try Self(
+      minAbove: c.field(v?.minAbove), maxAbove: c.field(v?.maxAbove),
+      minBelow: c.field(v?.minBelow), maxBelow: c.field(v?.maxBelow))
+  }
+}
+
 /// The trading rules that supplement the fields of `SymbolFilters`.
 public struct SymbolRules: Hashable, Sendable {
   /// PERCENT_PRICE.
@@ -109,6 +125,25 @@ public struct SymbolRules: Hashable, Sendable {
     [percentPrice, percentPriceBid, percentPriceAsk, executionBid, executionAsk].allSatisfy {
       $0.isValid
     } && trailing.isValid && maxPosition >= 0
+  }
+}
+
+extension SymbolRules: Record {
+  static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var rules = Self()
+    rules.percentPrice = try c.field(v?.percentPrice)
+    rules.percentPriceBid = try c.field(v?.percentPriceBid)
+    rules.percentPriceAsk = try c.field(v?.percentPriceAsk)
+    rules.executionBid = try c.field(v?.executionBid)
+    rules.executionAsk = try c.field(v?.executionAsk)
+    rules.icebergParts = try c.field(v?.icebergParts)
+    rules.maxAlgoOrders = try c.field(v?.maxAlgoOrders)
+    rules.maxIcebergOrders = try c.field(v?.maxIcebergOrders)
+    rules.maxOrderLists = try c.field(v?.maxOrderLists)
+    rules.maxOrderAmends = try c.field(v?.maxOrderAmends)
+    rules.maxPosition = try c.field(v?.maxPosition)
+    rules.trailing = try c.field(v?.trailing)
+    return rules
   }
 }
 

@@ -9,6 +9,8 @@
 // Raw values are stored: add new ones, but never renumber.
 // Not here: state transitions (Exchange+Withdrawals), customer requests (Engine/Funds).
 
+import Wire
+
 /// The state of a withdrawal.
 public enum WithdrawalState: UInt8, Sendable, CaseIterable {
   case requested = 1
@@ -94,5 +96,38 @@ public struct Withdrawal: Hashable, Sendable {
     self.note = note
     self.requestedAt = requestedAt
     self.updatedAt = updatedAt
+  }
+}
+
+extension Withdrawal {
+  /// Whether the withdrawal uses no field added by `Behaviour.people`, and so keeps the older
+  /// encoding.
+  package var isPlain: Bool {
+    tag.isEmpty && transaction.isEmpty && connector == .nobody && approvers.isEmpty && needed == 1
+      && !isCounted
+  }
+}
+
+extension Withdrawal: RowRecord {
+  var rowID: String { id }
+  var rowVersion: UInt8 { isPlain ? 1 : 2 }
+  static var newestRowVersion: UInt8 { 2 }
+
+  static func rowLayout(_ v: Self?, id: String, _ c: inout FieldCoder) throws(WireError) -> Self {
+    var withdrawal = try Self(
+      id: id, account: c.field(v?.account), asset: c.field(v?.asset), amount: c.field(v?.amount),
+      fee: c.field(v?.fee), network: c.text(v?.network, limit: Limit.network),
+      address: c.text(v?.address, limit: Limit.address), state: c.tag(v?.state, "withdrawal state"),
+      note: c.text(v?.note, limit: Limit.address), requestedAt: c.field(v?.requestedAt),
+      updatedAt: c.field(v?.updatedAt))
+    if c.version == 1 { return withdrawal }
+    withdrawal.tag = try c.text(v?.tag, limit: Limit.address)
+    withdrawal.transaction = try c.text(v?.transaction, limit: Limit.address)
+    withdrawal.connector = try c.field(v?.connector)
+    withdrawal.approvers = try c.list(v?.approvers, countMax: 255)
+    withdrawal.needed = try c.field(v?.needed)
+    withdrawal.isCounted = try c.field(v?.isCounted)
+    try c.check(!withdrawal.isPlain, "withdrawal")
+    return withdrawal
   }
 }

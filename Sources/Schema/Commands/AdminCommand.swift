@@ -1,0 +1,50 @@
+// AdminCommand: everything that the body of an admin command declares about itself.
+//
+// The requirements have no defaults, so a new command does not compile until it has a privilege, a
+// behaviour version, a layout and audit fields.
+// Not here: the commands (MarketCommands, AccountCommands, FundsCommands), kind numbers (Command).
+
+/// The body of a command that configures the exchange or an account, or moves funds.
+protocol AdminCommand: Record {
+  /// The privilege that the sender needs.
+  var privilege: Privilege { get }
+
+  /// The lowest behaviour version at which the command may enter the log. A new command must name
+  /// a version that no released binary supports, because those binaries cannot decode it.
+  var behaviour: UInt32 { get }
+
+  /// Adds every field except secrets and personal data. The text is hashed into the audit log, so
+  /// changing it requires a new behaviour version.
+  func describe(in fields: inout CommandFields)
+}
+
+/// The privilege that a command needs, as far as the command alone determines it.
+package enum RequiredPrivilege {
+  case fixed(Privilege)
+  /// The privilege depends on the sender and on the user concerned, so the engine determines it.
+  case dependsOnUsers(PeopleCommand)
+}
+
+extension Command {
+  /// The lowest behaviour version at which the command may enter the log. Older binaries cannot
+  /// decode it.
+  public var behaviour: UInt32 {
+    switch parts.body {
+    case .order(_, let behaviour): behaviour
+    case .admin(let command): command.behaviour
+    case .people(let command): command.behaviour
+    case .money(let command): command.behaviour
+    case .proven(let proven): max(Behaviour.people, proven.command.behaviour)
+    }
+  }
+
+  package var requiredPrivilege: RequiredPrivilege {
+    switch parts.body {
+    case .order(let privilege, _): .fixed(privilege)
+    case .admin(let command): .fixed(command.privilege)
+    case .people(let command): .dependsOnUsers(command)
+    case .money(let command): .fixed(command.privilege)
+    case .proven(let proven): proven.command.requiredPrivilege
+    }
+  }
+}
