@@ -1,0 +1,249 @@
+// CommandSamples: every admin, user and funding command, in every layout version.
+//
+// Not here: order commands (EngineTests' CodecTests).
+
+import Schema
+import Wire
+
+private typealias V = Values
+
+extension Sample {
+  static let commands =
+    accountCommands + marketCommands + fundsCommands + userCommands
+    + credentialCommands + fundingCommands + oversizedCommands
+
+  /// Creates a sample of the command's kind, version and body, which omits the rest of the frame.
+  private static func command(
+    _ name: String, _ command: Command, isValid: Bool = true,
+    downgrade: ([UInt8]) -> [UInt8] = { $0 }
+  ) -> Sample {
+    Sample("command.\(name)", command, isValid: isValid, downgrade: downgrade) { command in
+      let header = CommandHeader(
+        requestID: RequestID(0, 0, 0, 0), key: .admin, timestamp: 0, deadline: 0)
+      var writer = ByteWriter()
+      CommandCodec.encode(Request(header: header, command: command), into: &writer)
+      return Array(writer.bytes[..<4] + writer.bytes[64...])
+    } decode: { bytes in
+      var frame = ByteWriter()
+      frame.raw(bytes.prefix(4))
+      frame.blob32([UInt8](repeating: 0, count: 56) + bytes.dropFirst(4))
+      var reader = ByteReader(frame.bytes)
+      return try CommandCodec.decode(&reader).command
+    }
+  }
+
+  private static func user(_ name: String, _ body: PeopleCommand, isValid: Bool = true) -> Sample {
+    command("user.\(name)", .people(body), isValid: isValid)
+  }
+
+  private static func funding(_ name: String, _ body: MoneyCommand, isValid: Bool = true) -> Sample
+  {
+    command("funding.\(name)", .money(body), isValid: isValid)
+  }
+
+  private static let createKey = CreateKey(
+    account: V.account, permissions: .trade, apiKey: "key", sealedSecret: V.bytes("secret"))
+
+  private static var accountCommands: [Sample] {
+    let create = CreateAccount(
+      name: "alice", permissions: .withdraw, limits: V.orderLimits, apiKey: "key",
+      sealedSecret: V.bytes("secret"))
+    let revoke = Command.revokeKey(RevokeKey(apiKey: "key"))
+    func proven(_ factor: Proof.Factor, _ command: Command) -> Command {
+      .proven(
+        ProvenCommand(
+          proof: Proof(version: 3, factor: factor), command: command, device: V.bytes("device")))
+    }
+    return [
+      command(
+        "createAccount.v1", .createAccount(create), downgrade: version(1, at: 3, dropping: 8)),
+      command("createAccount.v2", .createAccount(V.with(create) { $0.parent = V.account })),
+      command("createKey.v1", .createKey(createKey)),
+      command("createKey.v2", .createKey(V.with(createKey) { $0.terms = V.terms })),
+      command("createKey.v2.expiry", .createKey(V.with(createKey) { $0.terms.end = 1 })),
+      command("revokeKey", revoke),
+      command(
+        "setOrderLimits", .setOrderLimits(SetOrderLimits(account: V.account, limits: V.orderLimits))
+      ),
+      command(
+        "setTradeGroup", .setTradeGroup(SetTradeGroup(account: V.account, group: TradeGroupID(7)))),
+      command(
+        "setAccountDiscount",
+        .setAccountDiscount(SetAccountDiscount(account: V.account, isUsed: true))),
+      command("proven.password", proven(.password, revoke)),
+      command("proven.step", proven(.step(9), .people(.useSession))),
+      command(
+        "proven.recovery",
+        proven(.recovery(4), .createKey(V.with(createKey) { $0.terms.label = "label" }))),
+      command("proven.proven", proven(.password, proven(.password, revoke)), isValid: false),
+      command(
+        "proven.setBehaviour", proven(.password, .setBehaviour(SetBehaviour(version: 7))),
+        isValid: false),
+    ]
+  }
+
+  private static var marketCommands: [Sample] {
+    let add = AddSymbol(
+      name: "BTCUSD", base: "BTC", quote: "USD", filters: V.filters, makerRate: 41, takerRate: 42)
+    return [
+      command("addAsset", .addAsset(AddAsset(name: "BTC", scale: 8))),
+      command(
+        "addSymbol.v1", .addSymbol(V.with(add) { $0.filters.rules = .none }),
+        downgrade: version(1, at: 3, dropping: V.rulesBytes)),
+      command("addSymbol.v2", .addSymbol(add)),
+      command("addSymbol.v3", .addSymbol(V.with(add) { $0.isHalted = true })),
+      command(
+        "setSymbolStatus", .setSymbolStatus(SetSymbolStatus(symbol: V.symbol, status: .endOfDay))),
+      command(
+        "setSelfTradeRules",
+        .setSelfTradeRules(SetSelfTradeRules(symbol: V.symbol, rules: V.selfTrade))),
+      command(
+        "setSymbolFilters",
+        .setSymbolFilters(SetSymbolFilters(symbol: V.symbol, filters: V.filters))),
+      command("setAssetLimit", .setAssetLimit(SetAssetLimit(asset: V.asset, orderMax: 9))),
+      command("setExchangeLimits", .setExchangeLimits(V.exchangeLimits)),
+      command("setCommission", .setCommission(V.commission)),
+      command("setDiscount", .setDiscount(V.discount)),
+      command(
+        "setSymbolDiscount",
+        .setSymbolDiscount(SetSymbolDiscount(symbol: V.symbol, isOffered: true))),
+      command("setBehaviour", .setBehaviour(SetBehaviour(version: 7))),
+      command("setFeatures", .setFeatures([.icebergs, .transfers])),
+      command("genesis", .genesis(V.genesis)),
+    ]
+  }
+
+  private static var fundsCommands: [Sample] {
+    let funds = Funds(account: V.account, asset: V.asset, amount: 3, id: "id")
+    let transfer = InternalTransfer(
+      from: V.account, to: AccountID(1002), asset: V.asset, amount: 3, id: "id")
+    let request = RequestWithdrawal(
+      account: V.account, asset: V.asset, amount: 3, fee: 4, network: "ETH", address: "address",
+      id: "id")
+    let move = MoveWithdrawal(account: V.account, id: "id", state: .sending, note: "note")
+    return [
+      command("deposit", .deposit(funds)), command("withdraw", .withdraw(funds)),
+      command("transfer", .transfer(transfer)),
+      command("requestWithdrawal", .requestWithdrawal(request)),
+      command("moveWithdrawal", .moveWithdrawal(move)),
+    ]
+  }
+
+  private static func addPerson(_ owner: AddPerson.Owner) -> AddPerson {
+    AddPerson(
+      owner: owner, state: .pending, roles: [.risk, .admin], level: 3, secret: SecretName(11),
+      name: V.hash, secrets: V.secrets, profile: V.bytes("profile"))
+  }
+
+  private static var userCommands: [Sample] {
+    func set(_ name: String, _ change: SetPerson.Change) -> Sample {
+      user(
+        "setPerson.\(name)", .setPerson(SetPerson(person: V.person, change: change, note: "note")))
+    }
+    let service = AddService(
+      person: addPerson(.none), token: V.otherHash, addresses: V.ranges(2),
+      device: V.bytes("device"))
+    return [
+      user("addPerson.noAccount", .addPerson(addPerson(.none))),
+      user("addPerson.newAccount", .addPerson(addPerson(.newAccount))),
+      user("addPerson.account", .addPerson(addPerson(.account(V.account)))),
+      user("addService", .addService(service)),
+      set("state", .state(.erased)), set("roles", .roles(.custody)),
+      set("level", .level(2, ends: 9)), set("heldUntil", .heldUntil(9)),
+      set("isWatched", .isWatched(true)), set("factorEnds", .factorEnds(false)),
+      user("setProfile", .setProfile(V.person, profile: V.bytes("profile"))),
+      user("erasePerson", .erasePerson(V.person)), user("setPolicy", .setPolicy(V.policy)),
+      user("note", .note(V.note)), user("decide", .decide(Decide(proposal: 9, agrees: true))),
+      user("bookMail", .bookMail(V.hash)), user("noteMailed", .noteMailed(9)),
+      user("setNotice", .setNotice(V.notice)), user("setNotice.none", .setNotice(nil)),
+    ]
+  }
+
+  private static let resealedKey = Reseal.Key(id: V.key, sealedSecret: V.bytes("secret"))
+
+  private static var credentialCommands: [Sample] {
+    func set(_ name: String, _ change: SetCredentials.Change, step: Int64 = 0) -> Sample {
+      var set = SetCredentials(person: V.person, version: 2, secret: SecretName(11), change: change)
+      set.confirmedStep = step
+      return user("setCredentials.\(name)", .setCredentials(set))
+    }
+    func end(_ name: String, _ which: EndSessions.Which) -> Sample {
+      user("endSessions.\(name)", .endSessions(EndSessions(person: V.person, which: which)))
+    }
+    let open = OpenSession(
+      person: V.person, proof: Proof(version: 2, factor: .step(9)), scope: .service, token: V.hash,
+      device: V.bytes("device"), subject: V.otherHash, replaced: V.key)
+    let login = Reseal.Login(person: V.person, version: 2, name: V.hash, secrets: V.secrets)
+    return [
+      user("bookAttempt.login", .bookAttempt(BookAttempt(subject: V.hash))),
+      user("bookAttempt.session", .bookAttempt(BookAttempt(session: V.key))),
+      set("password", .password(PersonSecrets(key: []))), set("factor", .factor(V.secrets)),
+      set("factor.confirmed", .factor(V.secrets), step: 1), set("codes", .codes(V.secrets)),
+      set("name", .name(V.hash, profile: V.bytes("profile"), before: V.bytes("before"))),
+      user("openSession", .openSession(open)), user("useSession", .useSession),
+      end("all", .all), end("one", .one(V.key)), end("allBut", .allBut(V.key)),
+      user("setSecret", .setSecret(SecretName(11))), user("reseal.empty", .reseal(Reseal())),
+      user("reseal", .reseal(Reseal(keys: [resealedKey], logins: [login]))),
+    ]
+  }
+
+  private static let allowance = Allowance(asset: V.asset, level: 1, amount: 3)
+
+  private static var fundingCommands: [Sample] {
+    let report = ReportDeposit(
+      network: "ETH", transaction: "tx", output: 1, address: "address", tag: "tag", asset: V.asset,
+      amount: 3, confirmations: 4, isGone: true)
+    let payee = AddPayee(
+      account: V.account, asset: V.asset, network: "ETH", address: "address", tag: "tag",
+      label: V.bytes("label"))
+    let pay = PayOut(
+      account: V.account, asset: V.asset, amount: 3, network: "ETH", address: "address", tag: "tag",
+      id: "id")
+    let tagged = V.with(V.network) { ($0.takesDeposits, $0.needsTag) = (false, true) }
+    return [
+      funding("setNetwork", .setNetwork(V.network)),
+      funding("setNetwork.needsTag", .setNetwork(tagged)),
+      funding("setAllowances", .setAllowances([allowance])),
+      funding("addAddresses", .addAddresses(AddAddresses(network: "ETH", addresses: ["a", "b"]))),
+      funding("takeAddress", .takeAddress(V.account, network: "ETH")),
+      funding("reportDeposit", .reportDeposit(report)),
+      funding("clearReversal", .clearReversal(id: "id", note: "note")),
+      funding("reportHolding", .reportHolding(asset: V.asset, amount: 3)),
+      funding("addPayee", .addPayee(payee)),
+      funding("removePayee", .removePayee(V.account, number: 9)),
+      funding("withdraw", .withdraw(pay)), funding("claim", .claim(id: "id")),
+      funding("release", .release(id: "id", note: "note")),
+    ]
+  }
+
+  /// Each list at its maximum count, and with one element more.
+  private static var oversizedCommands: [Sample] {
+    func pair(_ name: String, _ limit: Int, _ make: (Int) -> Command) -> [Sample] {
+      [limit, limit + 1].map { command("\(name).\($0)", make($0), isValid: $0 == limit) }
+    }
+    let login = Reseal.Login(
+      person: V.person, version: 2, name: V.hash, secrets: PersonSecrets(key: []))
+    let pairs: [[Sample]] = [
+      pair("ranges", 10) { count in
+        .createKey(V.with(createKey) { $0.terms.addresses = V.ranges(count) })
+      },
+      pair("recoveryCodes", 8) {
+        let secrets = PersonSecrets(codes: Array(repeating: V.hash, count: $0), key: [])
+        return .people(
+          .setCredentials(SetCredentials(person: V.person, version: 2, change: .codes(secrets))))
+      },
+      pair("resealedKeys", 64) {
+        .people(.reseal(Reseal(keys: Array(repeating: resealedKey, count: $0))))
+      },
+      pair("resealedLogins", 64) {
+        .people(.reseal(Reseal(logins: Array(repeating: login, count: $0))))
+      },
+      pair("allowances", 4) { .money(.setAllowances(Array(repeating: allowance, count: $0))) },
+      pair("addresses", 7) {
+        let addresses = Array(repeating: "1", count: $0)
+        return .money(.addAddresses(AddAddresses(network: "ETH", addresses: addresses)))
+      },
+    ]
+    return pairs.flatMap { $0 }
+  }
+}

@@ -1,1 +1,0 @@
-// Placeholder: a test target needs at least one source file.

@@ -1,0 +1,196 @@
+// RowSamples: the values of the definition, user and funding rows, in every row version.
+//
+// Not here: the rows that the engine encodes itself, such as orders, balances and counters.
+
+import Schema
+import Wire
+
+private typealias V = Values
+
+extension Sample {
+  static let rows = marketRows + accountRows + userRows + auditRows + fundingRows + movementRows
+
+  private static var marketRows: [Sample] {
+    func asset(_ version: UInt8, dropping: Int, _ info: AssetInfo) -> Sample {
+      Sample(
+        "row.asset.v\(version)", info, downgrade: Self.version(version, at: 0, dropping: dropping),
+        encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeAsset(key: EngineRows.assetKey(V.asset), value: $0) })
+    }
+    func symbol(_ version: UInt8, dropping: Int, _ info: SymbolInfo) -> Sample {
+      Sample(
+        "row.symbol.v\(version)", info, downgrade: Self.version(version, at: 0, dropping: dropping),
+        encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeSymbol(key: EngineRows.symbolKey(V.symbol), value: $0) })
+    }
+    func settings(_ version: Int, _ settings: ExchangeSettings) -> Sample {
+      Sample(
+        "row.settings.v\(version)", settings, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeSettings(value: $0) })
+    }
+    let third = V.with(V.symbolInfo) { $0.offersDiscount = false }
+    let second = V.with(third) { $0.filters.rules = .none }
+    let commissionKey = EngineRows.commissionKey(V.account, V.symbol)
+    return [
+      asset(1, dropping: 8, V.with(V.assetInfo) { $0.orderMax = 0 }),
+      asset(2, dropping: 0, V.assetInfo),
+      symbol(1, dropping: V.rulesBytes + 2, V.with(second) { $0.selfTrade = .all }),
+      symbol(2, dropping: V.rulesBytes, second), symbol(3, dropping: 0, third),
+      symbol(4, dropping: 0, V.symbolInfo),
+      settings(1, V.with(V.settings) { $0.discount = .none }),
+      settings(2, V.with(V.settings) { $0.discount.factor = 0 }),
+      Sample(
+        "row.genesis", V.genesis, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeGenesis(value: $0) }),
+      Sample(
+        "row.commission", V.commission, encode: { EngineRows.row($0.commission) },
+        decode: { try EngineRows.decodeCommission(key: commissionKey, value: $0) }),
+    ]
+  }
+
+  private static var accountRows: [Sample] {
+    func account(_ version: UInt8, dropping: Int, _ info: AccountInfo) -> Sample {
+      Sample(
+        "row.account.v\(version)", info,
+        downgrade: Self.version(version, at: 0, dropping: dropping), encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeAccount(key: EngineRows.accountKey(V.account), value: $0) })
+    }
+    func key(_ name: String, _ change: (inout KeyInfo) -> Void) -> Sample {
+      Sample(
+        "row.key.\(name)", V.with(V.keyInfo, change), encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeKey(key: EngineRows.keyKey(V.key), value: $0) })
+    }
+    let third = V.with(V.accountInfo) { $0.usesDiscount = false }
+    let second = V.with(third) { $0.parent = .operator }
+    return [
+      account(1, dropping: 16, V.with(second) { $0.tradeGroup = .none }),
+      account(2, dropping: 8, second), account(3, dropping: 0, third),
+      account(4, dropping: 0, V.accountInfo),
+      key("v1") { ($0.sealedSecret, $0.revoked) = (V.bytes("secret"), true) },
+      key("v2") { $0.terms = V.terms }, key("v3") { $0.listensAfter = 1 },
+      key("v3.terms") { ($0.terms, $0.listensAfter) = (V.terms, 20) },
+    ]
+  }
+
+  private static var userRows: [Sample] {
+    func person(_ name: String, _ change: (inout Person) -> Void) -> Sample {
+      var person = Person(
+        id: V.person, account: V.account, name: V.hash, state: .erased, roles: .identity, level: 3,
+        createdAt: 10)
+      (person.lastStep, person.heldUntil, person.factorEnds, person.version) = (11, 12, 13, 14)
+      (person.keysMade, person.keysDay, person.keysToday) = (15, 16, 17)
+      (person.closedOn, person.levelEnds, person.codesLeft) = (18, 19, 20)
+      return Sample(
+        "row.person.\(name)", V.with(person, change), encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodePerson(key: EngineRows.personKey(V.person), value: $0) })
+    }
+    let session = Session(
+      id: V.key, person: V.person, scope: .service, token: V.hash, openedAt: 1, usedAt: 2)
+    return [
+      person("secured") { ($0.hasPassword, $0.hasFactor) = (true, true) },
+      person("watched") { ($0.hasPassword, $0.isWatched) = (true, true) },
+      Sample(
+        "row.secrets", V.secrets, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeSecrets(value: $0) }),
+      Sample(
+        "row.profile", V.bytes("profile"), encode: { EngineRows.row(profile: $0) },
+        decode: { try EngineRows.decodeProfile(value: $0) }),
+      Sample(
+        "row.session", session, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeSession(key: EngineRows.sessionKey(V.key), value: $0) }),
+      Sample(
+        "row.policy", V.policy, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodePolicy(value: $0) }),
+      Sample(
+        "row.notice", V.notice, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeNotice(value: $0) }),
+      Sample(
+        "row.secret", SecretName(11), encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeSecret(value: $0) }),
+    ]
+  }
+
+  private static var auditRows: [Sample] {
+    let proposal = Proposal(
+      number: 9, person: V.person, key: V.key, command: .money(.release(id: "id", note: "note")),
+      agreed: [PersonID(6), PersonID(7)], end: 8, base: V.hash)
+    let record = AuditRecord(
+      number: 1, stamp: 2, actor: V.key, person: PersonID(3), note: V.note, hash: V.digest)
+    return [
+      Sample(
+        "row.proposal", proposal, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeProposal(key: EngineRows.proposalKey(9), value: $0) }),
+      Sample(
+        "row.auditRecord", record, encode: { AuditCodec.encode($0) },
+        decode: { try AuditCodec.decode($0) }),
+    ]
+  }
+
+  private static var fundingRows: [Sample] {
+    let payee = Payee(
+      account: V.account, number: 9, asset: V.asset, network: "ETH", address: "address", tag: "tag",
+      addedAt: 3, usableFrom: 4, label: V.bytes("label"))
+    let address = DepositAddress(account: V.account, network: "ETH", address: "address", tag: "")
+    let withdrawn = V.with(Withdrawn()) {
+      $0.add(1, at: 0)
+      $0.add(4, at: 3_600_000_000)
+    }
+    let networkKey = EngineRows.networkKey(V.asset, "ETH")
+    let allowanceKey = EngineRows.allowanceKey(V.asset, level: 1)
+    let withdrawnKey = EngineRows.withdrawnKey(V.account, V.asset)
+    return [
+      Sample(
+        "row.network", V.network, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeNetwork(key: networkKey, value: $0) }),
+      Sample(
+        "row.allowance", Allowance(asset: V.asset, level: 1, amount: 3),
+        encode: { EngineRows.row(amount: $0.amount) },
+        decode: { try EngineRows.decodeAllowance(key: allowanceKey, value: $0) }),
+      Sample(
+        "row.payee", payee, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodePayee(key: EngineRows.payeeKey(V.account, 9), value: $0) }),
+      Sample(
+        "row.withdrawn", withdrawn, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeWithdrawn(key: withdrawnKey, value: $0).2 }),
+      Sample(
+        "row.addressKey", address, encode: { EngineRows.row($0).key },
+        decode: { try EngineRows.decodeAddress(key: $0, value: [1]) }),
+      Sample(
+        "row.address", address, encode: { EngineRows.row($0).value },
+        decode: { try EngineRows.decodeAddress(key: EngineRows.row(address).key, value: $0) }),
+      Sample(
+        "row.holding", Holding(asset: V.asset, amount: 3, toldAt: 4),
+        encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeHolding(key: EngineRows.holdingKey(V.asset), value: $0) }),
+    ]
+  }
+
+  private static var movementRows: [Sample] {
+    func withdrawal(_ name: String, _ withdrawal: Withdrawal) -> Sample {
+      Sample(
+        "row.withdrawal.\(name)", withdrawal, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeWithdrawal(key: EngineRows.withdrawalKey("id"), value: $0) })
+    }
+    func funds(_ version: UInt8, dropping: Int, _ record: FundsRecord) -> Sample {
+      Sample(
+        "row.funds.v\(version)", record,
+        downgrade: Self.version(version, at: 0, dropping: dropping), encode: { $0.row },
+        decode: { try FundsRecord(row: $0) })
+    }
+    let reversal = DepositReversal(
+      id: "id", account: V.account, asset: V.asset, amount: 3, network: "ETH", transaction: "tx",
+      output: 5, status: .confirmed, reportedAt: 6, isCleared: true)
+    let record = FundsRecord(account: V.account, asset: V.asset, amount: 3)
+    return [
+      withdrawal("v1", V.plainWithdrawal), withdrawal("v2", V.withdrawal),
+      withdrawal("v2.counted", V.countedWithdrawal), funds(1, dropping: 18, record),
+      funds(2, dropping: 0, V.with(record) { ($0.to, $0.fee, $0.detail) = (.fees, 4, "detail") }),
+      Sample(
+        "row.deposit", V.deposit, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeDeposit(key: EngineRows.depositKey("id"), value: $0) }),
+      Sample(
+        "row.reversal", reversal, encode: { EngineRows.row($0) },
+        decode: { try EngineRows.decodeReversal(key: EngineRows.reversalKey("id"), value: $0) }),
+    ]
+  }
+}

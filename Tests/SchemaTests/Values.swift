@@ -1,0 +1,133 @@
+// Values: the field values that the samples share.
+//
+// Invariants: neighbouring fields differ, so that swapping two changes the encoding. Strings and
+// byte arrays consist of letters, so that `Sample` finds them and tests their length limits.
+
+import Schema
+import Wire
+
+enum Values {
+  static let account = AccountID(1001)
+  static let asset = AssetID(2)
+  static let symbol = SymbolID(3)
+  static let person = PersonID(4)
+  static let key = KeyID(5)
+  static let stamp: Int64 = 1_795_237_445_123_456
+  static let hash = ShortHash(bits: 6 << 64 | 7)
+  static let otherHash = ShortHash(bits: 8 << 64 | 9)
+  static let digest = [UInt8](1...32)
+
+  static func bytes(_ text: String) -> [UInt8] { Array(text.utf8) }
+
+  static func with<Value>(_ value: Value, _ change: (inout Value) -> Void) -> Value {
+    var value = value
+    change(&value)
+    return value
+  }
+
+  // MARK: Markets and accounts
+
+  static let rules = with(SymbolRules()) {
+    $0.percentPrice = PriceBand(up: 21, down: 22)
+    $0.percentPriceBid = PriceBand(up: 23, down: 24)
+    $0.percentPriceAsk = PriceBand(up: 25, down: 26)
+    $0.executionBid = PriceBand(up: 27, down: 28)
+    $0.executionAsk = PriceBand(up: 29, down: 30)
+    ($0.icebergParts, $0.maxAlgoOrders, $0.maxIcebergOrders) = (31, 32, 33)
+    ($0.maxOrderLists, $0.maxOrderAmends, $0.maxPosition) = (34, 35, 36)
+    $0.trailing = TrailingBounds(minAbove: 37, maxAbove: 38, minBelow: 39, maxBelow: 40)
+  }
+  /// The size of encoded symbol rules.
+  static let rulesBytes = 84
+  static let filters = SymbolFilters(
+    minPrice: 1, maxPrice: 2, tickSize: 3, minQuantity: 4, maxQuantity: 5, stepSize: 6,
+    marketMinQuantity: 7, marketMaxQuantity: 8, marketStepSize: 9, minNotional: 10,
+    applyMinToMarket: true, maxNotional: 11, applyMaxToMarket: false, averagePriceMinutes: 12,
+    maxOpenOrders: 13, rules: rules)
+  static let selfTrade = SelfTradeRules(allowing: [.expireMaker, .none], standard: .expireMaker)
+  static let orderLimits = OrderLimits(per10Seconds: 14, perDay: 15)
+  static let exchangeLimits = ExchangeLimits(
+    maxOrders: 1, maxAlgoOrders: 2, maxIcebergOrders: 3, maxOrderLists: 4)
+  static let discount = DiscountSettings(asset: asset, factor: 75)
+  static let commission = AccountCommission(
+    account: account, symbol: symbol,
+    commission: Commission(
+      standard: CommissionRates(maker: 1, taker: 2, buyer: 3, seller: 4),
+      tax: CommissionRates(maker: 5, taker: 6, buyer: 7, seller: 8),
+      special: CommissionRates(maker: 9, taker: 10, buyer: 11, seller: 12)))
+  static let settings = with(ExchangeSettings()) {
+    $0.behaviour = 6
+    $0.refused = [.icebergs, .deposits]
+    $0.limits = exchangeLimits
+    $0.discount = discount
+  }
+  static let genesis = GenesisMark(clusterID: "cluster", hash: bytes("hash"))
+  static let assetInfo = AssetInfo(id: asset, name: "BTC", scale: 8, orderMax: 9)
+  static let symbolInfo = SymbolInfo(
+    id: symbol, name: "BTCUSD", base: asset, quote: AssetID(1), status: .endOfDay, filters: filters,
+    makerRate: 41, takerRate: 42, selfTrade: selfTrade, offersDiscount: true)
+  static let accountInfo = AccountInfo(
+    id: account, name: "alice", permissions: [.trade, .transfer], limits: orderLimits,
+    createdAt: 16, tradeGroup: TradeGroupID(17), parent: AccountID(1002), usesDiscount: true)
+  static let keyInfo = KeyInfo(
+    id: key, account: account, apiKey: "key", sealedSecret: [], permissions: .withdraw,
+    revoked: false, createdAt: 18)
+  static let terms = KeyTerms(
+    kind: .ed25519, publicKey: bytes("public"), label: "label", addresses: ranges(2), end: 19)
+
+  static func ranges(_ count: Int) -> [AddressRange] {
+    (0..<count).compactMap { AddressRange("10.\($0).0.0/16") }
+  }
+
+  // MARK: Users
+
+  static let secrets = PersonSecrets(
+    verifier: bytes("verifier"), factor: bytes("factor"), codes: [hash, otherHash],
+    key: bytes("key"))
+  static let policy = PeoplePolicy(
+    signUp: .open, requiresFactor: true, requiresPeople: false, others: 1, newAddressHours: 3,
+    keepDays: 4, auditDays: 5, movementsMax: 6)
+  static let notice = VenueNotice(text: "closed", begins: 1, ends: 2, stops: true)
+  static let note = AuditNote(
+    subject: person, action: "action", details: "details", sealed: bytes("sealed"))
+
+  // MARK: Funding
+
+  static let network = with(Network(asset: asset, name: "ETH")) {
+    ($0.takesDeposits, $0.isDefault) = (true, true)
+    ($0.fee, $0.withdrawalMin, $0.withdrawalMax, $0.step) = (1, 2, 3, 4)
+    $0.aloneMax = 5
+    $0.oneMax = 6
+    ($0.confirmations, $0.depositMin) = (7, 8)
+    ($0.sharedAddress, $0.addressPattern, $0.tagPattern) = ("shared", "address", "tag")
+  }
+  static let deposit = Deposit(
+    id: "id", account: account, asset: asset, amount: 3, network: "ETH", address: "address",
+    tag: "tag", transaction: "tx", output: 4, confirmations: 5, needed: 6, state: .small, seenAt: 7,
+    updatedAt: 8)
+  static let plainWithdrawal = Withdrawal(
+    id: "id", account: account, asset: asset, amount: 3, fee: 4, network: "ETH", address: "address",
+    state: .failed, note: "note", requestedAt: 5, updatedAt: 6)
+  static let withdrawal = with(plainWithdrawal) {
+    ($0.state, $0.tag, $0.transaction, $0.connector) = (.sending, "tag", "tx", person)
+    ($0.approvers, $0.needed, $0.isCounted) = ([PersonID(7), PersonID(8)], 2, true)
+  }
+  /// One changed byte turns this withdrawal into a plain one, which the newer layout rejects.
+  static let countedWithdrawal = with(plainWithdrawal) { $0.isCounted = true }
+
+  // MARK: Orders
+
+  static let clientID = ShortText("client") ?? .empty
+  static let order = OrderView(
+    symbol: symbol, id: OrderID(1), account: account, clientOrderID: clientID, side: .sell,
+    type: .limit, timeInForce: .gtc, status: .partiallyFilled, price: 6, quantity: 5, executed: 2,
+    executedQuote: 12, createdAt: stamp - 77, updatedAt: stamp, workingAt: stamp - 77, makerRate: 1,
+    takerRate: 2)
+  static let list = OrderListView(
+    id: OrderListID(1), account: account, symbol: symbol, kind: .oco, statusType: .execStarted,
+    status: .executing, clientListID: clientID, createdAt: 1, updatedAt: 2,
+    legs: [ListLeg(order: OrderID(1), clientOrderID: clientID)])
+  static let amendment = Amendment(
+    order: order, originalClientOrderID: clientID, originalQuantity: 10, execution: ExecutionID(11),
+    stamp: stamp)
+}
