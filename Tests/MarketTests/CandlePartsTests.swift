@@ -35,7 +35,7 @@ private final class CountingRows: RowReader {
   private static let hour: Int64 = 60 * minute
 
   /// Returns a store with candles for every stored interval and a trade in each minute.
-  private static func busy() -> MemoryStore {
+  private static func denseStore() -> MemoryStore {
     let rows = MemoryStore()
     var batch = RowBatch()
     let minutes = 30 * 24 * 60 as Int64
@@ -59,8 +59,8 @@ private final class CountingRows: RowReader {
     ("3d", 480, 10), ("1w", 345, 22), ("1w", 0, 7),
   ]
 
-  @Test func `a candle is read from few rows on any grid`() throws {
-    let counting = CountingRows(Self.busy())
+  @Test func `a candle is built from few rows for any interval and time zone`() throws {
+    let counting = CountingRows(Self.denseStore())
     let model = try ReadModel(rows: counting, appliedIndex: 1, stamp: 0)
     for (name, minutes, rows) in Self.grids {
       let interval = try #require(Interval(name: name))
@@ -80,12 +80,12 @@ private final class CountingRows: RowReader {
     }
   }
 
-  @Test func `candles are whole when the store began without some of the intervals`() throws {
+  @Test func `candles are complete when the store lacks early rows of some intervals`() throws {
     let rows = MemoryStore()
     let definitions = Fixture.definitions(stamp: Self.start)
     var catalog = Catalog()
     for event in definitions.events { _ = catalog.fold(event) }
-    var venue = NaiveVenue(seed: 15, start: Self.start + 11 * Self.minute, step: 90_000_000)
+    var venue = ReferenceExchange(seed: 15, start: Self.start + 11 * Self.minute, step: 90_000_000)
     var state = try MarketState(rows: rows, catalog: catalog)
     func run(_ events: EventBatch) {
       var batch = RowBatch()

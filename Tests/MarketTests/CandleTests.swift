@@ -36,16 +36,18 @@ import Wire
 
   private static func venue(
     seed: UInt64, step: Int64, entries: Int
-  ) throws -> (Publisher, NaiveVenue) {
+  ) throws -> (Publisher, ReferenceExchange) {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: start))
-    var venue = NaiveVenue(seed: seed, start: start, step: step)
+    var venue = ReferenceExchange(seed: seed, start: start, step: step)
     for _ in 0..<entries / 10 { _ = publisher.run(venue.run(entries: 10)) }
     return (publisher, venue)
   }
 
   @Test(arguments: Interval.allCases)
-  func `candles equal plain sums over the trades, on every grid`(interval: Interval) throws {
+  func `candles match naive sums over the trades for every interval and time zone`(
+    interval: Interval
+  ) throws {
     let step = max(200_000, (interval.length ?? 30 * 24 * Self.hour) / 6)
     let seed = UInt64(interval.rawValue)
     let (publisher, venue) = try Self.venue(seed: seed, step: step, entries: 300)
@@ -72,7 +74,7 @@ import Wire
     }
   }
 
-  @Test func `windows and limits select by open time`() throws {
+  @Test func `time windows and limits select candles by open time`() throws {
     let (publisher, venue) = try Self.venue(seed: 5, step: 5_000_000, entries: 400)
     let model = publisher.model
     func times(_ start: Int64?, _ end: Int64?, _ limit: Int) throws -> [Int64] {
@@ -106,7 +108,7 @@ import Wire
     #expect(try publisher.model.candle(SymbolID(1), .minute1, openTime: 0) == nil)
   }
 
-  @Test func `an idle market goes on with flat candles at the last price`() throws {
+  @Test func `an idle market produces flat candles at the last price`() throws {
     let (publisher, venue) = try Self.venue(seed: 6, step: 100_000, entries: 100)
     let price = try #require(venue.trades.last { $0.symbol.value == 1 }).price
     let candles = try publisher.model.klines(
@@ -119,12 +121,12 @@ import Wire
   }
 
   @Test(arguments: [UInt64(41), 42, 43])
-  func `the rolling day equals plain sums, while it fills and when it moves on`(
+  func `24-hour statistics match naive sums as the window fills and advances`(
     seed: UInt64
   ) throws {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: Self.start))
-    var venue = NaiveVenue(seed: seed, start: Self.start, step: 400_000_000)
+    var venue = ReferenceExchange(seed: seed, start: Self.start, step: 400_000_000)
     for round in 0..<60 {
       _ = publisher.run(venue.run(entries: 10))
       let now = venue.stamp + (round % 3 == 0 ? 0 : Int64(round) * Self.hour / 3)
@@ -154,7 +156,7 @@ import Wire
     }
   }
 
-  @Test func `the day keeps at most 1,441 minutes`() {
+  @Test func `the 24-hour window holds at most 1,441 minutes`() {
     var day = RollingDay()
     let order = Fixture.order(1, .buy, price: 5, quantity: 5, at: 0)
     for minute in 0..<4000 as Range<Int64> {
@@ -169,7 +171,7 @@ import Wire
     #expect(day.previousClose == 4000 - 1441)
   }
 
-  @Test func `the change in percent rounds half away from zero`() {
+  @Test func `the percentage change rounds half away from zero`() {
     func percent(_ open: Int64, _ last: Int64) -> Int64 {
       var ticker = Self.ticker
       (ticker.open, ticker.last) = (open, last)
@@ -190,7 +192,7 @@ import Wire
     firstTrade: 1, lastTrade: 1, count: 1, bid: PriceLevel(price: 0, quantity: 0),
     ask: PriceLevel(price: 0, quantity: 0))
 
-  @Test func `the average price weighs by volume over five minutes, then falls back`() throws {
+  @Test func `the average price is volume-weighted over five minutes, with a fallback`() throws {
     let (publisher, venue) = try Self.venue(seed: 8, step: 2_000_000, entries: 300)
     let model = publisher.model
     let from = Interval.minute1.start(of: venue.stamp) - 240_000_000

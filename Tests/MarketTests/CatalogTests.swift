@@ -26,7 +26,7 @@ import Testing
     #expect(catalog.quoteScale(ether) == 8)
   }
 
-  @Test func `a change replaces the entry, and snapshots keep the old one`() throws {
+  @Test func `a change replaces the entry without affecting earlier copies`() throws {
     var catalog = Catalog()
     for event in Fixture.definitions(stamp: 1).events { _ = catalog.fold(event) }
     let before = catalog
@@ -39,7 +39,7 @@ import Testing
     #expect(before.symbol(named: "BTCUSDT")?.status == .trading)
   }
 
-  @Test func `events about trading leave it alone`() {
+  @Test func `trading events do not change the catalog`() {
     var catalog = Catalog()
     let order = Fixture.order(1, .buy, price: 1, quantity: 1, at: 1)
     let events: [Event] = [
@@ -49,8 +49,7 @@ import Testing
     #expect(catalog.symbols.isEmpty)
   }
 
-  @Test func `accounts and keys of an engine are read where it keeps them, and left to it`() throws
-  {
+  @Test func `a catalog reads the engine's account register and does not modify it`() throws {
     let engine = AccountRegister()
     let account = AccountInfo(
       id: AccountID(1001), name: "alice", permissions: .trade,

@@ -16,7 +16,7 @@ import Wire
   }
 
   @Test(arguments: [UInt64(1), 2, 3])
-  func `depth equals a dictionary after random changes`(seed: UInt64) {
+  func `depth matches a reference dictionary after random changes`(seed: UInt64) {
     var random = SeededRandom(seed)
     var depth = Depth()
     var naive: [Int64: Int64] = [:]
@@ -46,7 +46,7 @@ import Wire
     #expect(Depth().top(.sell, limit: -1).isEmpty)
   }
 
-  @Test func `a window names each level once, best first, with its last quantity`() {
+  @Test func `a window lists each level once, best first, with its latest quantity`() {
     var depth = Depth()
     var window = DepthWindow()
     let changes = [
@@ -68,7 +68,7 @@ import Wire
     #expect(!window.isPending)
   }
 
-  @Test func `a pending window survives its bytes`() throws {
+  @Test func `a pending window round-trips`() throws {
     var window = DepthWindow()
     window.note(change(.sell, 20, 1, 3), stamp: 250_000)
     window.note(change(.buy, 10, 1, 4), stamp: 260_000)
@@ -79,7 +79,7 @@ import Wire
     #expect(reader.left == 0)
   }
 
-  @Test func `a window whose count is beyond its bytes is refused before it is read`() {
+  @Test func `a window whose count exceeds its data is rejected before it is read`() {
     var writer = ByteWriter()
     writer.i64(1)
     writer.i64(1)

@@ -18,7 +18,7 @@ import Wire
       permissions: .trade, revoked: false, createdAt: 5)
   }
 
-  @Test func `accounts and keys are found, revoked ones too, and a copy sees the change`() {
+  @Test func `accounts and keys, including revoked keys, are found through every copy`() {
     var catalog = Catalog()
     let copy = catalog
     let alice = account(1001)
@@ -61,7 +61,7 @@ import Wire
   }
 }
 
-@Suite struct PeopleDirectoryTests {
+@Suite struct UserDirectoryTests {
   private func person(_ id: UInt64, account: UInt64 = 0) -> Person {
     Person(
       id: PersonID(id), account: AccountID(account), name: ShortHash(bits: UInt128(id) << 70 | 7),
@@ -74,7 +74,7 @@ import Wire
       token: ShortHash(bits: 9), openedAt: 5, usedAt: 5)
   }
 
-  @Test func `persons are found by number, name and account, and by a new name only`() {
+  @Test func `users are found by id, account and current login name only`() {
     var catalog = Catalog()
     let directory = catalog.directory
     for id in 1...2000 as ClosedRange<UInt64> {
@@ -96,7 +96,7 @@ import Wire
     #expect(directory.persons(after: nil, limit: 1).map(\.id.value) == [1])
   }
 
-  @Test func `sessions end one by one, in any order`() {
+  @Test func `sessions can be ended individually in any order`() {
     var catalog = Catalog()
     let directory = catalog.directory
     _ = catalog.fold(.people(.personChanged(person(1))))

@@ -17,12 +17,12 @@ import Wire
     }.filter { !$0.events.isEmpty }
   }
 
-  @Test func `pages of any size hold all events, and those of an account all of its entries`()
+  @Test func `pages of any size return all events, and all entries of an account`()
     throws
   {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: Self.start))
-    var venue = NaiveVenue(seed: 5, start: Self.start, step: 600_000_000)
+    var venue = ReferenceExchange(seed: 5, start: Self.start, step: 600_000_000)
     let batch = venue.run(entries: 300)
     _ = publisher.run(batch)
     let all = Self.entries(batch)
@@ -57,13 +57,13 @@ import Wire
     }
   }
 
-  @Test func `days that are over are removed as a whole, and the sequence says where it begins`()
+  @Test func `expired days are removed whole, and the oldest retained position is reported`()
     throws
   {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: Self.start))
     #expect(publisher.model.oldestEvent == 1)
-    var venue = NaiveVenue(seed: 6, start: Self.start, step: 3_600_000_000)
+    var venue = ReferenceExchange(seed: 6, start: Self.start, step: 3_600_000_000)
     let batch = venue.run(entries: 400)
     _ = publisher.run(batch)
     let oldest = publisher.model.oldestEvent
@@ -78,10 +78,10 @@ import Wire
     #expect(try publisher.model.events(from: 0, limit: 1).first?.index ?? 0 >= oldest)
   }
 
-  @Test func `whole days can be given up before their time, the running one cannot`() throws {
+  @Test func `completed days can be removed early, but the current day cannot`() throws {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: Self.start))
-    var venue = NaiveVenue(seed: 6, start: Self.start, step: 3_600_000_000)
+    var venue = ReferenceExchange(seed: 6, start: Self.start, step: 3_600_000_000)
     let batch = venue.run(entries: 70)
     _ = publisher.run(batch)
     let days = Set(batch.entries.map { $0.stamp / EventRows.dayLength }).sorted()
@@ -102,7 +102,7 @@ import Wire
     #expect(again.oldestEvent == publisher.model.oldestEvent)
   }
 
-  @Test func `a page is filled by the account's own events, and ended by what had to be read`()
+  @Test func `an account's page counts only its own events and ends at the read limit`()
     throws
   {
     let publisher = try Publisher()
@@ -131,10 +131,10 @@ import Wire
     #expect(short == Array((42...).prefix(short.count)))
   }
 
-  @Test func `where an older program ran in between, the sequence begins anew`() throws {
+  @Test func `the event sequence restarts after an older binary has run`() throws {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: Self.start))
-    var venue = NaiveVenue(seed: 7, start: Self.start, step: 1000)
+    var venue = ReferenceExchange(seed: 7, start: Self.start, step: 1000)
     _ = publisher.run(venue.run(entries: 10))
     let later = try ReadModel(rows: publisher.rows, appliedIndex: 20, stamp: Self.start)
     #expect(later.oldestEvent == 21)
@@ -151,7 +151,7 @@ import Wire
     #expect(try later.events(from: 0, of: AccountID(1001), limit: 100) == Self.entries(batch))
   }
 
-  @Test func `a node that keeps no events still knows when an account changed`() throws {
+  @Test func `a node that retains no events still tracks when an account changed`() throws {
     let rows = MemoryStore()
     let model = try ReadModel(rows: rows, appliedIndex: 0, stamp: 0, eventDays: 0)
     var batch = EventBatch()

@@ -114,7 +114,8 @@ struct Venue: ~Copyable {
       open += try model.openOrders(account, symbol, limit: 10_000)
     }
     let depth = try #require(model.depth(symbol, limit: 5000))
-    #expect(FoldTests.levels(depth.bids, depth.asks) == NaiveVenue.levels(open), "seed \(seed)")
+    #expect(
+      FoldTests.levels(depth.bids, depth.asks) == ReferenceExchange.levels(open), "seed \(seed)")
     for order in open {
       #expect(try model.order(order.account, symbol, id: order.id) == order)
     }
@@ -164,7 +165,7 @@ struct Venue: ~Copyable {
     }
   }
 
-  @Test func `an order that takes two levels and rests is told in the engine's order`() throws {
+  @Test func `an order that fills two levels and rests is published in engine order`() throws {
     var venue = try Venue()
     let (alice, bob) = (venue.traders[0], venue.traders[1])
     func place(

@@ -1,4 +1,4 @@
-// FoldTests: compares folded market data with NaiveVenue's records.
+// FoldTests: compares folded market data with ReferenceExchange's records.
 
 import Schema
 import Storage
@@ -11,10 +11,10 @@ import Wire
   static let start: Int64 = 1_795_237_445_123_456
 
   @Test(arguments: [UInt64(11), 12, 13])
-  func `depth and the best prices equal the naive book after every run`(seed: UInt64) throws {
+  func `depth and best prices match the reference book after every batch`(seed: UInt64) throws {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: Self.start))
-    var venue = NaiveVenue(seed: seed, start: Self.start, step: 30_000)
+    var venue = ReferenceExchange(seed: seed, start: Self.start, step: 30_000)
     for _ in 0..<300 {
       _ = publisher.run(venue.run(entries: 2))
       for (at, book) in venue.books.enumerated() {
@@ -32,10 +32,10 @@ import Wire
   }
 
   @Test(arguments: [UInt64(21), 22, 23])
-  func `a book kept from a snapshot and the diffs is right at every diff`(seed: UInt64) throws {
+  func `a book rebuilt from a snapshot and diffs is correct after every diff`(seed: UInt64) throws {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: Self.start))
-    var venue = NaiveVenue(seed: seed, start: Self.start, step: 30_000)
+    var venue = ReferenceExchange(seed: seed, start: Self.start, step: 30_000)
     _ = publisher.run(venue.run(entries: 100))
     var local = try (1...2).map { id in
       try #require(publisher.model.depth(SymbolID(UInt32(id)), limit: 5000))
@@ -61,13 +61,13 @@ import Wire
   }
 
   @Test(arguments: [UInt64(31), 32, 33, 34])
-  func `runs cut differently, with restarts between them, say and store the same`(
+  func `updates and rows do not depend on batch boundaries or restarts`(
     seed: UInt64
   ) throws {
     var random = SeededRandom(seed)
     let steps: [Int64] = [20_000, 700_000, 40_000_000, 3_000_000_000]
     let step = steps[Int(seed % 4)]
-    var venue = NaiveVenue(seed: seed, start: Self.start, step: step)
+    var venue = ReferenceExchange(seed: seed, start: Self.start, step: step)
     let definitions = Fixture.definitions(stamp: Self.start)
     let events = venue.run(entries: 400)
     let whole = try Publisher()
@@ -93,7 +93,7 @@ import Wire
     #expect(left == whole.rows.rows.map { RowChange(key: $0.key, value: $0.value) })
   }
 
-  @Test func `a window closes at the first entry whose stamp is past it, and only then`() throws {
+  @Test func `a depth window closes only at the first entry timestamp after its end`() throws {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: 1_000_000))
     var batch = EventBatch()
@@ -130,12 +130,13 @@ import Wire
   }
 
   @Test(arguments: [UInt64(71), 72])
-  func `each tenth of a second that the log reaches is told once, however runs are cut`(
+  func `each 100 ms tick is published once, regardless of batch boundaries`(
     seed: UInt64
   ) throws {
-    var venue = NaiveVenue(seed: seed, start: Self.start, step: seed == 71 ? 40_000 : 2_000_000)
+    var venue = ReferenceExchange(
+      seed: seed, start: Self.start, step: seed == 71 ? 40_000 : 2_000_000)
     let events = venue.run(entries: 300)
-    func told(_ cut: Int) throws -> [MarketUpdate] {
+    func published(_ cut: Int) throws -> [MarketUpdate] {
       let publisher = try Publisher()
       for start in stride(from: 0, to: events.entries.count, by: cut) {
         _ = publisher.run(Self.part(events, start..<min(start + cut, events.entries.count)))
@@ -151,10 +152,10 @@ import Wire
       last = entry.stamp
     }
     #expect(expected.count > 5)
-    for cut in [1, 7, 300] { #expect(try told(cut) == expected, "runs of \(cut)") }
+    for cut in [1, 7, 300] { #expect(try published(cut) == expected, "runs of \(cut)") }
   }
 
-  @Test func `the book ticker speaks once a command, and only when the top changed`() throws {
+  @Test func `the book ticker is published once per command, and only if the top changed`() throws {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: 1_000_000))
     let symbol = SymbolID(1)

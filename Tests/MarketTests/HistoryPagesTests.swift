@@ -1,4 +1,4 @@
-// HistoryPagesTests: compares paged orders and trades across markets with NaiveVenue's records.
+// HistoryPagesTests: compares paged orders and trades across markets with ReferenceExchange's records.
 
 import Schema
 import Testing
@@ -9,17 +9,17 @@ import Wire
 @Suite struct HistoryPagesTests {
   private static let account = AccountID(1001)
 
-  private static func venue(seed: UInt64) throws -> (ReadModel, NaiveVenue) {
+  private static func venue(seed: UInt64) throws -> (ReadModel, ReferenceExchange) {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: HistoryTests.start))
     // Entries arrive so fast that many share a timestamp.
-    var venue = NaiveVenue(seed: seed, start: HistoryTests.start, step: 1)
+    var venue = ReferenceExchange(seed: seed, start: HistoryTests.start, step: 1)
     for _ in 0..<100 { _ = publisher.run(venue.run(entries: 7)) }
     return (publisher.model, venue)
   }
 
   /// Reads every page in order.
-  private func walk<Value>(
+  private func allPages<Value>(
     _ filter: HistoryFilter, _ page: (HistoryFilter) throws -> HistoryPage<Value>
   ) throws -> [Value] {
     var (filter, all): (HistoryFilter, [Value]) = (filter, [])
@@ -49,14 +49,14 @@ import Wire
     }
   }
 
-  @Test func `closed orders of all markets come as one list, page by page`() throws {
+  @Test func `closed orders of all symbols are merged into one paginated list`() throws {
     let (model, venue) = try Self.venue(seed: 61)
     let own = venue.latest.values.filter { $0.account == Self.account }
       .sorted { ($0.createdAt, $0.symbol, $0.id) > ($1.createdAt, $1.symbol, $1.id) }
     #expect(Set(own.map(\.createdAt)).count < own.count * 9 / 10, "the seed has moments of many")
     for filter in Self.filters(seed: 62, from: HistoryTests.start, to: venue.stamp) {
       for status in [nil, OrderStatus.canceled, .partiallyFilled] {
-        let found = try walk(filter) { try model.orders(Self.account, $0, status: status) }
+        let found = try allPages(filter) { try model.orders(Self.account, $0, status: status) }
         let expected = own.filter {
           (status.map { [$0] } ?? [.filled, .canceled]).contains($0.status)
             && filter.symbol ?? $0.symbol == $0.symbol && filter.side ?? $0.side == $0.side
@@ -67,7 +67,9 @@ import Wire
     }
   }
 
-  @Test func `trades of all markets come as one list, both sides of one with oneself`() throws {
+  @Test func `trades of all symbols are merged into one list, with both sides of a self-trade`()
+    throws
+  {
     let (model, venue) = try Self.venue(seed: 63)
     var own: [(side: Side, trade: Trade)] = []
     for trade in venue.trades {
@@ -81,7 +83,7 @@ import Wire
     }
     #expect(own.count > 100)
     for filter in Self.filters(seed: 64, from: HistoryTests.start, to: venue.stamp) {
-      let found = try walk(filter) { try model.trades(Self.account, $0) }
+      let found = try allPages(filter) { try model.trades(Self.account, $0) }
       let expected = own.filter { side, trade in
         filter.symbol ?? trade.symbol == trade.symbol && filter.side ?? side == side
           && trade.stamp >= filter.start && trade.stamp < filter.before?.time ?? .max
@@ -91,7 +93,7 @@ import Wire
     }
   }
 
-  @Test func `a filter that nothing passes ends a page early, and the next one goes on`() throws {
+  @Test func `a filter without matches ends a page early, and the next page resumes`() throws {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: HistoryTests.start))
     var batch = EventBatch()

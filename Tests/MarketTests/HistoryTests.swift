@@ -1,4 +1,4 @@
-// HistoryTests: compares account history and public trade queries with NaiveVenue's records.
+// HistoryTests: compares account history and public trade queries with ReferenceExchange's records.
 
 import Schema
 import Testing
@@ -11,10 +11,10 @@ import Wire
 
   private static func venue(
     seed: UInt64, entries: Int, step: Int64 = 40_000
-  ) throws -> (Publisher, NaiveVenue) {
+  ) throws -> (Publisher, ReferenceExchange) {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: start))
-    var venue = NaiveVenue(seed: seed, start: start, step: step)
+    var venue = ReferenceExchange(seed: seed, start: start, step: step)
     for _ in 0..<entries / 7 { _ = publisher.run(venue.run(entries: 7)) }
     return (publisher, venue)
   }
@@ -37,7 +37,7 @@ import Wire
     (nil, .max), (.min, .max), (start + 4_000_000, start + 2_000_000),
   ]
 
-  @Test func `every order is found by both ids as it was left`() throws {
+  @Test func `every order is found in its latest state by order id and client order id`() throws {
     let (publisher, venue) = try Self.venue(seed: 51, entries: 400)
     var newest: [String: OrderView] = [:]
     for order in venue.latest.values {
@@ -58,7 +58,7 @@ import Wire
     #expect(try publisher.model.order(AccountID(1001), SymbolID(1), clientOrderID: text) == nil)
   }
 
-  @Test func `an account's orders are listed by the window rules`() throws {
+  @Test func `an account's orders are selected by the time window rules`() throws {
     let (publisher, venue) = try Self.venue(seed: 52, entries: 500)
     let account = AccountID(1002)
     let all = venue.latest.values.filter { $0.account == account && $0.symbol.value == 2 }
@@ -80,7 +80,8 @@ import Wire
     }
   }
 
-  @Test func `an account's trades carry its side, and are found by order and by window`() throws {
+  @Test func `an account's trades include its side and are found by order and time window`() throws
+  {
     let (publisher, venue) = try Self.venue(seed: 53, entries: 500)
     let account = AccountID(1001)
     var all: [AccountTrade] = []
@@ -135,7 +136,7 @@ import Wire
     }
   }
 
-  @Test func `public trades come from memory and from rows alike`() throws {
+  @Test func `public trades are read from both memory and stored rows`() throws {
     let (publisher, venue) = try Self.venue(seed: 54, entries: 3500)
     let all = venue.trades.filter { $0.symbol.value == 1 }.map {
       TradeRecord(
@@ -195,7 +196,7 @@ import Wire
     #expect(from.map(\.id) == [5, 6, 7])
   }
 
-  @Test func `transfers are listed in the order of the log, the newest ones`() throws {
+  @Test func `the newest transfers are listed in log order`() throws {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: Self.start))
     var batch = EventBatch()
@@ -217,7 +218,7 @@ import Wire
     #expect(try publisher.model.transfers(AccountID(1002), limit: 100).isEmpty)
   }
 
-  @Test func `an unreadable row is an error, not an empty answer`() throws {
+  @Test func `a corrupt row throws an error instead of returning an empty result`() throws {
     let (publisher, venue) = try Self.venue(seed: 56, entries: 50)
     let order = try #require(venue.latest.values.first)
     var batch = RowBatch()

@@ -8,7 +8,7 @@ import Wire
 @Suite struct IntervalTests {
   private let hour: Int64 = 3_600_000_000
 
-  @Test func `names are Binance's, and case matters`() {
+  @Test func `interval names match Binance's and are case-sensitive`() {
     let names = Interval.allCases.map(\.name)
     #expect(
       names == [
@@ -33,7 +33,7 @@ import Wire
     #expect(Interval.month1.end(of: 1_701_388_800_000_000) == 1_704_067_200_000_000)
   }
 
-  @Test func `a time zone moves the grid`() {
+  @Test func `a time zone offset shifts the period boundaries`() {
     let time: Int64 = 1_795_237_445_000_000  // 05:04:05 UTC on the 21st
     let east = Interval.day1.start(of: time, offset: 8 * hour)
     #expect(east == 1_795_219_200_000_000 - 8 * hour)
@@ -44,7 +44,7 @@ import Wire
   }
 
   @Test(arguments: Interval.allCases)
-  func `periods tile time without gaps`(interval: Interval) {
+  func `consecutive periods have no gaps`(interval: Interval) {
     var random = SeededRandom(UInt64(interval.rawValue))
     for _ in 0..<500 {
       let time = random.below(4_000_000_000_000_000)
@@ -59,7 +59,7 @@ import Wire
   }
 
   @Test(arguments: Interval.allCases)
-  func `a period is a whole number of its base's periods`(interval: Interval) {
+  func `each period consists of whole periods of its base interval`(interval: Interval) {
     var random = SeededRandom(7)
     let quarters = 5 * hour + 45 * 60_000_000
     for offset in [0, hour, 8 * hour, -5 * hour, hour / 2, quarters, -420_000_000] {

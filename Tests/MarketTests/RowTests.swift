@@ -7,7 +7,7 @@ import Wire
 @testable import Market
 
 @Suite struct RowTests {
-  @Test func `keys are prefix, shard and fields, big-endian`() throws {
+  @Test func `a key consists of the prefix, shard and big-endian fields`() throws {
     let symbol = SymbolID(2)
     let account = AccountID(1001)
     let text = try #require(ShortText("ab"))
@@ -34,7 +34,7 @@ import Wire
         == "49000000000000000003e9000000000000000900000001")
   }
 
-  @Test func `every prefix belongs to Market`() {
+  @Test func `every row prefix is in Market's range`() {
     let prefixes = [
       MarketRows.statePrefix, MarketRows.levelPrefix, MarketRows.tradePrefix,
       MarketRows.aggregatePrefix, MarketRows.candlePrefix, MarketRows.orderPrefix,
@@ -45,7 +45,7 @@ import Wire
     #expect(prefixes.allSatisfy(RowPrefix.market.contains))
   }
 
-  @Test func `a trade's row is a version and its fields`() throws {
+  @Test func `a trade row holds a version and the trade's fields`() throws {
     let record = TradeRecord(
       id: TradeID(258), price: 1, quantity: 2, quoteQuantity: 3, time: 4, buyerIsMaker: true)
     #expect(
@@ -56,7 +56,7 @@ import Wire
     #expect(try TradeRecord(key: key, value: record.encoded()) == record)
   }
 
-  @Test func `an aggregate trade's row is a version and its fields`() throws {
+  @Test func `an aggregate trade row holds a version and the trade's fields`() throws {
     let trade = AggregateTrade(
       symbol: SymbolID(2), id: 7, price: 1, quantity: 2, firstTrade: TradeID(3),
       lastTrade: TradeID(4), time: 5, buyerIsMaker: false)
@@ -68,7 +68,7 @@ import Wire
     #expect(try AggregateTrade(symbol: SymbolID(2), key: key, value: trade.encoded()) == trade)
   }
 
-  @Test func `a candle's row is a version and ten numbers`() throws {
+  @Test func `a candle row holds a version and ten numbers`() throws {
     var candle = Candle(flatAt: 1, openTime: 60_000_000)
     (candle.high, candle.low, candle.close, candle.volume) = (2, 3, 4, 5)
     (candle.quoteVolume, candle.takerBuyVolume, candle.takerBuyQuoteVolume) = (6, 7, 8)
@@ -79,7 +79,7 @@ import Wire
     #expect(try Candle(key: key, value: candle.encoded()) == candle)
   }
 
-  @Test func `an account's trade and a transfer survive their rows`() throws {
+  @Test func `account trade and transfer rows round-trip`() throws {
     for isBuyer in [true, false] {
       let trade = AccountTrade(
         symbol: SymbolID(2), id: TradeID(6), order: OrderID(5), price: 1, quantity: 2,
@@ -99,7 +99,7 @@ import Wire
         == "01" + "00000002" + "fffffffffffffffb" + "00027478" + "0000000000000007")
   }
 
-  @Test func `another version, missing and extra bytes are refused`() {
+  @Test func `an unknown version, truncation and trailing bytes are rejected`() {
     let record = TradeRecord(
       id: TradeID(1), price: 1, quantity: 2, quoteQuantity: 3, time: 4, buyerIsMaker: true)
     let key = MarketRows.key(MarketRows.tradePrefix, SymbolID(2), 1)
@@ -110,7 +110,7 @@ import Wire
     #expect(throws: WireError.self) { try TradeRecord(key: Array(key.dropLast()), value: value) }
   }
 
-  @Test func `a symbol's state row is a version, stamp, counters and the pending window`() throws {
+  @Test func `a symbol state row holds a version, timestamp, counters and pending window`() throws {
     let publisher = try Publisher()
     _ = publisher.run(Fixture.definitions(stamp: 100_000))
     var batch = EventBatch()

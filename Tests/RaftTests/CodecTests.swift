@@ -46,7 +46,7 @@ import Wire
     return writer.bytes
   }
 
-  @Test(arguments: bodies.indices) func `a message survives its bytes`(_ i: Int) throws {
+  @Test(arguments: bodies.indices) func `a message round-trips`(_ i: Int) throws {
     var reader = ByteReader(Self.encode(Self.bodies[i]))
     let message = try MessageCodec.decode(&reader)
     try reader.finish()
@@ -54,7 +54,7 @@ import Wire
     #expect(message.from == NodeID(1) && message.to == NodeID(2) && message.term == Term(4))
   }
 
-  @Test(arguments: bodies.indices) func `a message cut short is refused`(_ i: Int) {
+  @Test(arguments: bodies.indices) func `a truncated message is rejected`(_ i: Int) {
     let bytes = Self.encode(Self.bodies[i])
     for count in 0..<bytes.count {
       var reader = ByteReader(bytes, in: 0..<count)
@@ -62,7 +62,7 @@ import Wire
     }
   }
 
-  @Test func `damaged and random bytes never trap`() {
+  @Test func `corrupt and random bytes never trap`() {
     var random = SeededRandom(20)
     var refused = 0
     for _ in 0..<20_000 {
@@ -77,7 +77,8 @@ import Wire
     #expect(refused > 1000)
   }
 
-  @Test func `entries out of order, a gap, and a later term than the sender's are refused`() {
+  @Test func `entries that are out of order, have a gap or exceed the sender's term are rejected`()
+  {
     let wrong: [[EntryID]] = [
       [Self.id(2, 6)], [Self.id(2, 5), Self.id(2, 7)], [Self.id(1, 5)], [Self.id(5, 5)],
     ]
@@ -91,7 +92,7 @@ import Wire
     }
   }
 
-  @Test func `a count that the bytes cannot hold is refused before anything is reserved`() {
+  @Test func `a count that exceeds the data is rejected before memory is allocated`() {
     var writer = ByteWriter()
     for value: UInt64 in [1, 2, 4] { writer.u64(value) }
     writer.u8(5)
@@ -103,7 +104,7 @@ import Wire
     }
   }
 
-  @Test func `a configuration entry that cannot be read is refused`() {
+  @Test func `an undecodable configuration entry is rejected`() {
     let entry = Entry(id: Self.id(2, 5), kind: .configuration, payload: [1, 2, 3])
     let append = Message.Append(
       previous: Self.id(2, 4), entries: [entry], commit: .zero, compactable: .zero)

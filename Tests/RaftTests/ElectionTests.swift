@@ -18,7 +18,7 @@ private func entryID(_ term: UInt64, _ index: UInt64) -> EntryID {
 }
 
 @Suite struct ElectionTests {
-  @Test func `a node without a configuration neither votes nor acknowledges nor campaigns`() {
+  @Test func `a node without a configuration does not vote, acknowledge or campaign`() {
     var core = Consensus(
       id: NodeID(1), settings: Settings(),
       restored: Restored(
@@ -34,180 +34,180 @@ private func entryID(_ term: UInt64, _ index: UInt64) -> EntryID {
     #expect(core.role == .follower)
   }
 
-  @Test func `a vote leaves only after it is durable`() {
-    let lab = Lab()
-    lab.heldDisks = [NodeID(1)]
-    lab.inject(voteRequest(from: 2, to: 1, term: 3, last: .zero))
-    #expect(!lab.pool.contains(where: isVote))
-    lab.persist(1)
-    #expect(lab.pool.contains(where: isVote))
-    #expect(lab[1].disk.hardState.vote == NodeID(2))
+  @Test func `a vote is sent only after it is durable`() {
+    let cluster = TestCluster()
+    cluster.heldDisks = [NodeID(1)]
+    cluster.inject(voteRequest(from: 2, to: 1, term: 3, last: .zero))
+    #expect(!cluster.pool.contains(where: isVote))
+    cluster.persist(1)
+    #expect(cluster.pool.contains(where: isVote))
+    #expect(cluster[1].disk.hardState.vote == NodeID(2))
   }
 
-  @Test func `a vote is given once in a term, also after a crash`() {
-    let lab = Lab()
-    lab.inject(voteRequest(from: 2, to: 1, term: 3, last: .zero))
-    lab.drop()
-    lab.crash(1)
-    lab.start(1)
-    lab.inject(voteRequest(from: 3, to: 1, term: 3, last: entryID(2, 9)))
-    #expect(lab.pool.map(\.body) == [.voteResponse(granted: false)])
-    lab.drop()
-    lab.inject(voteRequest(from: 2, to: 1, term: 3, last: .zero))
-    #expect(lab.pool.map(\.body) == [.voteResponse(granted: true)])
+  @Test func `a node votes once per term, even after a crash`() {
+    let cluster = TestCluster()
+    cluster.inject(voteRequest(from: 2, to: 1, term: 3, last: .zero))
+    cluster.drop()
+    cluster.crash(1)
+    cluster.start(1)
+    cluster.inject(voteRequest(from: 3, to: 1, term: 3, last: entryID(2, 9)))
+    #expect(cluster.pool.map(\.body) == [.voteResponse(granted: false)])
+    cluster.drop()
+    cluster.inject(voteRequest(from: 2, to: 1, term: 3, last: .zero))
+    #expect(cluster.pool.map(\.body) == [.voteResponse(granted: true)])
   }
 
   @Test func `a vote that never became durable may go to another candidate`() {
-    let lab = Lab()
-    lab.heldDisks = [NodeID(1)]
-    lab.inject(voteRequest(from: 2, to: 1, term: 3, last: .zero))
-    lab.crash(1)
-    lab.heldDisks = []
-    lab.start(1)
-    lab.inject(voteRequest(from: 3, to: 1, term: 3, last: .zero))
-    #expect(lab.pool.contains(where: isVote))
-    #expect(lab.checker.violation == nil)
+    let cluster = TestCluster()
+    cluster.heldDisks = [NodeID(1)]
+    cluster.inject(voteRequest(from: 2, to: 1, term: 3, last: .zero))
+    cluster.crash(1)
+    cluster.heldDisks = []
+    cluster.start(1)
+    cluster.inject(voteRequest(from: 3, to: 1, term: 3, last: .zero))
+    #expect(cluster.pool.contains(where: isVote))
+    #expect(cluster.checker.violation == nil)
   }
 
   @Test func `a candidate whose log is behind gets no vote`() {
-    let lab = Lab()
-    lab.elect(1, [2, 3])
-    lab.propose(1)
-    lab.exchange()
-    let last = lab[2].shadow.last ?? .zero
-    lab.crash(1)
-    lab.tick(2, 10)
-    lab.drop()
+    let cluster = TestCluster()
+    cluster.elect(1, [2, 3])
+    cluster.propose(1)
+    cluster.exchange()
+    let last = cluster[2].shadow.last ?? .zero
+    cluster.crash(1)
+    cluster.tick(2, 10)
+    cluster.drop()
     // The candidate's log is longer, but its last term is older.
-    lab.inject(voteRequest(from: 3, to: 2, term: 9, last: entryID(0, last.index.value + 5)))
+    cluster.inject(voteRequest(from: 3, to: 2, term: 9, last: entryID(0, last.index.value + 5)))
     // The candidate's log has the same last term, but is shorter.
-    lab.inject(
+    cluster.inject(
       voteRequest(from: 3, to: 2, term: 10, last: entryID(last.term.value, last.index.value - 1)))
-    #expect(!lab.pool.contains(where: isVote))
-    lab.inject(voteRequest(from: 3, to: 2, term: 11, last: last))
-    #expect(lab.pool.contains(where: isVote))
+    #expect(!cluster.pool.contains(where: isVote))
+    cluster.inject(voteRequest(from: 3, to: 2, term: 11, last: last))
+    #expect(cluster.pool.contains(where: isVote))
   }
 
-  @Test func `a node that hears its leader answers no campaign but a transfer's`() {
-    let lab = Lab.led()
-    let last = lab[2].shadow.last ?? .zero
-    let term = lab[2].term
-    lab.inject(voteRequest(from: 3, to: 2, term: term + 5, last: last))
-    #expect(lab[2].term == term)
-    #expect(lab.pool.isEmpty)
-    lab.inject(voteRequest(from: 3, to: 2, term: term + 5, last: last, transfer: true))
-    #expect(lab[2].term == term + 5)
-    #expect(lab.pool.contains(where: isVote))
+  @Test func `a node with a live leader ignores campaigns other than a leadership transfer`() {
+    let cluster = TestCluster.withLeader()
+    let last = cluster[2].shadow.last ?? .zero
+    let term = cluster[2].term
+    cluster.inject(voteRequest(from: 3, to: 2, term: term + 5, last: last))
+    #expect(cluster[2].term == term)
+    #expect(cluster.pool.isEmpty)
+    cluster.inject(voteRequest(from: 3, to: 2, term: term + 5, last: last, transfer: true))
+    #expect(cluster[2].term == term + 5)
+    #expect(cluster.pool.contains(where: isVote))
   }
 
-  @Test func `a node that comes back from a partition does not disturb the leader`() {
-    let lab = Lab.led()
-    let term = lab[1].term
-    lab.tick(3, 500)
-    lab.drop()
-    #expect(lab[3].term == term, "a pre-vote must not raise the term")
+  @Test func `a node that rejoins after a partition does not disrupt the leader`() {
+    let cluster = TestCluster.withLeader()
+    let term = cluster[1].term
+    cluster.tick(3, 500)
+    cluster.drop()
+    #expect(cluster[3].term == term, "a pre-vote must not raise the term")
     for _ in 0..<60 {
-      for id in UInt64(1)...3 { lab.tick(id) }
-      lab.exchange()
+      for id in UInt64(1)...3 { cluster.tick(id) }
+      cluster.exchange()
     }
-    #expect(lab.role(1) == .leader)
-    #expect(lab[1].term == term)
-    #expect(lab.role(3) == .follower)
+    #expect(cluster.role(1) == .leader)
+    #expect(cluster[1].term == term)
+    #expect(cluster.role(3) == .follower)
   }
 
-  @Test func `a refused pre-vote teaches the later term`() {
-    let lab = Lab()
-    lab.inject(voteRequest(from: 3, to: 2, term: 7, last: .zero))
-    lab.drop()
-    lab.tick(1, 25)
-    lab.deliver(1, to: 2)
-    lab.deliver(2, to: 1)
-    #expect(lab[1].term == 7)
+  @Test func `a rejected pre-vote passes on the higher term`() {
+    let cluster = TestCluster()
+    cluster.inject(voteRequest(from: 3, to: 2, term: 7, last: .zero))
+    cluster.drop()
+    cluster.tick(1, 25)
+    cluster.deliver(1, to: 2)
+    cluster.deliver(2, to: 1)
+    #expect(cluster[1].term == 7)
   }
 
-  @Test func `election timeouts are drawn anew for each attempt`() {
-    let lab = Lab()
+  @Test func `the election timeout is randomised for each attempt`() {
+    let cluster = TestCluster()
     var gaps: [Int] = []
     var since = 0
     for _ in 0..<600 {
-      lab.tick(1)
+      cluster.tick(1)
       since += 1
-      if !lab.pool.isEmpty {
+      if !cluster.pool.isEmpty {
         gaps.append(since)
         since = 0
-        lab.drop()
+        cluster.drop()
       }
     }
     #expect(gaps.allSatisfy { (10..<20).contains($0) })
     #expect(Set(gaps).count > 3)
   }
 
-  @Test func `a single voter leads and commits only with its own disk`() {
-    let lab = Lab(1...1)
-    lab.heldDisks = [NodeID(1)]
-    lab.tick(1, 20)
-    #expect(lab.role(1) == .candidate)
-    lab.persist(1)
-    #expect(lab.role(1) == .leader)
-    lab.heldDisks = [NodeID(1)]
-    let before = lab.commit(1)
-    let entry = lab.propose(1)
+  @Test func `a single voter becomes leader and commits only after its own durable writes`() {
+    let cluster = TestCluster(1...1)
+    cluster.heldDisks = [NodeID(1)]
+    cluster.tick(1, 20)
+    #expect(cluster.role(1) == .candidate)
+    cluster.persist(1)
+    #expect(cluster.role(1) == .leader)
+    cluster.heldDisks = [NodeID(1)]
+    let before = cluster.commit(1)
+    let entry = cluster.propose(1)
     #expect(entry != nil)
-    #expect(lab.commit(1) == before)
-    lab.persist(1)
-    #expect(lab.commit(1) == entry?.index.value)
+    #expect(cluster.commit(1) == before)
+    cluster.persist(1)
+    #expect(cluster.commit(1) == entry?.index.value)
   }
 
-  @Test func `a leader that lost its quorum stops leading and falls silent`() {
-    let lab = Lab.led()
-    lab.tick(1, 11)
-    #expect(lab.role(1) == .follower)
-    lab.drop()
-    lab.tick(1, 5)
-    #expect(lab.pool.isEmpty)
+  @Test func `a leader that loses its quorum steps down and stops sending`() {
+    let cluster = TestCluster.withLeader()
+    cluster.tick(1, 11)
+    #expect(cluster.role(1) == .follower)
+    cluster.drop()
+    cluster.tick(1, 5)
+    #expect(cluster.pool.isEmpty)
   }
 
-  @Test func `a leader whose disk hangs stops leading and does not campaign`() {
-    let lab = Lab.led()
-    lab.heldDisks = [NodeID(1)]
-    lab.propose(1)
+  @Test func `a leader whose disk hangs steps down and does not campaign`() {
+    let cluster = TestCluster.withLeader()
+    cluster.heldDisks = [NodeID(1)]
+    cluster.propose(1)
     for _ in 0..<12 {
-      lab.tick(1)
-      lab.exchange()
+      cluster.tick(1)
+      cluster.exchange()
     }
-    #expect(lab.role(1) == .follower)
-    lab.tick(1, 100)
-    #expect(lab.role(1) == .follower)
-    lab.persist(1)
-    lab.tick(1, 25)
-    #expect(lab.role(1) == .preCandidate)
+    #expect(cluster.role(1) == .follower)
+    cluster.tick(1, 100)
+    #expect(cluster.role(1) == .follower)
+    cluster.persist(1)
+    cluster.tick(1, 25)
+    #expect(cluster.role(1) == .preCandidate)
   }
 
-  @Test func `a closed connection to the leader hurries the election, once a term`() {
-    let lab = Lab.led()
-    let term = lab[2].term
-    lab.crash(1)
-    lab.peerLost(2, 3)
-    #expect(lab[2].core?.leader == NodeID(1), "only the leader's connection counts")
-    lab.peerLost(2, 1)
-    lab.peerLost(3, 1)
+  @Test func `losing the connection to the leader starts an early election, once per term`() {
+    let cluster = TestCluster.withLeader()
+    let term = cluster[2].term
+    cluster.crash(1)
+    cluster.peerLost(2, 3)
+    #expect(cluster[2].core?.leader == NodeID(1), "only the leader's connection counts")
+    cluster.peerLost(2, 1)
+    cluster.peerLost(3, 1)
     for _ in 0..<5 {
-      lab.tick(2)
-      lab.tick(3)
-      lab.exchange()
+      cluster.tick(2)
+      cluster.tick(3)
+      cluster.exchange()
     }
-    #expect(lab.role(2) == .leader || lab.role(3) == .leader)
-    #expect(lab[2].term == term + 1)
+    #expect(cluster.role(2) == .leader || cluster.role(3) == .leader)
+    #expect(cluster[2].term == term + 1)
   }
 
-  @Test func `the first leader of all writes the configuration before anything else`() {
-    let lab = Lab()
-    lab.elect(2, [1, 3])
-    lab.exchange()
-    #expect(lab[1].disk.entries.map(\.kind) == [.configuration, .noop])
-    #expect(lab[1].disk.entries.first?.payload == lab.configuration.encoded)
-    lab.elect(1, [2, 3])
-    lab.exchange()
-    #expect(lab[1].disk.entries.map(\.kind) == [.configuration, .noop, .noop])
+  @Test func `the first leader writes the configuration as the first entry`() {
+    let cluster = TestCluster()
+    cluster.elect(2, [1, 3])
+    cluster.exchange()
+    #expect(cluster[1].disk.entries.map(\.kind) == [.configuration, .noop])
+    #expect(cluster[1].disk.entries.first?.payload == cluster.configuration.encoded)
+    cluster.elect(1, [2, 3])
+    cluster.exchange()
+    #expect(cluster[1].disk.entries.map(\.kind) == [.configuration, .noop, .noop])
   }
 }

@@ -9,53 +9,56 @@ func member(_ id: UInt64, _ address: String = "") -> Member {
 }
 
 @Suite struct MembershipTests {
-  private func ready(_ ids: ClosedRange<UInt64> = 1...3, spare: UInt64 = 0) -> Lab {
-    let lab = Lab(ids, spare: spare)
-    lab.elect(ids.lowerBound, Array(ids.dropFirst()))
-    lab.exchange()
-    lab.tick(1, 2)
-    lab.exchange()
-    return lab
+  private func ready(_ ids: ClosedRange<UInt64> = 1...3, spare: UInt64 = 0) -> TestCluster {
+    let cluster = TestCluster(ids, spare: spare)
+    cluster.elect(ids.lowerBound, Array(ids.dropFirst()))
+    cluster.exchange()
+    cluster.tick(1, 2)
+    cluster.exchange()
+    return cluster
   }
 
-  private func refusal(_ lab: Lab, _ change: MembershipChange) -> MembershipError.Reason? {
-    let before = lab[1].core?.lastID
-    let reason = lab.change(1, change)
-    #expect(lab[1].core?.lastID == before || reason == nil, "a refusal changes nothing")
+  private func rejection(_ cluster: TestCluster, _ change: MembershipChange) -> MembershipError
+    .Reason?
+  {
+    let before = cluster[1].core?.lastID
+    let reason = cluster.change(1, change)
+    #expect(cluster[1].core?.lastID == before || reason == nil, "a refusal changes nothing")
     return reason
   }
 
-  @Test func `every mistake is refused with its reason`() {
-    let lab = ready()
-    #expect(lab.change(2, .remove(NodeID(3))) == .notLeader(leader: NodeID(1)))
-    #expect(refusal(lab, .remove(NodeID(9))) == .unknown(NodeID(9)))
-    #expect(refusal(lab, .promote(NodeID(9))) == .unknown(NodeID(9)))
-    #expect(refusal(lab, .promote(NodeID(2))) == .alreadyVoter(NodeID(2)))
-    #expect(refusal(lab, .promote(NodeID(1))) == .alreadyVoter(NodeID(1)))
-    #expect(refusal(lab, .addLearner(member(2), promote: false)) == .alreadyMember(NodeID(2)))
+  @Test func `every invalid membership change is rejected with its reason`() {
+    let cluster = ready()
+    #expect(cluster.change(2, .remove(NodeID(3))) == .notLeader(leader: NodeID(1)))
+    #expect(rejection(cluster, .remove(NodeID(9))) == .unknown(NodeID(9)))
+    #expect(rejection(cluster, .promote(NodeID(9))) == .unknown(NodeID(9)))
+    #expect(rejection(cluster, .promote(NodeID(2))) == .alreadyVoter(NodeID(2)))
+    #expect(rejection(cluster, .promote(NodeID(1))) == .alreadyVoter(NodeID(1)))
+    #expect(rejection(cluster, .addLearner(member(2), promote: false)) == .alreadyMember(NodeID(2)))
     let copied = Member(id: NodeID(4), incarnation: 20)
-    #expect(refusal(lab, .addLearner(copied, promote: true)) == .sameIncarnation(as: NodeID(2)))
+    #expect(
+      rejection(cluster, .addLearner(copied, promote: true)) == .sameIncarnation(as: NodeID(2)))
     let blank = Member(id: NodeID(4), incarnation: 0)
-    #expect(refusal(lab, .addLearner(blank, promote: true)) == .badMember(NodeID(4)))
-    #expect(refusal(lab, .replace(NodeID(9), with: member(4))) == .unknown(NodeID(9)))
-    #expect(refusal(lab, .replace(NodeID(3), with: member(2))) == .alreadyMember(NodeID(2)))
+    #expect(rejection(cluster, .addLearner(blank, promote: true)) == .badMember(NodeID(4)))
+    #expect(rejection(cluster, .replace(NodeID(9), with: member(4))) == .unknown(NodeID(9)))
+    #expect(rejection(cluster, .replace(NodeID(3), with: member(2))) == .alreadyMember(NodeID(2)))
   }
 
   @Test
-  func `a reader joins under an id of its own, never votes, and uses up none of the operator's`() {
-    let lab = ready(1...3, spare: 4)
+  func `a read replica never votes and takes its id from a separate range`() {
+    let cluster = ready(1...3, spare: 4)
     let drawn = NodeID(NodeID.readers.lowerBound + 7)
     let reader = Member(id: drawn, incarnation: 70)
-    #expect(refusal(lab, .addLearner(reader, promote: true)) == .readerCannotVote(drawn))
-    #expect(refusal(lab, .replace(NodeID(3), with: reader)) == .readerCannotVote(drawn))
-    #expect(lab.change(1, .addLearner(reader, promote: false)) == nil)
-    lab.exchange()
-    #expect(refusal(lab, .promote(drawn)) == .readerCannotVote(drawn))
-    let present = lab[1].core?.configuration
+    #expect(rejection(cluster, .addLearner(reader, promote: true)) == .readerCannotVote(drawn))
+    #expect(rejection(cluster, .replace(NodeID(3), with: reader)) == .readerCannotVote(drawn))
+    #expect(cluster.change(1, .addLearner(reader, promote: false)) == nil)
+    cluster.exchange()
+    #expect(rejection(cluster, .promote(drawn)) == .readerCannotVote(drawn))
+    let present = cluster[1].core?.configuration
     #expect(present?.learners == [reader] && present?.highestID == NodeID(3))
-    #expect(lab.change(1, .remove(drawn)) == nil)
-    lab.exchange()
-    #expect(lab.change(1, .addLearner(member(4), promote: false)) == nil)
+    #expect(cluster.change(1, .remove(drawn)) == nil)
+    cluster.exchange()
+    #expect(cluster.change(1, .addLearner(member(4), promote: false)) == nil)
   }
 
   @Test
@@ -115,138 +118,142 @@ func member(_ id: UInt64, _ address: String = "") -> Member {
     #expect(out.snapshotsNeeded.map(\.base) == [id(1002, 7)])
   }
 
-  @Test func `the last voter stays`() {
-    let lab = Lab(1...1)
-    lab.tick(1, 25)
-    #expect(refusal(lab, .remove(NodeID(1))) == .lastVoter(NodeID(1)))
+  @Test func `the last voter cannot be removed`() {
+    let cluster = TestCluster(1...1)
+    cluster.tick(1, 25)
+    #expect(rejection(cluster, .remove(NodeID(1))) == .lastVoter(NodeID(1)))
   }
 
   @Test func `a second change waits for the first`() {
-    let lab = ready(spare: 5)
-    #expect(refusal(lab, .addLearner(member(4), promote: true)) == nil)
-    #expect(refusal(lab, .remove(NodeID(3))) == .changeInFlight)
-    lab.exchange([1, 2, 3])
-    #expect(refusal(lab, .remove(NodeID(3))) == .bringingUp(NodeID(4), replacing: nil))
-    #expect(refusal(lab, .remove(NodeID(4))) == nil, "giving up the learner is allowed")
-    lab.exchange([1, 2, 3])
+    let cluster = ready(spare: 5)
+    #expect(rejection(cluster, .addLearner(member(4), promote: true)) == nil)
+    #expect(rejection(cluster, .remove(NodeID(3))) == .changeInFlight)
+    cluster.exchange([1, 2, 3])
+    #expect(rejection(cluster, .remove(NodeID(3))) == .bringingUp(NodeID(4), replacing: nil))
+    #expect(rejection(cluster, .remove(NodeID(4))) == nil, "giving up the learner is allowed")
+    cluster.exchange([1, 2, 3])
     #expect(
-      refusal(lab, .addLearner(member(4), promote: true))
+      rejection(cluster, .addLearner(member(4), promote: true))
         == .usedBefore(NodeID(4), highest: NodeID(4)))
-    #expect(refusal(lab, .addLearner(member(5), promote: false)) == nil)
+    #expect(rejection(cluster, .addLearner(member(5), promote: false)) == nil)
   }
 
-  @Test func `two members cannot have one address, unless the second replaces the first`() {
-    let lab = ready(spare: 5)
-    #expect(refusal(lab, .addLearner(member(4, "a:1"), promote: false)) == nil)
-    lab.exchange()
-    let reason = refusal(lab, .addLearner(member(5, "a:1"), promote: false))
+  @Test func `two members cannot share an address unless one replaces the other`() {
+    let cluster = ready(spare: 5)
+    #expect(rejection(cluster, .addLearner(member(4, "a:1"), promote: false)) == nil)
+    cluster.exchange()
+    let reason = rejection(cluster, .addLearner(member(5, "a:1"), promote: false))
     #expect(reason == .sameAddress(as: NodeID(4), "a:1"))
   }
 
-  @Test func `a learner that lags or is silent is not promoted`() {
-    let lab = ready(spare: 4)
-    #expect(refusal(lab, .addLearner(member(4), promote: false)) == nil)
-    lab.exchange([1, 2, 3])
-    guard case .lagging(NodeID(4), behind: _)? = refusal(lab, .promote(NodeID(4))) else {
+  @Test func `a lagging or unresponsive learner is not promoted`() {
+    let cluster = ready(spare: 4)
+    #expect(rejection(cluster, .addLearner(member(4), promote: false)) == nil)
+    cluster.exchange([1, 2, 3])
+    guard case .lagging(NodeID(4), behind: _)? = rejection(cluster, .promote(NodeID(4))) else {
       Issue.record("an empty learner was promoted")
       return
     }
     for _ in 0..<8 {
-      lab.tick(1, 2)
-      lab.exchange([1, 2, 3])
+      cluster.tick(1, 2)
+      cluster.exchange([1, 2, 3])
     }
-    #expect(refusal(lab, .promote(NodeID(4))) == .silent(NodeID(4)))
-    lab.tick(1, 2)
-    lab.exchange()
-    #expect(refusal(lab, .promote(NodeID(4))) == nil)
-    lab.exchange()
-    #expect(lab[1].core?.configuration?.voters.map(\.id.value) == [1, 2, 3, 4])
-    #expect(lab[1].core?.configuration?.isJoint == false)
+    #expect(rejection(cluster, .promote(NodeID(4))) == .silent(NodeID(4)))
+    cluster.tick(1, 2)
+    cluster.exchange()
+    #expect(rejection(cluster, .promote(NodeID(4))) == nil)
+    cluster.exchange()
+    #expect(cluster[1].core?.configuration?.voters.map(\.id.value) == [1, 2, 3, 4])
+    #expect(cluster[1].core?.configuration?.isJoint == false)
   }
 
-  @Test func `a change that would leave no majority is refused`() {
-    let lab = ready()
+  @Test func `a change that would lose the quorum is rejected`() {
+    let cluster = ready()
     for _ in 0..<8 {
-      lab.tick(1, 2)
-      lab.exchange([1, 2])
+      cluster.tick(1, 2)
+      cluster.exchange([1, 2])
     }
     #expect(
-      refusal(lab, .remove(NodeID(2)))
+      rejection(cluster, .remove(NodeID(2)))
         == .noQuorum(voters: [NodeID(1), NodeID(3)], answering: [NodeID(1)]))
-    #expect(refusal(lab, .remove(NodeID(3))) == nil)
-    lab.exchange([1, 2])
-    #expect(lab[1].core?.configuration?.voters.map(\.id.value) == [1, 2])
+    #expect(rejection(cluster, .remove(NodeID(3))) == nil)
+    cluster.exchange([1, 2])
+    #expect(cluster[1].core?.configuration?.voters.map(\.id.value) == [1, 2])
   }
 
-  @Test func `a learner is promoted by itself once it has caught up`() {
-    let lab = ready(spare: 4)
-    for _ in 0..<20 { lab.propose(1) }
-    lab.exchange()
-    #expect(refusal(lab, .addLearner(member(4), promote: true)) == nil)
-    lab.run(20)
-    #expect(lab[4].core?.configuration?.voters.map(\.id.value) == [1, 2, 3, 4])
-    #expect(lab[4].core?.configuration?.isJoint == false)
-    #expect(lab.checker.violation == nil)
+  @Test func `a learner is promoted automatically once it has caught up`() {
+    let cluster = ready(spare: 4)
+    for _ in 0..<20 { cluster.propose(1) }
+    cluster.exchange()
+    #expect(rejection(cluster, .addLearner(member(4), promote: true)) == nil)
+    cluster.run(20)
+    #expect(cluster[4].core?.configuration?.voters.map(\.id.value) == [1, 2, 3, 4])
+    #expect(cluster[4].core?.configuration?.isJoint == false)
+    #expect(cluster.checker.violation == nil)
   }
 
   @Test func `a wiped node is replaced in one step`() {
-    let lab = ready(spare: 4)
-    lab.crash(3)
-    lab.run(12)
-    #expect(refusal(lab, .replace(NodeID(3), with: member(4))) == nil)
-    lab.run(30)
-    #expect(lab[2].core?.configuration?.voters.map(\.id.value) == [1, 2, 4])
-    #expect(lab[2].core?.configuration?.isJoint == false)
-    #expect(lab[2].core?.members.contains { $0.member.id == NodeID(3) } == false)
-    #expect(lab.checker.violation == nil)
+    let cluster = ready(spare: 4)
+    cluster.crash(3)
+    cluster.run(12)
+    #expect(rejection(cluster, .replace(NodeID(3), with: member(4))) == nil)
+    cluster.run(30)
+    #expect(cluster[2].core?.configuration?.voters.map(\.id.value) == [1, 2, 4])
+    #expect(cluster[2].core?.configuration?.isJoint == false)
+    #expect(cluster[2].core?.members.contains { $0.member.id == NodeID(3) } == false)
+    #expect(cluster.checker.violation == nil)
   }
 
-  @Test func `a leader that removes itself hands over and falls silent`() {
-    let lab = ready()
-    #expect(refusal(lab, .remove(NodeID(1))) == nil)
-    lab.run(20)
-    #expect(lab.role(2) == .leader || lab.role(3) == .leader)
-    let leader: UInt64 = lab.role(2) == .leader ? 2 : 3
-    #expect(lab[leader].core?.configuration?.voters.map(\.id.value) == [2, 3])
-    #expect(lab[leader].core?.configuration?.isJoint == false)
-    let term = lab[leader].term
-    lab.tick(1, 200)
-    #expect(lab[1].term <= term)
-    lab.exchange()
-    #expect(lab.role(leader) == .leader)
-    #expect(lab[leader].term == term)
+  @Test func `a leader that removes itself transfers leadership and stops sending`() {
+    let cluster = ready()
+    #expect(rejection(cluster, .remove(NodeID(1))) == nil)
+    cluster.run(20)
+    #expect(cluster.role(2) == .leader || cluster.role(3) == .leader)
+    let leader: UInt64 = cluster.role(2) == .leader ? 2 : 3
+    #expect(cluster[leader].core?.configuration?.voters.map(\.id.value) == [2, 3])
+    #expect(cluster[leader].core?.configuration?.isJoint == false)
+    let term = cluster[leader].term
+    cluster.tick(1, 200)
+    #expect(cluster[1].term <= term)
+    cluster.exchange()
+    #expect(cluster.role(leader) == .leader)
+    #expect(cluster[leader].term == term)
   }
 
   /// The leader crashes after `steps` deliveries of a replacement. Its successor either completes
   /// the change or never received it.
-  @Test(arguments: 0..<60) func `a leader that dies at any step leaves no half change`(_ steps: Int)
-  {
-    let lab = ready(spare: 4)
-    for _ in 0..<5 { lab.propose(1) }
-    lab.exchange()
-    #expect(refusal(lab, .replace(NodeID(3), with: member(4))) == nil)
+  @Test(arguments: 0..<60) func `a leader crash at any step leaves no partial membership change`(
+    _ steps: Int
+  ) {
+    let cluster = ready(spare: 4)
+    for _ in 0..<5 { cluster.propose(1) }
+    cluster.exchange()
+    #expect(rejection(cluster, .replace(NodeID(3), with: member(4))) == nil)
     var left = steps
-    while left > 0, lab.role(1) == .leader {
-      if lab.pool.isEmpty { lab.tick(1) } else { lab.inject(lab.pool.removeFirst()) }
+    while left > 0, cluster.role(1) == .leader {
+      if cluster.pool.isEmpty {
+        cluster.tick(1)
+      } else {
+        cluster.inject(cluster.pool.removeFirst())
+      }
       left -= 1
     }
-    lab.crash(1)
-    lab.run(200)
-    lab.start(1)
-    lab.run(120)
-    let configuration = lab[2].core?.configuration
+    cluster.crash(1)
+    cluster.run(200)
+    cluster.start(1)
+    cluster.run(120)
+    let configuration = cluster[2].core?.configuration
     let voters = configuration?.voters.map(\.id.value)
     #expect(configuration?.isJoint == false)
     #expect(configuration?.promotion == nil)
     #expect(voters == [1, 2, 3] || voters == [1, 2, 4])
-    #expect(lab.nodes.contains { $0.role == .leader })
-    #expect(lab.checker.violation == nil)
-    let commits = (1...2).map { lab.commit($0) }
+    #expect(cluster.nodes.contains { $0.role == .leader })
+    #expect(cluster.checker.violation == nil)
+    let commits = (1...2).map { cluster.commit($0) }
     #expect(Set(commits).count == 1)
   }
 
-  @Test func `a configuration survives its bytes, and the first version can still be read`() throws
-  {
+  @Test func `a configuration round-trips, and version 1 can still be decoded`() throws {
     let made = Configuration(
       voters: [member(1), member(2, "b:2")], learners: [member(7, "c:3")],
       promotion: Configuration.Promotion(learner: NodeID(7), replacing: NodeID(1)),
@@ -263,7 +270,7 @@ func member(_ id: UInt64, _ address: String = "") -> Member {
     #expect(try Configuration(decoding: first).voters == [member(1), member(2)])
   }
 
-  @Test func `sets that contradict each other make no configuration`() {
+  @Test func `a configuration with contradictory member sets is rejected`() {
     let two = [member(1), member(2)]
     #expect(Configuration(voters: two, learners: [member(2)]) == nil)
     #expect(Configuration(voters: two, outgoing: [member(3)], learners: [member(3)]) == nil)

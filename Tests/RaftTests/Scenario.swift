@@ -13,12 +13,12 @@ struct ScenarioResult {
   var text: String
   var violation: String?
   /// The number of times the injected bug's branch ran.
-  var plantedRuns: Int
+  var injectedBugRuns: Int
 }
 
 /// Runs one transcript.
 final class Scenario {
-  var lab = Lab(1...1)
+  var cluster = TestCluster(1...1)
   var bug: RaftBug?
   /// Messages held back for late delivery.
   var late: [Message] = []
@@ -44,16 +44,16 @@ final class Scenario {
       lines += scenario.report().map { "  " + $0 }
     }
     return ScenarioResult(
-      text: lines.joined(separator: "\n"), violation: scenario.lab.checker.violation,
-      plantedRuns: scenario.lab.settings.injector.runs)
+      text: lines.joined(separator: "\n"), violation: scenario.cluster.checker.violation,
+      injectedBugRuns: scenario.cluster.settings.injector.runs)
   }
 
   /// Starts a new cluster and forgets the states printed so far.
-  func begin(_ lab: Lab) {
-    self.lab = lab
-    for node in lab.nodes {
+  func begin(_ cluster: TestCluster) {
+    self.cluster = cluster
+    for node in cluster.nodes {
       shown[node.id] = state(node)
-      shownConfiguration[node.id] = words(node.core?.configuration)
+      shownConfiguration[node.id] = describe(node.core?.configuration)
     }
   }
 
@@ -61,9 +61,9 @@ final class Scenario {
 
   private func report() -> [String] {
     var lines = said
-    for node in lab.nodes {
+    for node in cluster.nodes {
       var line = state(node)
-      let configuration = words(node.core?.configuration)
+      let configuration = describe(node.core?.configuration)
       let isNew = node.isUp && configuration != shownConfiguration[node.id]
       if shown[node.id] == line, !isNew { continue }
       shown[node.id] = line
@@ -73,21 +73,21 @@ final class Scenario {
       }
       lines.append(line)
     }
-    let ready = lab.readsReady.keys.sorted()
+    let ready = cluster.readsReady.keys.sorted()
     if ready.count > shownReads {
       shownReads = ready.count
       lines.append(
-        "reads answered: " + list(ready.map { "\($0) at \(lab.readsReady[$0] ?? .zero)" }))
+        "reads answered: " + list(ready.map { "\($0) at \(cluster.readsReady[$0] ?? .zero)" }))
     }
-    if lab.readsFailed.count > shownFailures {
-      lines.append("reads failed: " + list(lab.readsFailed[shownFailures...].map { "\($0)" }))
-      shownFailures = lab.readsFailed.count
+    if cluster.readsFailed.count > shownFailures {
+      lines.append("reads failed: " + list(cluster.readsFailed[shownFailures...].map { "\($0)" }))
+      shownFailures = cluster.readsFailed.count
     }
-    for need in lab.snapshotsNeeded[shownNeeds...] {
+    for need in cluster.snapshotsNeeded[shownNeeds...] {
       lines.append("node \(need.to) needs a snapshot that covers \(need.base)")
     }
-    shownNeeds = lab.snapshotsNeeded.count
-    if let violation = lab.checker.violation, violation != shownViolation {
+    shownNeeds = cluster.snapshotsNeeded.count
+    if let violation = cluster.checker.violation, violation != shownViolation {
       shownViolation = violation
       lines.append("VIOLATION \(violation)")
     }
@@ -97,7 +97,7 @@ final class Scenario {
   private func list(_ words: [String]) -> String { words.joined(separator: ", ") }
 
   /// Formats a node's state as one line.
-  func state(_ node: LabNode) -> String {
+  func state(_ node: TestNode) -> String {
     guard node.isUp, let role = node.role else { return "\(node.id): down" }
     var line = "\(node.id): \(role) term \(node.term) commit \(node.core?.commit ?? .zero)"
     line += " log " + Self.terms(node.shadow.map(\.term.value))
@@ -124,7 +124,7 @@ final class Scenario {
   }
 
   /// Formats a configuration.
-  func words(_ configuration: Configuration?) -> String {
+  func describe(_ configuration: Configuration?) -> String {
     guard let configuration else { return "no configuration" }
     func ids(_ members: [Member]) -> String { list(members.map { "\($0.id)" }) }
     var words = "voters \(ids(configuration.voters))"

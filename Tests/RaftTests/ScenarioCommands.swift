@@ -1,6 +1,6 @@
 // ScenarioCommands: the commands available in transcripts.
 //
-// Not here: recording the results (Scenario) and the cluster itself (Lab).
+// Not here: recording the results (Scenario) and the cluster itself (TestCluster).
 
 import Raft
 
@@ -9,56 +9,56 @@ extension Scenario {
     let ids = words.dropFirst().compactMap(UInt64.init)
     let first = ids.first ?? 0
     switch words[0] {
-    case "nodes": found(Array(words.dropFirst()))
-    case "elect": lab.elect(first, Array(ids.dropFirst()))
-    case "settle": if ids.isEmpty { lab.exchange() } else { lab.exchange(ids) }
+    case "nodes": bootstrap(Array(words.dropFirst()))
+    case "elect": cluster.elect(first, Array(ids.dropFirst()))
+    case "settle": if ids.isEmpty { cluster.exchange() } else { cluster.exchange(ids) }
     case "run": run(ids)
-    case "tick": lab.tick(first, ids.count > 1 ? Int(ids[1]) : 1)
+    case "tick": cluster.tick(first, ids.count > 1 ? Int(ids[1]) : 1)
     case "propose": propose(first, ids.count > 1 ? Int(ids[1]) : 1)
     case "fill": fill(ids)
     case "without": run(ids, losing: words[1])
-    case "read": lab.read(first, ids[1])
-    case "apply": for id in ids { lab.applyAll(id) }
-    case "lost": lab.peerLost(first, ids[1])
+    case "read": cluster.read(first, ids[1])
+    case "apply": for id in ids { cluster.applyAll(id) }
+    case "lost": cluster.peerLost(first, ids[1])
     case "stepdown": stepDown(first)
     case "transfer": transfer(first, to: ids.count > 1 ? ids[1] : nil)
     case "priority": priority(ids)
     case "member": change(first, Array(words.dropFirst(2)))
     case "members": members(first)
-    case "show": for id in ids { said.append(state(lab[id])) }
-    case "pool": said += lab.pool.map(Self.words)
+    case "show": for id in ids { said.append(state(cluster[id])) }
+    case "pool": said += cluster.pool.map(Self.describe)
     default: performOnDiskOrNetwork(words, ids, first)
     }
   }
 
   private func performOnDiskOrNetwork(_ words: [String], _ ids: [UInt64], _ first: UInt64) {
     switch words[0] {
-    case "crash": for id in ids { lab.crash(id) }
-    case "start": for id in ids { lab.start(id) }
-    case "hold": for id in ids { lab.heldDisks.insert(NodeID(id)) }
+    case "crash": for id in ids { cluster.crash(id) }
+    case "start": for id in ids { cluster.start(id) }
+    case "hold": for id in ids { cluster.heldDisks.insert(NodeID(id)) }
     case "persist": persist(first, words.count > 2 ? Int(ids[1]) : nil)
     case "release":
       for id in ids {
-        lab.heldDisks.remove(NodeID(id))
-        lab.persist(id)
+        cluster.heldDisks.remove(NodeID(id))
+        cluster.persist(id)
       }
-    case "lose": lab[first].disk.lose(after: LogIndex(ids[1]))
+    case "lose": cluster[first].disk.lose(after: LogIndex(ids[1]))
     case "damage":
       let isEndKnown = !words.contains("unknown")
       if words.contains("removal") {
-        lab[first].damageRemoval(isEndKnown: isEndKnown)
+        cluster[first].corruptTruncation(isEndKnown: isEndKnown)
       } else {
-        lab[first].damage(after: LogIndex(ids[1]), isEndKnown: isEndKnown)
+        cluster[first].corrupt(after: LogIndex(ids[1]), isEndKnown: isEndKnown)
       }
-    case "unreadable": lab[first].loseHardState()
-    case "store": lab[first].stored = LogIndex(lab.commit(first))
-    case "cut": lab.cut(first, ids[1])
-    case "fetch": lab.answerFetches(first)
-    case "install": lab.install(first, from: ids[1])
+    case "unreadable": cluster[first].loseHardState()
+    case "store": cluster[first].stored = LogIndex(cluster.commit(first))
+    case "cut": cluster.compact(first, ids[1])
+    case "fetch": cluster.serveFetches(first)
+    case "install": cluster.install(first, from: ids[1])
     case "deliver": deliver(first, ids[1], words.count > 3 ? words[3] : nil)
     case "drop": drop(words)
-    case "late": setAside(words)
-    case "arrive": arrive()
+    case "late": holdBack(words)
+    case "arrive": deliverHeldBack()
     case "inject": inject(words)
     default: said.append("UNKNOWN COMMAND")
     }
@@ -67,7 +67,7 @@ extension Scenario {
   // MARK: The cluster
 
   /// `nodes 1 2 3 learners 4 spare 5 window=2000 perappend=1 inflight=4 floor=20 stable=40`
-  private func found(_ words: [String]) {
+  private func bootstrap(_ words: [String]) {
     var sets: [String: [UInt64]] = [:]
     var numbers: [String: Int] = [:]
     var present = "voters"
@@ -85,25 +85,25 @@ extension Scenario {
       inflightAppendsMax: numbers["inflight"] ?? 64, windowBytesMax: numbers["window"] ?? 64 << 20,
       logRetentionTicks: numbers["floor"] ?? 60_000, stableTicks: numbers["stable"])
     begin(
-      Lab(
+      TestCluster(
         voters: sets["voters"] ?? [], learners: sets["learners"] ?? [], spares: sets["spare"] ?? [],
         settings: settings, bug: bug))
   }
 
   /// Advances time. If nodes are listed, only they exchange messages. Drops messages of `kind`.
   private func run(_ ids: [UInt64], losing kind: String? = nil) {
-    let among = ids.count > 1 ? Array(ids.dropFirst()) : lab.nodes.map(\.id.value)
+    let among = ids.count > 1 ? Array(ids.dropFirst()) : cluster.nodes.map(\.id.value)
     for _ in 0..<ids[0] {
-      for id in among where lab[id].isUp { lab.tick(id) }
-      lab.losing = kind.map { kind in { Self.kind($0) == kind } }
-      lab.exchange(among)
-      lab.losing = nil
+      for id in among where cluster[id].isUp { cluster.tick(id) }
+      cluster.losing = kind.map { kind in { Self.kind($0) == kind } }
+      cluster.exchange(among)
+      cluster.losing = nil
     }
   }
 
   private func propose(_ id: UInt64, _ count: Int) {
     var accepted = 0
-    for _ in 0..<count where lab.propose(id, Array(repeating: 1, count: 50)) != nil {
+    for _ in 0..<count where cluster.propose(id, Array(repeating: 1, count: 50)) != nil {
       accepted += 1
     }
     if accepted < count { said.append("\(accepted) of \(count) proposals taken") }
@@ -115,26 +115,27 @@ extension Scenario {
     for _ in 0..<ids[0] {
       propose(among[0], 1)
       run([2] + among)
-      for id in among { lab.applyAll(id) }
+      for id in among { cluster.applyAll(id) }
     }
-    lab.pool.removeAll { !among.contains($0.to.value) }
+    cluster.pool.removeAll { !among.contains($0.to.value) }
   }
 
   private func stepDown(_ id: UInt64) {
-    lab[id].core?.stepDown(&lab[id].output)
-    lab.settle(lab[id])
+    cluster[id].core?.stepDown(&cluster[id].output)
+    cluster.settle(cluster[id])
   }
 
   private func transfer(_ id: UInt64, to target: UInt64?) {
-    guard let target else { return lab.transfer(id) }
-    let begun = lab[id].core?.transferLeadership(to: NodeID(target), &lab[id].output) ?? false
-    lab.settle(lab[id])
+    guard let target else { return cluster.transfer(id) }
+    let begun =
+      cluster[id].core?.transferLeadership(to: NodeID(target), &cluster[id].output) ?? false
+    cluster.settle(cluster[id])
     if !begun { said.append("no transfer to \(target)") }
   }
 
   /// `priority 2 150`: every node learns that node 2 has priority 150.
   private func priority(_ ids: [UInt64]) {
-    for node in lab.nodes { node.core?.learnPriority(of: NodeID(ids[0]), UInt8(ids[1])) }
+    for node in cluster.nodes { node.core?.learnPriority(of: NodeID(ids[0]), UInt8(ids[1])) }
   }
 
   /// `member 1 add 4`, `add 4 promote`, `promote 4`, `remove 3`, `replace 3 4`. A trailing
@@ -152,13 +153,13 @@ extension Scenario {
     case "remove": change = .remove(NodeID(ids[0]))
     default: change = .replace(NodeID(ids[0]), with: newcomer)
     }
-    if let reason = lab.change(id, change) {
+    if let reason = cluster.change(id, change) {
       said.append("refused: \(MembershipError(reason))")
     }
   }
 
   private func members(_ id: UInt64) {
-    for status in lab[id].core?.members ?? [] {
+    for status in cluster[id].core?.members ?? [] {
       var line = "member \(status.member.id): \(status.standing)"
       if let match = status.match { line += " match \(match)" }
       if let replication = status.replication { line += " \(replication)" }
@@ -170,43 +171,43 @@ extension Scenario {
   // MARK: Disks and the network
 
   private func persist(_ id: UInt64, _ count: Int?) {
-    guard let count else { return lab.persist(id) }
-    let node = lab[id]
+    guard let count else { return cluster.persist(id) }
+    let node = cluster[id]
     for _ in 0..<count {
       guard let write = node.disk.finishNext() else { return }
-      lab.checker.observeDurable(write, of: node)
-      lab.pool += write.afterDurable
+      cluster.checker.observeDurable(write, of: node)
+      cluster.pool += write.afterDurable
       node.core?.logPersisted(write.sequence, &node.output)
-      lab.settle(node)
+      cluster.settle(node)
     }
   }
 
   private func deliver(_ from: UInt64, _ to: UInt64, _ kind: String?) {
-    guard let kind else { return lab.deliver(from, to: to) }
+    guard let kind else { return cluster.deliver(from, to: to) }
     let matching = { (m: Message) in
       m.from.value == from && m.to.value == to && Self.kind(m) == kind
     }
-    let due = lab.pool.filter(matching)
-    lab.pool.removeAll(where: matching)
-    for message in due { lab.inject(message) }
+    let due = cluster.pool.filter(matching)
+    cluster.pool.removeAll(where: matching)
+    for message in due { cluster.inject(message) }
   }
 
   /// `drop`, `drop append`, `drop 1 2` (from 1 to 2), `drop to 3`, `drop from 3`
-  private func drop(_ words: [String]) { lab.pool.removeAll { Self.fits($0, words) } }
+  private func drop(_ words: [String]) { cluster.pool.removeAll { Self.matches($0, words) } }
 
-  /// Holds back messages, in pool order, until `arrive` delivers them.
-  private func setAside(_ words: [String]) {
-    late += lab.pool.filter { Self.fits($0, words) }
-    lab.pool.removeAll { Self.fits($0, words) }
+  /// Holds back messages, in pool order, until `deliverHeldBack` delivers them.
+  private func holdBack(_ words: [String]) {
+    late += cluster.pool.filter { Self.matches($0, words) }
+    cluster.pool.removeAll { Self.matches($0, words) }
   }
 
-  private func arrive() {
+  private func deliverHeldBack() {
     let due = late
     late.removeAll()
-    for message in due where lab[message.to.value].isUp { lab.inject(message) }
+    for message in due where cluster[message.to.value].isUp { cluster.inject(message) }
   }
 
-  private static func fits(_ message: Message, _ words: [String]) -> Bool {
+  private static func matches(_ message: Message, _ words: [String]) -> Bool {
     let ids = words.compactMap(UInt64.init)
     if words.count == 1 { return true }
     if words[1] == "to" { return message.to.value == ids[0] }
@@ -247,13 +248,13 @@ extension Scenario {
         Message.Heartbeat(commit: entryID(value(after: "commit")), compactable: .zero, round: 0))
     default: body = .timeoutNow
     }
-    lab.inject(
+    cluster.inject(
       Message(
         from: NodeID(UInt64(words[2]) ?? 0), to: NodeID(UInt64(words[3]) ?? 0),
         term: Term(UInt64(value(after: "term") ?? "0") ?? 0), body: body))
   }
 
-  // MARK: Messages in words
+  // MARK: Formatting messages
 
   static func kind(_ message: Message) -> String {
     switch message.body {
@@ -273,7 +274,7 @@ extension Scenario {
     }
   }
 
-  static func words(_ message: Message) -> String {
+  static func describe(_ message: Message) -> String {
     var line = "\(message.from) to \(message.to): term \(message.term) \(kind(message))"
     switch message.body {
     case .preVoteRequest(let last), .voteRequest(let last, _): line += " last \(last)"

@@ -20,7 +20,7 @@ import Testing
     try String(contentsOf: folder.appendingPathComponent(name), encoding: .utf8)
   }
 
-  @Test(arguments: names) func `a transcript plays as it is written`(_ name: String) throws {
+  @Test(arguments: names) func `a scenario reproduces its transcript`(_ name: String) throws {
     let text = try Self.text(name)
     let result = Scenario.play(text)
     if ProcessInfo.processInfo.environment["SCENARIO_REWRITE"] == "1" {
@@ -33,7 +33,7 @@ import Testing
     #expect(!result.text.contains("UNKNOWN COMMAND"))
   }
 
-  @Test func `there is a transcript for each of the known bugs of others`() {
+  @Test func `each catalogued bug of other Raft implementations has a transcript`() {
     let rows = [("a", 13), ("b", 11), ("c", 10), ("d", 10), ("e", 10), ("f", 9), ("g", 3)]
     for (letter, count) in rows {
       for number in 1...count {
@@ -44,15 +44,15 @@ import Testing
   }
 
   @Test(arguments: RaftBug.allCases)
-  func `a planted bug changes what a transcript tells`(_ bug: RaftBug) throws {
+  func `every injected bug changes a transcript`(_ bug: RaftBug) throws {
     var runs = 0
     for name in Self.names {
       let text = try Self.text(name)
       let result = Scenario.play(text, bug: bug)
-      runs += result.plantedRuns
-      guard result.plantedRuns > 0, result.text != text else { continue }
+      runs += result.injectedBugRuns
+      guard result.injectedBugRuns > 0, result.text != text else { continue }
       return print(
-        "raft:\(bug) caught by the transcript \(name), branch ran \(result.plantedRuns) times")
+        "raft:\(bug) caught by the transcript \(name), branch ran \(result.injectedBugRuns) times")
     }
     Issue.record("no transcript notices \(bug); its branch ran \(runs) times")
   }

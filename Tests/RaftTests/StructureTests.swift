@@ -20,7 +20,7 @@ private func configuration(_ voters: [UInt64], _ outgoing: [UInt64] = []) -> Con
 }
 
 @Suite struct StructureTests {
-  @Test func `the window finds terms and entries inside and nothing outside`() {
+  @Test func `the window returns terms and entries only within its bounds`() {
     var window = LogWindow(
       base: EntryID(term: Term(2), index: LogIndex(10)),
       entries: [entry(2, 11), entry(4, 12), entry(4, 13)])
@@ -33,7 +33,7 @@ private func configuration(_ voters: [UInt64], _ outgoing: [UInt64] = []) -> Con
     #expect(window.bytes == LogWindow.weight(entry(2, 11)))
   }
 
-  @Test func `the window drops at the front by weight and never beyond the limit`() {
+  @Test func `the window evicts its oldest entries by size, never past the given limit`() {
     var window = LogWindow(base: .zero, entries: (1...5000).map { entry(1, $0) })
     window.trim(to: 100 * LogWindow.weight(entry(1, 1)), upTo: LogIndex(3000))
     #expect(window.base.index == LogIndex(3000))
@@ -46,7 +46,7 @@ private func configuration(_ voters: [UInt64], _ outgoing: [UInt64] = []) -> Con
     #expect(window.last.index == LogIndex(5001))
   }
 
-  @Test func `the last entry up to an index and a term is found by halving`() {
+  @Test func `binary search finds the last entry up to an index and term`() {
     let terms: [UInt64] = [1, 1, 2, 2, 2, 5, 5, 9]
     let window = LogWindow(
       base: .zero, entries: terms.enumerated().map { entry($1, UInt64($0) + 1) })
@@ -61,7 +61,7 @@ private func configuration(_ voters: [UInt64], _ outgoing: [UInt64] = []) -> Con
     }
   }
 
-  @Test func `a copy of entries stays within its limits but has one at least`() {
+  @Test func `a copy of entries respects its limits but contains at least one entry`() {
     let window = LogWindow(base: .zero, entries: (1...20).map { entry(1, $0, bytes: 50) })
     func count(_ countMax: Int, _ bytesMax: Int) -> Int {
       window.entries(
@@ -74,7 +74,7 @@ private func configuration(_ voters: [UInt64], _ outgoing: [UInt64] = []) -> Con
     #expect(count(100, 1) == 1)
   }
 
-  @Test func `the in-flight ring frees what is acknowledged and wraps around`() {
+  @Test func `the in-flight ring frees acknowledged messages and wraps around`() {
     var inflights = Inflights(capacity: 3)
     for round in UInt64(0)..<10 {
       let start = round * 3
@@ -87,7 +87,7 @@ private func configuration(_ voters: [UInt64], _ outgoing: [UInt64] = []) -> Con
     }
   }
 
-  @Test func `the value that a quorum reached equals the naive count`() {
+  @Test func `the quorum value matches a naive count`() {
     var random = SeededRandom(42)
     for _ in 0..<2000 {
       let voters = (1...(1 + random.next() % 7)).map { $0 }
@@ -104,7 +104,7 @@ private func configuration(_ voters: [UInt64], _ outgoing: [UInt64] = []) -> Con
     }
   }
 
-  @Test func `a joint election needs a majority of both halves`() {
+  @Test func `a joint election needs a majority of both configurations`() {
     let joint = configuration([1, 2, 3], [3, 4, 5])
     var votes = Votes()
     for id in UInt64(1)...3 { votes.record(NodeID(id), granted: true) }
@@ -116,14 +116,14 @@ private func configuration(_ voters: [UInt64], _ outgoing: [UInt64] = []) -> Con
     #expect(Quorum.result(joint, lost) == .lost)
   }
 
-  @Test func `only the first answer of a voter counts`() {
+  @Test func `only a voter's first response counts`() {
     var votes = Votes()
     votes.record(NodeID(2), granted: false)
     votes.record(NodeID(2), granted: true)
     #expect(votes.of(NodeID(2)) == false)
   }
 
-  @Test func `what was truncated under a configuration brings back the one before`() {
+  @Test func `truncating a configuration entry restores the previous configuration`() {
     let first = configuration([1, 2, 3])
     let second = configuration([1, 2, 4])
     var stack = ConfigurationStack(nil, at: .zero)

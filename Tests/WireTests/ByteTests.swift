@@ -4,7 +4,7 @@ import Testing
 import Wire
 
 @Suite struct ByteTests {
-  @Test func `every kind of value survives writing and reading`() throws {
+  @Test func `every value type round-trips`() throws {
     var writer = ByteWriter()
     writer.u8(0xAB)
     writer.bool(true)
@@ -30,7 +30,7 @@ import Wire
     try reader.finish()
   }
 
-  @Test func `numbers are big-endian, so that keys sort as their values`() {
+  @Test func `integers are big-endian, so that keys sort by value`() {
     var previous: [UInt8] = []
     for value: UInt64 in [0, 1, 255, 256, 65_535, 1 << 32, UInt64.max] {
       var writer = ByteWriter()
@@ -40,7 +40,7 @@ import Wire
     }
   }
 
-  @Test func `a read past the end throws and moves nothing`() {
+  @Test func `a read past the end throws and does not advance the cursor`() {
     var reader = ByteReader([1, 2, 3])
     #expect(throws: WireError.truncated(needed: 4, left: 3)) { try reader.u32() }
     #expect(throws: WireError.truncated(needed: 8, left: 3)) { try reader.u64() }
@@ -49,13 +49,13 @@ import Wire
     #expect(reader.left == 3)
   }
 
-  @Test func `a reader of a part does not see beyond it`() throws {
+  @Test func `a reader restricted to a range cannot read beyond it`() throws {
     var reader = ByteReader([1, 2, 3, 4], in: 1..<3)
     #expect(try reader.u16() == 0x0203)
     #expect(throws: WireError.truncated(needed: 1, left: 0)) { try reader.u8() }
   }
 
-  @Test func `a length above the limit is refused before its bytes are looked at`() {
+  @Test func `a length above the limit is rejected before the bytes are read`() {
     var reader = ByteReader([0xFF, 0xFF, 0xFF, 0xFF])
     #expect(throws: WireError.tooLong(length: 0xFFFF_FFFF, limit: 100)) {
       try reader.blob32(limit: 100)
@@ -64,7 +64,7 @@ import Wire
     #expect(throws: WireError.truncated(needed: 5, left: 1)) { try short.blob16() }
   }
 
-  @Test func `values that their type does not have are refused`() {
+  @Test func `invalid Booleans and invalid UTF-8 are rejected`() {
     var flag = ByteReader([2])
     #expect(throws: WireError.invalid("bool")) { try flag.bool() }
     var text = ByteReader([0, 2, 0xC3, 0x28])
@@ -72,7 +72,7 @@ import Wire
     #expect(throws: WireError.trailingBytes(count: 1)) { try ByteReader([1]).finish() }
   }
 
-  @Test func `the key after a prefix is above all keys with it and below all others`() {
+  @Test func `the upper bound of a prefix sorts directly after all keys with that prefix`() {
     #expect(RowKey.after([1, 2]) == [1, 3])
     #expect(RowKey.after([1, 0xFF]) == [2])
     let prefixes: [[UInt8]] = [[7], [7, 0xFF], [7, 0xFF, 0xFF], [0], [0x10, 0, 0]]
@@ -85,7 +85,7 @@ import Wire
     #expect([0xFF].lexicographicallyPrecedes(last))
   }
 
-  @Test func `a patched length stands where it was reserved`() throws {
+  @Test func `a patched length is written at its reserved offset`() throws {
     var writer = ByteWriter()
     writer.u8(9)
     let place = writer.count
@@ -97,7 +97,7 @@ import Wire
     #expect(try reader.blob32(limit: 3) == [1, 2, 3])
   }
 
-  @Test func `a checksum at the end covers all before it`() throws {
+  @Test func `a trailing checksum covers all preceding bytes`() throws {
     var writer = ByteWriter()
     writer.u16(7)
     writer.u32(CRC32C.of(writer.bytes))

@@ -5,7 +5,7 @@ import Testing
 @testable import Wire
 
 @Suite struct ChecksumTests {
-  @Test func `CRC32C gives the published values`() {
+  @Test func `CRC32C matches the published test vectors`() {
     #expect(CRC32C.of(Array("123456789".utf8)) == 0xE306_9283)
     #expect(CRC32C.of([UInt8](repeating: 0, count: 32)) == 0x8A91_36AA)
     #expect(CRC32C.of([UInt8](repeating: 0xFF, count: 32)) == 0x62A8_AB43)
@@ -14,7 +14,7 @@ import Testing
     #expect(CRC32C.of([UInt8]()) == 0)
   }
 
-  @Test func `the instruction and the tables agree, at every length and alignment`() {
+  @Test func `hardware and table-driven CRC32C agree at every length and alignment`() {
     let bytes = (0..<600).map { UInt8(truncatingIfNeeded: $0 &* 31 ^ ($0 >> 3)) }
     bytes.withUnsafeBytes { all in
       for start in 0..<9 {
@@ -27,7 +27,7 @@ import Testing
     }
   }
 
-  @Test func `a checksum can be continued at any byte`() {
+  @Test func `a checksum can be computed incrementally from any offset`() {
     let bytes = (0..<100).map { UInt8(truncatingIfNeeded: $0 * 7) }
     let whole = CRC32C.of(bytes)
     for cut in 0...bytes.count {
@@ -62,13 +62,13 @@ import Testing
         &+ RowHash.of(key: rows[3].key, value: rows[3].value) == forward)
   }
 
-  @Test func `the border between key and value counts`() {
+  @Test func `the row hash depends on the boundary between key and value`() {
     #expect(RowHash.of(key: [1, 2], value: [3]) != RowHash.of(key: [1], value: [2, 3]))
     #expect(RowHash.of(key: [], value: []) != RowHash.of(key: [0], value: []))
     #expect(RowHash.of(key: [0], value: []) != RowHash.of(key: [0, 0], value: []))
   }
 
-  @Test func `every bit of a row counts`() {
+  @Test func `every bit of a row affects its hash`() {
     let key = (0..<11).map { UInt8($0) }
     let value = (0..<23).map { UInt8($0 * 3) }
     let hash = RowHash.of(key: key, value: value)

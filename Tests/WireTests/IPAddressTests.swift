@@ -12,7 +12,7 @@ import Wire
       ("fe80::1%eth0", "fe80::1"), ("1:2:3:4:5:6:7:8", "1:2:3:4:5:6:7:8"),
       ("64:ff9b::1.2.3.4", "64:ff9b::102:304"), ("1:0:3:4:5:6:7:8", "1:0:3:4:5:6:7:8"),
     ])
-  func `each address has one form`(_ text: String, _ form: String) {
+  func `an address is printed in canonical form`(_ text: String, _ form: String) {
     #expect(IPAddress(text)?.description == form)
     #expect(IPAddress(form) == IPAddress(text))
   }
@@ -23,12 +23,12 @@ import Wire
       "1:2:3", "1:2:3:4:5:6:7:8:9", "1::2::3", "1:2:3:4::5:6:7:8", ":1:2:3:4:5:6:7", "x::",
       "12345::", "1.2.3.4::", "::1.2.3.4:5", String(repeating: ":", count: 200),
     ])
-  func `what is no address is none`(_ text: String) {
+  func `an invalid address is rejected`(_ text: String) {
     #expect(IPAddress(text) == nil)
     #expect(AddressRange(text) == nil)
   }
 
-  @Test func `a range holds what begins like it`() throws {
+  @Test func `a CIDR range contains the addresses with its prefix`() throws {
     for (range, form, inside, outside) in [
       ("10.1.2.3/8", "10.0.0.0/8", "10.255.0.1", "11.0.0.0"),
       ("1.2.3.4", "1.2.3.4/32", "1.2.3.4", "1.2.3.5"),
@@ -48,7 +48,7 @@ import Wire
     }
   }
 
-  @Test func `Base64 comes back, and has one text for each value`() {
+  @Test func `Base64 round-trips and rejects non-canonical text`() {
     for (text, code) in [
       ("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foobar", "Zm9vYmFy"),
     ] {

@@ -24,7 +24,7 @@ import Testing
     return count
   }
 
-  @Test func `a number takes the bytes that it needs, and comes back`() throws {
+  @Test func `a number round-trips in the minimum number of bytes`() throws {
     for value in Self.edges {
       try withUnsafeTemporaryAllocation(byteCount: 8, alignment: 8) { memory in
         let start = try #require(memory.baseAddress)
@@ -41,7 +41,7 @@ import Testing
     }
   }
 
-  @Test func `a row is hashed with keys that grow by steps`() {
+  @Test func `the row hash uses keys that increase by a fixed step`() {
     // The keys for the first pairs come from a lookup table, which must match the computed keys.
     let row = (0..<560).map { UInt8(truncatingIfNeeded: $0 &* 37 &+ 11) }
     for count in stride(from: 16, through: 560, by: 16) {

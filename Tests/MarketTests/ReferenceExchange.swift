@@ -1,4 +1,4 @@
-// NaiveVenue: a slow, simple reference exchange that emits events in the engine's order and records
+// ReferenceExchange: a slow, simple exchange that emits events in the engine's order and records
 // the expected results.
 // Not here: balances, filters and rejections.
 
@@ -6,7 +6,7 @@ import Schema
 import Wire
 
 /// Trades two symbols at random and records the history in plain arrays.
-struct NaiveVenue {
+struct ReferenceExchange {
   struct Book {
     var open: [OrderView] = []
     var levels: [Int64: Int64] = [:]  // +price asks, -price bids

@@ -1,5 +1,5 @@
-// Support: shared helpers for the Market tests: random numbers, row listings and definitions.
-// Not here: events (NaiveVenue).
+// Fixtures: shared helpers for the Market tests: random numbers, row listings and definitions.
+// Not here: events (ReferenceExchange).
 
 import Market
 import Schema

@@ -1,4 +1,4 @@
-// MoneyRowTests: looking up the real engine's withdrawals by account, time and open status.
+// FundingRowTests: looking up the real engine's withdrawals by account, time and open status.
 
 import Schema
 import Testing
@@ -6,9 +6,9 @@ import Wire
 
 @testable import Market
 
-@Suite struct MoneyRowTests {
+@Suite struct FundingRowTests {
   /// Requests withdrawals for the first trader, in entries one second apart.
-  private func ask(_ venue: inout Venue, _ entries: [[String]]) {
+  private func requestWithdrawals(_ venue: inout Venue, _ entries: [[String]]) {
     for ids in entries {
       venue.stamp += 1_000_000
       let replies = venue.run(
@@ -34,9 +34,10 @@ import Wire
     }
   }
 
-  @Test func `pages go on where the last one ended, and miss nothing of one moment`() throws {
+  @Test func `each page resumes after the last and skips no entry with the same timestamp`() throws
+  {
     var venue = try Venue()
-    ask(&venue, [["a"], ["b", "c", "d"], ["e"]])
+    requestWithdrawals(&venue, [["a"], ["b", "c", "d"], ["e"]])
     let (model, account) = (venue.publisher.model, venue.traders[0].account)
     var (found, before): ([String], Int64?) = ([], nil)
     while true {
@@ -49,9 +50,9 @@ import Wire
     #expect(try model.withdrawals(venue.traders[1].account, limit: 10).isEmpty)
   }
 
-  @Test func `what is open is found by its state, the oldest first`() throws {
+  @Test func `open withdrawals are listed by state, oldest first`() throws {
     var venue = try Venue()
-    ask(&venue, [["z"], ["y"], ["x"], ["w"]])
+    requestWithdrawals(&venue, [["z"], ["y"], ["x"], ["w"]])
     move(&venue, "y", .approved)
     move(&venue, "x", .rejected)
     move(&venue, "w", .approved, .sent, .confirmed)
@@ -66,9 +67,9 @@ import Wire
     #expect(try model.withdrawals(account, limit: 10).map(\.id) == ["w", "x", "y", "z"])
   }
 
-  @Test func `withdrawals from before there were customers are listed once there are`() throws {
+  @Test func `withdrawals that predate customer logins are listed after the upgrade`() throws {
     var venue = try Venue()
-    ask(&venue, [["old"], ["done"]])
+    requestWithdrawals(&venue, [["old"], ["done"]])
     move(&venue, "done", .rejected)
     // Older versions did not write these rows.
     var none = RowBatch()

@@ -1,16 +1,16 @@
-// Lab: a Raft cluster in which the test controls message delivery and disk completion.
+// TestCluster: a Raft cluster in which the test controls message delivery and disk completion.
 //
 // `tick` advances time. Messages wait in `pool` until delivered or dropped. Disk writes complete
-// immediately unless held. LabChecker verifies the safety properties throughout.
+// immediately unless held. InvariantChecker verifies the safety properties throughout.
 
 import Raft
 import Wire
 
 /// A cluster that the test drives step by step.
-final class Lab {
+final class TestCluster {
   let configuration: Configuration
-  let nodes: [LabNode]
-  var checker: LabChecker
+  let nodes: [TestNode]
+  var checker: InvariantChecker
   /// Messages sent but not yet delivered, oldest first.
   var pool: [Message] = []
   var readsReady: [UInt64: LogIndex] = [:]
@@ -45,20 +45,20 @@ final class Lab {
     var settings = settings
     settings.injector = BugInjector(bug)
     self.settings = settings
-    checker = LabChecker(configuration)
-    nodes = (voters + learners + spares).sorted().map { LabNode(NodeID($0)) }
+    checker = InvariantChecker(configuration)
+    nodes = (voters + learners + spares).sorted().map { TestNode(NodeID($0)) }
     for node in nodes { start(node.id.value) }
   }
 
   /// Returns a three-node cluster in which all nodes know node 1 as the leader.
-  static func led() -> Lab {
-    let lab = Lab()
-    lab.elect(1, [2, 3])
-    lab.exchange()
-    return lab
+  static func withLeader() -> TestCluster {
+    let cluster = TestCluster()
+    cluster.elect(1, [2, 3])
+    cluster.exchange()
+    return cluster
   }
 
-  subscript(_ id: UInt64) -> LabNode {
+  subscript(_ id: UInt64) -> TestNode {
     guard let node = nodes.first(where: { $0.id.value == id }) else {
       preconditionFailure("no node \(id) in the lab")
     }
@@ -88,20 +88,20 @@ final class Lab {
     let node = self[id]
     while let write = node.disk.finishNext() {
       checker.observeDurable(write, of: node)
-      for message in write.afterDurable { leave(message, node) }
+      for message in write.afterDurable { send(message, node) }
       node.core?.logPersisted(write.sequence, &node.output)
       settle(node)
     }
   }
 
-  func settle(_ node: LabNode) {
+  func settle(_ node: TestNode) {
     let out = node.output
     node.output.removeAll()
     for write in out.writes {
       checker.observe(write, of: node)
       node.disk.enqueue(write)
     }
-    for message in out.messages { leave(message, node) }
+    for message in out.messages { send(message, node) }
     checker.observe(node, nodes)
     node.fetches += out.fetches
     snapshotsNeeded += out.snapshotsNeeded
@@ -112,7 +112,7 @@ final class Lab {
     if !heldDisks.contains(node.id) { persist(node.id.value) }
   }
 
-  private func leave(_ message: Message, _ node: LabNode) {
+  private func send(_ message: Message, _ node: TestNode) {
     checker.observe(message, of: node)
     pool.append(message)
   }
@@ -181,7 +181,7 @@ final class Lab {
   }
 
   /// Serves a node's pending reads from its log files.
-  func answerFetches(_ id: UInt64) {
+  func serveFetches(_ id: UInt64) {
     let node = self[id]
     while let fetch = node.fetches.first {
       node.fetches.removeFirst()
@@ -191,8 +191,8 @@ final class Lab {
   }
 
   /// Compacts a node's log files up to `index`.
-  func cut(_ id: UInt64, _ index: UInt64) {
-    self[id].cut = LogIndex(index)
+  func compact(_ id: UInt64, _ index: UInt64) {
+    self[id].compactedIndex = LogIndex(index)
     self[id].core?.logCompacted(to: self[id].shadow[Int(index) - 1])
   }
 
@@ -254,6 +254,6 @@ final class Lab {
   }
 }
 
-extension LabNode {
+extension TestNode {
   var term: UInt64 { core?.term.value ?? 0 }
 }

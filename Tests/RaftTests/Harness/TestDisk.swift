@@ -1,12 +1,12 @@
-// LabDisk: one node's log, on a disk that loses unfinished writes in a crash.
+// TestDisk: one node's log, on a disk that loses unfinished writes in a crash.
 //
 // Invariant: writes become durable atomically and in order.
-// Not here: deciding when a write finishes (Lab).
+// Not here: deciding when a write finishes (TestCluster).
 
 import Raft
 
 /// A log disk. Finished writes survive a crash; queued writes do not.
-struct LabDisk {
+struct TestDisk {
   private(set) var hardState = HardState()
   /// Entry `i` is stored at `entries[i - 1]`.
   private(set) var entries: [Entry] = []
@@ -52,7 +52,7 @@ struct LabDisk {
 
   /// Simulates corruption of the last truncation record. Later writes are lost and the truncated
   /// entries reappear.
-  mutating func forgetRemoval() {
+  mutating func undoTruncation() {
     guard let replaced else { return }
     entries = replaced.entries
     self.replaced = nil

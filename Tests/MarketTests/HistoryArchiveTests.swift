@@ -1,4 +1,4 @@
-// HistoryMoveTests: moving rows to history files and an archive never changes query results, at any
+// HistoryArchiveTests: moving rows to history files and an archive never changes query results, at any
 // step or after any crash.
 //
 // Queries read history only through rows, so the tests compare all rows and a sample of queries.
@@ -13,7 +13,7 @@ import Wire
 @testable import Market
 
 /// A state store that mirrors a venue's rows and moves old ones to history files.
-private final class MovingStore {
+private final class ArchivingStore {
   private let folder = TemporaryDirectory("history")
   private(set) var store: StateStore
   private var known: [[UInt8]: [UInt8]] = [:]
@@ -57,7 +57,7 @@ private final class MovingStore {
   }
 
   /// Writes the changed rows, as the publisher does.
-  func follow(_ rows: MemoryStore) throws {
+  func mirror(_ rows: MemoryStore) throws {
     var batch = RowBatch()
     var now: [[UInt8]: [UInt8]] = [:]
     for row in rows.rows {
@@ -93,7 +93,7 @@ private final class MovingStore {
   }
 
   /// Replaces the store with a checkpoint of itself, as if installed from a snapshot.
-  func adopt(_ number: Int) throws {
+  func replaceWithCheckpoint(_ number: Int) throws {
     let copy = folder.file("copy\(number)")
     try store.checkpoint(to: copy)
     store.close()
@@ -101,11 +101,11 @@ private final class MovingStore {
   }
 }
 
-@Suite struct HistoryMoveTests {
+@Suite struct HistoryArchiveTests {
   private static let hour: Int64 = 3_600_000_000
 
   /// Generates orders, order lists, amendments and prevented matches.
-  private static func act(_ venue: inout Venue, _ random: inout SeededRandom) {
+  private static func generateActivity(_ venue: inout Venue, _ random: inout SeededRandom) {
     let (account, key) = venue.traders[Int(random.below(2))]
     let symbol = SymbolID(1)
     let name = ShortText("x\(venue.requests)") ?? .empty
@@ -133,7 +133,7 @@ private final class MovingStore {
   }
 
   @Test(arguments: [(UInt64(71), false), (72, true), (73, true), (74, true)])
-  func `rows and answers are the same before and after they moved`(
+  func `rows and query results are unchanged by archiving`(
     seed: UInt64, isArchived: Bool
   ) throws {
     var venue = try Venue()
@@ -142,18 +142,18 @@ private final class MovingStore {
     _ = venue.run([
       (.admin, .setSelfTradeRules(SetSelfTradeRules(symbol: SymbolID(1), rules: rules)))
     ])
-    let store = try MovingStore()
+    let store = try ArchivingStore()
     var moved = 0
     for round in 0..<14 {
-      for _ in 0..<80 { Self.act(&venue, &random) }
-      try store.follow(venue.publisher.rows)
+      for _ in 0..<80 { Self.generateActivity(&venue, &random) }
+      try store.mirror(venue.publisher.rows)
       venue.stamp += Self.hour
       let end = venue.stamp - random.below(3 * Self.hour)
       moved += try store.move(before: end, deleting: Int(random.below(5)))
       if random.below(3) == 0 { try store.join() }
       if isArchived, random.below(3) == 0 { try store.archive() }
       if random.below(4) == 0 { try store.restart() }
-      if random.below(5) == 0 { try store.adopt(round) }
+      if random.below(5) == 0 { try store.replaceWithCheckpoint(round) }
       try Self.compare(store, venue.publisher, &random)
     }
     #expect(moved > 2_000, "seed \(seed)")
@@ -161,34 +161,37 @@ private final class MovingStore {
     #expect((store.fetches > 100) == isArchived, "seed \(seed): \(store.fetches)")
   }
 
-  @Test func `a start, and queries for what is young or never was, need no archive`() throws {
+  @Test func `startup and queries for recent or missing data do not read the archive`() throws {
     var venue = try Venue()
     var random = SeededRandom(75)
-    let store = try MovingStore()
+    let store = try ArchivingStore()
     for _ in 0..<3 {
-      for _ in 0..<300 { Self.act(&venue, &random) }
-      try store.follow(venue.publisher.rows)
+      for _ in 0..<300 { Self.generateActivity(&venue, &random) }
+      try store.mirror(venue.publisher.rows)
       venue.stamp += Self.hour
       _ = try store.move(before: venue.stamp, deleting: 4)
       try store.archive()
     }
     let (symbol, account, since) = (SymbolID(1), AccountID.firstCustomer, venue.stamp)
-    var truth: ReadModel { venue.publisher.model }
-    func started() throws -> ReadModel {
+    var reference: ReadModel { venue.publisher.model }
+    func restartedModel() throws -> ReadModel {
       try store.restart()
-      return try ReadModel(rows: store.store, appliedIndex: truth.appliedIndex, stamp: truth.stamp)
+      return try ReadModel(
+        rows: store.store, appliedIndex: reference.appliedIndex, stamp: reference.stamp)
     }
     // All trades are now old enough to have been moved.
-    let quiet = try started()
-    #expect(truth.lastPrice(symbol) != nil && quiet.lastPrice(symbol) == truth.lastPrice(symbol))
+    let quiet = try restartedModel()
+    #expect(
+      reference.lastPrice(symbol) != nil && quiet.lastPrice(symbol) == reference.lastPrice(symbol))
     let trades = try store.fetching { try quiet.trades(symbol, fromID: nil, limit: 50) }
-    #expect(try trades.count == 50 && trades == truth.trades(symbol, fromID: nil, limit: 50))
+    #expect(try trades.count == 50 && trades == reference.trades(symbol, fromID: nil, limit: 50))
     #expect(store.fetches > 0)
 
-    for _ in 0..<100 { Self.act(&venue, &random) }
-    try store.follow(venue.publisher.rows)
-    let model = try started()
-    func young(_ model: ReadModel) throws -> ([OrderView], [AccountTrade], [AggregateTrade]) {
+    for _ in 0..<100 { Self.generateActivity(&venue, &random) }
+    try store.mirror(venue.publisher.rows)
+    let model = try restartedModel()
+    func recentHistory(_ model: ReadModel) throws -> ([OrderView], [AccountTrade], [AggregateTrade])
+    {
       (
         try model.allOrders(account, symbol, fromID: nil, start: since, end: nil, limit: 500)
           + model.allOrders(account, symbol, fromID: nil, start: nil, end: nil, limit: 3),
@@ -197,9 +200,10 @@ private final class MovingStore {
         try model.aggregateTrades(symbol, fromID: nil, start: since, end: nil, limit: 500)
       )
     }
-    #expect(try young(model) == young(truth) && !young(model).1.isEmpty)
+    #expect(try recentHistory(model) == recentHistory(reference) && !recentHistory(model).1.isEmpty)
     let candles = try model.klines(symbol, .minute1, start: 0, end: nil, limit: 9, now: since)
-    #expect(try candles == truth.klines(symbol, .minute1, start: 0, end: nil, limit: 9, now: since))
+    #expect(
+      try candles == reference.klines(symbol, .minute1, start: 0, end: nil, limit: 9, now: since))
     for number in 1...venue.requests {
       let name = try #require(ShortText("x\(number)-never"))
       #expect(try model.order(account, symbol, clientOrderID: name) == nil)
@@ -211,9 +215,9 @@ private final class MovingStore {
   }
 
   private static func compare(
-    _ moving: MovingStore, _ publisher: Publisher, _ random: inout SeededRandom
+    _ moving: ArchivingStore, _ publisher: Publisher, _ random: inout SeededRandom
   ) throws {
-    let (store, truth) = (moving.store, publisher.rows.rows)
+    let (store, reference) = (moving.store, publisher.rows.rows)
     func scan(
       _ from: [UInt8], _ upTo: [UInt8], reverse: Bool, limit: Int = .max
     ) throws -> [(key: [UInt8], value: [UInt8])] {
@@ -222,31 +226,31 @@ private final class MovingStore {
       }
     }
     // Run the queries first, while the cache may still be empty.
-    try compareAnswers(moving, publisher.model, &random)
+    try compareQueries(moving, publisher.model, &random)
     for _ in 0..<200 {
       let (one, other) = (
-        Int(random.below(Int64(truth.count))), Int(random.below(Int64(truth.count)))
+        Int(random.below(Int64(reference.count))), Int(random.below(Int64(reference.count)))
       )
-      #expect(try moving.fetching { try store.row(truth[one].key) } == truth[one].value)
-      #expect(try moving.fetching { try store.row(truth[one].key + [0]) } == nil)
+      #expect(try moving.fetching { try store.row(reference[one].key) } == reference[one].value)
+      #expect(try moving.fetching { try store.row(reference[one].key + [0]) } == nil)
       let (low, high) = (min(one, other), max(one, other))
-      let ascending = try scan(truth[low].key, truth[high].key, reverse: false, limit: 20)
-      #expect(ascending.map(\.key) == truth[low..<high].prefix(20).map(\.key))
-      let descending = try scan(truth[low].key, truth[high].key, reverse: true, limit: 20)
-      #expect(descending.map(\.key) == truth[low..<high].reversed().prefix(20).map(\.key))
+      let ascending = try scan(reference[low].key, reference[high].key, reverse: false, limit: 20)
+      #expect(ascending.map(\.key) == reference[low..<high].prefix(20).map(\.key))
+      let descending = try scan(reference[low].key, reference[high].key, reverse: true, limit: 20)
+      #expect(descending.map(\.key) == reference[low..<high].reversed().prefix(20).map(\.key))
     }
     // Scan in small ranges, because each missing block restarts the scan.
-    for low in stride(from: 0, to: truth.count, by: 200) {
-      let part = truth[low..<min(low + 200, truth.count)]
-      let from = low == 0 ? [0] : truth[low].key
-      let upTo = part.endIndex == truth.count ? [0xFF] : truth[part.endIndex].key
+    for low in stride(from: 0, to: reference.count, by: 200) {
+      let part = reference[low..<min(low + 200, reference.count)]
+      let from = low == 0 ? [0] : reference[low].key
+      let upTo = part.endIndex == reference.count ? [0xFF] : reference[part.endIndex].key
       #expect(try scan(from, upTo, reverse: false).elementsEqual(part) { $0 == $1 })
       #expect(try scan(from, upTo, reverse: true).elementsEqual(part.reversed()) { $0 == $1 })
     }
   }
 
-  private static func compareAnswers(
-    _ moving: MovingStore, _ model: ReadModel, _ random: inout SeededRandom
+  private static func compareQueries(
+    _ moving: ArchivingStore, _ model: ReadModel, _ random: inout SeededRandom
   ) throws {
     let again = try ReadModel(
       rows: moving.store, appliedIndex: model.appliedIndex, stamp: model.stamp)

@@ -1,19 +1,19 @@
-// LabNode: a lab node's Raft core, its disk and the state that the checker last observed.
+// TestNode: a lab node's Raft core, its disk and the state that the checker last observed.
 //
-// Not here: handling a node's output (Lab) and the safety properties (LabChecker).
+// Not here: handling a node's output (TestCluster) and the safety properties (InvariantChecker).
 
 import Raft
 
 /// One node. `core` is `nil` while it is down.
-final class LabNode {
+final class TestNode {
   let id: NodeID
   var core: Consensus?
-  var disk = LabDisk()
+  var disk = TestDisk()
   var output = Output()
   /// The last index applied and stored. It never exceeds the durable log.
   var stored = LogIndex.zero
   /// The log files are compacted up to this index.
-  var cut = LogIndex.zero
+  var compactedIndex = LogIndex.zero
   /// Unrepaired log corruption. It is stored on disk and survives a restart.
   var suspect: Suspect?
   var voteUnreadable = false
@@ -41,7 +41,8 @@ final class LabNode {
       id: id, settings: settings,
       restored: Restored(
         hardState: disk.hardState, configuration: storedConfiguration,
-        base: base, entries: rest, logBase: EntryID(term: disk.term(at: cut) ?? .zero, index: cut),
+        base: base, entries: rest,
+        logBase: EntryID(term: disk.term(at: compactedIndex) ?? .zero, index: compactedIndex),
         suspect: suspect, voteUnreadable: voteUnreadable),
       seed: seed &+ boots &* 7919)
     core?.activate(configuration)
@@ -61,8 +62,8 @@ final class LabNode {
   /// Returns the result of a read from the log files.
   func fetched(_ fetch: LogFetch, countMax: Int) -> LogFetched {
     let after = EntryID(term: disk.term(at: fetch.after) ?? .zero, index: fetch.after)
-    guard fetch.after >= cut else {
-      let base = EntryID(term: disk.term(at: cut) ?? .zero, index: cut)
+    guard fetch.after >= compactedIndex else {
+      let base = EntryID(term: disk.term(at: compactedIndex) ?? .zero, index: compactedIndex)
       return LogFetched(follower: fetch.follower, after: after, entries: [], compactedTo: base)
     }
     let entries = Array(disk.entries[Int(fetch.after.value)...].prefix(countMax))
@@ -72,17 +73,17 @@ final class LabNode {
   // MARK: Damage, while the node is down
 
   /// Corrupts the log after `index`.
-  func damage(after index: LogIndex, isEndKnown: Bool) {
+  func corrupt(after index: LogIndex, isEndKnown: Bool) {
     claim(isEndKnown: isEndKnown)
     disk.lose(after: index)
     stored = min(stored, index)
   }
 
   /// Corrupts the log from its last truncation on, so that it ends with the truncated entries.
-  func damageRemoval(isEndKnown: Bool) {
+  func corruptTruncation(isEndKnown: Bool) {
     guard let replaced = disk.replaced else { return }
     claim(isEndKnown: isEndKnown)
-    disk.forgetRemoval()
+    disk.undoTruncation()
     stored = min(stored, replaced.after)
   }
 
@@ -109,7 +110,7 @@ final class LabNode {
     let isHeld = disk.term(at: end.index) == end.term
     disk.replace(state + (isHeld ? Array(disk.entries[Int(end.index.value)...]) : []))
     stored = LogIndex(UInt64(state.count))
-    cut = stored
+    compactedIndex = stored
   }
 
   func crash() {

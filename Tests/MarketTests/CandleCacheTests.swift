@@ -1,4 +1,4 @@
-// CandleRunTests: candle streams are served from memory and match the stored rows.
+// CandleCacheTests: candle streams are served from memory and match the stored rows.
 
 import Schema
 import Storage
@@ -7,7 +7,7 @@ import Wire
 
 @testable import Market
 
-@Suite struct CandleRunTests {
+@Suite struct CandleCacheTests {
   /// A row reader that counts its reads.
   private final class CountedRows: RowReader {
     let store = MemoryStore()
@@ -30,7 +30,7 @@ import Wire
   private static let start: Int64 = 1_795_237_445_123_456
 
   @Test(arguments: [300_000, 40_000_000, 14_400_000_000] as [Int64])
-  func `running candles and those just over are told without a look at the rows`(
+  func `current and just-closed candles are published without reading rows`(
     step: Int64
   ) throws {
     let rows = CountedRows()
@@ -42,8 +42,8 @@ import Wire
       rows.store.write(changes)
     }
     run(Fixture.definitions(stamp: Self.start))
-    var venue = NaiveVenue(seed: 3, start: Self.start, step: step)
-    var told = 0
+    var venue = ReferenceExchange(seed: 3, start: Self.start, step: step)
+    var updateCount = 0
     for entry in 0..<300 {
       let before = venue.stamp
       run(venue.run(entries: 1))
@@ -62,11 +62,11 @@ import Wire
               candle == CandleTests.naive(venue.trades, 1, from: openTime, upTo: end),
               "\(interval.name) \(offset) entry \(entry)")
             #expect(rows.reads == 0, "\(interval.name) \(offset) entry \(entry)")
-            told += 1
+            updateCount += 1
           }
         }
       }
     }
-    #expect(told > 1000)
+    #expect(updateCount > 1000)
   }
 }

@@ -1,4 +1,4 @@
-// LabChecker: checks Raft's safety properties across all nodes, by brute force.
+// InvariantChecker: checks Raft's safety properties across all nodes, by brute force.
 //
 // It checks election safety, one vote per term (also across crashes), log matching, leader
 // append-only and leader completeness. It also checks that committed entries never change and are
@@ -9,7 +9,7 @@
 import Raft
 
 /// Observes a cluster and records the first violation.
-struct LabChecker {
+struct InvariantChecker {
   struct Ballot: Hashable {
     var voter: NodeID
     var term: Term
@@ -35,7 +35,7 @@ struct LabChecker {
   // MARK: After each call
 
   /// Checks a node after each call into its core.
-  mutating func observe(_ node: LabNode, _ nodes: [LabNode]) {
+  mutating func observe(_ node: TestNode, _ nodes: [TestNode]) {
     guard node.isUp else { return }
     let term = node.core?.term ?? .zero
     let commit = node.core?.commit ?? .zero
@@ -49,7 +49,7 @@ struct LabChecker {
     node.lastConfiguration = node.core?.configuration
   }
 
-  private mutating func observeLeader(_ node: LabNode, _ term: Term) {
+  private mutating func observeLeader(_ node: TestNode, _ term: Term) {
     if let other = leaders[term] {
       if other != node.id { fail("term \(term): both \(other) and \(node.id) lead") }
       return
@@ -64,7 +64,7 @@ struct LabChecker {
   }
 
   private mutating func observeCommit(
-    _ node: LabNode, after: LogIndex, upTo: LogIndex, _ nodes: [LabNode]
+    _ node: TestNode, after: LogIndex, upTo: LogIndex, _ nodes: [TestNode]
   ) {
     for i in Int(after.value)..<Int(upTo.value) {
       guard i < node.shadow.count else {
@@ -88,7 +88,7 @@ struct LabChecker {
 
   /// Counts durable copies using the configuration in force before the committing call.
   private func isDurableOnQuorum(
-    _ id: EntryID, _ configuration: Configuration, _ nodes: [LabNode]
+    _ id: EntryID, _ configuration: Configuration, _ nodes: [TestNode]
   ) -> Bool {
     func majority(_ voters: [Member]) -> Bool {
       var count = 0
@@ -103,7 +103,7 @@ struct LabChecker {
 
   /// Returns whether a node holds an entry durably, or must act as if it did because its disk was
   /// corrupted since.
-  private static func holds(_ node: LabNode, _ id: EntryID) -> Bool {
+  private static func holds(_ node: TestNode, _ id: EntryID) -> Bool {
     if node.disk.term(at: id.index) == id.term { return true }
     switch node.suspect {
     case .unknown: return true
@@ -115,7 +115,7 @@ struct LabChecker {
   // MARK: Writes and messages
 
   /// Applies a pending write to the node's shadow log.
-  mutating func observe(_ write: LogWrite, of node: LabNode) {
+  mutating func observe(_ write: LogWrite, of node: TestNode) {
     if let after = write.truncateAfter {
       if node.role == .leader { fail("leader \(node.id) truncates its log") }
       if after < node.lastCommit { fail("node \(node.id) truncates what it committed") }
@@ -139,13 +139,13 @@ struct LabChecker {
   }
 
   /// Checks a write once it is durable.
-  mutating func observeDurable(_ write: LogWrite, of node: LabNode) {
+  mutating func observeDurable(_ write: LogWrite, of node: TestNode) {
     guard let hardState = write.hardState, let vote = hardState.vote else { return }
     ballot(node.id, hardState.term, vote)
   }
 
   /// Checks a message as it is sent.
-  mutating func observe(_ message: Message, of node: LabNode) {
+  mutating func observe(_ message: Message, of node: TestNode) {
     switch message.body {
     case .voteResponse(granted: true):
       ballot(message.from, message.term, message.to)
