@@ -105,7 +105,7 @@ extension AccountTrade {
     id = TradeID(try MarketRows.number(key, at: MarketRows.afterAccountAndSymbol))
     guard let last = key.last, let side = Side(rawValue: last) else { throw .invalid("side") }
     isBuyer = side == .buy
-    var (reader, version) = try MarketRows.openEither(value)
+    var (reader, version) = try MarketRows.openVersioned(value)
     order = OrderID(try reader.i64())
     price = try reader.i64()
     quantity = try reader.i64()

@@ -160,7 +160,7 @@ enum MarketRows {
   }
 
   /// Returns the key of a deposit or withdrawal. `time` is when it was first seen or requested.
-  static func moneyKey(
+  static func fundingKey(
     _ prefix: UInt8, _ account: AccountID, _ time: Int64, _ id: String
   ) -> [UInt8] {
     var writer = key(prefix, account)
@@ -251,7 +251,7 @@ enum MarketRows {
   }
 
   /// Returns a reader and the version for a value that may have layout 1 or 2.
-  static func openEither(
+  static func openVersioned(
     _ value: [UInt8]
   ) throws(WireError) -> (reader: ByteReader, version: UInt8) {
     var reader = ByteReader(value)

@@ -64,7 +64,7 @@ public final class ReadModel {
   /// Expires the oldest day of events to free space. Returns `false` if no day precedes the current
   /// one. Store `batch`, then delete the rows returned by `takeExpiredRows`.
   public func forgetOldestEvents(into batch: inout RowBatch) -> Bool {
-    market.events.forgetOldest(into: &batch)
+    market.events.expireOldestDay(into: &batch)
   }
 
   /// Returns the rows that have expired since the last call. Delete them after storing the latest

@@ -1,6 +1,6 @@
 // ReadModel+Accounts: queries for one account's orders, trades and balances.
 //
-// Not here: authorisation (Gateway), deposits and withdrawals (ReadModel+Funds), the engine's row
+// Not here: authorisation (Gateway), deposits and withdrawals (ReadModel+Movements), the engine's row
 // layouts (EngineRows).
 
 import Schema

@@ -2,7 +2,7 @@
 //
 // Invariants: user ids count from 1 without gaps; each login name and each account maps to at most
 // one user.
-// Not here: locking (Directory), encrypted and hashed secrets (ReadModel+People), session expiry
+// Not here: locking (Directory), encrypted and hashed secrets (ReadModel+Users), session expiry
 // (Engine).
 
 import Schema
@@ -25,8 +25,8 @@ struct UserList: ~Copyable {
   }
 
   private var entries = List<Entry>()
-  private var named = SlotMap()
-  private var owning = SlotMap()
+  private var byName = SlotMap()
+  private var byAccount = SlotMap()
   private var logins = Slab<Login>()
   private var loginAt = SlotMap()
   private(set) var policy = PeoplePolicy.standard
@@ -49,16 +49,16 @@ struct UserList: ~Copyable {
   var operators: [Person] { staff.map { entries[Int($0)].person } }
 
   func person(named name: ShortHash) -> Person? {
-    var probe = named.probe(name.word)
-    while let at = named.next(&probe) {
+    var probe = byName.probe(name.word)
+    while let at = byName.next(&probe) {
       if entries[Int(at)].person.name == name { return entries[Int(at)].person }
     }
     return nil
   }
 
   func person(owning account: AccountID) -> Person? {
-    var probe = owning.probe(account.value)
-    while let at = owning.next(&probe) {
+    var probe = byAccount.probe(account.value)
+    while let at = byAccount.next(&probe) {
       if entries[Int(at)].person.account == account { return entries[Int(at)].person }
     }
     return nil
@@ -110,15 +110,15 @@ struct UserList: ~Copyable {
       let at = Int32(entries.count)
       entries.append(Entry(person: person))
       if person.isOperator { staff.append(at) }
-      if person.name != .none { named.insert(person.name.word, at) }
-      if person.account != .operator { owning.insert(person.account.value, at) }
+      if person.name != .none { byName.insert(person.name.word, at) }
+      if person.account != .operator { byAccount.insert(person.account.value, at) }
       return
     }
     let old = entries[at].person.name
     entries[at].person = person
     guard old != person.name else { return }
-    if old != .none { named.remove(old.word, Int32(at)) }
-    if person.name != .none { named.insert(person.name.word, Int32(at)) }
+    if old != .none { byName.remove(old.word, Int32(at)) }
+    if person.name != .none { byName.insert(person.name.word, Int32(at)) }
   }
 
   private mutating func put(_ session: Session) {

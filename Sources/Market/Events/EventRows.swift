@@ -17,7 +17,7 @@ public struct RowRange: Equatable, Sendable {
 }
 
 /// An account that has events in the current block of entries.
-private struct Touch {
+private struct ChangedAccount {
   var account: AccountID
   /// A bitmap of the block's entries that affect the account.
   var entries: UInt64 = 0
@@ -51,9 +51,9 @@ struct EventRows {
 
   private var entry: (index: UInt64, stamp: Int64) = (0, 0)
   private var bytes = PackedBytes()
-  private var touches: [Touch] = []
-  private var touchAt: [AccountID: Int] = [:]
-  /// The indexes of the `touches` with unwritten changes.
+  private var changedAccounts: [ChangedAccount] = []
+  private var changedAccountIndexes: [AccountID: Int] = [:]
+  /// The indexes of the `changedAccounts` with unwritten changes.
   private var new: [Int] = []
 
   init() {}
@@ -79,7 +79,7 @@ struct EventRows {
       // A newer version wrote these events, so restart the event log.
       next = 0
     }
-    for at in new { touches[at].isNew = false }
+    for at in new { changedAccounts[at].isNew = false }
     new.removeAll()
   }
 
@@ -98,9 +98,9 @@ struct EventRows {
     bytes.removeAll()
     let today = UInt32(clamping: entry.stamp / Self.dayLength)
     if entry.index % Self.blockLength == 0 || entry.index != next || days.last?.number != today {
-      storeTouches(into: &rows)
-      touches.removeAll(keepingCapacity: true)
-      touchAt.removeAll(keepingCapacity: true)
+      storeChangedAccounts(into: &rows)
+      changedAccounts.removeAll(keepingCapacity: true)
+      changedAccountIndexes.removeAll(keepingCapacity: true)
     }
     let isWhole = entry.index == next && daysMax > 0
     let old = days.prefix { !isWhole || Int($0.number) + daysMax < Int(today) }.count
@@ -119,23 +119,23 @@ struct EventRows {
 
   private mutating func touch(_ account: AccountID, _ index: UInt64, _ stamp: Int64) {
     guard account >= .firstCustomer else { return }
-    let at = touchAt[account] ?? touches.count
-    if at == touches.count {
-      touchAt[account] = at
-      touches.append(Touch(account: account))
+    let at = changedAccountIndexes[account] ?? changedAccounts.count
+    if at == changedAccounts.count {
+      changedAccountIndexes[account] = at
+      changedAccounts.append(ChangedAccount(account: account))
     }
-    touches[at].entries |= 1 << (index % Self.blockLength)
-    touches[at].stamp = stamp
-    if !touches[at].isNew {
-      touches[at].isNew = true
+    changedAccounts[at].entries |= 1 << (index % Self.blockLength)
+    changedAccounts[at].stamp = stamp
+    if !changedAccounts[at].isNew {
+      changedAccounts[at].isNew = true
       new.append(at)
     }
   }
 
-  private mutating func storeTouches(into rows: inout RowBatch) {
+  private mutating func storeChangedAccounts(into rows: inout RowBatch) {
     for at in new {
-      touches[at].isNew = false
-      let touch = touches[at]
+      changedAccounts[at].isNew = false
+      let touch = changedAccounts[at]
       rows.put(
         atMost: 20,
         key: { MarketRows.pack(MarketRows.accountChangePrefix, touch.account.value, into: &$0) },
@@ -178,7 +178,7 @@ struct EventRows {
 
   /// Finishes an applied batch by writing the account index and the event log's extent.
   mutating func store(into rows: inout RowBatch) {
-    storeTouches(into: &rows)
+    storeChangedAccounts(into: &rows)
     guard daysMax > 0 else { return }
     var value = MarketRows.start(capacity: 128)
     value.u64(next)
@@ -190,7 +190,7 @@ struct EventRows {
   }
 
   /// Expires the oldest day. Returns `false` if no day precedes the current one.
-  mutating func forgetOldest(into rows: inout RowBatch) -> Bool {
+  mutating func expireOldestDay(into rows: inout RowBatch) -> Bool {
     guard days.count > 1 else { return false }
     days.removeFirst()
     expired = days.first

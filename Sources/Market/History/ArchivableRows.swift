@@ -10,7 +10,7 @@ import Wire
 /// Iterates in batches over the rows of closed orders, trades and candles before a cutoff time.
 public final class ArchivableRows {
   /// The number of rows scanned per batch.
-  private static let rowsAtOnce = 2000
+  private static let rowsPerBatch = 2000
 
   /// The cutoff, in microseconds since 1970.
   private let end: Int64
@@ -54,9 +54,9 @@ public final class ArchivableRows {
     let start = RowKey.start(prefix).bytes
     let found = try rows.collect(
       from: next.isEmpty ? start : next, upTo: RowKey.after(start), reverse: false,
-      limit: Self.rowsAtOnce
+      limit: Self.rowsPerBatch
     ) { key, value in (key: key, value: value) }
-    if let last = found.last, found.count == Self.rowsAtOnce {
+    if let last = found.last, found.count == Self.rowsPerBatch {
       next = last.key + [0]
     } else {
       next = []

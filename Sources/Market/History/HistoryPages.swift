@@ -51,7 +51,7 @@ public struct HistoryPage<Value> {
 struct HistoryPages<Value> {
   /// The maximum number of rows scanned per page, so that a selective filter cannot block the
   /// thread.
-  private static var looksMax: Int { 5_000 }
+  private static var scanMax: Int { 5_000 }
 
   let rows: any RowReader
   /// The key prefix shared by all symbols.
@@ -74,7 +74,7 @@ struct HistoryPages<Value> {
       guard var market = markets.popLast(), let (place, value) = market.rows.popLast(),
         place.time >= filter.start
       else { break }
-      guard look < Self.looksMax, page.entries.count < filter.limit else {
+      guard look < Self.scanMax, page.entries.count < filter.limit else {
         page.next = last
         break
       }

@@ -135,8 +135,8 @@ struct HistoryRows {
   func changed(_ withdrawal: Withdrawal, into rows: inout RowBatch) {
     let (account, time, id) = (withdrawal.account, withdrawal.requestedAt, withdrawal.id)
     rows.put(
-      MarketRows.moneyKey(MarketRows.withdrawalPrefix, account, time, id), [MarketRows.version])
-    let open = MarketRows.moneyKey(MarketRows.openWithdrawalPrefix, account, time, id)
+      MarketRows.fundingKey(MarketRows.withdrawalPrefix, account, time, id), [MarketRows.version])
+    let open = MarketRows.fundingKey(MarketRows.openWithdrawalPrefix, account, time, id)
     if withdrawal.state.isOpen {
       var value = MarketRows.start(capacity: 16)
       value.u8(withdrawal.state.rawValue)
@@ -150,7 +150,7 @@ struct HistoryRows {
   /// Indexes an on-chain deposit by account and, while it is pending, in the pending deposits. A
   /// deposit that the chain dropped is removed from both.
   func changed(_ deposit: Deposit, into rows: inout RowBatch) {
-    let key = MarketRows.moneyKey(
+    let key = MarketRows.fundingKey(
       MarketRows.depositPrefix, deposit.account, deposit.seenAt, deposit.id)
     let pending = MarketRows.pendingDepositKey(deposit)
     if deposit.state == .gone { rows.delete(key) } else { rows.put(key, [MarketRows.version]) }

@@ -55,7 +55,7 @@ public struct StatementReader: Sendable {
   /// balances, may exceed it.
   public static let linesMax = 5_000
   /// The maximum number of trades and funds movements scanned per chunk.
-  static let looksMax = 5_000
+  static let scanMax = 5_000
 
   private let account: AccountID
   private let (from, to): (Int64, Int64)
@@ -102,7 +102,7 @@ public struct StatementReader: Sendable {
   ///
   /// - Complexity: O(rows since `start`) over all calls.
   public mutating func read(_ model: ReadModel) throws -> Statement? {
-    var left = Self.looksMax
+    var left = Self.scanMax
     while !cursors.isEmpty {
       guard try readCursor(&left, model) else { return nil }
       cursors.removeLast()

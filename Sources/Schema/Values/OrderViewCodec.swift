@@ -19,13 +19,13 @@ import Wire
 /// Encodes and decodes `OrderView`.
 public enum OrderViewCodec {
   /// The longest encoding, in bytes.
-  public static let bytesMax = plainBytesMax + raritiesBytesMax
+  public static let bytesMax = plainBytesMax + rareFieldsBytesMax
   private static let plainBytesMax = 9 + ShortText.bytesMax + 11 * 8
-  private static let raritiesBytesMax = 8 + 16 * 8
+  private static let rareFieldsBytesMax = 8 + 16 * 8
 
   private static let version: UInt8 = 4
   /// The head's flag for rare fields. It lies above the enum values and below the lengths.
-  private static let raritiesBit: UInt64 = 1 << 17
+  private static let rareFieldsBit: UInt64 = 1 << 17
   private static let lengthsShift: UInt64 = 20
 
   /// Encodes an order. `stamp` must not precede the order's creation, and the decoder needs the
@@ -50,7 +50,7 @@ public enum OrderViewCodec {
   ) throws(WireError) -> OrderView {
     guard try reader.u8() == version else { throw .invalid("order version") }
     let head = try reader.u64()
-    guard head & (1 << lengthsShift - raritiesBit << 1) == 0 else { throw .invalid("order head") }
+    guard head & (1 << lengthsShift - rareFieldsBit << 1) == 0 else { throw .invalid("order head") }
     guard let side = Side(rawValue: UInt8(head & 1) + 1),
       let type = OrderType(rawValue: UInt8(head >> 1 & 7)),
       let timeInForce = TimeInForce(rawValue: UInt8(head >> 4 & 3)),
@@ -72,7 +72,7 @@ public enum OrderViewCodec {
     view.workingAt = view.createdAt
     view.makerRate = try numbers.signed(&reader)
     view.takerRate = try numbers.signed(&reader)
-    if head & raritiesBit != 0 { try rarities(&reader, &view) }
+    if head & rareFieldsBit != 0 { try rareFields(&reader, &view) }
     return view
   }
 
@@ -81,7 +81,7 @@ public enum OrderViewCodec {
     _ view: inout OrderView, isPlain: Bool, at stamp: Int64, into packer: inout Packer
   ) {
     packer.block(atMost: plainBytesMax) { pack(plain: &view, isPlain, stamp, into: $0) }
-    if !isPlain { pack(rarities: view, into: &packer) }
+    if !isPlain { pack(rareFields: view, into: &packer) }
   }
 
   // Packs the common fields and returns their size in bytes.
@@ -116,14 +116,14 @@ public enum OrderViewCodec {
       UInt64(view.side.rawValue &- 1) | UInt64(view.type.rawValue) << 1
       | UInt64(view.timeInForce.rawValue) << 4 | UInt64(view.selfTradePrevention.rawValue) << 6
       | UInt64(view.status.rawValue) << 9 | UInt64(view.expiryReason.rawValue) << 13
-    let head = numbers.lengths << lengthsShift | marks | (isPlain ? 0 : raritiesBit)
+    let head = numbers.lengths << lengthsShift | marks | (isPlain ? 0 : rareFieldsBit)
     memory.storeBytes(of: head.bigEndian, toByteOffset: 1, as: UInt64.self)
     return numbers.end
   }
 
   @inline(never)
-  private static func pack(rarities view: OrderView, into packer: inout Packer) {
-    packer.block(atMost: raritiesBytesMax) { memory in
+  private static func pack(rareFields view: OrderView, into packer: inout Packer) {
+    packer.block(atMost: rareFieldsBytesMax) { memory in
       let extras = view.extras
       let peg = UInt64(extras.terms.peg.rawValue)
       let levels = extras.terms.pegLevels.map { UInt64($0) << 8 | 1 << 2 } ?? 0
@@ -149,7 +149,7 @@ public enum OrderViewCodec {
     }
   }
 
-  private static func rarities(
+  private static func rareFields(
     _ r: inout RawReader, _ view: inout OrderView
   ) throws(WireError) {
     let lengths = try r.u64()

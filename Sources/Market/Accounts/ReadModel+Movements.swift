@@ -1,4 +1,4 @@
-// ReadModel+Funds: queries for completed funds movements and for withdrawals.
+// ReadModel+Movements: queries for completed funds movements and for withdrawals.
 //
 // A movement's row holds its amount, time and id. Its origin is looked up in the engine's rows.
 // Not here: choosing what customers see (Gateway).

@@ -1,4 +1,4 @@
-// ReadModel+People: queries for user data that is not kept in memory: credentials, profiles and the
+// ReadModel+Users: queries for user data that is not kept in memory: credentials, profiles and the
 // audit log.
 //
 // Not here: users and sessions (Directory), decryption (Gateway), authorisation (Gateway, Admin).

@@ -1,7 +1,7 @@
-// ReadModel+Money: queries for deposits, withdrawals, withdrawal limits and reserves.
+// ReadModel+Wallet: queries for deposits, withdrawals, withdrawal limits and reserves.
 //
 // Invariant: open deposits and withdrawals are found without scanning the history.
-// Not here: networks (Catalog), completed movements (ReadModel+Funds), authorisation (Gateway,
+// Not here: networks (Catalog), completed movements (ReadModel+Movements), authorisation (Gateway,
 // Admin).
 
 import Schema
@@ -129,7 +129,7 @@ extension ReadModel {
     _ prefix: UInt8, _ account: AccountID, before: Int64?, limit: Int
   ) throws -> [String] {
     let all = MarketRows.key(prefix, account).bytes
-    let end = before.map { MarketRows.moneyKey(prefix, account, $0, "") } ?? RowKey.after(all)
+    let end = before.map { MarketRows.fundingKey(prefix, account, $0, "") } ?? RowKey.after(all)
     var found: [String] = []
     var last: Int64 = 0
     var failure: WireError?
