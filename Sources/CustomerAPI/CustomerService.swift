@@ -124,7 +124,7 @@ struct CustomerCall: Sendable {
   /// Returns the token's user, or `nil` if its session is not valid.
   func authenticate(_ token: SessionToken) -> AuthenticatedUser? {
     guard let session = catalog.directory.session(token.session), session.scope == .customer,
-      token.opens(session), time < session.end,
+      token.matches(session), time < session.end,
       let person = catalog.directory.person(session.person)
     else { return nil }
     return AuthenticatedUser(session: session, person: person, token: token)

@@ -131,7 +131,7 @@ struct RequestPipeline: Sendable {
     case .session(let id, _): return catalog.directory.credential(id)
     case .cookie(let token, _):
       guard let session = catalog.directory.session(token.session) else { return nil }
-      guard token.opens(session) else { throw .keyRejected }
+      guard token.matches(session) else { throw .keyRejected }
       return catalog.directory.credential(session.id)
     case .anonymous, .signature: break
     }

@@ -23,7 +23,7 @@ enum CrossOrigin {
 
   /// Makes the action's response, including errors, readable from any origin.
   static func allowingAnyOrigin(_ action: Action) -> Action {
-    action.answering { response in
+    action.mapResponse { response in
       var response = response
       response.headers.append(allowAnyOrigin)
       return response

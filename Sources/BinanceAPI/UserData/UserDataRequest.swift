@@ -61,7 +61,7 @@ extension Directory {
     switch listener {
     case .key(let name): key(named: name)
     case .person(let token):
-      session(token.session).flatMap { token.opens($0) ? credential($0.id) : nil }
+      session(token.session).flatMap { token.matches($0) ? credential($0.id) : nil }
     }
   }
 }

@@ -78,18 +78,18 @@ extension CustomerCall {
     guard link.start <= time else {
       throw .input("This link can be used from \(CivilTime.text(link.start)) UTC.")
     }
-    guard let slot = api.flow.places.take(isKnown: false) else { throw .busy }
+    guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     let choose: @Sendable () -> Action = { [self] in
       steps.look { model in
-        guard let person = model.catalog.directory.person(link.person), link.holds(for: person),
+        guard let person = model.catalog.directory.person(link.person), link.isValid(for: person),
           !person.isOperator, let secrets = try model.secrets(of: person.id),
           let seal = PersonalDataCipher(secrets, vault),
           let sealed = try model.profile(of: person.id),
           let name = LoginName(seal.profile(sealed).login)
         else { throw UserError.link }
         guard person.state != .locked else { throw UserError.locked }
-        if let objection = PasswordRules.objection(to: password, of: name) {
-          throw UserError.input(objection)
+        if let violation = PasswordRules.violation(to: password, of: name) {
+          throw UserError.input(violation)
         }
         let proof = try api.flow.proof(code, of: person, secrets, at: time)
         let job = PasswordJob.fresh(password, slot)

@@ -33,7 +33,7 @@ extension CustomerCall {
   private func mail(
     to name: LoginName, _ write: @escaping @Sendable (ReadModel) throws -> Mail?
   ) -> Action {
-    guard api.flow.places.admitMail(at: time) else { return UserSteps.fail(.busy) }
+    guard api.flow.slots.admitMail(at: time) else { return UserSteps.fail(.busy) }
     return steps.submit(.people(.bookMail(vault.mailSubject(of: name))), as: .edge) {
       [steps] reply, _ in
       steps.look { model in
@@ -82,8 +82,8 @@ extension CustomerCall {
   }
 
   private func signUp(_ name: LoginName, _ password: String) throws(UserError) -> Action {
-    if let objection = PasswordRules.objection(to: password, of: name) { throw .input(objection) }
-    guard let slot = api.flow.places.take(isKnown: false) else { throw .busy }
+    if let violation = PasswordRules.violation(to: password, of: name) { throw .input(violation) }
+    guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     // Counted in the log, so that the limit applies across all nodes.
     let subject = ShortHash(SHA256.of("castle signup \(request.address.group)".utf8))
     return steps.book(BookAttempt(subject: subject)) { [self] in
@@ -96,8 +96,8 @@ extension CustomerCall {
   func openAccount(_ link: Link, _ password: String) throws(UserError) -> Action {
     try checkSignUp()
     guard let name = LoginName(link.name), name.isMailAddress else { throw .link }
-    if let objection = PasswordRules.objection(to: password, of: name) { throw .input(objection) }
-    guard let slot = api.flow.places.take(isKnown: false) else { throw .busy }
+    if let violation = PasswordRules.violation(to: password, of: name) { throw .input(violation) }
+    guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     let state = catalog.directory.policy.signUp == .open ? PersonState.active : .pending
     return steps.look { [self] model in
       // A used link must not work again once its account has moved to another address or was erased.
@@ -226,14 +226,14 @@ extension CustomerCall {
   private func compare(
     _ password: String, of link: Link, then: @escaping @Sendable () -> Action
   ) throws(UserError) -> Action {
-    guard let slot = api.flow.places.take(isKnown: false) else { throw .busy }
+    guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     return steps.book(BookAttempt(subject: link.subject)) { [steps, vault] in
       steps.look { model in
-        guard let person = model.catalog.directory.person(link.person), link.holds(for: person),
+        guard let person = model.catalog.directory.person(link.person), link.isValid(for: person),
           let verifier = PasswordVerifier(stored: try model.secrets(of: person.id)?.verifier ?? [])
         else { throw UserError.link }
         return steps.hash(PasswordJob(password, against: verifier, slot)) { hash in
-          verifier.fits(hash, vault) ? then() : UserSteps.fail(.wrong)
+          verifier.matches(hash, vault) ? then() : UserSteps.fail(.wrong)
         }
       }
     }

@@ -14,11 +14,11 @@ import Support
 /// Authenticates users. Safe to share; its only state is the concurrency limit.
 public struct LoginFlow: Sendable {
   public let vault: Vault
-  public let places: LoginConcurrencyLimit
+  public let slots: LoginConcurrencyLimit
 
-  public init(vault: Vault, places: LoginConcurrencyLimit = LoginConcurrencyLimit()) {
+  public init(vault: Vault, slots: LoginConcurrencyLimit = LoginConcurrencyLimit()) {
     self.vault = vault
-    self.places = places
+    self.slots = slots
   }
 
   /// A login request.
@@ -60,7 +60,7 @@ public struct LoginFlow: Sendable {
   ) -> Action {
     let steps = UserSteps(time: time)
     let device = entry.deviceCookie.flatMap { DeviceCookie($0, for: entry.name, vault) }
-    guard let slot = places.take(isKnown: device != nil) else { return UserSteps.fail(.busy) }
+    guard let slot = slots.take(isKnown: device != nil) else { return UserSteps.fail(.busy) }
     var entry = entry
     // Operators' clients keep no device cookie.
     entry.device.isNew = device == nil && entry.scope == .customer
@@ -75,10 +75,10 @@ public struct LoginFlow: Sendable {
         let verifier = secrets.flatMap { PasswordVerifier(stored: $0.verifier) }
         let job = PasswordJob(entry.password, against: verifier ?? .nobody, slot)
         let before = entry.before.flatMap { token in
-          directory.session(token.session).flatMap { token.opens($0) ? $0.id : nil }
+          directory.session(token.session).flatMap { token.matches($0) ? $0.id : nil }
         }
         return steps.hash(job) { hash in
-          guard let person, let secrets, let verifier, verifier.fits(hash, vault) else {
+          guard let person, let secrets, let verifier, verifier.matches(hash, vault) else {
             return UserSteps.fail(.wrong)
           }
           guard person.state == .active || person.state == .pending else {

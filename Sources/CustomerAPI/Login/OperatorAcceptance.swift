@@ -36,9 +36,9 @@ extension OperatorAuthenticator {
     guard let link = Link(sent.token, vault, at: time), link.purpose != .freeze else {
       return UserSteps.fail(.link)
     }
-    guard let slot = flow.places.take(isKnown: true) else { return UserSteps.fail(.busy) }
+    guard let slot = flow.slots.take(isKnown: true) else { return UserSteps.fail(.busy) }
     return steps.look { [self] model in
-      guard let person = model.catalog.directory.person(link.person), link.holds(for: person),
+      guard let person = model.catalog.directory.person(link.person), link.isValid(for: person),
         let secrets = try model.secrets(of: person.id),
         let seal = PersonalDataCipher(secrets, vault),
         let sealed = try model.profile(of: person.id),
@@ -52,8 +52,8 @@ extension OperatorAuthenticator {
           "The admin token issued this invitation, so it can be accepted only from "
             + "\(CivilTime.text(person.heldUntil)) UTC.")
       }
-      if let objection = PasswordRules.objection(to: sent.password, of: name, isOperator: true) {
-        throw UserError.input(objection)
+      if let violation = PasswordRules.violation(to: sent.password, of: name, isOperator: true) {
+        throw UserError.input(violation)
       }
       let applicant = Applicant(
         person: person, secrets: secrets, name: name, slot: slot,
@@ -85,7 +85,7 @@ extension OperatorAuthenticator {
 
   /// Generates a second factor and returns it for setup.
   private func begin(_ applicant: Applicant, at time: Int64) -> Action {
-    let factor = TOTP.draw()
+    let factor = TOTP.generate()
     let uri = factor.uri(venue: venue, name: applicant.name.text)
     let setup = OperatorFactor(person: applicant.person, secret: factor.secret, at: time)
     return .respond(
@@ -113,7 +113,7 @@ extension OperatorAuthenticator {
       throw .wrongCode
     }
     var applicant = applicant
-    let codes = RecoveryCodes.draw()
+    let codes = RecoveryCodes.generate()
     applicant.secrets.factor = vault.people.seal(factor.secret)
     applicant.secrets.codes = codes.hashes
     let proof = Proof(version: applicant.person.version, factor: .password)

@@ -35,7 +35,7 @@ public struct OperatorAuthenticator: Sendable {
   public func login(_ token: SessionToken, _ directory: Directory, at time: Int64) -> OperatorLogin?
   {
     guard let session = directory.session(token.session), session.scope != .customer,
-      token.opens(session), time < session.end, let person = directory.person(session.person)
+      token.matches(session), time < session.end, let person = directory.person(session.person)
     else { return nil }
     return OperatorLogin(session: session, person: person)
   }

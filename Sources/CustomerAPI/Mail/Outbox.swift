@@ -16,12 +16,12 @@ public enum MailOutcome: Sendable {
 public struct Outbox: Sendable {
   private struct Entry {
     var mail: Mail
-    var tries = 0
+    var attempts = 0
     var due: Int64
   }
 
   public static let countMax = 1_000
-  static let triesMax = 3
+  static let attemptsMax = 3
   /// The number of link emails that may be queued ahead of notifications.
   private static let firstMax = 20
   private static let minute: Int64 = 60_000_000
@@ -42,8 +42,8 @@ public struct Outbox: Sendable {
     guard entries.count < Self.countMax || mail.record != nil else { return false }
     // Users are waiting for links, so these go first unless there is a flood of them.
     let isFirst = mail.record == nil && entries.count - recordCount < Self.firstMax
-    let slot = isFirst ? entries.firstIndex { $0.mail.record != nil } : nil
-    entries.insert(Entry(mail: mail, due: time), at: slot ?? entries.count)
+    let index = isFirst ? entries.firstIndex { $0.mail.record != nil } : nil
+    entries.insert(Entry(mail: mail, due: time), at: index ?? entries.count)
     return true
   }
 
@@ -59,22 +59,22 @@ public struct Outbox: Sendable {
 
   /// Records the outcome for the email from `next`. Returns whether it was abandoned.
   public mutating func note(_ outcome: MailOutcome, of mail: Mail, at time: Int64) -> Bool {
-    guard let slot = entries.firstIndex(where: { $0.mail == mail }) else { return false }
+    guard let index = entries.firstIndex(where: { $0.mail == mail }) else { return false }
     if outcome != .away { wake() }
     switch outcome {
-    case .taken: entries.remove(at: slot)
+    case .taken: entries.remove(at: index)
     case .away:
       pause = min(max(Self.minute, 2 * pause), Self.hour)
       unavailableUntil = time + pause
       // The failure may be specific to this email, so try a different one next.
-      let entry = entries.remove(at: slot)
+      let entry = entries.remove(at: index)
       entries.append(entry)
     case .refused:
-      entries[slot].tries += 1
+      entries[index].attempts += 1
       // Greylisting servers expect a retry after several minutes.
-      entries[slot].due = time + (entries[slot].tries == 1 ? 1 : 15) * Self.minute
-      guard entries[slot].tries >= Self.triesMax else { return false }
-      entries.remove(at: slot)
+      entries[index].due = time + (entries[index].attempts == 1 ? 1 : 15) * Self.minute
+      guard entries[index].attempts >= Self.attemptsMax else { return false }
+      entries.remove(at: index)
       return true
     }
     return false

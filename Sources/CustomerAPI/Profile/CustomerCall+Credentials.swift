@@ -38,7 +38,7 @@ extension CustomerCall {
     if needsCode, sent.code == nil { throw .code }
     let needsPassword = needsPassword || !needsCode
     if needsPassword, sent.password == nil { throw .password }
-    guard let slot = api.flow.places.take(isKnown: true) else { throw .busy }
+    guard let slot = api.flow.slots.take(isKnown: true) else { throw .busy }
     return steps.book(BookAttempt(session: user.session.id)) { [self] in
       steps.look { model in
         guard let person = model.catalog.directory.person(user.person.id),
@@ -56,7 +56,7 @@ extension CustomerCall {
         }
         guard needsPassword else { return proceed() }
         return steps.hash(PasswordJob(sent.password ?? "", against: verifier, slot)) { hash in
-          verifier.fits(hash, vault) ? proceed() : steps.fail(.wrong, in: user.session.id)
+          verifier.matches(hash, vault) ? proceed() : steps.fail(.wrong, in: user.session.id)
         }
       }
     }
@@ -91,12 +91,12 @@ extension CustomerCall {
     }
     return steps.look { [self] model in
       let name = LoginName(try profile(of: user.person, model).login)
-      if let objection = PasswordRules.objection(to: new, of: name) {
-        throw UserError.input(objection)
+      if let violation = PasswordRules.violation(to: new, of: name) {
+        throw UserError.input(violation)
       }
       return try prove(sent, user, needsPassword: true) {
         [self] proof, person, secrets throws(UserError) in
-        guard let slot = api.flow.places.take(isKnown: true) else { throw .busy }
+        guard let slot = api.flow.slots.take(isKnown: true) else { throw .busy }
         let job = PasswordJob.fresh(new, slot)
         return steps.hash(job) { hash in
           let verifier = PasswordVerifier(job, hash: hash, vault)
@@ -131,7 +131,7 @@ extension CustomerCall {
 
   /// Generates a second factor. `proof` is the one that its confirmation will carry.
   private func showNewFactor(_ user: AuthenticatedUser, _ proof: Proof) -> Action {
-    let factor = TOTP.draw()
+    let factor = TOTP.generate()
     let setup = FactorSetup(
       session: user.session.id, proof: proof, end: time + FactorSetup.life, secret: factor.secret
     )
@@ -207,7 +207,7 @@ extension CustomerCall {
       guard var secrets = try model.secrets(of: user.person.id) else {
         throw UserError.outdated
       }
-      let codes = RecoveryCodes.draw()
+      let codes = RecoveryCodes.generate()
       var set = SetCredentials(
         person: user.person.id, version: proof.version, change: change(&secrets, codes), vault)
       if try model.settings().behaviour >= Behaviour.accountRecovery {

@@ -37,7 +37,7 @@ public enum Action: Sendable {
 
 extension Action {
   /// Returns this action with `change` applied to its final response, including errors.
-  package func answering(_ change: @escaping @Sendable (Response) -> Response) -> Action {
+  package func mapResponse(_ change: @escaping @Sendable (Response) -> Response) -> Action {
     switch self {
     case .respond(let response): .respond(change(response))
     case .write(let request, let render): .write(request) { change(render($0)) }
@@ -45,14 +45,14 @@ extension Action {
       .read(linearizable: linearizable) { change(result($0)) }
     case .barrier: .barrier
     case .check(let signature, let then, let failure):
-      .check(signature, then: then.answering(change), refusal: change(failure))
-    case .submit(let request, let then): .submit(request) { then($0).answering(change) }
+      .check(signature, then: then.mapResponse(change), refusal: change(failure))
+    case .submit(let request, let then): .submit(request) { then($0).mapResponse(change) }
     case .look(let then, let failure):
-      .look(then: { then($0).answering(change) }, failure: change(failure))
+      .look(then: { then($0).mapResponse(change) }, failure: change(failure))
     case .mail(let mail, let isAwaited, let then):
-      .mail(mail, isAwaited: isAwaited) { then($0).answering(change) }
+      .mail(mail, isAwaited: isAwaited) { then($0).mapResponse(change) }
     case .hash(let job, let then, let failure):
-      .hash(job, then: { then($0).answering(change) }, failure: change(failure))
+      .hash(job, then: { then($0).mapResponse(change) }, failure: change(failure))
     }
   }
 }

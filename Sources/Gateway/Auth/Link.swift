@@ -115,14 +115,14 @@ public struct Link: Hashable, Sendable {
     self.init(
       purpose: purpose, person: PersonID(person), version: version, end: end,
       name: String(decoding: name, as: UTF8.self))
-    guard vault.links.hold(code, self.bytes), time < end else { return nil }
+    guard vault.links.verify(code, self.bytes), time < end else { return nil }
   }
 
   /// The key under which attempts with this user's links are counted.
   package var subject: ShortHash { ShortHash(SHA256.of("castle link \(person.value)".utf8)) }
 
   /// Returns whether the link is still valid for the user.
-  public func holds(for person: Person) -> Bool {
+  public func isValid(for person: Person) -> Bool {
     person.id == self.person && person.version == version
   }
 }

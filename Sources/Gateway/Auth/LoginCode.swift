@@ -52,7 +52,7 @@ public struct RecoveryCodes: Sendable {
   public let hashes: [ShortHash]
 
   /// Generates a new set of codes.
-  public static func draw() -> RecoveryCodes {
+  public static func generate() -> RecoveryCodes {
     let codes = (0..<PersonSecrets.codesMax).map { _ in Base32.encode(Random.bytes(15)) }
     return RecoveryCodes(
       texts: codes.map { code in

@@ -63,7 +63,7 @@ public struct PasswordVerifier: Hashable, Sendable {
   }
 
   /// Returns whether `hash`, computed by `PasswordJob`, matches. Compares in constant time.
-  public func fits(_ hash: [UInt8], _ vault: Vault) -> Bool {
+  public func matches(_ hash: [UInt8], _ vault: Vault) -> Bool {
     guard let known = vault.people.open(sealed), known.count == Self.hashBytes else { return false }
     return ConstantTime.equal(known, hash)
   }

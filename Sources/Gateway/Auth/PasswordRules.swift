@@ -16,7 +16,7 @@ public enum PasswordRules {
   private static let choicesMin = 8
 
   /// Returns an error message for the user, or `nil` if the password is acceptable.
-  public static func objection(
+  public static func violation(
     to password: String, of name: LoginName?, isOperator: Bool = false
   ) -> String? {
     let least = isOperator ? shortest.operator : shortest.customer

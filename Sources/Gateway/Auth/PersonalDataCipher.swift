@@ -14,7 +14,7 @@ public struct PersonalDataCipher: Sendable {
   private init(key: [UInt8]) { box = SecretBox(clusterKey: key) }
 
   /// Generates a key and returns it with its stored form (`PersonSecrets.key`).
-  public static func draw(_ vault: Vault) -> (seal: PersonalDataCipher, sealedKey: [UInt8]) {
+  public static func generate(_ vault: Vault) -> (seal: PersonalDataCipher, sealedKey: [UInt8]) {
     let key = Random.bytes(32)
     return (PersonalDataCipher(key: key), vault.people.seal(key))
   }

@@ -107,7 +107,7 @@ extension AddPerson {
     password: PasswordVerifier? = nil, _ vault: Vault
   ) -> (add: AddPerson, seal: PersonalDataCipher) {
     let secret = vault.secrets.named
-    let (seal, key) = PersonalDataCipher.draw(vault)
+    let (seal, key) = PersonalDataCipher.generate(vault)
     let secrets = PersonSecrets(verifier: password?.stored ?? [], key: key)
     let add = AddPerson(
       owner: owner, state: state, roles: roles, level: level, secret: secret,

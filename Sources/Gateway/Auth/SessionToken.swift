@@ -63,7 +63,7 @@ public struct SessionToken: Hashable, Sendable {
   public static func hash(of secret: [UInt8]) -> ShortHash { ShortHash(SHA256.of(secret)) }
 
   /// Returns whether this is the session's token. Hashes are compared, so timing reveals nothing.
-  public func opens(_ session: Session) -> Bool {
+  public func matches(_ session: Session) -> Bool {
     session.id == self.session && Self.hash(of: secret) == session.token
   }
 
@@ -95,7 +95,7 @@ package struct DeviceCookie {
     else { return nil }
     number = Array(bytes.prefix(Self.numberBytes))
     guard
-      vault.devices.hold(Array(bytes.dropFirst(Self.numberBytes)), number, Array(name.text.utf8))
+      vault.devices.verify(Array(bytes.dropFirst(Self.numberBytes)), number, Array(name.text.utf8))
     else { return nil }
     self.text = text
   }

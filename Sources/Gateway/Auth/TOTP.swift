@@ -17,7 +17,7 @@ public struct TOTP: Hashable, Sendable {
   public init(secret: [UInt8]) { self.secret = secret }
 
   /// Generates a new secret.
-  public static func draw() -> TOTP { TOTP(secret: Random.bytes(20)) }
+  public static func generate() -> TOTP { TOTP(secret: Random.bytes(20)) }
 
   /// Returns the code for a time step.
   package func code(of step: Int64) -> UInt32 {

@@ -25,7 +25,7 @@ public struct Vault: Sendable {
     }
 
     /// Returns whether `code`, which may be truncated, is a valid MAC of `parts`.
-    func hold(_ code: [UInt8], _ parts: [UInt8]...) -> Bool {
+    func verify(_ code: [UInt8], _ parts: [UInt8]...) -> Bool {
       !code.isEmpty
         && keys.contains {
           ConstantTime.equal(code, Array($0.sign(parts.map { $0[...] }).prefix(code.count)))

@@ -48,7 +48,7 @@ extension FundsRejection {
     case .payeeUnknown:
       self.init(-4035, "payee", "Add this address to your address book first.")
     case .payeeTooNew:
-      let payee = try model.payees(pay.account).first { $0.takes(pay) }
+      let payee = try model.payees(pay.account).first { $0.matches(pay) }
       self.init(
         -4036, "early",
         "This address can be used from \(Self.moment(payee?.usableFrom ?? time)).")
@@ -126,7 +126,7 @@ extension FundsRejection {
 
 extension Payee {
   /// Whether the withdrawal goes to this address.
-  func takes(_ pay: PayOut) -> Bool {
+  func matches(_ pay: PayOut) -> Bool {
     (network, address, tag) == (pay.network, pay.address, pay.tag)
   }
 }

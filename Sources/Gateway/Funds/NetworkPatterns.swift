@@ -13,17 +13,17 @@ extension Network {
   package func check(address: String, tag: String) throws(FundsRejection) {
     let isPlain = address.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
     guard isPlain, (1...CommandCodec.Limit.address).contains(address.utf8.count),
-      addressPattern.isEmpty || Self.fits(address, addressPattern)
+      addressPattern.isEmpty || Self.matches(address, addressPattern)
     else { throw .noAddress(name) }
     guard !tag.isEmpty else {
       if needsTag { throw .tagMissing(name) }
       return
     }
     guard !tagPattern.isEmpty else { throw .tagNotAllowed(name) }
-    guard Self.fits(tag, tagPattern) else { throw .noTag(name) }
+    guard Self.matches(tag, tagPattern) else { throw .noTag(name) }
   }
 
-  private static func fits(_ text: String, _ pattern: String) -> Bool {
+  private static func matches(_ text: String, _ pattern: String) -> Bool {
     guard let pattern = try? Regex(pattern) else { return false }
     return (try? pattern.wholeMatch(in: text)) != nil
   }

@@ -39,7 +39,7 @@ package struct OrderJSON: Sendable {
       if response == .full, !placed.preventions.isEmpty, group != .none {
         $0.field("tradeGroupId", group.value)
       }
-      ending(order, into: &$0)
+      trailer(order, into: &$0)
       guard response == .full else { return }
       $0.key("fills")
       $0.array {
@@ -112,7 +112,7 @@ package struct OrderJSON: Sendable {
       $0.field("origQuoteOrderQty", decimal: order.quoteOrderQuantity, scale: quoteScale)
       strategy(order, into: &$0)
       $0.field("selfTradePreventionMode", order.selfTradePrevention.text)
-      ending(order, into: &$0)
+      trailer(order, into: &$0)
     }
   }
 
@@ -209,7 +209,7 @@ package struct OrderJSON: Sendable {
     if order.strategyType != 0 { json.field("strategyType", order.strategyType) }
   }
 
-  private func ending(_ order: OrderView, into json: inout JSONWriter) {
+  private func trailer(_ order: OrderView, into json: inout JSONWriter) {
     prevented(order, into: &json)
     if order.expiryReason != .none { json.field("expiryReason", order.expiryReason.text) }
   }

@@ -75,7 +75,7 @@ import Wire
   {
     for (name, factor) in [("ada@example.com", []), ("bob@example.com", [1])] as [(String, [UInt8])]
     {
-      let (seal, key) = PersonalDataCipher.draw(admin.vault)
+      let (seal, key) = PersonalDataCipher.generate(admin.vault)
       let secrets = PersonSecrets(verifier: [1], factor: factor, key: key)
       try admin.venue.administer(
         .people(

@@ -102,7 +102,7 @@ final class CustomerFixture {
   /// Invites a user as an operator would, and returns the link's token.
   func invite(_ name: String, _ owner: AddPerson.Owner = .newAccount) throws -> String {
     let name = try #require(LoginName(name))
-    let (seal, key) = PersonalDataCipher.draw(vault)
+    let (seal, key) = PersonalDataCipher.generate(vault)
     try venue.administer(
       .people(
         .addPerson(

@@ -42,7 +42,7 @@ import Wire
   }
 
   @Test func `accepts a code 30 seconds before and after its time`() {
-    let factor = TOTP.draw()
+    let factor = TOTP.generate()
     let step = Self.now / 30_000_000
     for (distance, counts) in [(-2, false), (-1, true), (0, true), (1, true), (2, false)] {
       let code = factor.code(of: step + Int64(distance))
@@ -59,7 +59,7 @@ import Wire
   func `rejects malformed codes`(typed: String) { #expect(LoginCode(typed) == nil) }
 
   @Test func `finds the index of each recovery code, however it is typed`() throws {
-    let codes = RecoveryCodes.draw()
+    let codes = RecoveryCodes.generate()
     #expect(codes.texts.count == 8 && Set(codes.texts).count == 8)
     for (place, text) in codes.texts.enumerated() {
       #expect(text.count == 29)
@@ -77,8 +77,8 @@ import Wire
   // MARK: Passwords
 
   @Test func `only the correct password matches its verifier`() throws {
-    let places = LoginConcurrencyLimit()
-    let place = try #require(places.take(isKnown: false))
+    let slots = LoginConcurrencyLimit()
+    let place = try #require(slots.take(isKnown: false))
     let job = PasswordJob.fresh("correct horse, 7 batteries", place)
     let verifier = PasswordVerifier(job, hash: job.run(), Self.vault)
     let stored = try #require(PasswordVerifier(stored: verifier.stored))
@@ -88,23 +88,23 @@ import Wire
       PasswordJob(password, against: verifier, place).run()
     }
     let right = hash("correct horse, 7 batteries", stored)
-    #expect(stored.fits(right, Self.vault))
-    #expect(stored.fits(right, Self.renewed))
-    #expect(!stored.fits(right, Self.stranger))
-    #expect(!stored.fits(hash("correct horse, 7 Batteries", stored), Self.vault))
-    #expect(!stored.fits([], Self.vault))
-    #expect(!PasswordVerifier.nobody.fits(hash("", .nobody), Self.vault))
+    #expect(stored.matches(right, Self.vault))
+    #expect(stored.matches(right, Self.renewed))
+    #expect(!stored.matches(right, Self.stranger))
+    #expect(!stored.matches(hash("correct horse, 7 Batteries", stored), Self.vault))
+    #expect(!stored.matches([], Self.vault))
+    #expect(!PasswordVerifier.nobody.matches(hash("", .nobody), Self.vault))
     #expect(PasswordVerifier(stored: []) == nil)
   }
 
   @Test func `reserves half of the login slots for known devices`() {
-    let places = LoginConcurrencyLimit()
-    var held = (0..<100).compactMap { _ in places.take(isKnown: false) }
+    let slots = LoginConcurrencyLimit()
+    var held = (0..<100).compactMap { _ in slots.take(isKnown: false) }
     #expect(held.count == 32)
-    held += (0..<100).compactMap { _ in places.take(isKnown: true) }
+    held += (0..<100).compactMap { _ in slots.take(isKnown: true) }
     #expect(held.count == 64)
     held.removeAll()
-    #expect(places.take(isKnown: false) != nil)
+    #expect(slots.take(isKnown: false) != nil)
   }
 
   @Test(arguments: [
@@ -118,8 +118,8 @@ import Wire
   ])
   func `rejects weak passwords with a reason`(password: String, reason: String) throws {
     let name = try #require(LoginName("ada.lovelace@example.com"))
-    let objection = try #require(PasswordRules.objection(to: password, of: name))
-    #expect(objection.contains(reason), "\(objection)")
+    let violation = try #require(PasswordRules.violation(to: password, of: name))
+    #expect(violation.contains(reason), "\(violation)")
   }
 
   @Test(arguments: [
@@ -128,7 +128,7 @@ import Wire
   ])
   func `accepts long passwords`(password: String) throws {
     let name = try #require(LoginName("ada@example.com"))
-    #expect(PasswordRules.objection(to: password, of: name) == nil)
+    #expect(PasswordRules.violation(to: password, of: name) == nil)
   }
 
   // MARK: Names
@@ -153,8 +153,8 @@ import Wire
     let token = Link(.password, for: person, at: Self.now).token(Self.vault)
     let link = try #require(
       Link(" https://castle.example/#password=\(token)\n", Self.vault, at: Self.now))
-    #expect(link.purpose == .password && link.holds(for: person))
-    #expect(!link.holds(for: Self.person(version: 2)))
+    #expect(link.purpose == .password && link.isValid(for: person))
+    #expect(!link.isValid(for: Self.person(version: 2)))
     #expect(Link(token, Self.vault, at: Self.now + Link.Purpose.password.life) == nil)
     #expect(Link(token, Self.renewed, at: Self.now) != nil)
     #expect(Link(token, Self.stranger, at: Self.now) == nil)
@@ -168,7 +168,7 @@ import Wire
   // MARK: Encryption
 
   @Test func `personal data decrypts only with that user's key`() throws {
-    let (seal, key) = PersonalDataCipher.draw(Self.vault)
+    let (seal, key) = PersonalDataCipher.generate(Self.vault)
     var profile = Profile(login: "ada@example.com")
     profile.name = "Ada \"the first\""
     let again = try #require(PersonalDataCipher(PersonSecrets(key: key), Self.vault))
@@ -176,7 +176,7 @@ import Wire
     let device = Device(address: "203.0.113.7", program: "Fire\nfox\u{0}é")
     #expect(device.program == "Firefox")
     #expect(again.device(seal.seal(device)) == device)
-    #expect(PersonalDataCipher.draw(Self.vault).seal.profile(seal.seal(profile)).login.isEmpty)
+    #expect(PersonalDataCipher.generate(Self.vault).seal.profile(seal.seal(profile)).login.isEmpty)
     #expect(PersonalDataCipher(PersonSecrets(key: key), Self.stranger) == nil)
     #expect(PersonalDataCipher(nil, Self.vault) == nil)
   }
@@ -191,9 +191,9 @@ import Wire
     let token = SessionToken(session: session.id, secret: secret)
     #expect(token.text.count == 43 && token.csrf.count == 22)
     #expect(SessionToken(token.text) == token)
-    #expect(token.opens(session))
-    #expect(!SessionToken(session: session.id, secret: Random.bytes(24)).opens(session))
-    #expect(!SessionToken(session: KeyID(openedIn: 89), secret: secret).opens(session))
+    #expect(token.matches(session))
+    #expect(!SessionToken(session: session.id, secret: Random.bytes(24)).matches(session))
+    #expect(!SessionToken(session: KeyID(openedIn: 89), secret: secret).matches(session))
     #expect(SessionToken(String(repeating: "A", count: 43)) == nil)
   }
 
@@ -268,7 +268,7 @@ import Wire
   }
 
   @Test func `a QR code has its three finder patterns`() throws {
-    let code = try #require(QRCode(TOTP.draw().uri(venue: "castle", name: "ada@example.com")))
+    let code = try #require(QRCode(TOTP.generate().uri(venue: "castle", name: "ada@example.com")))
     #expect(code.rows.allSatisfy { $0.count == code.rows.count })
     #expect(code.rows[0].hasPrefix("1111111") && code.rows[0].hasSuffix("1111111"))
     #expect(code.rows.last?.hasPrefix("1111111") == true)
