@@ -144,7 +144,7 @@ public struct Coordinator: ~Copyable {
   /// Advances timers and then flushes. Call it every 10 ms.
   public mutating func tick(_ now: Moment, _ effects: inout Effects) {
     clock.advance(now, leading: consensus.role == .leader)
-    seekAtStart(now, &effects)
+    startAdmission(now, &effects)
     watchOrigin(now, &effects)
     consensus.tick(&output)
     collect(now, &effects)
@@ -232,7 +232,7 @@ public struct Coordinator: ~Copyable {
   }
 
   private mutating func leadershipChanged() {
-    guard consensus.role != .leader || consensus.term != forwarding.handedTo?.term else { return }
+    guard consensus.role != .leader || consensus.term != forwarding.sentTo?.term else { return }
     queue.removeAll()
     forwarding.forgetAll()
     reports.leadershipChanged()

@@ -19,7 +19,7 @@ package struct SimOptions {
   /// Ends the run after the active phase, however few writes were acknowledged.
   package var isShort = false
   /// Continues the run after a violation.
-  package var goesOn = false
+  package var continuesAfterFailure = false
   package var raftBug: RaftBug?
   package var replicaBug: ReplicaBug?
   package var storageBug: StorageBug?

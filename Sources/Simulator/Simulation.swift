@@ -49,11 +49,11 @@ package enum Simulation {
     _ = world.run(upTo: 5 * world.swarm.active, until: isDone)
     if !world.checker.isBroken {
       world.heal()
-      var isAtRest = world.run(upTo: healingMax + wholeLog(world)) { world.isQuiet }
+      var isAtRest = world.run(upTo: healingMax + fullReplicationTime(world)) { world.hasConverged }
       // Allow more time after an operator intervened: nodes will have backed off their snapshot
       // requests.
       if !isAtRest, world.judgedAt > world.healedAt {
-        isAtRest = world.run(upTo: healingMax) { world.isQuiet }
+        isAtRest = world.run(upTo: healingMax) { world.hasConverged }
       }
       if world.mustHalt {
         checkHalt(world)
@@ -69,7 +69,7 @@ package enum Simulation {
 
   /// Returns the worst-case time to replicate the entire log, which matters with a small append
   /// window.
-  private static func wholeLog(_ world: World) -> Int64 {
+  private static func fullReplicationTime(_ world: World) -> Int64 {
     let swarm = world.swarm
     let rounds =
       world.checker.canonical.count

@@ -115,7 +115,7 @@ struct Swarm {
   /// The nodes that start with an older binary, and the highest version that each supports.
   var oldBinaries: [Int: UInt32] = [:]
   /// Whether operators replace the nodes one by one, oldest first, until no initial member is left.
-  var renewsMachines = false
+  var replacesAllNodes = false
   // Faults
   var faults: [FaultKind] = []
   var faultPause: Range<Int64> = 500_000..<3_000_000
@@ -208,8 +208,8 @@ struct Swarm {
     if random.chance(35) { faults.append(random.pick(corruptions)) }
     if !faults.contains(.churn), random.chance(20) { faults.append(.churn) }
     if faults.contains(.churn) {
-      renewsMachines = random.chance(40)
-      spares = renewsMachines ? nodes + 1 : 4
+      replacesAllNodes = random.chance(40)
+      spares = replacesAllNodes ? nodes + 1 : 4
     }
     snapshots.rotPercent = faults.contains { corruptions.contains($0) } && random.chance(30) ? 2 : 0
     faultPause = random.pick([200_000..<1_500_000, 500_000..<3_000_000, 1_000_000..<8_000_000])
@@ -247,7 +247,7 @@ struct Swarm {
       + " delay=\(network.delay) disk=\(diskDelay) loss=\(network.lossPercent)% repeat=\(network.repeatPercent)%"
       + " hashes=\(hashInterval) trailing=\(trailingBytes) retained=\(retainedBytes) floor=\(floor)"
       + (raiseAfter == nil ? "" : " version=\(genesisBehaviour) old=\(oldBinaries.values.sorted())")
-      + (renewsMachines ? " renews" : "")
+      + (replacesAllNodes ? " renews" : "")
       + (priorities.isEmpty ? "" : " priorities=\(priorities)/\(stableTimeouts)")
       + " inOrder=\(network.inOrder) bytes=\(network.asBytes) flush=\(batchesPerFlush) clients=\(clients)"
       + " faults=\(faults.map(\.rawValue).joined(separator: ","))"

@@ -137,7 +137,7 @@ public struct DataDirectory: Sendable {
   /// switch takes effect at the next start, which must fetch a snapshot unless the log goes back to
   /// the first entry.
   public func startFreshState() throws(StorageError) {
-    let name = try StatePointer.freshName(path, disk)
+    let name = try StatePointer.unusedName(path, disk)
     try disk.makeDirectory(DiskPath.join(path, name))
     try disk.syncDirectory(path)
     try StatePointer(name: name, installed: .zero).write(path, disk)

@@ -12,11 +12,11 @@ import Simulator
 
 enum Mutants {
   static func run(_ arguments: Arguments) throws(Arguments.UsageError) -> Int32 {
-    let plants = InjectableBug.all.filter { plant in
+    let bugs = InjectableBug.all.filter { bug in
       guard let only = arguments.only else { return true }
-      return only.split(separator: ",").contains { plant.name.hasPrefix($0) }
+      return only.split(separator: ",").contains { bug.name.hasPrefix($0) }
     }
-    guard !plants.isEmpty else {
+    guard !bugs.isEmpty else {
       throw Arguments.UsageError(
         "no bug matches \(arguments.only ?? ""); run exsim list to see the names")
     }
@@ -28,31 +28,31 @@ enum Mutants {
     var survivors: [String] = []
     var left: [String] = []
     var used: [(focus: [FaultKind], seeds: UInt64)] = []
-    for plant in plants {
+    for bug in bugs {
       var own = arguments
-      own.plant = plant
+      own.plant = bug
       // Run a few seeds even for bugs that the simulator is not expected to catch.
-      if plant.isForScenarios || plant.isOptional {
+      if bug.isForScenarios || bug.isOptional {
         let first = own.seeds.lowerBound
         own.seeds = first...min(own.seeds.upperBound, first + 39)
       }
       let result = runUntilCaught(own)
-      Console.out(line(plant, result))
-      if plant.isForScenarios || plant.isOptional, result.caught == nil {
-        left.append(plant.name)
+      Console.out(line(bug, result))
+      if bug.isForScenarios || bug.isOptional, result.caught == nil {
+        left.append(bug.name)
       } else if result.caught == nil || result.injector == 0 {
-        survivors.append(plant.name)
+        survivors.append(bug.name)
       }
-      if let place = used.firstIndex(where: { $0.focus == plant.focus }) {
+      if let place = used.firstIndex(where: { $0.focus == bug.focus }) {
         used[place].seeds = max(used[place].seeds, result.seeds)
       } else {
-        used.append((plant.focus, result.seeds))
+        used.append((bug.focus, result.seeds))
       }
     }
     let failed = used.reduce(0) { $0 + clean(arguments, $1.focus, $1.seeds) }
     let names = survivors.isEmpty ? "" : ": " + survivors.joined(separator: " ")
     Console.out(
-      "\(plants.count) bugs: \(plants.count - left.count - survivors.count) caught by seeds,"
+      "\(bugs.count) bugs: \(bugs.count - left.count - survivors.count) caught by seeds,"
         + " \(left.count) left to tests, \(survivors.count) survived\(names)")
     return survivors.isEmpty && failed == 0 ? 0 : 1
   }
@@ -88,11 +88,11 @@ enum Mutants {
     return result
   }
 
-  private static func line(_ plant: InjectableBug, _ result: Result) -> String {
-    let name = plant.name + String(repeating: " ", count: max(1, 36 - plant.name.count))
+  private static func line(_ bug: InjectableBug, _ result: Result) -> String {
+    let name = bug.name + String(repeating: " ", count: max(1, 36 - bug.name.count))
     let runs = "branch ran \(result.injector) times, \(result.cpuNanoseconds / 1_000_000_000) CPU s"
     guard let caught = result.caught, let failure = caught.failure else {
-      let isLeft = plant.isForScenarios || plant.isOptional
+      let isLeft = bug.isForScenarios || bug.isOptional
       let verdict = isLeft ? "left to tests, not caught by" : "SURVIVED"
       return "\(name) \(verdict) \(result.seeds) seeds, \(runs)"
     }

@@ -32,9 +32,9 @@ struct Workers {
   mutating func run(_ body: (SeedReport, Int64) -> Bool) {
     waiting = [arguments.seeds]
     var workers: [Worker] = []
-    var goesOn = true
+    var continuesAfterFailure = true
     while true {
-      while goesOn, workers.count < arguments.jobs, let seeds = next() {
+      while continuesAfterFailure, workers.count < arguments.jobs, let seeds = next() {
         if let worker = start(seeds) { workers.append(worker) } else { return }
       }
       guard !workers.isEmpty else { return }
@@ -42,14 +42,14 @@ struct Workers {
       guard poll(&polls, nfds_t(polls.count), -1) > 0 else { continue }
       for place in polls.indices.reversed() where polls[place].revents != 0 {
         let isOpen = read(&workers[place]) { report, cpu in
-          if goesOn { goesOn = body(report, cpu) }
+          if continuesAfterFailure { continuesAfterFailure = body(report, cpu) }
         }
-        if isOpen && goesOn { continue }
+        if isOpen && continuesAfterFailure { continue }
         let worker = workers.remove(at: place)
         let trap = end(worker, kills: isOpen)
-        if goesOn, let trap { goesOn = body(trap, 0) }
+        if continuesAfterFailure, let trap { continuesAfterFailure = body(trap, 0) }
       }
-      if !goesOn {
+      if !continuesAfterFailure {
         for worker in workers { _ = end(worker, kills: true) }
         return
       }

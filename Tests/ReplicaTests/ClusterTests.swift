@@ -72,8 +72,8 @@ import Testing
     world.nodes.first { $0 !== world.leader }?.machine.diskSlowness = 10
     var reads: [Int] = []
     for number in 1...200 {
-      world.trade(every: world.clientChance.among(500..<3_500))
-      reads.append(world.read(at: world.clientChance.pick(world.nodes)))
+      world.trade(every: world.clientRandom.among(500..<3_500))
+      reads.append(world.read(at: world.clientRandom.pick(world.nodes)))
       if number == 100, let leader = world.leader, let boot = leader.boot {
         boot.coordinator.stepDown(leader.now(world.time), &boot.effects)
       }

@@ -35,7 +35,7 @@ extension World {
     }
     var options = SimOptions()
     options.replicaBug = bug
-    options.goesOn = true
+    options.continuesAfterFailure = true
     var random = SeededRandom(world: seed)
     let world = World(seed: seed, swarm, options, &random)
     world.clients = Venue.accounts.enumerated().map { SimClient(position: $0, customer: $1) }
@@ -142,8 +142,8 @@ extension World {
   /// Submits orders and cancels for all customers across the running nodes.
   func trade(_ rounds: Int = 1, every pause: Int64 = 2_000) {
     for _ in 0..<rounds {
-      let client = clientChance.pick(clients)
-      let node = clientChance.pick(nodes)
+      let client = clientRandom.pick(clients)
+      let node = clientRandom.pick(nodes)
       if node.boot != nil {
         ask(command(client.position, client.customer), by: client.customer.key, at: node)
       }

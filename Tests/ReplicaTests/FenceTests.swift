@@ -82,9 +82,9 @@ import Testing
       let leader = try #require(world.leader)
       let wrong = try #require(world.nodes.first { $0 !== leader })
       try world.corrupt(wrong)
-      world.trade(world.clientChance.below(10))
-      let number = world.ask(within: world.clientChance.among(2_000..<6_000), at: wrong)
-      world.run(world.clientChance.among(0..<3_000))
+      world.trade(world.clientRandom.below(10))
+      let number = world.ask(within: world.clientRandom.among(2_000..<6_000), at: wrong)
+      world.run(world.clientRandom.among(0..<3_000))
       // Pause the node so that it receives its peers' messages in one burst.
       for _ in 0..<60 {
         world.pause(wrong, for: 1_500)

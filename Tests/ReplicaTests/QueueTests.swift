@@ -16,9 +16,9 @@ import Wire
       command: .revokeKey(RevokeKey(apiKey: "k")))
   }
 
-  static func handedOver(_ table: inout PendingTable, _ limit: Int = .max) -> [UInt64] {
+  static func dispatched(_ table: inout PendingTable, _ limit: Int = .max) -> [UInt64] {
     var seen: [UInt64] = []
-    table.handOver(7) { item in
+    table.dispatch(7) { item in
       guard seen.count < limit else { return false }
       seen.append(item.id.words.3)
       return true
@@ -33,14 +33,14 @@ import Wire
         table.add(number, Self.request(number), of: .operator, since: 0, encode: { _ in [1] })
           == .new)
     }
-    #expect(Self.handedOver(&table, 4) == [1, 2, 3, 4])
-    #expect(Self.handedOver(&table) == [5, 6])
-    #expect(Self.handedOver(&table) == [])
+    #expect(Self.dispatched(&table, 4) == [1, 2, 3, 4])
+    #expect(Self.dispatched(&table) == [5, 6])
+    #expect(Self.dispatched(&table) == [])
     #expect(table.remove(RequestID(0, 0, 0, 1)) == [1])
     #expect(table.remove(RequestID(0, 0, 0, 3)) == [3])
-    #expect(table.oldestHandedOver == 7)
+    #expect(table.oldestDispatchTime == 7)
     table.rewind()
-    #expect(Self.handedOver(&table) == [2, 4, 5, 6])
+    #expect(Self.dispatched(&table) == [2, 4, 5, 6])
   }
 
   @Test func `a repeated request shares one item, and all its tickets are answered`() {
@@ -87,7 +87,7 @@ import Wire
         for i in list.indices { list[i].sent = false }
       default:
         let wanted = list.filter { !$0.sent }.map(\.id)
-        #expect(Self.handedOver(&table) == wanted)
+        #expect(Self.dispatched(&table) == wanted)
         for i in list.indices { list[i].sent = true }
       }
       #expect(table.count == list.count)

@@ -95,7 +95,7 @@ struct StateReports {
   /// Queues a follower's report, unless the queue is full or the report is a duplicate.
   mutating func take(_ report: HashReport, in term: Term, _ agreement: HashAgreement) {
     guard waiting.count < Self.waitingMax, !waiting.contains(report),
-      !isUnderWay(report, in: term, agreement)
+      !isReportInFlight(report, in: term, agreement)
     else { return }
     waiting.append(report)
   }
@@ -110,7 +110,7 @@ struct StateReports {
       proposed.removeAll()
     }
     proposed.removeAll { agreement.hasReport(of: $0.node, at: $0.index) }
-    waiting = (waiting + due).filter { !isUnderWay($0, in: term, agreement) }
+    waiting = (waiting + due).filter { !isReportInFlight($0, in: term, agreement) }
     return Array(waiting.prefix(SystemEntry.countMax))
   }
 
@@ -124,7 +124,7 @@ struct StateReports {
   }
 
   /// Returns whether the report has been counted, or was proposed in this term.
-  private func isUnderWay(
+  private func isReportInFlight(
     _ report: HashReport, in term: Term, _ agreement: HashAgreement
   ) -> Bool {
     agreement.hasReport(of: report.node, at: report.index)

@@ -61,7 +61,7 @@ extension Coordinator {
 
   /// Runs the admission steps that need no handshake: a single-node cluster bootstraps at once, and
   /// a join-only node reports that it is waiting.
-  mutating func seekAtStart(_ now: Moment, _ effects: inout Effects) {
+  mutating func startAdmission(_ now: Moment, _ effects: inout Effects) {
     announceInitialMembers(now, &effects)
     guard !consensus.isActive, !has(.outside) else { return }
     guard admission.voters.count == 1 || !settings.mayBootstrap else { return }

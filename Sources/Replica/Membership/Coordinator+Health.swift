@@ -147,12 +147,12 @@ extension Coordinator {
       storeStalls || health.isDraining || (health.isSpaceLow && otherVoterHasSpace)
       || shouldYieldLeadership
     guard hangs || mustGo || shouldGo else { return health.markFit() }
-    let handOver =
+    let nextAction =
       hangs
       ? .stepDown
-      : health.handOver(
+      : health.nextAction(
         mustGo: mustGo, isTransferring: consensus.isTransferring, now.monotonic)
-    switch handOver {
+    switch nextAction {
     case .stay: break
     case .transfer: consensus.transferLeadership(&output)
     case .stepDown:

@@ -47,7 +47,7 @@ public struct NodeHealth: OptionSet, Hashable, Sendable {
 /// The health of this node and its peers. Times are in monotonic microseconds.
 struct Health {
   /// The next action of an unhealthy leader.
-  enum HandOver {
+  enum LeaderAction {
     case stay
     case transfer
     case stepDown
@@ -108,9 +108,9 @@ struct Health {
   ///   - mustGo: Whether to step down if no other node takes over in time.
   ///   - isTransferring: Whether a transfer is in progress. A transfer blocks proposals for up to
   ///     an election timeout, so only a draining node retries without a pause.
-  mutating func handOver(
+  mutating func nextAction(
     mustGo: Bool, isTransferring: Bool, _ now: Int64
-  ) -> HandOver {
+  ) -> LeaderAction {
     let since = unfitSince ?? now
     unfitSince = since
     if mustGo, now - since > Self.transferMax {

@@ -251,7 +251,7 @@ public struct StateMachine: ~Copyable {
       if !isPlain, let mark = requests.genesis(position),
         outcomes.reply(from: start, at: stamp) == .done
       {
-        found(mark)
+        recordGenesis(mark)
       }
     }
     outcomes.end(id, index: index, stamp: stamp, from: start)
@@ -294,7 +294,7 @@ public struct StateMachine: ~Copyable {
   /// Makes `node` the owner of the state, which may have come from another node's snapshot.
   mutating func keep(by node: Member) { record.keep(by: node) }
 
-  private mutating func found(_ mark: GenesisMark) {
+  private mutating func recordGenesis(_ mark: GenesisMark) {
     marker.genesisHash = mark.hash
     marker.clusterID = mark.clusterID
   }

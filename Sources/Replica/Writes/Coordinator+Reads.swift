@@ -23,7 +23,7 @@ extension Coordinator {
   }
 
   mutating func flushReads(_ now: Moment, _ effects: inout Effects) {
-    if injector.bug == .readsWithoutQuorum, forwarding.handedTo?.role == .leader,
+    if injector.bug == .readsWithoutQuorum, forwarding.sentTo?.role == .leader,
       let round = reads.begin(now.monotonic), injector.has(.readsWithoutQuorum)
     {
       reads.confirm(round, index: applied.handedOut, now.monotonic)

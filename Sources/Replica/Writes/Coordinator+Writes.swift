@@ -148,13 +148,13 @@ extension Coordinator {
   /// Adds local pending writes to the proposal queue. After a leader change, all of them are added
   /// again.
   private mutating func enqueuePending(_ now: Moment, _ effects: inout Effects) {
-    handOver(to: RoleChange(role: .leader, term: consensus.term, leader: identity.id))
+    setLeader(to: RoleChange(role: .leader, term: consensus.term, leader: identity.id))
     guard pending.hasUnsent else { return }
     rejectRaises(&effects)
     var early: [RequestID] = []
-    pending.handOver(now.monotonic) { item in
+    pending.dispatch(now.monotonic) { item in
       if injector.has(.answerBeforeCommit) { early.append(item.id) }
-      if item.handedOver != nil, injector.has(.freshRequestIDs) {
+      if item.dispatchedAt != nil, injector.has(.freshRequestIDs) {
         return queue.add(Self.renamed(item.id), Self.renamed(item.bytes))
       }
       return queue.add(item.id, item.bytes)
@@ -163,8 +163,8 @@ extension Coordinator {
   }
 
   /// Records the current leader, and resends all pending writes if it changed.
-  private mutating func handOver(to leadership: RoleChange) {
-    if forwarding.handOver(to: leadership) { resendPending() }
+  private mutating func setLeader(to leadership: RoleChange) {
+    if forwarding.setLeader(to: leadership) { resendPending() }
   }
 
   /// Returns a different request id, for the injected bug `freshRequestIDs`.
@@ -212,9 +212,9 @@ extension Coordinator {
     // If an entry leaves countdown work unfinished, propose another once it has been applied.
     let endsCountdown =
       lastStamp <= machine.marker.stamp && machine.exchange.nextCountdown ?? .max <= stamp
-    let makesRoom = moved >= Self.expiryPause && throttle.needsExpiry(machine.duplicatesUsage)
+    let expiresOutcomes = moved >= Self.expiryPause && throttle.needsExpiry(machine.duplicatesUsage)
     let keepsTime = clock.lead > 0 && moved >= Self.aheadPause
-    guard closesWindow || makesRoom || keepsTime || isWatched || endsCountdown,
+    guard closesWindow || expiresOutcomes || keepsTime || isWatched || endsCountdown,
       consensus.canPropose
     else { return }
     let payload = EntryPayload.encode(stamp: stamp, requests: [])
@@ -236,8 +236,8 @@ extension Coordinator {
     guard let leader = consensus.leader, leader != identity.id, peers.isConnected(leader) else {
       return
     }
-    handOver(to: RoleChange(role: .follower, term: consensus.term, leader: leader))
-    if let oldest = pending.oldestHandedOver, now.monotonic - oldest >= settings.resendAfter {
+    setLeader(to: RoleChange(role: .follower, term: consensus.term, leader: leader))
+    if let oldest = pending.oldestDispatchTime, now.monotonic - oldest >= settings.resendAfter {
       resendPending()
     }
     if forwarding.needsEpoch { resendPending() }
@@ -256,7 +256,7 @@ extension Coordinator {
     var requests: [[UInt8]] = []
     var bytes = 0
     let bytesMax = settings.bytesPerEntryMax
-    pending.handOver(now.monotonic) { item in
+    pending.dispatch(now.monotonic) { item in
       guard requests.isEmpty || bytes + item.bytes.count <= bytesMax else { return false }
       requests.append(item.bytes)
       bytes += item.bytes.count

@@ -16,7 +16,7 @@ import Wire
 struct Forwarding {
   var injector = BugInjector<ReplicaBug>()
   /// The leader and term to which pending writes were last sent.
-  private(set) var handedTo: RoleChange?
+  private(set) var sentTo: RoleChange?
   /// A random id that distinguishes this process's messages from those of an earlier one.
   let boot: UInt64
   private var epoch: UInt32 = 0
@@ -31,9 +31,9 @@ struct Forwarding {
 
   /// Records the current leader and returns whether it changed. If so, all pending writes must be
   /// resent.
-  mutating func handOver(to leadership: RoleChange) -> Bool {
-    guard handedTo != leadership else { return false }
-    handedTo = leadership
+  mutating func setLeader(to leadership: RoleChange) -> Bool {
+    guard sentTo != leadership else { return false }
+    sentTo = leadership
     return true
   }
 

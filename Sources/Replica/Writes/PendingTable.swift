@@ -22,7 +22,7 @@ struct PendingTable {
     /// When the first ticket arrived, in monotonic microseconds.
     var since: Int64
     /// When the item was last dispatched, in monotonic microseconds.
-    var handedOver: Int64?
+    var dispatchedAt: Int64?
   }
 
   /// The result of adding a submission.
@@ -76,7 +76,7 @@ struct PendingTable {
       Item(
         id: id, account: account, isCancel: isCancel, bytes: encode(request),
         deadline: request.header.deadline,
-        tickets: [ticket], since: since, handedOver: nil))
+        tickets: [ticket], since: since, dispatchedAt: nil))
     return .new
   }
 
@@ -98,11 +98,11 @@ struct PendingTable {
   }
 
   /// Passes the undispatched items to `take` in order, until it returns `false`.
-  mutating func handOver(_ now: Int64, _ take: (Item) -> Bool) {
+  mutating func dispatch(_ now: Int64, _ take: (Item) -> Bool) {
     while cursor < first + items.count {
       if let item = items[cursor - first] {
         guard take(item) else { return }
-        items[cursor - first]?.handedOver = now
+        items[cursor - first]?.dispatchedAt = now
       }
       cursor += 1
     }
@@ -115,9 +115,9 @@ struct PendingTable {
   var hasUnsent: Bool { cursor < first + items.count }
 
   /// When the oldest item was last dispatched, or `nil` if there is none or it is undispatched.
-  var oldestHandedOver: Int64? {
+  var oldestDispatchTime: Int64? {
     guard head < items.count, cursor > first + head else { return nil }
-    return items[head]?.handedOver
+    return items[head]?.dispatchedAt
   }
 
   /// Returns the requests that arrived before `moment`, oldest first.

@@ -115,16 +115,16 @@ struct ReadTable {
   /// Removes and returns all reads that arrived before `moment`, in any state.
   mutating func takeOlder(than moment: Int64) -> [UInt64] {
     var old: [UInt64] = []
-    func sift(_ reads: inout [Read]) {
+    func removeOld(_ reads: inout [Read]) {
       reads.removeAll { read in
         guard read.since < moment else { return false }
         old.append(read.ticket)
         return true
       }
     }
-    sift(&waiting)
-    for position in rounds.indices { sift(&rounds[position].reads) }
-    for position in confirmed.indices { sift(&confirmed[position].reads) }
+    removeOld(&waiting)
+    for position in rounds.indices { removeOld(&rounds[position].reads) }
+    for position in confirmed.indices { removeOld(&confirmed[position].reads) }
     count -= old.count
     return old
   }

@@ -37,11 +37,11 @@ extension Checker {
     if applied.lastIndex > canonical.count {
       fail("rows", "node \(node.id) published rows of uncommitted entry \(applied.lastIndex)")
     }
-    if node.harm.isWrong, applied.lastIndex > node.harm.wrongAfter {
+    if node.injected.hasDiverged, applied.lastIndex > node.injected.divergedAfter {
       // The state was corrupted on purpose. Check only that the cluster detects it.
-      guard hashes[applied.lastIndex] == applied.stateHash else { return judge(applied, node) }
-      node.harm.isWrong = false
-      node.harm.wrongUntil = applied.lastIndex
+      guard hashes[applied.lastIndex] == applied.stateHash else { return verify(applied, node) }
+      node.injected.hasDiverged = false
+      node.injected.divergedUntil = applied.lastIndex
       return
     }
     compare(applied.events, node)
@@ -73,14 +73,14 @@ extension Checker {
   func see(_ answer: Answer, _ operation: SimOperation, _ node: SimNode, askedAt behaviour: UInt32)
   {
     guard let request = operation.request else {
-      return fail("answers", "node \(node.id) answers a read as a write")
+      return fail("answers", "node \(node.id) responds to a read as if it were a write")
     }
     let id = request.header.requestID.words.3 << 8 | request.header.requestID.words.1
     switch answer.outcome {
     case .reply(let reply, let index, let stamp):
       if index > canonical.count {
         return fail(
-          "answers", "node \(node.id) answers from index \(index), which is not committed")
+          "answers", "node \(node.id) responds from index \(index), which is not committed")
       }
       if operation.floor > 0, index <= operation.floor {
         fail(

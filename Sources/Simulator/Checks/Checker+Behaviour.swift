@@ -54,7 +54,7 @@ extension Checker {
   func note(members configuration: EntryID) { supportedAtChange[configuration] = supportedVersions }
 
   /// Checks that every member of the configuration before `index` supported `behaviour`.
-  private func judge(rise behaviour: UInt32, at index: UInt64) {
+  private func verify(rise behaviour: UInt32, at index: UInt64) {
     guard let newest = committedConfigurations.last(where: { $0.index.value < index }),
       let members = configurations[newest]?.members
     else { return }
@@ -68,7 +68,7 @@ extension Checker {
   }
 
   /// Checks that every node added by `configuration` supported the version in effect at that point.
-  private func judge(newcomersBy configuration: EntryID, after last: EntryID?, _ behaviour: UInt32)
+  private func verify(newcomersBy configuration: EntryID, after last: EntryID?, _ behaviour: UInt32)
   {
     let present = configurations[configuration]?.members ?? []
     let before = last.flatMap { configurations[$0]?.members } ?? present
@@ -98,7 +98,7 @@ extension Checker {
     guard let behaviour = operation.behaviour else {
       // A lagging node may not yet have applied the version raise that the command needs.
       if let needed = operation.request?.command.behaviour, needed > known { return }
-      return fail("answers", "node \(node.id) refuses a write: \(reason)")
+      return fail("answers", "node \(node.id) rejects a write: \(reason)")
     }
     if reason.contains("\n")
       || !reason.hasPrefix("behaviour version \(behaviour) is refused: node ")
@@ -143,14 +143,14 @@ extension Checker {
             "version \(step) came into force at \(index); replicas had it at"
               + " \(risen[step] ?? 0), and not yet at \(notRisen[step] ?? 0)")
         }
-        judge(rise: step, at: index)
+        verify(rise: step, at: index)
       }
     }
     var last: EntryID?
     for configuration in committedConfigurations {
       let behaviour =
         behaviours.last { $0.index < configuration.index.value }?.behaviour ?? Behaviour.first
-      judge(newcomersBy: configuration, after: last, behaviour)
+      verify(newcomersBy: configuration, after: last, behaviour)
       last = configuration
     }
   }

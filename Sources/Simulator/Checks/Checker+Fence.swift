@@ -20,11 +20,11 @@ extension Checker {
 
   /// Checks that a corrupted replica publishes no rows after the entry at which a majority outvoted
   /// its hash.
-  func judge(_ applied: AppliedBatch, _ node: SimNode) {
-    node.harm.wrongHashes[applied.lastIndex] = applied.stateHash
+  func verify(_ applied: AppliedBatch, _ node: SimNode) {
+    node.injected.wrongHashes[applied.lastIndex] = applied.stateHash
     countReports(upTo: applied.lastIndex)
     for agreed in agreements where applied.lastIndex > agreed.decided {
-      guard let own = node.harm.wrongHashes[agreed.point], own != agreed.hash else { continue }
+      guard let own = node.injected.wrongHashes[agreed.point], own != agreed.hash else { continue }
       return fail(
         "fence",
         "node \(node.id) published rows of \(applied.lastIndex), but its state at \(agreed.point) was"
@@ -34,9 +34,9 @@ extension Checker {
 
   /// Returns whether a fenced node's state really differed from the healthy replicas at the fence's
   /// index. The corruption may have been transient, so the state can be correct again by now.
-  func wasWrong(_ node: SimNode) -> Bool {
+  func hadDiverged(_ node: SimNode) -> Bool {
     guard let fence = node.boot?.coordinator.fence, let truth = hashes[fence.index] else {
-      return node.harm.isWrong
+      return node.injected.hasDiverged
     }
     return fence.own != truth
   }
@@ -77,8 +77,8 @@ extension Checker {
   /// replaced by a snapshot since.
   private func hasValidReports(_ node: SimNode, _ applied: UInt64) -> Bool {
     guard committedConfiguration?.isVoter(node.id) ?? false, node.storeCorruption == nil,
-      !node.harm.isWrong,
-      !node.harm.isLost, node.refusal == nil, node.boot?.coordinator.fence == nil
+      !node.injected.hasDiverged,
+      !node.injected.isLost, node.refusal == nil, node.boot?.coordinator.fence == nil
     else { return false }
     return !reports.contains { point, told in
       point <= node.installed.index.value && told[node.id].map { $0.entry <= applied } ?? false

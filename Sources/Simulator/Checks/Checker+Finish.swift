@@ -13,7 +13,7 @@ extension World {
     let voters = checker.committedConfiguration?.voters ?? members
     let gone = voters.count { voter in
       guard let node = node(voter.id) else { return true }
-      return node.refusal != nil || node.harm.isLost
+      return node.refusal != nil || node.injected.isLost
     }
     return gone * 2 >= voters.count
   }
@@ -23,7 +23,7 @@ extension World {
   /// (docs/internals/decisions/0006).
   func rest(of configuration: Configuration) -> [SimNode] {
     let all = configuration.members.compactMap { node($0.id) }
-      .filter { $0.refusal == nil && !$0.harm.isLost }
+      .filter { $0.refusal == nil && !$0.injected.isLost }
     let unreadable = all.filter { $0.boot?.coordinator.isVoteUnreadable ?? false }
     guard unreadable.count > 1 else { return all }
     mark(.votesUnreadable)
@@ -31,14 +31,14 @@ extension World {
   }
 
   /// Whether the cluster has converged and has no work left.
-  var isQuiet: Bool {
+  var hasConverged: Bool {
     guard let leader, let boot = leader.boot, let present = boot.coordinator.configuration,
       clients.allSatisfy({ $0.operation == nil }), !present.isJoint, mayRest(at: present, boot),
-      present.promotion.map({ node($0.learner)?.harm.isLost ?? true }) ?? true
+      present.promotion.map({ node($0.learner)?.injected.isLost ?? true }) ?? true
     else { return false }
     let last = boot.coordinator.lastID.index.value
     for node in rest(of: present) {
-      guard let own = node.boot, own.coordinator.appliedIndex == last, !node.harm.isWrong,
+      guard let own = node.boot, own.coordinator.appliedIndex == last, !node.injected.hasDiverged,
         own.coordinator.storedIndex == last, node.shadow.items.count == last
       else { return false }
     }
@@ -47,15 +47,15 @@ extension World {
 
   /// Simulates operators during healing. They request a state comparison if a replica may have
   /// diverged, and decide themselves if too few voters have a state to settle it.
-  func tendHealing() {
+  func assistHealing() {
     guard phase == .healing else { return }
     queue.add(time + 1_000_000, .sample)
     if time > healedAt + 10_000_000 { discardDivergedStates(disputed: false) }
-    guard nodes.contains(where: { $0.harm.isWrong && $0.boot != nil }), let leader,
+    guard nodes.contains(where: { $0.injected.hasDiverged && $0.boot != nil }), let leader,
       let boot = leader.boot
     else { return }
     _ = boot.coordinator.compareStates(leader.now(time), &boot.effects)
-    wantTurn(leader, boot)
+    scheduleIteration(leader, boot)
   }
 
   /// Simulates operators who find diverged states and discard them. With `disputed`, they look only
@@ -72,11 +72,12 @@ extension World {
         return point.votes.contains { $0.node == node.id && $0.hash != truth }
       }
       guard
-        isContradicted ? time > node.harm.wrongSince + 20_000_000 : node.harm.isWrong && !disputed
+        isContradicted
+          ? time > node.injected.wrongSince + 20_000_000 : node.injected.hasDiverged && !disputed
       else {
         continue
       }
-      guard node.harm.isWrong || isReplaceable(node) else { continue }
+      guard node.injected.hasDiverged || isReplaceable(node) else { continue }
       mark(.operatorJudged)
       judgedAt = time
       trace("an operator discards the state of \(node.id)")
@@ -91,7 +92,7 @@ extension World {
   private func isReplaceable(_ node: SimNode) -> Bool {
     let starts = nodes.compactMap { $0.boot?.coordinator.logStart.index.value }
     return nodes.contains { other in
-      guard other !== node, !other.isUnsound, let boot = other.boot else { return false }
+      guard other !== node, !other.isUnhealthy, let boot = other.boot else { return false }
       return boot.coordinator.appliedIndex >= starts.min() ?? 0
     }
   }
@@ -100,7 +101,7 @@ extension World {
   func fenced(_ node: SimNode, _ reason: String) {
     mark(.fenced)
     trace("\(node.id) is fenced: \(reason)")
-    guard node.boot?.lacksStore != true, !checker.wasWrong(node) else { return }
+    guard node.boot?.lacksStore != true, !checker.hadDiverged(node) else { return }
     checker.fail("fence", "node \(node.id) fenced a correct state: \(reason)")
   }
 }

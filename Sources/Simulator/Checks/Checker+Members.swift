@@ -15,14 +15,14 @@ extension Checker {
       do {
         let made = try Configuration(decoding: entry.payload)
         configurations[entry.id] = made
-        judge(made, entry, node, boot)
+        verify(made, entry, node, boot)
       } catch {
         fail("members", "the configuration \(entry.id) cannot be read: \(error)")
       }
     }
   }
 
-  private func judge(_ made: Configuration, _ entry: Entry, _ node: SimNode, _ boot: Boot) {
+  private func verify(_ made: Configuration, _ entry: Entry, _ node: SimNode, _ boot: Boot) {
     let voters = Set((made.voters + made.outgoing).map(\.id))
     if made.voters.isEmpty || made.learners.contains(where: { voters.contains($0.id) }) {
       fail(
@@ -70,7 +70,7 @@ extension Checker {
 
   /// Checks that no node accepts a rolled-back peer whose later state it has seen.
   func accepted(_ a: SimNode, _ b: SimNode) {
-    for (node, peer) in [(a, b), (b, a)] where peer.harm.outdatedFor.contains(node.position) {
+    for (node, peer) in [(a, b), (b, a)] where peer.injected.outdatedFor.contains(node.position) {
       fail("greeting", "node \(node.id) accepts node \(peer.id), whose disk was rolled back")
     }
   }
@@ -78,19 +78,19 @@ extension Checker {
   private func refused(by a: SimNode, _ b: SimNode, _ greeting: HandshakeResult) {
     guard case .refuse(let reason) = greeting else { return }
     world.mark(.unknownPeerRefused)
-    guard let configuration = a.boot?.coordinator.configuration, !a.harm.isRolledBack,
-      !b.harm.isRolledBack
+    guard let configuration = a.boot?.coordinator.configuration, !a.injected.isRolledBack,
+      !b.injected.isRolledBack
     else {
       return
     }
     if configuration.incarnation(of: b.id) == b.incarnation {
-      fail("greeting", "node \(a.id) refuses node \(b.id), which it knows: \(reason)")
+      fail("greeting", "node \(a.id) rejects node \(b.id), which it knows: \(reason)")
     }
     // A lagging node must accept a newer member, which may be the only one able to catch it up.
     if let newer = b.boot?.coordinator.configuration, b.id > configuration.highestID,
       newer.incarnation(of: b.id) == b.incarnation, newer.incarnation(of: a.id) == a.incarnation
     {
-      fail("greeting", "node \(a.id) lags, and refuses node \(b.id), which joined: \(reason)")
+      fail("greeting", "node \(a.id) lags, and rejects node \(b.id), which joined: \(reason)")
     }
   }
 
@@ -104,7 +104,7 @@ extension Checker {
     if index > node.store.flushedIndex || index < node.snapshot?.id.index.value ?? 0 {
       fail("snapshot", "node \(node.id) makes a snapshot of \(snapshot.id) out of order")
     }
-    if let truth = hashes[index], truth != snapshot.stateHash, !snapshot.isWrong {
+    if let truth = hashes[index], truth != snapshot.stateHash, !snapshot.hasDiverged {
       fail("state-hash", "the snapshot \(snapshot.id) of node \(node.id) has the wrong hash")
     }
   }

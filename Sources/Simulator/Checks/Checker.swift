@@ -376,7 +376,7 @@ package final class Checker {
   /// Checks a repaired log: it must be a prefix of the original, and its claim must cover
   /// everything that is missing.
   func repaired(_ node: SimNode, _ log: RecoveredLog) {
-    if !node.harm.wasDamaged {
+    if !node.injected.wasDamaged {
       fail("recovery", "the log of node \(node.id) is reported as damaged, but was never corrupted")
     }
     let before = node.shadow
@@ -408,7 +408,7 @@ package final class Checker {
     }
     node.inFlight = []
     node.lost.append((before, node.incarnation))
-    node.harm.latentCorruptions = 0
+    node.injected.latentCorruptions = 0
     if log.voteUnreadable {
       node.shadow.hardState = log.hardState
       node.highestTerm = log.hardState.term.value
@@ -417,13 +417,13 @@ package final class Checker {
 
   /// Checks that a log whose corrupt prefix was discarded lacks only entries that the state covers.
   func discardedPrefix(_ node: SimNode, _ log: RecoveredLog) {
-    if !node.harm.wasDamaged {
+    if !node.injected.wasDamaged {
       fail("recovery", "the log of node \(node.id) is reported as damaged, but was never corrupted")
     }
     compacts(node, upTo: log.base.index)
     recovered(node, log)
-    node.harm.latentCorruptions = 0
-    if node.lost.isEmpty { node.harm.isDamaged = false }
+    node.injected.latentCorruptions = 0
+    if node.lost.isEmpty { node.injected.isDamaged = false }
   }
 
   /// Rebuilds the shadow from a repaired log, which holds the intact groups before the corruption.

@@ -57,7 +57,7 @@ extension World {
       && nodes.filter { $0.standing == .running }.allSatisfy {
         $0.boot != nil && $0.machine.pausedUntil <= time && $0.machine.diskHangsUntil <= time
           && $0.machine.diskSlowness == 1 && !$0.disk.isArmed
-          && !$0.isUnsound && $0.boot?.coordinator.ready == true
+          && !$0.isUnhealthy && $0.boot?.coordinator.ready == true
           && $0.machine.wallOffset.magnitude < 400_000 && $0.machine.drift == 0
           && ($0.boot?.coordinator.appliedIndex ?? 0) + 20 >= canonicalCount
       }
@@ -97,7 +97,7 @@ extension World {
       cut([(leader.position, other.position), (other.position, leader.position)], for: length)
     case .handOver:
       boot.coordinator.transferLeadership(leader.now(time), &boot.effects)
-      wantTurn(leader, boot)
+      scheduleIteration(leader, boot)
     case .clocksPutRight:
       for node in nodes { node.machine.wallOffset -= 3_600_000_000 }
       later(length) { [unowned self] in
@@ -106,7 +106,7 @@ extension World {
     }
     trace("trial: \(kind)")
     trialEnds = time + length
-    later(length - 1_000) { [unowned self] in if phase == .active { judge(trial) } }
+    later(length - 1_000) { [unowned self] in if phase == .active { verify(trial) } }
     return length + 2_000_000
   }
 
@@ -117,7 +117,7 @@ extension World {
     }
   }
 
-  private func judge(_ trial: AvailabilityTrial) {
+  private func verify(_ trial: AvailabilityTrial) {
     let term = nodes.compactMap { $0.boot?.coordinator.term }.max() ?? 0
     let served = checker.canonical.count > trial.commit
     switch trial.kind {
@@ -145,7 +145,7 @@ extension World {
       if leader?.position == trial.position || term != trial.term + 1 {
         checker.fail(
           "availability",
-          "a leadership transfer in term \(trial.term) ended with \(leader?.id.description ?? "nobody") in term \(term)"
+          "a leadership transfer in term \(trial.term) ended with \(leader?.id.description ?? "no leader") in term \(term)"
         )
       }
     }

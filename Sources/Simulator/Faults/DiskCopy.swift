@@ -50,29 +50,29 @@ struct DiskCopy {
 extension World {
   /// Copies a running node's disk and schedules a rollback to that copy.
   func keepCopy(of node: SimNode) -> Bool {
-    guard node.boot != nil, isMember(node), !node.isUnsound, !checker.canonical.isEmpty else {
+    guard node.boot != nil, isMember(node), !node.isUnhealthy, !checker.canonical.isEmpty else {
       return false
     }
     trace("the disk of \(node.id) is copied")
     node.backup = DiskCopy(of: node)
-    later(chance.among(100_000..<2_000_000)) { [unowned self] in growOlder(node) }
+    later(chance.among(100_000..<2_000_000)) { [unowned self] in incrementAge(node) }
     later(chance.among(2_000_000..<15_000_000)) { [unowned self] in restoreCopy(of: node) }
     return true
   }
 
-  private func growOlder(_ node: SimNode) {
+  private func incrementAge(_ node: SimNode) {
     guard let boot = node.boot, phase == .active else { return }
     let age = node.history.age + 1
     node.history.grow(to: age)
     boot.coordinator.grow(to: age, node.now(time), &boot.effects)
-    wantTurn(node, boot)
+    scheduleIteration(node, boot)
   }
 
   /// Rolls the disk back if the cluster can survive it. As for a lost disk, there must be no open
   /// state dispute. Every peer must also know the disk's current age, or it would accept the node.
   private func restoreCopy(of node: SimNode) {
     guard phase == .active, let copy = node.backup, copy.incarnation == node.incarnation,
-      isMember(node), !node.isUnsound, mayDamage(node),
+      isMember(node), !node.isUnhealthy, mayDamage(node),
       nodes.allSatisfy({ $0.boot?.coordinator.dispute == nil }), let boot = node.boot
     else { return }
     let others = nodes.filter { $0 !== node && $0.standing == .running }
@@ -88,11 +88,11 @@ extension World {
       node.history.grow(to: node.history.age + UInt64(chance.below(10)))
     }
     // The node has also forgotten its peers' later boots.
-    for other in others { other.harm.outdatedFor.remove(node.position) }
-    node.harm.outdatedFor = Set(others.map(\.position))
-    node.harm.isRolledBack = true
-    node.harm.isDamaged = true
-    node.harm.isLost = true
+    for other in others { other.injected.outdatedFor.remove(node.position) }
+    node.injected.outdatedFor = Set(others.map(\.position))
+    node.injected.isRolledBack = true
+    node.injected.isDamaged = true
+    node.injected.isLost = true
     mark(.diskPutBack)
     restart(node, after: chance.among(1_000..<2_000_000))
   }

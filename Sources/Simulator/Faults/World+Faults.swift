@@ -81,7 +81,7 @@ extension World {
 
   private var alive: [SimNode] { nodes.filter { $0.boot != nil } }
 
-  private func someone() -> SimNode? {
+  private func randomLiveNode() -> SimNode? {
     let alive = alive
     return alive.isEmpty ? nil : chance.pick(alive)
   }
@@ -98,16 +98,16 @@ extension World {
       .duplication, .reordering:
       return strikeNetwork(kind)
     case .clockJump, .clockDrift:
-      guard let node = someone() else { return false }
+      guard let node = randomLiveNode() else { return false }
       return strikeClock(kind, node)
     case .allClocks: return strikeAllClocks()
     default:
-      guard let node = someone() else { return false }
+      guard let node = randomLiveNode() else { return false }
       return strikeDisk(kind, node)
     }
   }
 
-  private func crash(_ node: SimNode?, _ death: Death) -> Bool {
+  private func crash(_ node: SimNode?, _ death: CrashKind) -> Bool {
     guard let node, node.boot != nil else { return false }
     kill(node, death, why: "fault")
     restart(node, after: chance.among(chance.pick([1_000..<100_000, 100_000..<3_000_000])))
@@ -116,32 +116,34 @@ extension World {
 
   private func strikeProcess(_ kind: FaultKind) -> Bool {
     switch kind {
-    case .crashPower: return crash(someone(), .power)
-    case .crashProcess: return crash(someone(), .process)
+    case .crashPower: return crash(randomLiveNode(), .power)
+    case .crashProcess: return crash(randomLiveNode(), .process)
     case .crashLeader: return crash(leader, chance.chance(50) ? .power : .process)
     case .longAbsence:
       // Stay down long enough for the other nodes to compact their logs.
-      guard let node = someone() else { return false }
-      kill(node, chance.chance(50) ? .power : .process, why: "it is away")
+      guard let node = randomLiveNode() else { return false }
+      kill(node, chance.chance(50) ? .power : .process, why: "long absence")
       restart(node, after: chance.among(4_000_000..<25_000_000))
       return true
     case .churn: return churn()
     case .snapshot:
-      guard let node = someone(), let boot = node.boot, node.machine.pausedUntil <= time else {
+      guard let node = randomLiveNode(), let boot = node.boot, node.machine.pausedUntil <= time
+      else {
         return false
       }
       boot.coordinator.makeSnapshot(node.now(time), &boot.effects)
-      wantTurn(node, boot)
+      scheduleIteration(node, boot)
       return true
     case .wrongState:
-      guard let node = chance.chance(40) ? leader : someone(), let boot = node.boot,
-        !node.harm.isWrong,
-        boot.coordinator.ready, mayDamage(node), node.store.flushedIndex >= node.harm.wrongUntil
+      guard let node = chance.chance(40) ? leader : randomLiveNode(), let boot = node.boot,
+        !node.injected.hasDiverged,
+        boot.coordinator.ready, mayDamage(node),
+        node.store.flushedIndex >= node.injected.divergedUntil
       else { return false }
       corrupt(node, boot, lasting: boot.coordinator.appliedIndex % 4 != 3)
       return true
     case .crashAll:
-      let death: Death = chance.chance(70) ? .power : .process
+      let death: CrashKind = chance.chance(70) ? .power : .process
       for node in alive { _ = crash(node, death) }
       return true
     case .crashAfterOne:
@@ -155,7 +157,7 @@ extension World {
       targetedFault.until = time + chance.among(2_000_000..<8_000_000)
       return true
     case .pause, .pauseLeader:
-      guard let node = kind == .pause ? someone() : leader else { return false }
+      guard let node = kind == .pause ? randomLiveNode() : leader else { return false }
       pause(node, for: chance.among(chance.pick([20_000..<400_000, 400_000..<4_000_000])))
       return true
     case .transfer:
@@ -163,25 +165,25 @@ extension World {
         return false
       }
       boot.coordinator.transferLeadership(node.now(time), &boot.effects)
-      wantTurn(node, boot)
+      scheduleIteration(node, boot)
       return true
     default:
       guard let node = leader, let boot = node.boot, node.machine.pausedUntil <= time else {
         return false
       }
       boot.coordinator.stepDown(node.now(time), &boot.effects)
-      wantTurn(node, boot)
+      scheduleIteration(node, boot)
       return true
     }
   }
 
   /// Silently corrupts a replica's state.
   func corrupt(_ node: SimNode, _ boot: Boot, lasting: Bool) {
-    (node.harm.isWrong, node.harm.isWrongForGood) = (true, lasting)
-    (node.harm.wrongAfter, node.harm.wrongSince) = (boot.coordinator.appliedIndex, time)
+    (node.injected.hasDiverged, node.injected.isWrongForGood) = (true, lasting)
+    (node.injected.divergedAfter, node.injected.wrongSince) = (boot.coordinator.appliedIndex, time)
     boot.coordinator.corruptState(lasting: lasting)
     let length = lasting ? "permanently" : "temporarily"
-    trace("\(node.id) has a wrong state after \(node.harm.wrongAfter), \(length)")
+    trace("\(node.id) has a wrong state after \(node.injected.divergedAfter), \(length)")
   }
 
   func pause(_ node: SimNode, for length: Int64) {
@@ -334,19 +336,19 @@ extension World {
     case .bitRot, .misdirectedWrite:
       guard mayDamage(node), node.refusal == nil else { return false }
       if kind == .misdirectedWrite {
-        node.disk.misdirects = diskChance.fork()
+        node.disk.misdirects = diskRandom.fork()
       } else {
-        guard let position = node.disk.rot(&diskChance) else { return false }
+        guard let position = node.disk.rot(&diskRandom) else { return false }
         trace("\(node.id) bit rot: \(position)")
       }
-      node.harm.isDamaged = true
-      node.harm.wasDamaged = true
-      node.harm.latentCorruptions += 1
+      node.injected.isDamaged = true
+      node.injected.wasDamaged = true
+      node.injected.latentCorruptions += 1
       if chance.chance(60) { return crash(node, .process) }
     case .lostDisk:
       // Never lose a disk during a state dispute that no third voter can settle. The cluster would
       // halt for an operator rather than spread a state that may be wrong.
-      guard mayDamage(node), !checker.canonical.isEmpty, !node.harm.isWrong,
+      guard mayDamage(node), !checker.canonical.isEmpty, !node.injected.hasDiverged,
         nodes.allSatisfy({ $0.boot?.coordinator.dispute == nil })
       else { return false }
       lose(node)
@@ -369,9 +371,9 @@ extension World {
     (node.snapshot, node.install, node.storeCorruption) = (nil, nil, nil)
     node.installed = .zero
     (node.history, node.peerBoots, node.backup) = (DirectoryHistory(), [], nil)
-    (node.harm.isRolledBack, node.harm.outdatedFor) = (false, [])
-    for other in nodes { other.harm.outdatedFor.remove(node.position) }
-    (node.harm.isWrong, node.harm.wrongUntil) = (false, 0)
+    (node.injected.isRolledBack, node.injected.outdatedFor) = (false, [])
+    for other in nodes { other.injected.outdatedFor.remove(node.position) }
+    (node.injected.hasDiverged, node.injected.divergedUntil) = (false, 0)
     node.configuration = nil
     node.lost.append((node.shadow, node.incarnation))
     node.shadow = ShadowLog()
@@ -380,11 +382,11 @@ extension World {
     node.inFlight = []
     node.incarnation += 1_000_000
     node.refusal = nil
-    node.harm.isDamaged = true
-    node.harm.isLost = true
+    node.injected.isDamaged = true
+    node.injected.isLost = true
     // An operator who wipes the last initial member must disable bootstrapping. Otherwise the wiped
     // nodes, which may reach only each other, would form a new cluster.
-    if chance.chance(30) || nodes[..<swarm.nodes].allSatisfy(\.harm.isLost) {
+    if chance.chance(30) || nodes[..<swarm.nodes].allSatisfy(\.injected.isLost) {
       node.mayBootstrap = false
     }
     restart(node, after: chance.among(1_000..<2_000_000))

@@ -63,7 +63,7 @@ struct OverloadScenario {
     sendQuietRequest()
     for _ in 0..<Self.stepsPerSecond {
       for _ in 0..<intensity {
-        let position = 1 + world.clientChance.below(world.clients.count - 1)
+        let position = 1 + world.clientRandom.below(world.clients.count - 1)
         let command = world.command(position, world.clients[position].customer)
         let number = send(command, of: position, to: world.anyNode())
         if case .placeOrder = command { orders.append(number) }

@@ -26,7 +26,7 @@ extension World {
   /// request.
   func operate(_ position: Int) {
     alarm(position, after: 1_000_000)
-    if phase == .active, time > trialEnds, clientChance.chance(15),
+    if phase == .active, time > trialEnds, clientRandom.chance(15),
       let old = nodes.filter(isOld).first
     {
       return upgradeBinary(old)
@@ -35,12 +35,12 @@ extension World {
     let behaviour =
       nodes.compactMap { $0.boot?.coordinator.behaviourVersion }.max() ?? Behaviour.first
     guard phase == .active || behaviour < Behaviour.newest, mayRaise else { return }
-    let isMistake = phase == .active && clientChance.chance(behaviour < Behaviour.newest ? 10 : 4)
+    let isMistake = phase == .active && clientRandom.chance(behaviour < Behaviour.newest ? 10 : 4)
     guard isMistake || behaviour < Behaviour.newest else { return }
     let wanted =
       isMistake
-      ? clientChance.pick([Behaviour.newest + 1, max(Behaviour.first, behaviour - 1)])
-      : clientChance.chance(70) ? behaviour + 1 : Behaviour.newest
+      ? clientRandom.pick([Behaviour.newest + 1, max(Behaviour.first, behaviour - 1)])
+      : clientRandom.chance(70) ? behaviour + 1 : Behaviour.newest
     var operation = SimOperation(
       client: position, request: nil, since: time, floor: checker.answered)
     operation.request = request(.setBehaviour(SetBehaviour(version: wanted)), of: position)
@@ -57,7 +57,8 @@ extension World {
     phase == .active
       || members.allSatisfy { member in
         guard let node = node(member.id) else { return false }
-        return node.incarnation == member.incarnation && !node.harm.isLost && node.refusal == nil
+        return node.incarnation == member.incarnation && !node.injected.isLost
+          && node.refusal == nil
       }
   }
 

@@ -18,7 +18,7 @@ extension World {
         position: position, customer: customers[position % customers.count],
         node: anyNode())
       clients.append(client)
-      alarm(position, after: clientChance.among(0..<1_000_000))
+      alarm(position, after: clientRandom.among(0..<1_000_000))
     }
   }
 
@@ -50,13 +50,13 @@ extension World {
   private func begin(_ position: Int) {
     var operation = SimOperation(
       client: position, request: nil, since: time, floor: checker.answered)
-    if clientChance.chance(4), let earlier = repetition(of: position) {
+    if clientRandom.chance(4), let earlier = repetition(of: position) {
       // Resend a completed request. It must get the same response.
       operation.request = operations[earlier].request
       operation.timeAsked = operations[earlier].timeAsked
       operation.floor = 0
       tally.repetitions += 1
-    } else if !clientChance.chance(swarm.readPercent) {
+    } else if !clientRandom.chance(swarm.readPercent) {
       operation.request = request(of: position)
       operation.timeAsked = clients[position].time?.at ?? 0
     }
@@ -72,7 +72,7 @@ extension World {
 
   private func repetition(of position: Int) -> Int? {
     guard operations.count > 20 else { return nil }
-    let number = operations.count - 1 - clientChance.below(20)
+    let number = operations.count - 1 - clientRandom.below(20)
     let earlier = operations[number]
     guard let request = earlier.request, time - earlier.since < 20_000_000, !earlier.isOpen,
       request.header.key == clients[position].customer.key
@@ -83,17 +83,19 @@ extension World {
   /// Picks a random node that is in service.
   func anyNode() -> Int {
     for _ in 0..<8 {
-      let position = clientChance.below(nodes.count)
+      let position = clientRandom.below(nodes.count)
       if nodes[position].standing == .running { return position }
     }
     return 0
   }
 
   private func request(of position: Int) -> Request {
-    if let (command, key) = personal(position) {
+    if let (command, key) = userCommand(position) {
       return request(.people(command), of: position, by: key)
     }
-    if let (command, key) = monetary(position) { return request(command, of: position, by: key) }
+    if let (command, key) = fundingCommand(position) {
+      return request(command, of: position, by: key)
+    }
     return request(
       command(position, clients[position].customer), of: position, by: key(of: position))
   }
@@ -101,7 +103,7 @@ extension World {
   /// Wraps a command in a request with a new ID and a deadline.
   func request(_ command: Command, of position: Int, by key: KeyID? = nil) -> Request {
     let stamp = exchangeTime(position)
-    let window: Int64 = clientChance.chance(3) ? clientChance.among(1_000..<50_000) : 30_000_000
+    let window: Int64 = clientRandom.chance(3) ? clientRandom.among(1_000..<50_000) : 30_000_000
     let header = CommandHeader(
       requestID: RequestID(seed, UInt64(position), 7, UInt64(operations.count)),
       key: key ?? clients[position].customer.key,
@@ -128,14 +130,14 @@ extension World {
     let name = { (kind: String, number: Int) in
       ShortText("\(kind)\(position)-\(number)") ?? .empty
     }
-    if number > 3, clientChance.chance(35) {
+    if number > 3, clientRandom.chance(35) {
       return .cancelOrder(
         CancelOrder(
           account: customer.account, symbol: Venue.symbol, orderID: nil,
-          originalClientOrderID: name("c", number - clientChance.below(4)),
+          originalClientOrderID: name("c", number - clientRandom.below(4)),
           cancelClientOrderID: name("x", operations.count), restriction: .none))
     }
-    if clientChance.chance(2) {
+    if clientRandom.chance(2) {
       return .cancelAllOrders(
         CancelAllOrders(
           account: customer.account, symbol: Venue.symbol,
@@ -148,30 +150,30 @@ extension World {
         SetCountdown(account: customer.account, symbol: nil, duration: Int64(number % 4) * 150_000))
     }
     clients[position].orders += 1
-    let isMarket = clientChance.chance(10)
+    let isMarket = clientRandom.chance(10)
     return .placeOrder(
       PlaceOrder(
         account: customer.account, symbol: Venue.symbol,
-        side: clientChance.chance(50) ? .buy : .sell, type: isMarket ? .market : .limit,
-        timeInForce: clientChance.chance(85) ? .gtc : .ioc,
-        quantity: clientChance.among(100..<500), quoteOrderQuantity: 0,
-        price: isMarket ? 0 : clientChance.among(95..<106), clientOrderID: name("c", number + 1)))
+        side: clientRandom.chance(50) ? .buy : .sell, type: isMarket ? .market : .limit,
+        timeInForce: clientRandom.chance(85) ? .gtc : .ioc,
+        quantity: clientRandom.among(100..<500), quoteOrderQuantity: 0,
+        price: isMarket ? 0 : clientRandom.among(95..<106), clientOrderID: name("c", number + 1)))
   }
 
   /// Sends the client's current operation to a node.
   private func attempt(_ position: Int) {
     guard let number = clients[position].operation else { return }
     operations[number].attempts += 1
-    if operations[number].attempts > 1 || clientChance.chance(20) {
+    if operations[number].attempts > 1 || clientRandom.chance(20) {
       clients[position].node = anyNode()
     }
     var node = nodes[clients[position].node]
-    if network.lure.until > time, operations[number].request == nil, clientChance.chance(60) {
+    if network.lure.until > time, operations[number].request == nil, clientRandom.chance(60) {
       node = nodes[network.lure.position]
     }
-    let timeout = clientChance.among(700_000..<3_000_000)
+    let timeout = clientRandom.among(700_000..<3_000_000)
     guard node.boot != nil, network.unreachable[node.position] == 0 else {
-      return alarm(position, after: clientChance.among(20_000..<200_000))
+      return alarm(position, after: clientRandom.among(20_000..<200_000))
     }
     alarm(position, after: timeout)
     guard node.machine.pausedUntil > time else { return ask(number, node) }
@@ -197,7 +199,7 @@ extension World {
     } else {
       boot.coordinator.read(nextTicket, now, &boot.effects)
     }
-    wantTurn(node, boot)
+    scheduleIteration(node, boot)
   }
 
   func alarm(_ position: Int, after pause: Int64) {
@@ -209,7 +211,7 @@ extension World {
   private func rest(_ position: Int) {
     clients[position].operation = nil
     let isHasty = network.lure.until > time
-    alarm(position, after: clientChance.among(isHasty ? 1_000..<50_000 : swarm.think))
+    alarm(position, after: clientRandom.among(isHasty ? 1_000..<50_000 : swarm.think))
   }
 
   // MARK: Responses
@@ -251,7 +253,7 @@ extension World {
       guard operations[number].isOpen else { return }
       operations[number].outcome = .refused
     case .unknown, .overloaded, .refused:
-      if isCurrent { alarm(position, after: clientChance.among(20_000..<300_000)) }
+      if isCurrent { alarm(position, after: clientRandom.among(20_000..<300_000)) }
       return
     }
     if isCurrent { rest(position) }
@@ -284,7 +286,7 @@ extension World {
     }
     let position = operations[asked.operation].client
     if clients[position].operation == asked.operation {
-      alarm(position, after: clientChance.among(20_000..<300_000))
+      alarm(position, after: clientRandom.among(20_000..<300_000))
     }
   }
 
@@ -294,7 +296,7 @@ extension World {
       guard let lost = tickets.removeValue(forKey: ticket) else { continue }
       let position = operations[lost.operation].client
       if clients[position].operation == lost.operation, clients[position].node == node.position {
-        alarm(position, after: clientChance.among(1_000..<100_000))
+        alarm(position, after: clientRandom.among(1_000..<100_000))
       }
     }
   }

@@ -12,18 +12,18 @@ import Schema
 extension World {
   /// Occasionally returns a funding command and the key to send it with. Requires
   /// `Behaviour.people`.
-  func monetary(_ position: Int) -> (command: Command, key: KeyID)? {
+  func fundingCommand(_ position: Int) -> (command: Command, key: KeyID)? {
     let version =
       nodes[clients[position].node].boot?.coordinator.behaviourVersion ?? Behaviour.first
     guard operations.count % 11 == 10, version >= Behaviour.people else { return nil }
     let account = clients[position].customer.account
-    if let session = clients[position].session, clientChance.chance(50) {
-      let command = Command.money(clientChance.chance(30) ? payee(account) : payOut(account))
+    if let session = clients[position].session, clientRandom.chance(50) {
+      let command = Command.money(clientRandom.chance(30) ? payee(account) : payOut(account))
       let proof = Proof(version: 1, factor: .step(step(position)))
       return (.proven(ProvenCommand(proof: proof, command: command)), session)
     }
-    let withdrawal = "w\(clientChance.below(20))"
-    switch clientChance.below(12) {
+    let withdrawal = "w\(clientRandom.below(20))"
+    switch clientRandom.below(12) {
     case 0: return (.money(.setNetwork(drawNetwork())), .admin)
     case 1:
       let allowance = Allowance(asset: Venue.assets[0], level: 0, amount: 5_000)
@@ -33,7 +33,7 @@ extension World {
       policy.newAddressHours = 0
       return (.people(.setPolicy(policy)), .admin)
     case 3:
-      let addresses = (0..<3).map { _ in "a\(clientChance.below(12))" }
+      let addresses = (0..<3).map { _ in "a\(clientRandom.below(12))" }
       return (.money(.addAddresses(AddAddresses(network: "BTC", addresses: addresses))), .admin)
     case 4: return (.money(.takeAddress(account, network: "BTC")), clients[position].customer.key)
     case 5...7: return (.money(.reportDeposit(deposit())), .admin)
@@ -41,19 +41,19 @@ extension World {
     default:
       let states: [WithdrawalState] = [.approved, .sent, .confirmed, .failed]
       let move = MoveWithdrawal(
-        account: .operator, id: withdrawal, state: states[clientChance.below(4)], note: "x")
+        account: .operator, id: withdrawal, state: states[clientRandom.below(4)], note: "x")
       return (.moveWithdrawal(move), .admin)
     }
   }
 
   /// Returns the current time step of the client's authenticator code, or one slightly ahead.
   func step(_ position: Int) -> Int64 {
-    exchangeTime(position) / 30_000_000 + Int64(clientChance.below(3))
+    exchangeTime(position) / 30_000_000 + Int64(clientRandom.below(3))
   }
 
   private func drawNetwork() -> Network {
     var network = Network(asset: Venue.assets[0], name: "BTC")
-    network.takesDeposits = clientChance.chance(90)
+    network.takesDeposits = clientRandom.chance(90)
     network.takesWithdrawals = true
     network.fee = 1
     network.withdrawalMin = 2
@@ -66,22 +66,22 @@ extension World {
     .addPayee(
       AddPayee(
         account: account, asset: Venue.assets[0], network: "BTC",
-        address: "p\(clientChance.below(2))", tag: "", label: []))
+        address: "p\(clientRandom.below(2))", tag: "", label: []))
   }
 
   private func payOut(_ account: AccountID) -> MoneyCommand {
     .withdraw(
       PayOut(
-        account: account, asset: Venue.assets[0], amount: clientChance.among(2..<900),
-        network: "BTC", address: "p\(clientChance.below(2))", tag: "",
-        id: "w\(clientChance.below(20))"))
+        account: account, asset: Venue.assets[0], amount: clientRandom.among(2..<900),
+        network: "BTC", address: "p\(clientRandom.below(2))", tag: "",
+        id: "w\(clientRandom.below(20))"))
   }
 
   private func deposit() -> ReportDeposit {
-    let number = clientChance.below(30)
+    let number = clientRandom.below(30)
     return ReportDeposit(
       network: "BTC", transaction: "t\(number)", output: 0, address: "a\(number % 12)", tag: "",
       asset: Venue.assets[0], amount: Int64(number) * 10 + 1,
-      confirmations: UInt32(clientChance.below(4)), isGone: clientChance.chance(10))
+      confirmations: UInt32(clientRandom.below(4)), isGone: clientRandom.chance(10))
   }
 }

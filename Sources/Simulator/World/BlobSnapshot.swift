@@ -27,7 +27,7 @@ package struct BlobSnapshot {
   private let behaviour: UInt32
   package let blob: [UInt8]
   /// Whether the snapshot was taken from a deliberately corrupted state.
-  package var isWrong = false
+  package var hasDiverged = false
   private let cuts: SnapshotChunking
 
   /// Returns `nil` if the store has not applied its first entry.

@@ -91,7 +91,7 @@ final class SimNode {
   }
 
   /// The faults injected into the node's disk and state.
-  struct Harm {
+  struct InjectedFaults {
     /// Whether the storage has injected corruption, which entitles the node to report lost data.
     var isDamaged = false
     /// The number of corruptions that no startup has detected yet.
@@ -99,16 +99,16 @@ final class SimNode {
     /// Whether the storage was ever corrupted, so that the log may be suspect.
     var wasDamaged = false
     /// Whether the state has injected corruption that has not yet been repaired.
-    var isWrong = false
+    var hasDiverged = false
     /// Whether the state corruption is permanent rather than transient.
     var isWrongForGood = false
     /// The time at which the state was corrupted.
     var wrongSince: Int64 = 0
     /// The applied index when the state was corrupted. States up to this index are correct.
-    var wrongAfter: UInt64 = 0
+    var divergedAfter: UInt64 = 0
     /// The index at which transient corruption ended. A store that reverts to an earlier index is
     /// corrupt again.
-    var wrongUntil: UInt64 = 0
+    var divergedUntil: UInt64 = 0
     /// The node's state hashes in this boot since the corruption.
     var wrongHashes: [UInt64: UInt128] = [:]
     /// Whether the disk was lost. The node must then stay out of the cluster until it is replaced.
@@ -183,7 +183,7 @@ final class SimNode {
   var votes: [UInt64: NodeID] = [:]
   var highestTerm: UInt64 = 0
   // Injected faults.
-  var harm = Harm()
+  var injected = InjectedFaults()
   var machine = Machine()
 
   init(position: Int) {
@@ -193,8 +193,9 @@ final class SimNode {
   }
 
   /// Whether the node counts against the fault budget (World+Faults).
-  var isUnsound: Bool {
-    harm.isDamaged || harm.isLost || harm.isWrong || storeCorruption != nil || refusal != nil
+  var isUnhealthy: Bool {
+    injected.isDamaged || injected.isLost || injected.hasDiverged || storeCorruption != nil
+      || refusal != nil
   }
 
   /// Returns whether an entry is on the node's disk, or was there before the data was lost.

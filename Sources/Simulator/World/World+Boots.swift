@@ -25,7 +25,7 @@ extension World {
     node.machine.restartAt = .max
     node.boots += 1
     node.history.start(nonce: UInt64(node.boots))
-    node.harm.wrongHashes = [:]
+    node.injected.wrongHashes = [:]
     do {
       try launch(node)
     } catch let error as StorageError where error.isFull {
@@ -36,7 +36,9 @@ extension World {
     } catch {
       node.refusal = "\(error)"
       trace("\(node.id) cannot start: \(error)")
-      if !node.harm.isDamaged { checker.fail("start", "node \(node.id) cannot start: \(error)") }
+      if !node.injected.isDamaged {
+        checker.fail("start", "node \(node.id) cannot start: \(error)")
+      }
       return
     }
     guard let boot = node.boot else { return }
@@ -113,11 +115,13 @@ extension World {
     if let snapshot = node.snapshot {
       coordinator.snapshotMade(snapshot.id, manifest: snapshot.manifest)
     }
-    if damage == nil, applied.index.value <= node.harm.wrongAfter {
+    if damage == nil, applied.index.value <= node.injected.divergedAfter {
       // The store reverted to a state from before the injected corruption.
-      node.harm.isWrong = false
-    } else if damage == nil, node.harm.isWrong || applied.index.value < node.harm.wrongUntil {
-      node.harm.isWrong = checker.hashes[applied.index.value] != coordinator.stateHash
+      node.injected.hasDiverged = false
+    } else if damage == nil,
+      node.injected.hasDiverged || applied.index.value < node.injected.divergedUntil
+    {
+      node.injected.hasDiverged = checker.hashes[applied.index.value] != coordinator.stateHash
     }
     let boot = Boot(
       coordinator, log: log,
@@ -142,22 +146,22 @@ extension World {
 
   // MARK: Crashes
 
-  enum Death { case process, power }
+  enum CrashKind { case process, power }
 
   /// Kills a node's process, which loses its memory and client connections.
-  func kill(_ node: SimNode, _ death: Death, why: String) {
+  func kill(_ node: SimNode, _ death: CrashKind, why: String) {
     guard let boot = node.boot else { return }
     trace("\(node.id) dies (\(death), \(why))")
-    if !boot.writing.isEmpty, diskChance.chance(60) {
-      node.disk.stopAfter = diskChance.below(3)
+    if !boot.writing.isEmpty, diskRandom.chance(60) {
+      node.disk.stopAfter = diskRandom.below(3)
       do {
         try boot.log.write(boot.writing)
       } catch {}
     }
-    if death == .power { node.disk.losePower(&diskChance) } else { node.disk.loseProcess() }
+    if death == .power { node.disk.losePower(&diskRandom) } else { node.disk.loseProcess() }
     if node.store.unflushedCount > 0 { mark(.storeFellBack) }
-    node.store.crash(&diskChance)
-    if death == .power, diskChance.chance(50) { node.install = nil }
+    node.store.crash(&diskRandom)
+    if death == .power, diskRandom.chance(50) { node.install = nil }
     node.fetched = nil
     node.configuration = boot.coordinator.configuration ?? node.configuration
     checker.died(node, inFlight: boot.writing)
@@ -186,7 +190,7 @@ extension World {
   func beginWrite(_ node: SimNode, _ boot: Boot) {
     guard boot.writing.isEmpty, !boot.queued.isEmpty else { return }
     swap(&boot.writing, &boot.queued)
-    var done = time + diskChance.among(swarm.diskDelay) * node.machine.diskSlowness
+    var done = time + diskRandom.among(swarm.diskDelay) * node.machine.diskSlowness
     if node.machine.diskHangsUntil > time { done = max(done, node.machine.diskHangsUntil) }
     queue.add(done, .diskDone, node.position, node.boots)
   }
@@ -217,8 +221,8 @@ extension World {
       boot.coordinator.logPersisted(last.sequence, node.now(time), &boot.effects)
     }
     if boot.log.needsSpare { mark(.segmentRoll) }
-    if boot.log.needsSpare, diskChance.chance(30) { prepareSpare(node, boot) }
-    wantTurn(node, boot)
+    if boot.log.needsSpare, diskRandom.chance(30) { prepareSpare(node, boot) }
+    scheduleIteration(node, boot)
     beginWrite(node, boot)
   }
 
@@ -243,7 +247,7 @@ extension World {
       let base = boot.log.bounds.base
       guard fetch.after < base.index else {
         trace("\(node.id) cannot read its log after \(fetch.after): \(error)")
-        if !node.harm.isDamaged {
+        if !node.injected.isDamaged {
           checker.fail("log-read", "node \(node.id) cannot read its log: \(error)")
         }
         // As in Node, restart the process so that it repairs the log.
@@ -256,7 +260,7 @@ extension World {
         LogFetched(follower: fetch.follower, after: base, entries: [], compactedTo: base),
         node.now(time), &boot.effects)
     }
-    wantTurn(node, boot)
+    scheduleIteration(node, boot)
   }
 
   func compact(upTo index: LogIndex, _ node: SimNode, _ boot: Boot) {
@@ -274,7 +278,7 @@ extension World {
     checker.compacts(node, upTo: base.index)
     mark(.logCompacted)
     if nodes.contains(where: {
-      isMember($0) && !$0.harm.isLost && $0.shadow.items.count < base.index.value
+      isMember($0) && !$0.injected.isLost && $0.shadow.items.count < base.index.value
     }) {
       mark(.compactedPastMember)
     }
@@ -292,10 +296,10 @@ extension World {
       restart(node, after: chance.among(200_000..<2_000_000))
       return
     }
-    guard !node.harm.isLost else { return }
+    guard !node.injected.isLost else { return }
     // All lost entries are back. Any later corruption is measured against the current log.
     node.lost.removeAll()
-    if node.harm.latentCorruptions == 0 { node.harm.isDamaged = false }
+    if node.injected.latentCorruptions == 0 { node.injected.isDamaged = false }
   }
 
   // MARK: The store
@@ -303,7 +307,7 @@ extension World {
   func beginStoring(_ node: SimNode, _ boot: Boot) {
     guard !boot.isStoring, !boot.storing.isEmpty else { return }
     boot.isStoring = true
-    queue.add(time + diskChance.among(swarm.storeDelay), .stored, node.position, node.boots)
+    queue.add(time + diskRandom.among(swarm.storeDelay), .stored, node.position, node.boots)
   }
 
   func finishStoring(_ node: SimNode, _ boot: Boot) {
@@ -325,6 +329,6 @@ extension World {
       boot.log.stateIsDurable(upTo: LogIndex(index))
       boot.coordinator.flushed(upTo: index, &boot.effects)
     }
-    wantTurn(node, boot)
+    scheduleIteration(node, boot)
   }
 }

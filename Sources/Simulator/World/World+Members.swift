@@ -58,7 +58,7 @@ extension World {
   private func isSurvivable(_ voters: [Member], without one: SimNode? = nil) -> Bool {
     let unsound = voters.count { member in
       guard let node = node(member.id) else { return true }
-      return node === one || node.isUnsound || node.incarnation != member.incarnation
+      return node === one || node.isUnhealthy || node.incarnation != member.incarnation
     }
     return unsound * 2 < voters.count
   }
@@ -67,7 +67,7 @@ extension World {
   func mayDamage(_ node: SimNode) -> Bool {
     if options.unsurvivable {
       // Always spare one node: losing every disk would simply start a new cluster.
-      return nodes.contains { $0.position != node.position && !$0.harm.isDamaged }
+      return nodes.contains { $0.position != node.position && !$0.injected.isDamaged }
     }
     guard node.standing == .running, ask == nil else { return false }
     return votingSets.allSatisfy { set in
@@ -83,7 +83,7 @@ extension World {
       let present = boot.coordinator.configuration
     else { return false }
     if chance.chance(15) {
-      begin(PendingMemberRequest(request: mistake(), isMistake: true), after: 0)
+      begin(PendingMemberRequest(request: invalidRequest(), isMistake: true), after: 0)
       return true
     }
     guard let request = draw(present) else { return false }
@@ -91,7 +91,7 @@ extension World {
     return true
   }
 
-  private func mistake() -> MemberRequest {
+  private func invalidRequest() -> MemberRequest {
     chance.pick([
       .remove(NodeID(99)), .promote(NodeID(99)),
       .add(NodeID(0), address: "", promote: true, incarnation: 3),
@@ -101,9 +101,9 @@ extension World {
   }
 
   private func draw(_ present: Configuration) -> MemberRequest? {
-    if swarm.renewsMachines { return renewal(present) }
+    if swarm.replacesAllNodes { return renewal(present) }
     let gone = present.voters.filter {
-      node($0.id).map { $0.harm.isLost || $0.refusal != nil } ?? true
+      node($0.id).map { $0.injected.isLost || $0.refusal != nil } ?? true
     }
     let voters = present.voters.count
     switch chance.below(10) {
@@ -197,7 +197,7 @@ extension World {
         return
       }
       boot.coordinator.changeMembers(present.request, ticket, leader.now(time), &boot.effects)
-      wantTurn(leader, boot)
+      scheduleIteration(leader, boot)
     }
     // Retry on timeout, because the node that received the request may have died.
     later(chance.among(1_000_000..<3_000_000)) { [unowned self] in
@@ -223,7 +223,7 @@ extension World {
     case .accepted, .notLeader, .unknown: mark(.changeUnknown)
     }
     guard let present = ask, present.ticket == answer.ticket else { return }
-    trace("\(node.id) answers the operator: \(answer.outcome)")
+    trace("\(node.id) responds to the operator: \(answer.outcome)")
     if present.isMistake {
       if case .done = answer.outcome {
         checker.fail("members", "the invalid request \(present.request) was executed")
@@ -233,7 +233,7 @@ extension World {
     }
     if case .done = answer.outcome {
       ask = nil
-      if swarm.renewsMachines {
+      if swarm.replacesAllNodes {
         later(chance.among(1_000_000..<4_000_000)) { [unowned self] in
           if phase == .active { _ = churn() }
         }
@@ -255,7 +255,7 @@ extension World {
     for node in nodes
     where node.standing == .running && node.wasMember && committed.member(node.id) == nil {
       guard chance.chance(10) else { continue }
-      mark(node.harm.isLost ? .lostReplaced : .memberRetired)
+      mark(node.injected.isLost ? .lostReplaced : .memberRetired)
       trace("\(node.id) is shut down permanently")
       kill(node, .power, why: "it was removed")
       node.standing = .retired

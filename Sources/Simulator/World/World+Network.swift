@@ -37,14 +37,14 @@ extension World {
       tally.dropped += 1
       return
     }
-    fly(node, peer, way, message)
+    transmit(node, peer, way, message)
     if network.chance.chance(swarm.network.repeatPercent + network.extraRepeat) {
       tally.repeated += 1
-      fly(node, peer, way, message)
+      transmit(node, peer, way, message)
     }
   }
 
-  private func fly(_ node: SimNode, _ peer: SimNode, _ way: Int, _ message: PeerMessage) {
+  private func transmit(_ node: SimNode, _ peer: SimNode, _ way: Int, _ message: PeerMessage) {
     var at = time + network.chance.among(swarm.network.delay)
     if network.extraDelay > 0 { at += network.chance.among(0..<network.extraDelay) }
     if network.clogged[way] > time {
@@ -80,7 +80,7 @@ extension World {
     trace("\(from.id)>\(node.id) \(Self.short(message))")
     boot.coordinator.receive(message, from: from.id, node.now(time), &boot.effects)
     noteDelivery(message, from, node)
-    wantTurn(node, boot)
+    scheduleIteration(node, boot)
   }
 
   /// Encodes and decodes a message, as a real connection would.
@@ -116,14 +116,14 @@ extension World {
       network.linked[pair(a.position, b.position)] = one.book.isDialled(b.id)
       network.linked[pair(b.position, a.position)] = two.book.isDialled(a.id)
     } else {
-      trace("\(a.id) and \(b.id) refuse each other: \(first) \(second)")
+      trace("\(a.id) and \(b.id) reject each other: \(first) \(second)")
       checker.refused(a, first, b, second)
       refused(a, one, b, two)
     }
-    tendLinks(a, one)
-    tendLinks(b, two)
-    wantTurn(a, one)
-    wantTurn(b, two)
+    updateLinks(a, one)
+    updateLinks(b, two)
+    scheduleIteration(a, one)
+    scheduleIteration(b, two)
   }
 
   /// Handles a rejected handshake. The dialling node learns its peer's contacts and retries
@@ -146,11 +146,11 @@ extension World {
     boot.contacts = contacts
     // The initial configuration has no addresses.
     boot.book.follow(contacts) { $0.address.isEmpty ? nil : $0.id }
-    tendLinks(node, boot)
+    updateLinks(node, boot)
   }
 
   /// Dials the peers in the node's book and disconnects all others, which then try to reconnect.
-  private func tendLinks(_ node: SimNode, _ boot: Boot) {
+  private func updateLinks(_ node: SimNode, _ boot: Boot) {
     for peer in nodes where peer.position != node.position {
       let (way, back) = (pair(node.position, peer.position), pair(peer.position, node.position))
       let isDialled = boot.book.isDialled(peer.id)

@@ -10,27 +10,27 @@ import Raft
 import Replica
 
 extension World {
-  func carryOut(_ effects: [SnapshotEffect], _ node: SimNode, _ boot: Boot) {
+  func perform(_ effects: [SnapshotEffect], _ node: SimNode, _ boot: Boot) {
     for effect in effects {
       do {
-        try carryOut(effect, node, boot)
+        try perform(effect, node, boot)
       } catch {
         checker.fail("snapshot", "node \(node.id): \(effect.short): \(error)")
       }
     }
-    wantTurn(node, boot)
+    scheduleIteration(node, boot)
   }
 
-  private func carryOut(_ effect: SnapshotEffect, _ node: SimNode, _ boot: Boot) throws {
+  private func perform(_ effect: SnapshotEffect, _ node: SimNode, _ boot: Boot) throws {
     switch effect {
     case .make:
-      queue.add(time + diskChance.among(1_000..<300_000), .made, node.position, node.boots)
+      queue.add(time + diskRandom.among(1_000..<300_000), .made, node.position, node.boots)
     case .read(let peer, let transfer, let id, let chunk):
       var bytes = node.snapshot.flatMap { $0.id == id ? $0.read(chunk) : nil }
-      if bytes != nil, node.snapshot?.isWrong == true, !maySendCorruptState(node, boot, peer) {
+      if bytes != nil, node.snapshot?.hasDiverged == true, !maySendCorruptState(node, boot, peer) {
         bytes = nil
       }
-      if diskChance.chance(swarm.snapshots.rotPercent) {
+      if diskRandom.chance(swarm.snapshots.rotPercent) {
         bytes?[0] ^= 4
         mark(.snapshotRotten)
       }
@@ -63,7 +63,7 @@ extension World {
       }
       node.fetched = (store, id)
       queue.add(
-        time + diskChance.among(swarm.snapshots.swapDelay), .renew, node.position, node.boots)
+        time + diskRandom.among(swarm.snapshots.swapDelay), .renew, node.position, node.boots)
     case .discard: node.install = nil
     }
   }
@@ -77,12 +77,12 @@ extension World {
   private func maySendCorruptState(_ node: SimNode, _ boot: Boot, _ peer: NodeID) -> Bool {
     // The transfer is ending anyway.
     guard let isAgreed = boot.coordinator.sendsAgreed(to: peer) else { return false }
-    if isAgreed, node.harm.isWrongForGood {
+    if isAgreed, node.injected.isWrongForGood {
       checker.fail(
         "snapshot", "node \(node.id) sends \(peer) a wrong state that was never compared")
       return true
     }
-    if !isAgreed, node.harm.isWrong, let voice = checker.contradiction(of: node) {
+    if !isAgreed, node.injected.hasDiverged, let voice = checker.contradiction(of: node) {
       checker.fail(
         "snapshot",
         "node \(node.id) sends \(peer) a wrong state: node \(voice.by) contradicts it"
@@ -105,8 +105,8 @@ extension World {
       else {
         return boot.coordinator.snapshotFailed()
       }
-      made.isWrong = node.harm.isWrong && index > node.harm.wrongAfter
-      if made.isWrong { mark(.wrongSnapshotMade) }
+      made.hasDiverged = node.injected.hasDiverged && index > node.injected.divergedAfter
+      if made.hasDiverged { mark(.wrongSnapshotMade) }
       checker.made(made, node)
       mark(.snapshotMade)
       trace("\(node.id) made the snapshot \(made.id), \(made.blob.count) bytes")
@@ -115,7 +115,7 @@ extension World {
     } catch {
       checker.fail("snapshot", "node \(node.id) cannot take a snapshot: \(error)")
     }
-    wantTurn(node, boot)
+    scheduleIteration(node, boot)
   }
 
   /// Durably switches to the fetched store and restarts the process.
@@ -130,7 +130,7 @@ extension World {
     }
     mark(
       node.storeCorruption != nil
-        ? .storeReplaced : node.harm.isWrong ? .wrongReplaced : .lagReplaced)
+        ? .storeReplaced : node.injected.hasDiverged ? .wrongReplaced : .lagReplaced)
     installs.append(node.id)
     kill(node, .process, why: "the snapshot \(id) is installed")
     node.store = SimStore(store, upTo: id.index.value)
@@ -139,7 +139,7 @@ extension World {
     node.snapshot = nil
     node.install = nil
     node.storeCorruption = nil
-    (node.harm.isWrong, node.harm.wrongUntil) = (false, 0)
+    (node.injected.hasDiverged, node.injected.divergedUntil) = (false, 0)
     restart(node, after: chance.among(1_000..<100_000))
   }
 }

@@ -39,8 +39,8 @@ package final class World {
 
   // Separate random streams, so that one extra message does not change every later fault.
   var chance: SeededRandom
-  var diskChance: SeededRandom
-  var clientChance: SeededRandom
+  var diskRandom: SeededRandom
+  var clientRandom: SeededRandom
 
   var network: SimNetwork
 
@@ -82,8 +82,8 @@ package final class World {
     chance = random.fork()
     let machines = swarm.nodes + swarm.spares
     network = SimNetwork(machines: machines, chance: random.fork())
-    diskChance = random.fork()
-    clientChance = random.fork()
+    diskRandom = random.fork()
+    clientRandom = random.fork()
     let initialMembers = (1...UInt64(swarm.nodes)).map { NodeID($0) }
     for position in 0..<machines {
       let node = SimNode(position: position)
@@ -117,7 +117,7 @@ package final class World {
     case .fault: nextFault()
     case .end: endings.removeValue(forKey: Int(event.a))?()
     case .start: if nodes[Int(event.a)].machine.restartAt <= time { start(nodes[Int(event.a)]) }
-    case .sample: tendHealing()
+    case .sample: assistHealing()
     }
     return true
   }
@@ -144,7 +144,7 @@ package final class World {
     case .lost:
       guard let boot = node.boot else { return }
       boot.coordinator.peerLost(NodeID(UInt64(event.b + 1)), node.now(time), &boot.effects)
-      wantTurn(node, boot)
+      scheduleIteration(node, boot)
     default: connect(node, nodes[Int(event.b)])
     }
   }
@@ -154,7 +154,7 @@ package final class World {
     let end = time + limit
     while queue.nextTime <= end {
       if condition() { return true }
-      if checker.isBroken, !options.goesOn { return false }
+      if checker.isBroken, !options.continuesAfterFailure { return false }
       guard step() else { break }
     }
     time = max(time, end)
@@ -196,11 +196,11 @@ package final class World {
     boot.coordinator.tick(node.now(time), &boot.effects)
     followContacts(node, boot)
     if events & 15 == 0 { checker.bounds(node, boot) }
-    carryOut(node, boot)
+    perform(node, boot)
   }
 
   /// Schedules an iteration of the node's loop, as if input had arrived in its inbox.
-  func wantTurn(_ node: SimNode, _ boot: Boot) {
+  func scheduleIteration(_ node: SimNode, _ boot: Boot) {
     guard boot.turnAt == .max else { return }
     boot.turnAt = time + 20
     queue.add(boot.turnAt, .turn, node.position, node.boots)
@@ -209,13 +209,13 @@ package final class World {
   private func turn(_ node: SimNode, _ boot: Boot) {
     boot.turnAt = .max
     boot.coordinator.flush(node.now(time), &boot.effects)
-    carryOut(node, boot)
+    perform(node, boot)
   }
 
   /// Performs the coordinator's effects in the order that `Effects` documents.
-  func carryOut(_ node: SimNode, _ boot: Boot) {
+  func perform(_ node: SimNode, _ boot: Boot) {
     checker.observe(node, boot)
-    if boot.coordinator.needsFlush { wantTurn(node, boot) }
+    if boot.coordinator.needsFlush { scheduleIteration(node, boot) }
     guard !boot.effects.isEmpty else { return }
     // Move the effects out in one step. Reading them field by field would copy each time.
     var effects = Effects()
@@ -239,7 +239,7 @@ package final class World {
     if let reason = effects.rebuild { fenced(node, reason) }
     if let boots = effects.boots { node.peerBoots = boots }
     for fetch in effects.fetches { serve(fetch, node, boot) }
-    if !effects.snapshots.isEmpty { carryOut(effects.snapshots, node, boot) }
+    if !effects.snapshots.isEmpty { perform(effects.snapshots, node, boot) }
     if effects.suspectCleared { clearSuspect(node, boot) }
     if let index = effects.compactUpTo { self.compact(upTo: index, node, boot) }
     guard boot.effects.isEmpty else { return }

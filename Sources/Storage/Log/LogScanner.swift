@@ -97,10 +97,10 @@ struct LogScanner {
       _ = readHead(try SegmentImage.load(disk, directory: directory, number: number))
     }
     dropSuperseded()
-    let damagedHead = damagedHeads.min { $0.number < $1.number }
-    usable = log.segments.prefix { $0.number < damagedHead?.number ?? .max }.count
+    let recordCorruptHead = damagedHeads.min { $0.number < $1.number }
+    usable = log.segments.prefix { $0.number < recordCorruptHead?.number ?? .max }.count
     for position in 0..<usable where log.damage == nil { try scanSegment(position) }
-    if log.damage == nil { log.damage = damagedHead?.damage }
+    if log.damage == nil { log.damage = recordCorruptHead?.damage }
     checkLeftovers()
     log.newestSequence = log.sequence
     if let damage = log.damage {
@@ -123,11 +123,11 @@ struct LogScanner {
       guard case .head(let head) = group.records.first, head.segment == number,
         group.header.identity == LogFormat.checksum(of: head.identity)
       else {
-        damagedHead(image, 0, "the head does not belong to this file")
+        recordCorruptHead(image, 0, "the head does not belong to this file")
         return true
       }
       if image.fileBytes != Int(head.blocks) * LogFormat.blockBytes {
-        damagedHead(
+        recordCorruptHead(
           image, 0, "the file size does not match its head (\(head.blocks) blocks)")
       }
       let report = LogReport.Segment(
@@ -142,16 +142,16 @@ struct LogScanner {
     case .end, .torn:
       let later = LogFormat.headBlocks..<max(LogFormat.headBlocks, image.blocks)
       if let block = later.first(where: { !image.headers($0).isEmpty }) {
-        damagedHead(image, 0, "the head is missing, and block \(block) holds a group")
+        recordCorruptHead(image, 0, "the head is missing, and block \(block) holds a group")
       } else {
         log.torn.append(number)
       }
-    case .damage(let block, let reason): damagedHead(image, block, reason)
+    case .damage(let block, let reason): recordCorruptHead(image, block, reason)
     }
     return true
   }
 
-  private mutating func damagedHead(_ image: SegmentImage, _ block: Int, _ reason: String) {
+  private mutating func recordCorruptHead(_ image: SegmentImage, _ block: Int, _ reason: String) {
     let offset = block * LogFormat.blockBytes
     damagedHeads.append(
       (image.number, LogCorruption(file: image.path, offset: offset, reason: reason)))

@@ -85,7 +85,7 @@ extension LogStore {
       try disk.remove(path(number))
       try disk.syncDirectory(directory)
     }
-    try tidy(found)
+    try removeBlankSegments(found)
   }
 
   /// Rewrites the entries after `applied` into one new segment that supersedes all others. The

@@ -26,7 +26,7 @@ extension LogStore {
     try store.checkOwner(found)
     try store.adopt(found)
     if found.damage == nil {
-      try store.tidy(found)
+      try store.removeBlankSegments(found)
       if found.segments.isEmpty {
         try store.guarded { (writer) throws(StorageError) in try store.roll(&writer) }
       }
@@ -147,7 +147,7 @@ extension LogStore {
       if let damage = found.damage {
         writer.failure = StorageError(damage.file, "offset \(damage.offset): \(damage.reason)")
         writer.repair = Repair(
-          damaged: number(of: damage, found) ?? 0, aside: aside(found, damage),
+          damaged: number(of: damage, found) ?? 0, aside: segmentsToDrop(found, damage),
           sequence: found.newestSequence)
       }
     }
@@ -161,7 +161,7 @@ extension LogStore {
 
   /// Returns the segments that a repair drops from the log: those after the corruption, and any
   /// file that is entirely unusable.
-  private func aside(_ found: ScannedLog, _ damage: LogCorruption) -> [UInt64] {
+  private func segmentsToDrop(_ found: ScannedLog, _ damage: LogCorruption) -> [UInt64] {
     let kept = found.segments.prefix(found.intact).map(\.number)
     return found.numbers.filter { number in
       guard !kept.contains(number) else { return false }
@@ -192,7 +192,7 @@ extension LogStore {
 
   /// Keeps one blank segment as the spare, and removes other blank segments and any with a torn
   /// head.
-  func tidy(_ found: ScannedLog) throws(StorageError) {
+  func removeBlankSegments(_ found: ScannedLog) throws(StorageError) {
     try quarantine(found.superseded)
     if found.claim == .none { try removeQuarantined() }
     var removed = found.torn

@@ -70,7 +70,7 @@ extension LogStore {
       case .blank: damaged(block, "the block is all zero")
       case .damaged(let reason): damaged(block, reason)
       case .whole(let header):
-        if let reason = misplaced(header, before) { damaged(block, reason) }
+        if let reason = positionError(header, before) { damaged(block, reason) }
         before = header
       }
     }
@@ -78,7 +78,7 @@ extension LogStore {
   }
 
   /// Returns the reason an intact block does not belong at this position, or `nil` if it does.
-  private func misplaced(_ header: BlockHeader, _ before: BlockHeader?) -> String? {
+  private func positionError(_ header: BlockHeader, _ before: BlockHeader?) -> String? {
     guard header.identity == identityChecksum else {
       return "the block belongs to another node or cluster"
     }

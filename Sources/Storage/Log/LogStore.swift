@@ -186,7 +186,7 @@ public final class LogStore: Sendable {
       let durable = LogIndex(stateIndex.load(ordering: .acquiring))
       let removable = index.withLock { index -> [UInt64] in
         let position = min(position, durable, windowStart(index.map))
-        let (numbers, more) = unneeded(index, upTo: position, writer, segmentsMax)
+        let (numbers, more) = removableSegments(index, upTo: position, writer, segmentsMax)
         isMore = more
         if let last = numbers.last {
           index.map.removeSegments(below: last + 1)
@@ -204,7 +204,7 @@ public final class LogStore: Sendable {
   }
 
   /// Returns about `segmentsMax` of the oldest removable segments, and whether more remain.
-  private func unneeded(
+  private func removableSegments(
     _ index: Index, upTo position: LogIndex, _ writer: Writer, _ segmentsMax: Int
   ) -> (numbers: [UInt64], isMore: Bool) {
     var numbers: [UInt64] = []

@@ -87,7 +87,7 @@ public final class SnapshotInstall {
       try keepCompleteFiles()
       try reuse([present] + snapshotDirectories())
     } else {
-      name = try StatePointer.freshName(data.path, data.disk)
+      name = try StatePointer.unusedName(data.path, data.disk)
       path = DiskPath.join(data.path, name)
       try disk.makeDirectory(path)
       try IncomingSnapshot(name: name, manifest: manifest).write(data.path, disk)
@@ -121,7 +121,7 @@ public final class SnapshotInstall {
     var result: [Chunk] = []
     for file in manifest.files.indices where !isDone[file] {
       let size = manifest.files[file].bytes
-      var offset = try begun?.file == file ? begun?.bytes ?? 0 : begunBytes(file)
+      var offset = try begun?.file == file ? begun?.bytes ?? 0 : partialBytes(file)
       repeat {
         guard result.count < chunks else { return result }
         let count = min(bytes, size - offset)
@@ -233,7 +233,7 @@ public final class SnapshotInstall {
 
   private func part(_ file: Int) -> String { finalPath(file) + ".part" }
 
-  private func begunBytes(_ file: Int) throws(StorageError) -> Int {
+  private func partialBytes(_ file: Int) throws(StorageError) -> Int {
     guard try disk.exists(part(file)) else { return 0 }
     let size = try disk.open(part(file), writable: false).size()
     return size < manifest.files[file].bytes ? size : 0
@@ -242,7 +242,7 @@ public final class SnapshotInstall {
   /// Opens or resumes a partial file. A crash may have corrupted it; the final checksum detects
   /// that.
   private func begin(_ file: Int) throws(StorageError) {
-    let kept = try begunBytes(file)
+    let kept = try partialBytes(file)
     if kept > 0 {
       begun = (file, try disk.open(part(file), writable: true), kept)
     } else {

@@ -75,7 +75,7 @@ struct StatePointer: Equatable {
   }
 
   /// Returns an unused name for a state directory.
-  static func freshName(_ directory: String, _ disk: any Disk) throws(StorageError) -> String {
+  static func unusedName(_ directory: String, _ disk: any Disk) throws(StorageError) -> String {
     let last = try disk.list(directory).compactMap { number($0) }.max() ?? 0
     return "state-" + Hex.encode(last + 1)
   }

@@ -1,4 +1,4 @@
-// World+People: simulates clients that log in, trade with a session and change their credentials
+// World+Users: simulates clients that log in, trade with a session and change their credentials
 // concurrently.
 //
 // In production a node sends these commands for the user; here the client sends them itself.
@@ -11,7 +11,7 @@ import Schema
 
 extension World {
   /// Occasionally returns a user command and the key to send it with. Requires `Behaviour.people`.
-  func personal(_ position: Int) -> (command: PeopleCommand, key: KeyID)? {
+  func userCommand(_ position: Int) -> (command: PeopleCommand, key: KeyID)? {
     let version =
       nodes[clients[position].node].boot?.coordinator.behaviourVersion ?? Behaviour.first
     guard operations.count % 13 == 12, version >= Behaviour.people else { return nil }
@@ -19,9 +19,9 @@ extension World {
     // Every second user has a second factor and can therefore withdraw.
     let hasFactor = clients[position].customer.account.value % 2 == 0
     let secrets = PersonSecrets(verifier: [1], factor: hasFactor ? [5] : [], key: [2])
-    let anybody = PersonID(UInt64(clientChance.among(1..<Int64(Venue.customers) + 1)))
+    let anybody = PersonID(UInt64(clientRandom.among(1..<Int64(Venue.customers) + 1)))
     let person = clients[position].person ?? anybody
-    switch clientChance.below(8) {
+    switch clientRandom.below(8) {
     case 0...1:
       return (
         .addPerson(
@@ -40,7 +40,7 @@ extension World {
     case 4: return (.endSessions(EndSessions(person: person, which: .all)), .admin)
     default:
       // Credentials change rarely, so guessing an early version often succeeds.
-      let version = UInt32(clientChance.among(1..<3))
+      let version = UInt32(clientRandom.among(1..<3))
       return (
         .openSession(
           OpenSession(
@@ -54,6 +54,6 @@ extension World {
   /// Returns the key for a request: sometimes the client's session, otherwise its API key.
   func key(of position: Int) -> KeyID {
     let client = clients[position]
-    return client.session.flatMap { clientChance.chance(40) ? $0 : nil } ?? client.customer.key
+    return client.session.flatMap { clientRandom.chance(40) ? $0 : nil } ?? client.customer.key
   }
 }
