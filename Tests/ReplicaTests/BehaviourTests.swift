@@ -14,13 +14,13 @@ import Wire
   private static func cluster(
     _ seed: UInt64
   ) throws -> (world: World, leader: SimNode, rest: [SimNode]) {
-    let world = try World.market(seed)
+    let world = try World.serving(seed)
     let leader = try #require(world.leader)
     return (world, leader, world.nodes.filter { $0 !== leader })
   }
 
   /// Sends the leader a handshake as if `node` had restarted with support for `behaviours`.
-  private static func say(
+  private static func sendHandshake(
     _ behaviours: ClosedRange<UInt16>, _ node: SimNode, to leader: SimNode, _ world: World
   ) throws {
     let boot = try #require(leader.boot)
@@ -31,7 +31,7 @@ import Wire
   }
 
   /// Sends the leader a handshake from node 4, a non-member running an old binary.
-  private static func knock(at leader: SimNode, _ boot: Boot, _ world: World) {
+  private static func sendOldHandshake(at leader: SimNode, _ boot: Boot, _ world: World) {
     var handshake = boot.coordinator.handshake
     handshake.node = NodeID(4)
     handshake.incarnation = 44
@@ -58,11 +58,11 @@ import Wire
     if case .reply(.done, _, _) = outcome { true } else { false }
   }
 
-  @Test func `a version that a member cannot apply is refused, whichever node is asked`() throws {
+  @Test func `every node rejects a version that a member does not support`() throws {
     let (world, leader, rest) = try Self.cluster(301)
     let newest = Behaviour.newest
     let old = UInt16(newest) - 1
-    try Self.say(1...old, rest[1], to: leader, world)
+    try Self.sendHandshake(1...old, rest[1], to: leader, world)
     let sentence =
       "behaviour version \(newest) is refused: node \(rest[1].id) supports versions 1 to \(old);"
       + " upgrade or remove it first"
@@ -74,13 +74,13 @@ import Wire
     // A version that the node supports is accepted.
     #expect(Self.isDone(Self.raise(to: UInt32(old), at: rest[0], world)))
     #expect(Self.behaviours(world) == [UInt32(old), UInt32(old), UInt32(old)])
-    try Self.say(HandshakeMessage.ownVersions, rest[1], to: leader, world)
+    try Self.sendHandshake(HandshakeMessage.ownVersions, rest[1], to: leader, world)
     #expect(Self.isDone(Self.raise(to: newest, at: rest[0], world)))
     #expect(Self.behaviours(world) == [newest, newest, newest])
     #expect(world.violations == [])
   }
 
-  @Test func `a member that has said nothing to the leader holds the version back`() throws {
+  @Test func `a member that has sent no handshake to the leader blocks an upgrade`() throws {
     let (world, leader, rest) = try Self.cluster(302)
     let boot = try #require(leader.boot)
     boot.coordinator.peers.hellos.removeAll { $0.node == rest[0].id }
@@ -96,7 +96,7 @@ import Wire
     #expect(Self.isDone(same))
   }
 
-  @Test func `a version that no program knows is not put into the log`() throws {
+  @Test func `a version that no binary supports is not logged`() throws {
     let (world, leader, rest) = try Self.cluster(306)
     let newest = Behaviour.newest
     let sentence =
@@ -109,7 +109,7 @@ import Wire
   }
 
   @Test(arguments: [1, 2] as [UInt32])
-  func `a cluster is founded at no version that a member cannot apply`(old: UInt32) throws {
+  func `a cluster bootstraps only at a version that all members support`(old: UInt32) throws {
     var settings = Swarm.calm
     settings.genesisBehaviour = Behaviour.newest
     let world = World.directed(307, settings)
@@ -128,14 +128,14 @@ import Wire
     #expect(world.violations == [])
   }
 
-  @Test func `programs of one age found a cluster at the version of the genesis`() throws {
+  @Test func `binaries of one release bootstrap a cluster at the genesis version`() throws {
     var settings = Swarm.calm
     settings.genesisBehaviour = Behaviour.newest
-    let world = try World.market(308, settings)
+    let world = try World.serving(308, settings)
     #expect(Self.behaviours(world) == [Behaviour.newest, Behaviour.newest, Behaviour.newest])
   }
 
-  // MARK: Older programs
+  // MARK: Older binaries
 
   private static func entry(_ index: UInt64, behaviour: UInt32) -> Entry {
     let header = CommandHeader(
@@ -144,7 +144,7 @@ import Wire
     return StateMachineTests.entry(index, stamp: StateMachineTests.stamp + 1, [request])
   }
 
-  @Test func `an older program that meets a newer version in its log halts before it`() throws {
+  @Test func `an older binary halts before a newer version in its log`() throws {
     var machine = try StateMachineTests.machine(newestBehaviour: 2)
     _ = try StateMachineTests.apply(&machine, Self.entry(2, behaviour: 2))
     var rows = RowBatch()
@@ -162,7 +162,7 @@ import Wire
     #expect(machine.marker == before && machine.behaviourVersion == 2)
   }
 
-  @Test func `a state at a newer version does not start an older program`() throws {
+  @Test func `an older binary does not start on a state at a newer version`() throws {
     var machine = try StateMachineTests.machine()
     _ = try StateMachineTests.apply(&machine, Self.entry(2, behaviour: 3))
     var rows = RowBatch()
@@ -186,10 +186,10 @@ import Wire
     #expect(world.nodes[0].refusal == sentence)
   }
 
-  @Test func `a node that cannot apply the version in force does not join`() throws {
+  @Test func `a node that does not support the active version cannot join`() throws {
     let (world, leader, _) = try Self.cluster(305)
     let boot = try #require(leader.boot)
-    Self.knock(at: leader, boot, world)
+    Self.sendOldHandshake(at: leader, boot, world)
     #expect(Self.isDone(Self.raise(to: 2, at: leader, world)))
     let outcome = try MemberTests.change(.add(NodeID(4), address: "d:1", promote: true), world)
     #expect(
@@ -199,7 +199,7 @@ import Wire
         ))
   }
 
-  @Test func `a node that nobody has heard from is refused with a code`() throws {
+  @Test func `adding a node that has sent no handshake fails with an error code`() throws {
     let (world, leader, _) = try Self.cluster(312)
     #expect(Self.isDone(Self.raise(to: 2, at: leader, world)))
     let boot = try #require(leader.boot)
@@ -212,10 +212,10 @@ import Wire
   }
 
   /// Regression: an approved version took effect after a node that did not support it had joined.
-  @Test func `a node that cannot apply a version that is on its way does not join`() throws {
+  @Test func `a node that does not support a pending version cannot join`() throws {
     let (world, leader, rest) = try Self.cluster(311)
     let boot = try #require(leader.boot)
-    Self.knock(at: leader, boot, world)
+    Self.sendOldHandshake(at: leader, boot, world)
     for node in rest { world.setBlocked(leader, node, true) }
     world.ask(.setBehaviour(SetBehaviour(version: 2)), by: .admin, at: leader)
     world.run(5_000)
@@ -230,9 +230,9 @@ import Wire
       ])
   }
 
-  @Test func `writes behind a refused one take effect`() throws {
+  @Test func `writes queued behind a rejected write are executed`() throws {
     let (world, leader, rest) = try Self.cluster(303)
-    try Self.say(1...1, rest[1], to: leader, world)
+    try Self.sendHandshake(1...1, rest[1], to: leader, world)
     let commands: [Command] = [
       .addAsset(AddAsset(name: "A", scale: 2)), .setBehaviour(SetBehaviour(version: 2)),
       .addAsset(AddAsset(name: "B", scale: 2)),
@@ -240,7 +240,7 @@ import Wire
     let places = commands.map { command in
       world.ask(command, by: .admin, at: rest[0])
     }
-    _ = world.run(upTo: 5_000_000) { world.owed == 0 }
+    _ = world.run(upTo: 5_000_000) { world.unanswered == 0 }
     let isRefused = places.map { number in
       world.outcomes(number).map { outcome in
         if case .refused = outcome { true } else { false }
@@ -249,9 +249,9 @@ import Wire
     #expect(isRefused == [[false], [true], [false]])
   }
 
-  @Test func `a refusal that is lost stands when the write comes again`() throws {
+  @Test func `a lost rejection is repeated when the write is resent`() throws {
     let (world, leader, rest) = try Self.cluster(310)
-    try Self.say(1...1, rest[1], to: leader, world)
+    try Self.sendHandshake(1...1, rest[1], to: leader, world)
     let number = world.ask(.setBehaviour(SetBehaviour(version: 2)), by: .admin, at: rest[0])
     let boot = try #require(leader.boot)
     let isRefused = { boot.coordinator.gate.hasRefused }
@@ -261,7 +261,7 @@ import Wire
     world.lose(from: leader, to: rest[0])
     world.run(100_000)
     #expect(world.waits(number))
-    try Self.say(HandshakeMessage.ownVersions, rest[1], to: leader, world)
+    try Self.sendHandshake(HandshakeMessage.ownVersions, rest[1], to: leader, world)
     world.setBlocked(leader, rest[0], false)
     _ = world.run(upTo: 5_000_000) { !world.waits(number) }
     let outcomes = world.outcomes(number)
@@ -275,23 +275,23 @@ import Wire
     #expect(Self.isDone(Self.raise(to: 2, at: rest[0], world)))
   }
 
-  @Test func `the word of a leader of another term is void`() throws {
+  @Test func `a rejection from the leader of another term is ignored`() throws {
     let (world, leader, rest) = try Self.cluster(304)
     let boot = try #require(rest[0].boot)
     world.setBlocked(rest[0], leader, true)
     let number = world.ask(.setBehaviour(SetBehaviour(version: 2)), by: .admin, at: rest[0])
     let id = try #require(world.operations[number].request).header.requestID
     let term = boot.coordinator.consensus.term
-    func hear(_ term: Term, from node: SimNode) {
+    func receiveRejection(_ term: Term, from node: SimNode) {
       let refusal = PeerMessage.Refusal(term: term, request: id, reason: "no")
       boot.coordinator.receive(
         PeerMessage(wall: 0, .refusal(refusal)), from: node.id, rest[0].now(world.time),
         &boot.effects)
     }
-    hear(Term(term.value - 1), from: leader)
-    hear(term, from: rest[1])
+    receiveRejection(Term(term.value - 1), from: leader)
+    receiveRejection(term, from: rest[1])
     #expect(boot.effects.answers.isEmpty)
-    hear(term, from: leader)
+    receiveRejection(term, from: leader)
     #expect(boot.effects.answers.map(\.outcome) == [.refused("no")])
   }
 }

@@ -33,25 +33,25 @@ import Testing
     }
   }
 
-  @Test func `without samples it follows the own clocks`() {
+  @Test func `without samples, cluster time follows the local clocks`() {
     let (clock, now) = Self.clock([])
     #expect(clock.time(now) == now.wall)
     #expect(clock.offset == nil)
   }
 
-  @Test func `it takes the median of three clocks`() {
+  @Test func `cluster time is the median of three clocks`() {
     let (clock, now) = Self.clock([200_000, 300_000])
     #expect(clock.time(now) == now.wall + 200_000)
     #expect(clock.offset == -200_000)
   }
 
-  @Test func `a follower steps to a median that is far away`() {
+  @Test func `a follower steps to a distant median`() {
     let (clock, now) = Self.clock([5_000_000, 5_000_000])
     #expect(clock.time(now) == now.wall + 5_000_000)
     #expect(clock.isOff)
   }
 
-  @Test func `a leader is never stepped, only slewed by a tenth`() {
+  @Test func `a leader's time is never stepped, only slewed by a tenth`() {
     var (clock, now) = Self.clock([0, 0], leading: true)
     let before = clock.time(now)
     Self.run(&clock, &now, [400_000, 400_000], leading: true, seconds: 1)
@@ -78,7 +78,8 @@ import Testing
 
   /// Models suspending all machines together (a laptop or a migrated host). The next leader has the
   /// correct time.
-  @Test func `a leader whose time is far behind all wall clocks is off, until it follows`() {
+  @Test
+  func `a leader far behind all wall clocks reports a clock fault until it becomes a follower`() {
     var (clock, now) = Self.clock([0, 0], leading: true)
     now.wall += 3_600_000_000
     Self.run(&clock, &now, [0, 0], leading: true, seconds: 2)
@@ -89,10 +90,10 @@ import Testing
     alone.resize(voters: 1)
     later.wall += 900_000
     Self.run(&alone, &later, [], leading: true, seconds: 1)
-    #expect(!alone.isOff, "what is slewed soon is no reason to go")
+    #expect(!alone.isOff, "an offset that is soon slewed away is not a fault")
   }
 
-  @Test func `clocks that do not agree leave the time to the monotonic clock`() {
+  @Test func `cluster time follows the monotonic clock while the wall clocks disagree`() {
     var (clock, now) = Self.clock([0, 0], leading: true)
     let before = clock.time(now)
     now.wall += 7_200_000_000
@@ -102,7 +103,7 @@ import Testing
     #expect(!clock.isOff)
   }
 
-  @Test func `a stamp is at most half a second past the median`() {
+  @Test func `a timestamp is at most half a second past the median`() {
     var (clock, now) = Self.clock([0, 0], leading: true)
     Self.run(&clock, &now, [-2_000_000, -2_000_000], leading: true, seconds: 2)
     #expect(clock.stamp(now) <= now.wall - 2_000_000 + ClusterClock.aheadLimit)
@@ -112,7 +113,8 @@ import Testing
   /// Either all clocks were an hour ahead when entries were timestamped and are then corrected, or
   /// all nodes restart with clocks an hour behind.
   @Test(arguments: [true, false])
-  func `after wrong clocks time goes on from the last stamp, a little slower`(isNew: Bool) {
+  func `after the clocks are corrected, time continues slowly from the last timestamp`(isNew: Bool)
+  {
     let hour: Int64 = 3_600_000_000
     var (leader, now) =
       isNew
@@ -142,13 +144,13 @@ import Testing
       }
       #expect(follower.time(now) >= told, "it never goes back")
       told = follower.time(now)
-      #expect(abs(told - leader.time(now)) < 100_000, "a follower says what the leader stamps")
+      #expect(abs(told - leader.time(now)) < 100_000, "a follower reports the leader's time")
       #expect(leader.time(now) == leader.stamp(now))
     }
     let elapsed = now.monotonic - start.monotonic
     #expect((elapsed * 89 / 100...elapsed).contains(stamp - start.stamp + 500_000))
     #expect(leader.lead > hour * 9 / 10 && follower.lead > hour * 9 / 10)
-    #expect(!leader.isOff, "nobody else has a better time")
+    #expect(!leader.isOff, "no other node has a better clock")
   }
 
   @Test func `the clocks catch up with the log, and time follows them again`() {
@@ -167,7 +169,7 @@ import Testing
     #expect(clock.time(now) == now.wall)
   }
 
-  @Test func `a node whose own clock alone is behind does not call the log ahead`() {
+  @Test func `one slow local clock does not make the log count as ahead`() {
     var clock = ClusterClock(voters: 3)
     var now = Moment(monotonic: 0, wall: Self.wall)
     clock.follow(stamp: now.wall + 3_600_000_000, now)
@@ -177,14 +179,14 @@ import Testing
     #expect(clock.lead == 0 && clock.time(now) == now.wall + 3_600_000_000)
   }
 
-  @Test func `old samples count for nothing`() {
+  @Test func `old samples are ignored`() {
     var (clock, now) = Self.clock([100_000, 100_000])
     #expect(clock.offset == -100_000)
     Self.run(&clock, &now, [], leading: false, seconds: 5)
     #expect(clock.offset == nil)
   }
 
-  @Test func `the least delayed message of the last second counts`() {
+  @Test func `the least delayed message of the last second is used`() {
     var clock = ClusterClock(voters: 3)
     var now = Moment(monotonic: 0, wall: Self.wall)
     for i in 0..<40 as Range<Int64> {
@@ -197,7 +199,7 @@ import Testing
     #expect(clock.offset(of: NodeID(2), now) == -1_000)
   }
 
-  @Test func `an absurd wall clock is ignored`() {
+  @Test func `an implausible wall clock is ignored`() {
     var clock = ClusterClock(voters: 3)
     let now = Moment(monotonic: 0, wall: Self.wall)
     clock.sample(NodeID(2), wall: Int64.min, now)

@@ -1,6 +1,6 @@
 // ClusterTests: scripted tests of a three-node cluster.
 // Not here: random histories and invariants (Simulator), injected bugs (MutantTests) and unit tests
-// (ClusterClockTests, EntryPayloadTests, DuplicateTableTests, GreetingTests).
+// (ClusterClockTests, EntryPayloadTests, DuplicateTableTests, HandshakeTests).
 
 import Raft
 import Schema
@@ -10,8 +10,8 @@ import Testing
 @testable import Simulator
 
 @Suite struct ClusterTests {
-  @Test func `a follower whose numbers of forwarded writes end begins anew with them`() throws {
-    let world = try World.market(86)
+  @Test func `a follower starts a new epoch before its forwarding numbers overflow`() throws {
+    let world = try World.serving(86)
     let follower = try #require(world.nodes.first { $0 !== world.leader })
     try #require(follower.boot).coordinator.forwarding.number = .max
     for _ in 0..<3 {
@@ -21,8 +21,8 @@ import Testing
     }
   }
 
-  @Test func `a calm cluster answers everything with a reply`() throws {
-    let world = try World.market(21)
+  @Test func `a healthy cluster replies to every request`() throws {
+    let world = try World.serving(21)
     world.trade(400)
     world.settle()
     #expect(world.violations == [])
@@ -33,14 +33,14 @@ import Testing
     #expect(status.contains { $0.load.ticksProposed > 0 })
   }
 
-  @Test func `writes that wait during an election are answered without error`() throws {
-    let world = try World.market(31)
+  @Test func `writes that are pending during an election succeed`() throws {
+    let world = try World.serving(31)
     let leader = try #require(world.leader)
     world.crash(leader)
     // The followers see the connections close immediately and elect a leader a few ticks later.
     world.trade(50, every: 100)
-    #expect(world.owed > 20)
-    #expect(world.run(upTo: 3_000_000) { world.owed == 0 })
+    #expect(world.unanswered > 20)
+    #expect(world.run(upTo: 3_000_000) { world.unanswered == 0 })
     #expect(world.failures == [])
     world.start(leader)
     world.run(2_000_000)
@@ -49,12 +49,12 @@ import Testing
   }
 
   @Test func `without a majority a write ends as unknown, and may still be executed`() throws {
-    let world = try World.market(41)
+    let world = try World.serving(41)
     let leader = try #require(world.leader)
     let others = world.nodes.filter { $0 !== leader }
     for node in others { world.crash(node) }
     let writes = (0..<3).map { _ in world.ask(at: leader) }
-    #expect(world.run(upTo: 11_000_000) { world.owed == 0 })
+    #expect(world.run(upTo: 11_000_000) { world.unanswered == 0 })
     #expect(writes.map(world.outcomes) == [[.unknown], [.unknown], [.unknown]])
     for node in others { world.start(node) }
     world.run(5_000_000)
@@ -67,7 +67,7 @@ import Testing
   static func readsUnderLoad(
     _ seed: UInt64, _ bug: ReplicaBug? = nil
   ) throws -> (answered: Int, world: World) {
-    let world = try World.market(seed, .calm, bug)
+    let world = try World.serving(seed, .calm, bug)
     // Slow one follower so that its reads are confirmed before it has applied the read index.
     world.nodes.first { $0 !== world.leader }?.machine.diskSlowness = 10
     var reads: [Int] = []
@@ -82,14 +82,14 @@ import Testing
     return (reads.count { !world.operations[$0].isOpen }, world)
   }
 
-  @Test func `a read on any node is ready only behind everything answered before it`() throws {
+  @Test func `a read on any node reflects every earlier response`() throws {
     let (answered, world) = try Self.readsUnderLoad(51)
     #expect(answered == 200)
     #expect(world.violations == [])
   }
 
   @Test func `a depth window is closed at most a tenth of a second late`() throws {
-    let world = try World.market(65)
+    let world = try World.serving(65)
     world.trade(20, every: 1_000_000)
     #expect(try world.status(try #require(world.leader)).load.ticksProposed > 5)
     let entries = world.checker.events.sorted { $0.key < $1.key }.map(\.value)
@@ -105,8 +105,8 @@ import Testing
     #expect(windowEnd == 0)
   }
 
-  @Test func `the log's time goes on each second while a client of any node watches it`() throws {
-    let world = try World.market(67)
+  @Test func `log time advances every second while a client of any node watches it`() throws {
+    let world = try World.serving(67)
     world.run(3_000_000)
     let follower = try #require(world.nodes.first { $0 !== world.leader })
     func entries(_ duration: Int64) throws -> UInt64 {
@@ -114,7 +114,7 @@ import Testing
       world.run(duration)
       return try world.status(follower).commitIndex - before
     }
-    #expect(try entries(10_000_000) == 0, "nobody watches")
+    #expect(try entries(10_000_000) == 0, "no client is watching")
     try #require(follower.boot).coordinator.watchTime(true)
     #expect(try (9...11).contains(entries(10_000_000)))
     // The next leader also learns that the follower is watching the time.
@@ -127,8 +127,10 @@ import Testing
     #expect(try entries(10_000_000) == 0)
   }
 
-  @Test func `for a second after a book has changed, who watches is told each tenth`() throws {
-    let world = try World.market(67)
+  @Test func `watched log time advances every tenth of a second for a second after a book change`()
+    throws
+  {
+    let world = try World.serving(67)
     world.run(3_000_000)
     let customer = Venue.accounts[0]
     func entries(afterOrder name: String) throws -> UInt64 {
@@ -137,7 +139,7 @@ import Testing
         timeInForce: .gtc, quantity: 100, quoteOrderQuantity: 0, price: 95,
         clientOrderID: try #require(ShortText(name)))
       let before = try world.status(world.nodes[0]).commitIndex
-      world.submit(world.want(.placeOrder(order), by: customer.key), at: world.nodes[0])
+      world.submit(world.register(.placeOrder(order), by: customer.key), at: world.nodes[0])
       world.run(3_000_000)
       return try world.status(world.nodes[0]).commitIndex - before
     }
@@ -147,11 +149,10 @@ import Testing
     #expect(try (10...16).contains(entries(afterOrder: "watched")))
   }
 
-  @Test func `a countdown runs out under the next leader, and then nobody writes any more`() throws
-  {
+  @Test func `a countdown expires under the next leader, and the log then goes idle`() throws {
     var swarm = Swarm.calm
     swarm.genesisBehaviour = Behaviour.newest
-    let world = try World.market(68, swarm)
+    let world = try World.serving(68, swarm)
     let customer = Venue.accounts[0]
     let order = PlaceOrder(
       account: customer.account, symbol: Venue.symbol, side: .buy, type: .limit,
@@ -159,7 +160,7 @@ import Testing
       clientOrderID: try #require(ShortText("silent")))
     let countdown = SetCountdown(account: customer.account, symbol: nil, duration: 3_000_000)
     for command in [Command.placeOrder(order), .setCountdown(countdown)] {
-      let number = world.want(command, by: customer.key)
+      let number = world.register(command, by: customer.key)
       world.submit(number, at: world.nodes[0])
       #expect(world.run(upTo: 1_000_000) { !world.waits(number) })
     }
@@ -177,10 +178,13 @@ import Testing
     #expect(try world.status(leader).commitIndex == index)
   }
 
-  @Test func `a leader whose clock is off hands over, and stamps never follow it`() throws {
+  @Test
+  func `a leader with a wrong clock transfers leadership, and timestamps never follow that clock`()
+    throws
+  {
     var swarm = Swarm.calm
     swarm.wallOffsets = [0, 0, 0]
-    let world = try World.market(66, swarm)
+    let world = try World.serving(66, swarm)
     world.run(2_000_000)
     let leader = try #require(world.leader)
     leader.machine.wallOffset = 30_000_000
@@ -203,8 +207,8 @@ import Testing
     }
   }
 
-  @Test func `what waited behind a broken link past its deadline is expired, not unknown`() throws {
-    let world = try World.market(67)
+  @Test func `a write held past its deadline by a broken link is expired, not unknown`() throws {
+    let world = try World.serving(67)
     let leader = try #require(world.leader)
     let node = try #require(world.nodes.first { $0 !== leader })
     let others = world.nodes.filter { $0 !== node }
@@ -222,8 +226,8 @@ import Testing
     #expect(world.violations == [])
   }
 
-  @Test func `what was executed and forgotten is unknown when sent again, not expired`() throws {
-    let world = try World.market(69)
+  @Test func `a retry after the outcome retention is unknown, not expired`() throws {
+    let world = try World.serving(69)
     let write = world.ask(within: 500_000, at: world.nodes[0])
     world.run(1_000_000)
     guard case .reply? = world.outcomes(write).first else {
@@ -231,7 +235,7 @@ import Testing
       return
     }
     // This request was never executed and is still within the outcome retention period.
-    let late = world.want(within: 500_000)
+    let late = world.register(within: 500_000)
     world.run(30_000_000)
     world.submit(late, at: world.nodes[1])
     world.run(1_000_000)
@@ -246,12 +250,12 @@ import Testing
     #expect(world.violations == [])
   }
 
-  @Test func `a draining or full node refuses before anyone sees the write`() throws {
-    let world = try World.market(68)
+  @Test func `a draining or full node rejects a write before passing it on`() throws {
+    let world = try World.serving(68)
     let leader = try #require(world.leader)
     for node in world.nodes where node !== leader { world.crash(node) }
     let limit = ReplicaSettings().pendingMax
-    // Only the operator may use a node's full capacity (see ShareTests).
+    // Only the operator may use a node's full capacity (see FairnessTests).
     let writes = (0...limit).map { _ in world.ask(by: .admin, at: leader) }
     world.run(1_000)
     #expect(world.outcomes(writes[limit]) == [.overloaded])
@@ -263,7 +267,7 @@ import Testing
   }
 
   @Test func `an idle cluster writes nothing`() throws {
-    let world = try World.market(61)
+    let world = try World.serving(61)
     world.run(2_000_000)
     let leader = try #require(world.leader?.boot)
     let index = leader.coordinator.commitIndex

@@ -43,7 +43,7 @@ extension World {
   }
 
   /// Returns a world in which all nodes are serving.
-  static func market(_ seed: UInt64, _ swarm: Swarm = .calm, _ bug: ReplicaBug? = nil) throws
+  static func serving(_ seed: UInt64, _ swarm: Swarm = .calm, _ bug: ReplicaBug? = nil) throws
     -> World
   {
     let world = directed(seed, swarm, bug)
@@ -98,7 +98,7 @@ extension World {
   // MARK: Clients
 
   /// Registers a customer or operator request and returns its number.
-  func want(
+  func register(
     _ command: Command = .revokeKey(RevokeKey(apiKey: "none")),
     by key: KeyID = Venue.accounts[0].key, within window: Int64 = 5_000_000
   ) -> Int {
@@ -126,7 +126,7 @@ extension World {
     _ command: Command = .revokeKey(RevokeKey(apiKey: "none")),
     by key: KeyID = Venue.accounts[0].key, within window: Int64 = 5_000_000, at node: SimNode
   ) -> Int {
-    let number = want(command, by: key, within: window)
+    let number = register(command, by: key, within: window)
     submit(number, at: node)
     return number
   }
@@ -154,7 +154,7 @@ extension World {
   /// Returns whether the request still awaits a response from a node.
   func waits(_ number: Int) -> Bool { tickets.values.contains { $0.operation == number } }
 
-  var owed: Int { tickets.count }
+  var unanswered: Int { tickets.count }
 
   func outcomes(_ number: Int) -> [Outcome] { operations[number].answers.map(\.outcome) }
 
@@ -165,15 +165,15 @@ extension World {
     }
   }
 
-  // MARK: What is wrong
+  // MARK: Violations
 
   /// The checker's first violation, if any.
   var violations: [String] { checker.failure.map { ["\($0.check): \($0.text)"] } ?? [] }
 
   /// Waits for all responses, then compares every node with a replay of the log.
   func settle() {
-    if !run(upTo: 20_000_000, until: { owed == 0 }) {
-      checker.fail("liveness", "\(owed) answers never come")
+    if !run(upTo: 20_000_000, until: { unanswered == 0 }) {
+      checker.fail("liveness", "\(unanswered) answers never come")
     }
     run(3_000_000)
     finish()

@@ -37,7 +37,7 @@ import Wire
     #expect(table.count == 0)
   }
 
-  @Test func `a full table knows what each account uses, also after a restart, and empties`() throws
+  @Test func `a full table tracks each account's usage across a restart, and then empties`() throws
   {
     let settings = ReplicaSettings()
     let store = MemoryStore()
@@ -67,7 +67,7 @@ import Wire
     #expect(loaded.usage(of: AccountID(1001)) == DuplicateTable.Usage())
   }
 
-  @Test func `an outcome that is past keeping is not recorded`() {
+  @Test func `an outcome that has already expired is not recorded`() {
     var table = DuplicateTable()
     table.advance(to: Self.start)
     table.put(
@@ -75,7 +75,7 @@ import Wire
     #expect(table.count == 0)
   }
 
-  @Test func `an outcome is kept until its deadline, however late the log's time is`() {
+  @Test func `an outcome is retained until its deadline, however far log time lags`() {
     var table = DuplicateTable()
     let id = RequestID(0, 0, 0, 1)
     let deadline = Self.start + 7300 * Self.second
@@ -89,7 +89,7 @@ import Wire
     #expect(table.count == 0)
   }
 
-  @Test func `a deadline without end is kept for a bounded time`() {
+  @Test func `an outcome without a deadline is retained for a bounded time`() {
     var table = DuplicateTable()
     table.advance(to: Self.start)
     table.put(RequestID(0, 0, 0, 1), Self.record(Self.start, deadline: Int64.max))
@@ -99,7 +99,8 @@ import Wire
     #expect(table.count == 0)
   }
 
-  @Test func `a table loaded from rows is the same, and forgets the same`() throws {
+  @Test func `a table loaded from rows has the same outcomes and expires them identically`() throws
+  {
     var random = SeededRandom(8)
     let store = MemoryStore()
     var table = DuplicateTable()
@@ -127,7 +128,7 @@ import Wire
     }
   }
 
-  @Test func `forgotten outcomes leave no rows`() throws {
+  @Test func `expired outcomes leave no rows`() throws {
     let store = MemoryStore()
     var table = DuplicateTable()
     table.advance(to: Self.start)
@@ -157,7 +158,7 @@ import Wire
     table.seal()
   }
 
-  @Test func `the outcomes of an entry share a row, which goes with the last of them`() throws {
+  @Test func `an entry's outcomes share a row, which is deleted with the last of them`() throws {
     let store = MemoryStore()
     var table = DuplicateTable()
     table.advance(to: Self.start)
@@ -190,7 +191,7 @@ import Wire
     #expect(table.hash == 0)
   }
 
-  @Test func `an outcome is found within its own entry, and long rows are divided`() throws {
+  @Test func `an outcome is found within its own entry, and long rows are split`() throws {
     let store = MemoryStore()
     var table = DuplicateTable()
     table.advance(to: Self.start)
@@ -219,7 +220,7 @@ import Wire
     #expect(loaded.record(RequestID(1, 2, 2, 8)) == table.record(RequestID(1, 2, 2, 8)))
   }
 
-  @Test func `a row of outcomes that is cut short or damaged is refused or read, and never traps`()
+  @Test func `loading a truncated or corrupt outcome row never traps`()
     throws
   {
     var table = DuplicateTable()
@@ -270,7 +271,7 @@ import Wire
     }
   }
 
-  @Test func `the applied marker comes back as it was`() throws {
+  @Test func `the applied marker round-trips`() throws {
     var marker = AppliedMarker.initial
     marker.applied = .init(term: .init(3), index: .init(7))
     marker.stamp = 99

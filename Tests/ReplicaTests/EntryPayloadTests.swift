@@ -19,19 +19,19 @@ import Wire
     return EntryPayload.encode(stamp: 1234, requests: [bytes, bytes])
   }
 
-  @Test func `a payload comes back as it was`() throws {
+  @Test func `a payload round-trips`() throws {
     let payload = try EntryPayload(decoding: Self.payload)
     #expect(payload.stamp == 1234)
     #expect(payload.behaviour == 1)
     #expect(payload.requests == [Self.request, Self.request])
   }
 
-  @Test func `a payload begins with version, behaviour, stamp and count`() {
+  @Test func `a payload begins with version, behaviour, timestamp and count`() {
     let header: [UInt8] = [0, 1, 0, 1, 0, 0, 0, 0, 0, 0, 4, 210, 0, 0, 0, 2]
     #expect(Array(Self.payload.prefix(16)) == header)
   }
 
-  @Test func `every shortened payload is refused`() {
+  @Test func `every truncated payload is rejected`() {
     let whole = Self.payload
     for count in 0..<whole.count {
       #expect(throws: EntryPayload.Fault.self) {
@@ -54,7 +54,7 @@ import Wire
     }
   }
 
-  @Test func `a newer version or behaviour is named`() {
+  @Test func `the error for a newer format or behaviour version names it`() {
     var newer = Self.payload
     newer[1] = 3
     #expect(throws: EntryPayload.Fault.unknownVersion(3)) { try EntryPayload(decoding: newer) }
@@ -64,7 +64,7 @@ import Wire
     #expect(EntryPayload.Fault.unknownBehaviour(9).description.contains("upgrade exnode"))
   }
 
-  @Test func `notes make a payload of version 2, and come back`() throws {
+  @Test func `a payload with system entries has version 2 and round-trips`() throws {
     let report = HashReport(node: NodeID(3), incarnation: 9, index: 4096, hash: 1 << 99)
     let notes: [SystemEntry] = [.point, .hash(report)]
     let bytes = EntryPayload.encode(stamp: 5, requests: [], systemEntries: notes)
@@ -77,13 +77,13 @@ import Wire
     }
   }
 
-  @Test func `a count beyond the limit is refused before anything is read`() {
+  @Test func `a count beyond the limit is rejected before anything is read`() {
     var bytes = EntryPayload.encode(stamp: 1, requests: [])
     bytes[12] = 0xFF
     #expect(throws: EntryPayload.Fault.self) { try EntryPayload(decoding: bytes) }
   }
 
-  @Test func `peer messages come back as they were, and broken ones never trap`() throws {
+  @Test func `peer messages round-trip, and corrupt ones never trap`() throws {
     let member = Member(id: NodeID(1), incarnation: 9)
     let handshake = HandshakeMessage(
       genesisHash: [1, 2], node: NodeID(1), incarnation: 9, initialMembers: [member],
@@ -135,7 +135,7 @@ import Wire
     return statusReport
   }
 
-  @Test func whatLaterProgramsAddToNewsIsPassedOver() throws {
+  @Test func `fields that newer binaries add to a status report are ignored`() throws {
     #expect(
       try NodeStatusReport(decoding: Self.statusReport.encoded + [1, 2, 3]) == Self.statusReport)
   }

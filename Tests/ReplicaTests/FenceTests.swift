@@ -15,8 +15,8 @@ import Testing
     return settings
   }()
 
-  @Test func `sound replicas agree at every interval, and say so`() throws {
-    let world = try World.market(81, Self.settings)
+  @Test func `healthy replicas agree at every interval and report it`() throws {
+    let world = try World.serving(81, Self.settings)
     world.trade(200)
     world.run(2_000_000)
     let first = try world.status(world.nodes[0])
@@ -34,8 +34,8 @@ import Testing
   }
 
   @Test(arguments: [true, false])
-  func `a replica that differs is fenced, and stays so`(leads: Bool) throws {
-    let world = try World.market(82, Self.settings)
+  func `a diverged replica is fenced and stays fenced`(leads: Bool) throws {
+    let world = try World.serving(82, Self.settings)
     let leader = try #require(world.leader)
     let wrong = leads ? leader : try #require(world.nodes.first { $0 !== leader })
     try world.corrupt(wrong)
@@ -71,13 +71,12 @@ import Testing
 
   /// A node may apply a request and the entry that fences it in the same iteration. Cluster time
   /// may pass the request's deadline in that iteration too.
-  @Test func `who waits at a node that is fenced hears that nobody knows, and nothing else`() throws
-  {
+  @Test func `writes pending on a fenced node end as unknown`() throws {
     var unknown = 0
     for seed in 200..<224 as Range<UInt64> {
       var settings = Self.settings
       settings.hashInterval = 8
-      let world = try World.market(seed, settings)
+      let world = try World.serving(seed, settings)
       world.run(1_000_000)
       let leader = try #require(world.leader)
       let wrong = try #require(world.nodes.first { $0 !== leader })
@@ -98,8 +97,8 @@ import Testing
     #expect(unknown > 0)
   }
 
-  @Test func `what a fenced node remembers of earlier requests is told nobody`() throws {
-    let world = try World.market(85, Self.settings)
+  @Test func `a fenced node does not return its recorded outcomes`() throws {
+    let world = try World.serving(85, Self.settings)
     let leader = try #require(world.leader)
     let wrong = try #require(world.nodes.first { $0 !== leader })
     let number = world.ask(within: 50_000_000, at: leader)
@@ -116,8 +115,8 @@ import Testing
     #expect(world.outcomes(number).last == .unknown)
   }
 
-  @Test func `a fenced node alone with one other does not take the lead from it`() throws {
-    let world = try World.market(83, Self.settings)
+  @Test func `a fenced node does not take leadership from the only other node`() throws {
+    let world = try World.serving(83, Self.settings)
     let leader = try #require(world.leader)
     let wrong = try #require(world.nodes.first { $0 !== leader })
     try world.corrupt(wrong)
@@ -133,8 +132,8 @@ import Testing
     #expect(world.leader != nil)
   }
 
-  @Test func `without a majority writes halt with a clear line`() throws {
-    let world = try World.market(84, Self.settings)
+  @Test func `writes halt with a clear fault when no majority agrees on the state`() throws {
+    let world = try World.serving(84, Self.settings)
     world.run(1_000_000)
     for node in world.nodes.prefix(2) {
       try world.corrupt(node)
@@ -151,10 +150,10 @@ import Testing
     #expect(world.outcomes(number) == [.overloaded])
   }
 
-  @Test func `an operator can have all states compared at one index`() throws {
+  @Test func `an operator can compare all states at one index`() throws {
     var settings = Swarm.calm
     settings.hashInterval = 1 << 40
-    let world = try World.market(85, settings)
+    let world = try World.serving(85, settings)
     let leader = try #require(world.leader)
     let boot = try #require(leader.boot)
     let index = try #require(boot.coordinator.compareStates(leader.now(world.time), &boot.effects))

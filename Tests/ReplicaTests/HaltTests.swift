@@ -8,7 +8,9 @@ import Testing
 @testable import Simulator
 
 @Suite struct HaltTests {
-  @Test func `an entry of newer behaviour halts apply with a reason, and new writes are refused`()
+  @Test
+  func
+    `an entry of a newer behaviour version halts apply with a reason, and new writes are rejected`()
     throws
   {
     let members = Configuration(voters: [Member(id: NodeID(1), incarnation: 10)])
@@ -20,20 +22,20 @@ import Testing
       Entry(id: id(2), kind: .command, payload: newer),
       Entry(id: id(3), kind: .noop, payload: []),
     ]
-    var node = try GreetingTests.coordinator(
+    var node = try HandshakeTests.coordinator(
       1, voters: [1],
       restored: RestoredReplica(
         hardState: HardState(term: Term(1), vote: nil, commit: LogIndex(3)), last: id(3),
         entries: entries))
     var effects = Effects()
-    node.flush(GreetingTests.now, &effects)
+    node.flush(HandshakeTests.now, &effects)
     #expect(node.appliedIndex == 1)
-    let faults = GreetingTests.faults(node)
+    let faults = HandshakeTests.faults(node)
     #expect(faults.contains("apply halted at index 2"))
     #expect(faults.contains("upgrade exnode"))
     #expect(node.ready == false)
     node.submit(
-      [Submission(ticket: 1, request: EntryPayloadTests.request)], GreetingTests.now, &effects)
+      [Submission(ticket: 1, request: EntryPayloadTests.request)], HandshakeTests.now, &effects)
     #expect(effects.answers.map(\.outcome) == [.overloaded])
     #expect(effects.applied.map(\.lastIndex) == [1])
   }
@@ -42,7 +44,7 @@ import Testing
   @Test func `a node whose apply halted still acknowledges`() throws {
     var settings = Swarm.calm
     settings.batching.windowBytes = 2_000
-    let world = try World.market(110, settings)
+    let world = try World.serving(110, settings)
     let leader = try #require(world.leader)
     let others = world.nodes.filter { $0 !== leader }
     let halted = try #require(others[0].boot)
@@ -62,7 +64,7 @@ import Testing
     try #require(halted.coordinator.fault != nil)
     world.crash(others[1])
     world.trade(200, every: 5_000)
-    #expect(world.run(upTo: 5_000_000) { world.owed == 0 })
+    #expect(world.run(upTo: 5_000_000) { world.unanswered == 0 })
     let last = try #require(leader.boot).coordinator.consensus.commit
     #expect(last.value > id.index.value + 50)
     #expect(halted.coordinator.consensus.lastIndex >= last)

@@ -39,7 +39,7 @@ import Wire
     return table
   }
 
-  @Test func `a majority decides, and who differs is named`() {
+  @Test func `a majority decides, and dissenters are listed`() {
     let table = Self.table([Self.report(1, 7), Self.report(3, 8), Self.report(2, 7)])
     #expect(table.points.map(\.agreed) == [7])
     #expect(table.points[0].dissenters == [NodeID(3)])
@@ -47,7 +47,7 @@ import Wire
     #expect(table.divided == nil)
   }
 
-  @Test func `a state is trusted once a majority had the same behind it`() {
+  @Test func `a state is trusted once a majority agrees with it at or after its index`() {
     func trust(
       _ reports: [HashReport], _ samples: [HashSample], since index: UInt64 = 60,
       without node: UInt64 = 9
@@ -69,7 +69,7 @@ import Wire
     #expect(trust(later, both) == .disputed)
   }
 
-  @Test func `a voice about a state that was replaced is known as one`() {
+  @Test func `a report about a replaced state is recognised as obsolete`() {
     let table = Self.table([Self.report(1, 7), Self.report(2, 8)])
     #expect(table.hasOldReport(of: NodeID(1), before: 65, []))
     #expect(!table.hasOldReport(of: NodeID(1), before: 64, []))
@@ -84,7 +84,7 @@ import Wire
     #expect(decided.dispute { _ in true } == nil)
   }
 
-  @Test func `samples that came with another node's state are not told as the own`() throws {
+  @Test func `samples from another node's snapshot are not reported as local ones`() throws {
     var record = StateRecord()
     record.keep(by: Member(id: NodeID(1), incarnation: 10))
     record.take(HashSample(index: 64, hash: 7), with: HashAgreement())
@@ -103,7 +103,7 @@ import Wire
     #expect(other.samples.filter { $0.index >= other.ownFrom }.map(\.index) == [96])
   }
 
-  @Test func `a contradiction is kept until it is decided, and with it the own sample`() throws {
+  @Test func `a contradiction and its local sample are retained until it is decided`() throws {
     var table = Self.table([Self.report(1, 7), Self.report(2, 8)])
     var record = StateRecord()
     record.take(HashSample(index: 64, hash: 7), with: table)
@@ -150,7 +150,8 @@ import Wire
   }
 
   @Test(arguments: 1...20 as ClosedRange<UInt64>)
-  func `of many contradictions the newest of each two voters is kept`(seed: UInt64) throws {
+  func `only the newest contradiction between each pair of voters is retained`(seed: UInt64) throws
+  {
     var random = SeededRandom(seed)
     let seven = Self.configuration(1...7)
     var table = HashAgreement()
@@ -178,14 +179,14 @@ import Wire
     #expect(table.points.count == HashAgreement.pointsMax)
   }
 
-  @Test func `one voice of three decides nothing, and neither do two that differ`() {
+  @Test func `one report of three decides nothing, nor do two that differ`() {
     #expect(Self.table([Self.report(1, 7)]).lastAgreed == nil)
     let two = Self.table([Self.report(1, 7), Self.report(2, 8)])
     #expect(two.lastAgreed == nil)
     #expect(two.divided == nil, "the third may still decide")
   }
 
-  @Test func `three hashes of three voters halt, until a later index is agreed on`() {
+  @Test func `three different hashes halt writes until a later index is agreed`() {
     var table = Self.table([Self.report(1, 7), Self.report(2, 8), Self.report(3, 9)])
     #expect(table.divided == 64)
     _ = table.count(Self.report(1, 5, at: 96), Self.three)
@@ -193,7 +194,7 @@ import Wire
     #expect(table.divided == nil)
   }
 
-  @Test func `two voters that differ halt, and one alone agrees with itself`() {
+  @Test func `two voters that differ halt writes, and a single voter agrees with itself`() {
     let two = Self.table([Self.report(1, 7), Self.report(2, 8)], Self.configuration(1...2))
     #expect(two.divided == 64)
     let one = Self.table([Self.report(1, 7)], Self.configuration(1...1))
@@ -206,7 +207,7 @@ import Wire
     #expect(table.points[0].votes.map(\.hash) == [7, 8])
   }
 
-  @Test func `learners, strangers and other incarnations do not count`() {
+  @Test func `learners, unknown nodes and other incarnations do not count`() {
     let configuration = Self.configuration(1...3, learners: [4, 5])
     var old = Self.report(2, 7)
     old.incarnation = 1
@@ -223,7 +224,7 @@ import Wire
     #expect(both.lastAgreed?.hash == 7)
   }
 
-  @Test func `only the newest indexes are kept, and bytes give the same table`() throws {
+  @Test func `only the newest indexes are retained, and the table round-trips`() throws {
     var table = HashAgreement()
     for i in 1...20 as ClosedRange<UInt64> {
       _ = table.count(Self.report(1, UInt128(i), at: i * 8), Self.three)
@@ -243,10 +244,11 @@ extension HashAgreement {
 
   /// Regression found by the simulator: with slow commits, every resent report became a new entry,
   /// and these soon crowded out all other entries.
-  @Test func `a repeated report is one entry a term, however long it takes to commit`() throws {
-    var node = try GreetingTests.coordinator(voters: [1])
+  @Test func `a repeated report is proposed once per term, however long it takes to commit`() throws
+  {
+    var node = try HandshakeTests.coordinator(voters: [1])
     var effects = Effects()
-    var now = GreetingTests.now
+    var now = HandshakeTests.now
     /// Ticks and counts the entries that carry reports. They commit only if the disk keeps up.
     func run(_ ticks: Int, reported: Bool, commits: Bool) throws -> Int {
       var found = 0

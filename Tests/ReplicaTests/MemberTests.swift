@@ -9,12 +9,12 @@ import Testing
 
 @Suite struct MemberTests {
   /// Returns a world with three members and one spare machine.
-  static func market(
+  static func serving(
     _ seed: UInt64, _ settings: Swarm = SnapshotTests.settings(), _ bug: ReplicaBug? = nil
   ) throws -> World {
     var settings = settings
     settings.spares = 1
-    return try World.market(seed, settings, bug)
+    return try World.serving(seed, settings, bug)
   }
 
   /// Returns the message with which `node` rejects a handshake from `peer`.
@@ -55,7 +55,7 @@ import Testing
   func `a new node waits outside, is added, catches up and votes`(isCut: Bool) throws {
     var settings = SnapshotTests.settings()
     if !isCut { settings.trailingBytes = 1 << 30 }
-    let world = try Self.market(111, settings)
+    let world = try Self.serving(111, settings)
     world.trade(100)
     if isCut { try SnapshotTests.leaveBehind(world.nodes[3], world) }
     #expect(
@@ -82,8 +82,8 @@ import Testing
     #expect(members.allSatisfy { $0.standing == .voter })
   }
 
-  @Test func `a dead node is replaced in one step, and stays out when it comes back`() throws {
-    let world = try Self.market(112)
+  @Test func `a dead node is replaced in one step, and is rejected when it returns`() throws {
+    let world = try Self.serving(112)
     let dead = try #require(world.nodes.first { $0 !== world.leader })
     world.crash(dead)
     world.trade(100)
@@ -102,7 +102,7 @@ import Testing
     #expect(dead.boot?.coordinator.role != .leader)
     let term = world.leader?.boot?.coordinator.term
     world.run(5_000_000)
-    #expect(world.leader?.boot?.coordinator.term == term, "it disturbs nobody")
+    #expect(world.leader?.boot?.coordinator.term == term, "the node does not disrupt the cluster")
     // The removed node's id cannot be reused.
     let again = try Self.change(
       .add(dead.id, address: "x:1", promote: true, incarnation: 99), world)
@@ -110,8 +110,8 @@ import Testing
   }
 
   /// A node unaware that its removal committed may keep requesting votes. The others ignore it.
-  @Test func `a removed node says so and disturbs nobody`() throws {
-    let world = try Self.market(113)
+  @Test func `a removed node reports its removal and does not disrupt the cluster`() throws {
+    let world = try Self.serving(113)
     let leader = try #require(world.leader)
     let term = try #require(leader.boot).coordinator.term
     let gone = try #require(world.nodes.first { $0 !== leader })
@@ -125,8 +125,8 @@ import Testing
     }
   }
 
-  @Test func `who follows a leader knows that it takes operators' requests`() throws {
-    let world = try Self.market(115)
+  @Test func `a follower knows that its leader accepts admin requests`() throws {
+    let world = try Self.serving(115)
     let leader = try #require(world.leader)
     let follower = try #require(world.nodes.first { $0 !== leader })
     world.crash(follower)
@@ -136,8 +136,9 @@ import Testing
     #expect(try #require(follower.boot).coordinator.acceptsAdminRequests(leader.id))
   }
 
-  @Test func `mistakes get one sentence and change nothing`() throws {
-    let world = try Self.market(114)
+  @Test func `an invalid membership request gets a one-sentence error and changes nothing`() throws
+  {
+    let world = try Self.serving(114)
     let leader = try #require(world.leader)
     let follower = try #require(world.nodes.first { $0 !== leader })
     let before = Self.voters(world)

@@ -15,21 +15,21 @@ import Wire
 
 @Suite struct MutantTests {
   struct Verdict {
-    var wrong: [String] = []
+    var violations: [String] = []
     /// The number of times the injected branches ran.
     var runs = 0
 
     init() {}
 
-    init(_ world: World, _ wrong: [String] = []) {
-      self.wrong = world.violations + wrong
+    init(_ world: World, _ violations: [String] = []) {
+      self.violations = world.violations + violations
       runs = world.injector.replica.runs
     }
   }
 
-  enum Proof: String, CaseIterable {
+  enum Check: String, CaseIterable {
     case repetition, reads, deposedReads, learners, forwards, fence, spread
-    case contradiction, contradictionOnTheWay, overtaken, behaviours, ages
+    case contradiction, contradictionInTransit, overtaken, behaviours, ages
 
     init?(of bug: ReplicaBug) {
       switch bug {
@@ -41,7 +41,7 @@ import Wire
       case .servesFenced: self = .fence
       case .servesUncompared: self = .spread
       case .forgetsContradictions: self = .contradiction
-      case .sendsContradicted: self = .contradictionOnTheWay
+      case .sendsContradicted: self = .contradictionInTransit
       case .installsOlder: self = .overtaken
       case .raisesUnasked, .raisesLate: self = .behaviours
       case .takesOldDisks: self = .ages
@@ -61,7 +61,7 @@ import Wire
       case .fence: try MutantTests.fence(seed, bug)
       case .spread: try MutantTests.spread(seed, bug)
       case .contradiction: try MutantTests.contradiction(seed, bug)
-      case .contradictionOnTheWay: try MutantTests.contradictionOnTheWay(seed, bug)
+      case .contradictionInTransit: try MutantTests.contradictionInTransit(seed, bug)
       case .overtaken: try MutantTests.overtaken(seed, bug)
       case .behaviours: try MutantTests.behaviours(seed, bug)
       case .ages: try MutantTests.ages(bug)
@@ -69,31 +69,31 @@ import Wire
     }
   }
 
-  @Test(arguments: ReplicaBug.allCases.filter { Proof(of: $0) != nil })
-  func `a planted bug is caught, and runs`(bug: ReplicaBug) throws {
-    let proof = try #require(Proof(of: bug))
+  @Test(arguments: ReplicaBug.allCases.filter { Check(of: $0) != nil })
+  func `an injected bug runs and is detected`(bug: ReplicaBug) throws {
+    let check = try #require(Check(of: bug))
     var runs = 0
-    for (number, seed) in Proof.seeds.enumerated() {
-      let verdict = try proof.verdict(seed, bug)
+    for (number, seed) in Check.seeds.enumerated() {
+      let verdict = try check.verdict(seed, bug)
       runs += verdict.runs
-      guard runs > 0, let wrong = verdict.wrong.first else { continue }
+      guard runs > 0, let violation = verdict.violations.first else { continue }
       return print(
-        "replica:\(bug) caught by MutantTests.\(proof) after \(number + 1) seeds, ran \(runs) times: \(wrong)"
+        "replica:\(bug) caught by MutantTests.\(check) after \(number + 1) seeds, ran \(runs) times: \(violation)"
       )
     }
-    Issue.record("\(bug) survived \(proof), its branch ran \(runs) times")
+    Issue.record("\(bug) survived \(check), its branch ran \(runs) times")
   }
 
-  @Test(arguments: Proof.allCases)
-  func `the right code passes the same proof`(proof: Proof) throws {
-    for seed in Proof.seeds {
-      let verdict = try proof.verdict(seed, nil)
-      #expect(verdict.wrong == [], "seed \(seed)")
+  @Test(arguments: Check.allCases)
+  func `the correct code passes the same check`(check: Check) throws {
+    for seed in Check.seeds {
+      let verdict = try check.verdict(seed, nil)
+      #expect(verdict.violations == [], "seed \(seed)")
       #expect(verdict.runs == 0)
     }
   }
 
-  // MARK: Proofs
+  // MARK: Checks
 
   /// A request retried after its deadline gets the recorded reply.
   static func repetition(_ bug: ReplicaBug?) throws -> Verdict {
@@ -106,23 +106,25 @@ import Wire
     let later = try StateMachineTests.apply(
       &machine, StateMachineTests.entry(3, stamp: stamp + 9_000_000, [request]))
     var verdict = Verdict()
-    if first.map(\.reply) != later.map(\.reply) { verdict.wrong = ["two replies to one request"] }
+    if first.map(\.reply) != later.map(\.reply) {
+      verdict.violations = ["two replies to one request"]
+    }
     verdict.runs = machine.injector.runs
     return verdict
   }
 
   /// A peer connects with a data directory that was rolled back since its last handshake.
   static func ages(_ bug: ReplicaBug?) throws -> Verdict {
-    var node = try GreetingTests.coordinator()
+    var node = try HandshakeTests.coordinator()
     let injector = BugInjector(bug)
     node.plant(injector)
     var effects = Effects()
     var verdict = Verdict()
     for (age, isWelcome) in [(9, true), (8, false)] as [(UInt64, Bool)] {
-      var handshake = GreetingTests.handshake(2)
-      handshake.history = GreetingTests.history((age, age))
-      if (node.greet(handshake, GreetingTests.now, &effects) == .accept) != isWelcome {
-        verdict.wrong.append("a directory of age \(age) is judged wrongly")
+      var handshake = HandshakeTests.handshake(2)
+      handshake.history = HandshakeTests.history((age, age))
+      if (node.greet(handshake, HandshakeTests.now, &effects) == .accept) != isWelcome {
+        verdict.violations.append("a directory of age \(age) is misclassified")
       }
     }
     verdict.runs = injector.runs
@@ -137,7 +139,7 @@ import Wire
 
   /// Reads from a leader that does not know it has been deposed.
   static func deposedReads(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
-    let world = try World.market(seed, .calm, bug)
+    let world = try World.serving(seed, .calm, bug)
     let old = try #require(world.leader)
     let others = world.nodes.filter { $0 !== old }
     for other in others { world.setBlocked(old, other, true) }
@@ -159,7 +161,7 @@ import Wire
 
   /// Runs a learner alongside three voters.
   static func learners(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
-    let world = try MemberTests.market(seed, SnapshotTests.settings(), bug)
+    let world = try MemberTests.serving(seed, SnapshotTests.settings(), bug)
     let learner = try world.startSpare()
     world.run(500_000)
     _ = try MemberTests.change(.add(learner.id, address: "d:1", promote: false), world)
@@ -179,14 +181,14 @@ import Wire
 
   /// The first of two forwarded writes is lost in transit.
   static func forwards(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
-    let world = try World.market(seed, .calm, bug)
+    let world = try World.serving(seed, .calm, bug)
     let leader = try #require(world.leader)
     let node = try #require(world.nodes.first { $0 !== leader })
     let first = world.ask(at: node)
     world.run(50)
     try #require(world.lose(from: node, to: leader) > 0)
     let second = world.ask(at: node)
-    _ = world.run(upTo: 5_000_000) { world.owed == 0 }
+    _ = world.run(upTo: 5_000_000) { world.unanswered == 0 }
     let indexes = [first, second].map { number -> UInt64 in
       if case .reply(_, let index, _)? = world.outcomes(number).first { index } else { 0 }
     }
@@ -197,7 +199,7 @@ import Wire
 
   /// The leader's state diverges from the followers'.
   static func fence(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
-    let world = try World.market(seed, FenceTests.settings, bug)
+    let world = try World.serving(seed, FenceTests.settings, bug)
     let leader = try #require(world.leader)
     try world.corrupt(leader)
     world.trade(100)
@@ -205,8 +207,12 @@ import Wire
     // Skip the checker, which would only report the deliberate divergence.
     var verdict = Verdict()
     verdict.runs = world.injector.replica.runs
-    if try world.status(leader).ready { verdict.wrong.append("a wrong state serves") }
-    if world.count(of: .fenced) == 0 { verdict.wrong.append("no other state is asked for") }
+    if try world.status(leader).ready {
+      verdict.violations.append("a diverged node serves clients")
+    }
+    if world.count(of: .fenced) == 0 {
+      verdict.violations.append("no replacement state is requested")
+    }
     return verdict
   }
 
@@ -215,12 +221,12 @@ import Wire
     var settings = SnapshotTests.settings()
     settings.nodes = 5
     settings.hashInterval = 1 << 40
-    let world = try World.market(seed, settings, bug)
+    let world = try World.serving(seed, settings, bug)
     let node = try #require(world.nodes.last { $0 !== world.leader })
     world.crash(node)
     try SnapshotTests.leaveBehind(node, world)
-    let wrong = try #require(world.nodes.first { $0 !== node && $0 !== world.leader })
-    try world.corrupt(wrong)
+    let diverged = try #require(world.nodes.first { $0 !== node && $0 !== world.leader })
+    try world.corrupt(diverged)
     world.trade(20)
     world.start(node)
     guard world.run(upTo: 60_000_000, until: { world.installs.contains(node.id) }) else {
@@ -230,9 +236,9 @@ import Wire
     var verdict = Verdict()
     verdict.runs = world.injector.replica.runs
     let hashes = try world.nodes.map { try world.status($0).stateHash }
-    if Set(hashes).count != 1 { verdict.wrong.append("a wrong state is left") }
+    if Set(hashes).count != 1 { verdict.violations.append("a diverged state remains") }
     if world.installs.count(where: { $0 == node.id }) != 1 {
-      verdict.wrong.append("the first state was not the right one")
+      verdict.violations.append("the first state was not the right one")
     }
     return verdict
   }
@@ -241,31 +247,31 @@ import Wire
 extension MutantTests {
   /// A state that a voter contradicted is requested while that voter misses many hash comparisons.
   static func contradiction(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
-    let world = try World.market(seed, SnapshotTests.settings(), bug)
+    let world = try World.serving(seed, SnapshotTests.settings(), bug)
     _ = try SnapshotTests.contradicted(world)
     for _ in 0..<40 {
       world.trade(20)
       world.run(1_000_000)
     }
-    return spared(world)
+    return expectNoInstall(world)
   }
 
   /// A snapshot is contradicted while it is being sent.
-  static func contradictionOnTheWay(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
+  static func contradictionInTransit(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
     var settings = SnapshotTests.settings()
     settings.hashInterval = 1 << 40
     settings.snapshots.spreadsWrong = true
-    let world = try World.market(seed, settings, bug)
-    _ = try SnapshotTests.contradictedOnTheWay(world)
+    let world = try World.serving(seed, settings, bug)
+    _ = try SnapshotTests.contradictedInTransit(world)
     world.run(20_000_000)
-    return spared(world)
+    return expectNoInstall(world)
   }
 
   /// The log overtakes a snapshot that is being fetched.
   static func overtaken(_ seed: UInt64, _ bug: ReplicaBug?) throws -> Verdict {
-    let world = try World.market(seed, SnapshotTests.settings(), bug)
+    let world = try World.serving(seed, SnapshotTests.settings(), bug)
     _ = try SnapshotTests.overtaken(world) { $0.fetches(world) }
-    return spared(world)
+    return expectNoInstall(world)
   }
 
   /// Raises the behaviour version before and after the last member is upgraded to support it.
@@ -283,22 +289,24 @@ extension MutantTests {
     _ = world.run(upTo: 5_000_000) { world.isServing }
     let late = BehaviourTests.raise(to: 2, at: world.nodes[0], world)
     world.run(1_000_000)
-    var wrong: [String] = []
+    var violations: [String] = []
     if case .refused? = early {
     } else {
-      wrong.append("a version is raised that a member cannot apply")
+      violations.append("a version that a member does not support was activated")
     }
-    if !BehaviourTests.isDone(late) { wrong.append("a version that all apply is not raised") }
-    if Set(BehaviourTests.behaviours(world)) != [2] { wrong.append("the versions differ") }
-    return Verdict(world, wrong)
+    if !BehaviourTests.isDone(late) {
+      violations.append("a version that all members support was not activated")
+    }
+    if Set(BehaviourTests.behaviours(world)) != [2] { violations.append("the versions differ") }
+    return Verdict(world, violations)
   }
 
   /// Checks that no node installed a snapshot. Skips the checker, which would only report the
   /// deliberate divergence.
-  private static func spared(_ world: World) -> Verdict {
+  private static func expectNoInstall(_ world: World) -> Verdict {
     var verdict = Verdict()
     verdict.runs = world.injector.replica.runs
-    verdict.wrong = world.installs.map { "node \($0) installs what it must not" }
+    verdict.violations = world.installs.map { "node \($0) installed an untrusted snapshot" }
     return verdict
   }
 }

@@ -32,8 +32,8 @@ import Wire
 
   /// Returns a handshake from a member of the original cluster or of a later lineage.
   private static func member(_ id: UInt64, lineage: UInt64 = 0) -> HandshakeMessage {
-    let configuration = Configuration(voters: GreetingTests.members, lineage: lineage)
-    return GreetingTests.handshake(id, empty: false, configuration: configuration)
+    let configuration = Configuration(voters: HandshakeTests.members, lineage: lineage)
+    return HandshakeTests.handshake(id, empty: false, configuration: configuration)
   }
 
   /// Advances time by `seconds`, completing disk writes immediately.
@@ -41,42 +41,42 @@ import Wire
     _ node: inout Coordinator, seconds: Int, _ now: inout Moment, _ effects: inout Effects
   ) {
     for _ in 0..<(seconds * 100) {
-      GreetingTests.turn(&node, &now, &effects)
+      HandshakeTests.turn(&node, &now, &effects)
     }
   }
 
-  @Test func `it listens first, and then serves where nobody of the older one answers`() throws {
-    var node = try GreetingTests.coordinator(3, restored: Self.restored())
-    var now = GreetingTests.now
+  @Test func `a restored cluster waits, then serves if no node of the original responds`() throws {
+    var node = try HandshakeTests.coordinator(3, restored: Self.restored())
+    var now = HandshakeTests.now
     var effects = Effects()
     Self.run(&node, seconds: 3, &now, &effects)
     #expect(!node.mayServe && node.role == .follower)
-    #expect(GreetingTests.faults(node).contains("waits 5 s to see whether nodes 1, 2"))
+    #expect(HandshakeTests.faults(node).contains("waits 5 s to see whether nodes 1, 2"))
     #expect(node.contacts?.members.map(\.id) == [3, 1, 2].map { NodeID($0) })
     Self.run(&node, seconds: 5, &now, &effects)
     #expect(node.mayServe && node.role == .leader)
   }
 
-  @Test func `nobody else in its peers is waited for`() throws {
-    var node = try GreetingTests.coordinator(3, voters: [3], restored: Self.restored())
-    var now = GreetingTests.now
+  @Test func `a restored node does not wait if it has no other peers`() throws {
+    var node = try HandshakeTests.coordinator(3, voters: [3], restored: Self.restored())
+    var now = HandshakeTests.now
     var effects = Effects()
     Self.run(&node, seconds: 2, &now, &effects)
     #expect(node.mayServe && node.role == .leader)
   }
 
   @Test(arguments: [false, true])
-  func `one that answered keeps it from beginning, through silence and a restart`(
+  func `a response from the original cluster blocks startup, even after silence and a restart`(
     isRefusal: Bool
   ) throws {
-    var node = try GreetingTests.coordinator(3, restored: Self.restored())
-    var now = GreetingTests.now
+    var node = try HandshakeTests.coordinator(3, restored: Self.restored())
+    var now = HandshakeTests.now
     var effects = Effects()
     Self.run(&node, seconds: 1, &now, &effects)
     if isRefusal {
       // Use a real peer's rejection message. The next test covers the wording of older versions.
-      var other = try GreetingTests.coordinator(1)
-      for id in [2, 3] as [UInt64] { _ = other.greet(GreetingTests.handshake(id), now, &effects) }
+      var other = try HandshakeTests.coordinator(1)
+      for id in [2, 3] as [UInt64] { _ = other.greet(HandshakeTests.handshake(id), now, &effects) }
       guard case .refuse(let reason) = other.greet(node.handshake, now, &effects) else {
         Issue.record("it is let in")
         return
@@ -89,22 +89,22 @@ import Wire
     let kept = try #require(effects.boots)
     Self.run(&node, seconds: 100, &now, &effects)
     #expect(!node.mayServe && node.role == .follower)
-    #expect(GreetingTests.faults(node).contains("exctl member replace"))
+    #expect(HandshakeTests.faults(node).contains("exctl member replace"))
     effects.removeAll()
     node.submit([Submission(ticket: 1, request: EntryPayloadTests.request)], now, &effects)
     #expect(effects.answers.map(\.outcome) == [.overloaded])
 
-    var later = try GreetingTests.coordinator(3, restored: Self.restored(boots: kept))
+    var later = try HandshakeTests.coordinator(3, restored: Self.restored(boots: kept))
     Self.run(&later, seconds: 100, &now, &effects)
     #expect(!later.mayServe && later.role == .follower)
-    var alone = try GreetingTests.coordinator(3, voters: [3], restored: Self.restored(boots: kept))
+    var alone = try HandshakeTests.coordinator(3, voters: [3], restored: Self.restored(boots: kept))
     Self.run(&alone, seconds: 2, &now, &effects)
     #expect(alone.mayServe == true)
   }
 
-  @Test func `what e1fb382 answers is understood`() throws {
-    var node = try GreetingTests.coordinator(3, restored: Self.restored())
-    var now = GreetingTests.now
+  @Test func `a rejection from release e1fb382 is recognised`() throws {
+    var node = try HandshakeTests.coordinator(3, restored: Self.restored())
+    var now = HandshakeTests.now
     var effects = Effects()
     let name = node.status(now).clusterID.dropLast(17)
     func refusal(_ exchange: String) -> String {
@@ -115,21 +115,23 @@ import Wire
     node.refused(by: NodeID(2), refusal("-00000000000000ff"), now, &effects)
     node.refused(by: NodeID(2), "it refuses us: this node is node 2", now, &effects)
     Self.run(&node, seconds: 1, &now, &effects)
-    #expect(!GreetingTests.faults(node).contains("belongs"))
+    #expect(!HandshakeTests.faults(node).contains("belongs"))
     node.refused(by: NodeID(2), refusal(""), now, &effects)
     Self.run(&node, seconds: 1, &now, &effects)
-    #expect(GreetingTests.faults(node).contains("node 2 still belongs"))
+    #expect(HandshakeTests.faults(node).contains("node 2 still belongs"))
   }
 
-  @Test func `one that has served gives way to a majority, and as long as that answers`() throws {
-    var node = try GreetingTests.coordinator(3, restored: Self.restored(served: true))
-    var now = GreetingTests.now
+  @Test func `a restored cluster that has served yields while a majority of the original responds`()
+    throws
+  {
+    var node = try HandshakeTests.coordinator(3, restored: Self.restored(served: true))
+    var now = HandshakeTests.now
     var effects = Effects()
     Self.run(&node, seconds: 7, &now, &effects)
     #expect(node.role == .leader)
     _ = node.greet(Self.member(1), now, &effects)
     Self.run(&node, seconds: 1, &now, &effects)
-    #expect(node.mayServe == true, "one of three serves nobody")
+    #expect(node.mayServe == true, "one node of three does not serve")
     _ = node.greet(Self.member(2), now, &effects)
     Self.run(&node, seconds: 1, &now, &effects)
     #expect(!node.mayServe && node.role == .follower)
@@ -137,9 +139,9 @@ import Wire
     #expect(node.mayServe && node.role == .leader)
   }
 
-  @Test func `the older one is not disturbed by a younger one`() throws {
-    var node = try GreetingTests.coordinator(3, restored: Self.restored())
-    var now = GreetingTests.now
+  @Test func `a restored cluster does not disrupt the original`() throws {
+    var node = try HandshakeTests.coordinator(3, restored: Self.restored())
+    var now = HandshakeTests.now
     var effects = Effects()
     Self.run(&node, seconds: 7, &now, &effects)
     for id in [1, 2] as [UInt64] {

@@ -26,7 +26,7 @@ import Wire
     return seen
   }
 
-  @Test func `pending writes are handed over once, in order, and again in order after a rewind`() {
+  @Test func `pending writes are dispatched once, in order, and again in order after a rewind`() {
     var table = PendingTable(limit: 100)
     for number in 1...6 as ClosedRange<UInt64> {
       #expect(
@@ -94,7 +94,7 @@ import Wire
     }
   }
 
-  @Test func `the proposal queue takes a request once and keeps both bounds`() {
+  @Test func `the proposal queue accepts a request once and enforces both limits`() {
     var queue = ProposalQueue(countMax: 3, bytesMax: 10)
     #expect(queue.add(RequestID(0, 0, 0, 1), [1, 1, 1, 1]) == true)
     #expect(queue.add(RequestID(0, 0, 0, 1), [1, 1, 1, 1]) == true)
@@ -111,7 +111,7 @@ import Wire
     #expect(queue.count == 2)
   }
 
-  @Test func `runs wait for the own log and are bounded by the store`() {
+  @Test func `applied batches wait for the local log and are bounded by the store`() {
     func run(_ index: UInt64) -> AppliedBatch {
       AppliedBatch(
         events: EventBatch(), rows: RowBatch(), lastIndex: index, lastStamp: 0, stateHash: 0)
@@ -131,7 +131,7 @@ import Wire
     #expect(out.last?.lastIndex == 15)
   }
 
-  @Test func `runs are bounded by what they weigh, but one always fits`() {
+  @Test func `applied batches are bounded by weight, but one always fits`() {
     func run(_ index: UInt64, _ changes: Int) -> AppliedBatch {
       var rows = RowBatch()
       for key in 0..<changes { rows.put([UInt8(key)], []) }
@@ -157,7 +157,7 @@ import Wire
     #expect(out.map(\.lastIndex) == [1, 2, 3])
   }
 
-  @Test func `reads share a round, survive its failure, and end once`() {
+  @Test func `reads share a round, survive its failure, and complete once`() {
     var table = ReadTable(limit: 3, seed: 0)
     var ready: [UInt64] = []
     #expect(table.add(1, 0) == true)
@@ -184,7 +184,7 @@ import Wire
     #expect(table.count == 0)
   }
 
-  @Test func `reads that a full log cannot answer are taken out, and no others`() {
+  @Test func `only the reads that a full log blocks are removed`() {
     var table = ReadTable(limit: 9, seed: 0)
     for (ticket, index) in [(1, 10), (2, 20)] as [(UInt64, UInt64)] {
       let isTaken = table.add(ticket, 0)
@@ -201,7 +201,7 @@ import Wire
     #expect(table.count == 0)
   }
 
-  @Test func `reads over a long way take longer, and are confirmed`() {
+  @Test func `reads over a slow link take longer but are confirmed`() {
     var table = ReadTable(limit: 9, seed: 0, roundTimeMin: 300)
     let way: Int64 = 1_000
     var answers: [(at: Int64, round: UInt64)] = []
@@ -214,6 +214,6 @@ import Wire
       table.take(upTo: 1) { ticket, _ in ready[ticket] = now }
     }
     #expect(ready.count == 4)
-    #expect(ready[15_000] == 15_000 + way, "it knows the way by then")
+    #expect(ready[15_000] == 15_000 + way, "the round-trip time is known by then")
   }
 }

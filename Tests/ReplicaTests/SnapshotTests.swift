@@ -28,12 +28,12 @@ import Testing
   }
 
   @Test(arguments: [0, 4])
-  func `a dead voter keeps no log for ever, and comes back by a snapshot under load`(
+  func `a dead voter does not block log compaction, and recovers from a snapshot under load`(
     loss: Int
   ) throws {
     var settings = Self.settings()
     settings.network.lossPercent = loss
-    let world = try World.market(101, settings)
+    let world = try World.serving(101, settings)
     let node = try #require(world.nodes.first { $0 !== world.leader })
     world.crash(node)
     try Self.leaveBehind(node, world)
@@ -46,13 +46,13 @@ import Testing
     #expect(Set(world.installs) == [node.id])
   }
 
-  @Test func `a wrong state is replaced by a peer's, also when it led`() throws {
-    let world = try World.market(102, Self.settings())
+  @Test func `a diverged state is replaced with a peer's, even on the leader`() throws {
+    let world = try World.serving(102, Self.settings())
     let wrong = try #require(world.leader)
     try world.corrupt(wrong)
     world.trade(200, every: 5_000)
     #expect(world.run(upTo: 10_000_000) { world.installs == [wrong.id] })
-    #expect(world.run(upTo: 5_000_000) { world.owed == 0 })
+    #expect(world.run(upTo: 5_000_000) { world.unanswered == 0 })
     world.run(3_000_000)
     let status = try world.status(wrong)
     #expect(status.fence == nil)
@@ -61,8 +61,8 @@ import Testing
     #expect(Set(hashes).count == 1)
   }
 
-  @Test func `a damaged store is replaced, and the node votes meanwhile`() throws {
-    let world = try World.market(103, Self.settings())
+  @Test func `a corrupt store is replaced, and the node votes meanwhile`() throws {
+    let world = try World.serving(103, Self.settings())
     world.trade(100)
     let node = try #require(world.nodes.first { $0 !== world.leader })
     let other = try #require(world.nodes.first { $0 !== world.leader && $0 !== node })
@@ -80,10 +80,10 @@ import Testing
     #expect(world.violations == [])
   }
 
-  @Test func `a snapshot that was damaged on its way is not installed`() throws {
+  @Test func `a snapshot that was corrupted in transit is not installed`() throws {
     var settings = Self.settings()
     settings.snapshots.rotPercent = 25
-    let world = try World.market(104, settings)
+    let world = try World.serving(104, settings)
     let node = try #require(world.nodes.first { $0 !== world.leader })
     world.crash(node)
     try Self.leaveBehind(node, world)
@@ -95,12 +95,12 @@ import Testing
     #expect(world.violations == [])
   }
 
-  @Test func `an interrupted install goes on where it stopped`() throws {
+  @Test func `an interrupted install resumes where it stopped`() throws {
     var settings = Self.settings()
     settings.snapshots.speed = 100_000
     // Retain enough log that hash report entries do not make the snapshot obsolete.
     settings.trailingBytes = 4 << 10
-    let world = try World.market(105, settings)
+    let world = try World.serving(105, settings)
     let node = try #require(world.nodes.first { $0 !== world.leader })
     world.crash(node)
     try Self.leaveBehind(node, world)
@@ -127,7 +127,7 @@ extension SnapshotTests {
   @Test func `a state that another voter contradicts is not sent`() throws {
     var settings = Self.settings()
     settings.hashInterval = 1 << 40
-    let world = try World.market(106, settings)
+    let world = try World.serving(106, settings)
     let node = try #require(world.nodes.first { $0 !== world.leader })
     world.crash(node)
     try Self.leaveBehind(node, world)
@@ -180,7 +180,7 @@ extension SnapshotTests {
   ) throws {
     var settings = Self.settings()
     settings.hashInterval = interval
-    let world = try World.market(107, settings)
+    let world = try World.serving(107, settings)
     let (away, empty) = try Self.contradicted(world)
     let leader = try #require(world.leader)
     let before = try world.status(leader)
@@ -201,10 +201,10 @@ extension SnapshotTests {
   }
 
   /// A majority agrees on the state at a later index.
-  @Test func `a state that is right again is compared anew, and sent`() throws {
+  @Test func `a state that is correct again is compared again and sent`() throws {
     var settings = Self.settings()
     settings.hashInterval = 1 << 40
-    let world = try World.market(111, settings)
+    let world = try World.serving(111, settings)
     let (away, empty) = try Self.contradicted(world, lasting: false)
     world.run(1_000_000)
     world.start(away)
@@ -218,7 +218,7 @@ extension SnapshotTests {
 
   /// A diverged leader sends a snapshot to a voter that lost its store. The third node returns
   /// while the transfer is stalled. Returns the node that must not install the snapshot.
-  static func contradictedOnTheWay(_ world: World) throws -> SimNode {
+  static func contradictedInTransit(_ world: World) throws -> SimNode {
     world.trade(100)
     let wrong = try #require(world.leader)
     let empty = try #require(world.nodes.first { $0 !== wrong })
@@ -236,12 +236,12 @@ extension SnapshotTests {
     return empty
   }
 
-  @Test func `a snapshot that is contradicted on its way goes no further`() throws {
+  @Test func `a snapshot transfer stops when its state is contradicted`() throws {
     var settings = Self.settings()
     settings.hashInterval = 1 << 40
     settings.snapshots.spreadsWrong = true
-    let world = try World.market(108, settings)
-    let empty = try Self.contradictedOnTheWay(world)
+    let world = try World.serving(108, settings)
+    let empty = try Self.contradictedInTransit(world)
     #expect(world.installs == [])
     #expect(empty.install?.missing.isEmpty == false)
   }
@@ -279,7 +279,7 @@ extension SnapshotTests {
   }
 
   @Test func `a fetch ends once the log has overtaken it`() throws {
-    let world = try World.market(109, Self.settings())
+    let world = try World.serving(109, Self.settings())
     let node = try Self.overtaken(world) { $0.fetches(world) }
     #expect(world.installs == [])
     #expect(!(try world.status(node).faults.contains { $0.contains("fetching") }))
@@ -292,7 +292,7 @@ extension SnapshotTests {
   @Test func `the log is not compacted beyond a snapshot that is being swapped in`() throws {
     var settings = Self.settings()
     settings.snapshots.swapDelay = 10_000_000..<10_000_001
-    let world = try World.market(110, settings)
+    let world = try World.serving(110, settings)
     let node = try Self.overtaken(world) { $0.fetched != nil }
     #expect(world.installs == [node.id])
     for other in world.nodes { other.machine.storeHangs = false }

@@ -52,7 +52,7 @@ import Wire
     return (0..<outcomes.count).map { outcomes.outcome($0) }
   }
 
-  @Test func `a repetition gets the first reply, with its index and stamp`() throws {
+  @Test func `a duplicate gets the first reply, with its index and timestamp`() throws {
     var machine = try Self.machine()
     let first = try Self.apply(&machine, Self.entry(2, stamp: Self.stamp + 5, [Self.request(1)]))
     let second = try Self.apply(
@@ -63,7 +63,7 @@ import Wire
     #expect(machine.duplicatesAnswered == 1)
   }
 
-  @Test func `a repetition past its deadline gets the recorded reply, not a refusal`() throws {
+  @Test func `a duplicate past its deadline gets the recorded reply, not a rejection`() throws {
     var machine = try Self.machine()
     let request = Self.request(1, deadline: Self.stamp + 100)
     let first = try Self.apply(&machine, Self.entry(2, stamp: Self.stamp + 100, [request]))
@@ -72,7 +72,7 @@ import Wire
     #expect(first.first?.reply != .rejected(.deadlinePassed))
   }
 
-  @Test func `a deadline that the stamp has passed refuses, and is recorded`() throws {
+  @Test func `a request past its deadline is rejected, and the rejection is recorded`() throws {
     var machine = try Self.machine()
     let request = Self.request(1, deadline: Self.stamp + 99)
     let outcomes = try Self.apply(&machine, Self.entry(2, stamp: Self.stamp + 100, [request]))
@@ -80,7 +80,7 @@ import Wire
     #expect(machine.outcome(of: request.header.requestID) != nil)
   }
 
-  @Test func `a timestamp a second ahead of the stamp refuses`() throws {
+  @Test func `a request a second ahead of the entry timestamp is rejected`() throws {
     var machine = try Self.machine()
     let stamp = Self.stamp + 100
     let outcomes = try Self.apply(
@@ -97,7 +97,7 @@ import Wire
     #expect(outcomes[2].reply == .rejected(.timestampAhead))
   }
 
-  @Test func `what cannot be decoded is a fault, and changes nothing`() throws {
+  @Test func `an undecodable entry faults and changes nothing`() throws {
     var machine = try Self.machine()
     var rows = RowBatch()
     machine.collectRows(into: &rows)
@@ -134,7 +134,7 @@ import Wire
     #expect(machine.marker.stamp == Self.stamp)
   }
 
-  @Test func `rows alone rebuild the machine, and a missing row is noticed`() throws {
+  @Test func `rows alone rebuild the state machine, and a missing row is detected`() throws {
     var machine = try Self.machine()
     for index in 2...40 as ClosedRange<UInt64> {
       let request = Self.request(index, asset: "A\(index)")
@@ -163,8 +163,7 @@ import Wire
     #expect(throws: ReplicaError.self) { _ = try StateSummary(recounting: store) }
   }
 
-  @Test func `what all accounts have together is read from rows, without the wallets' side`() throws
-  {
+  @Test func `asset totals are read from rows and exclude the wallets`() throws {
     var machine = StateMachine(newestBehaviour: Behaviour.newest)
     var genesis = Venue.genesis(at: Behaviour.newest)
     for number in genesis.indices {
@@ -181,7 +180,7 @@ import Wire
     #expect(try AssetTotal.read(store) == totals)
   }
 
-  @Test func `the genesis fixes identity, and a second one changes nothing`() throws {
+  @Test func `the genesis sets the identity, and a second one changes nothing`() throws {
     var machine = try Self.machine()
     #expect(machine.marker.genesisHash == Venue.genesisHash)
     #expect(machine.marker.clusterID == "sim")

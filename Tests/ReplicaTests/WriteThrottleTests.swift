@@ -177,7 +177,7 @@ import Wire
   @Test func `a leader with a full table still accepts forwarded writes, in order`() throws {
     var swarm = Swarm.calm
     swarm.batching.outcomesMax = 200
-    let world = try World.market(31, swarm)
+    let world = try World.serving(31, swarm)
     let leader = try #require(world.leader)
     let follower = try #require(world.nodes.first { $0 !== leader })
     // Each node admits these before it sees the other's, so together they overfill the table.

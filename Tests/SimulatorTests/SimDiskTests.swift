@@ -15,7 +15,7 @@ import Wire
     return file
   }
 
-  @Test func `what was synced survives a power loss`() throws {
+  @Test func `synced data survives a power loss`() throws {
     let disk = SimDisk()
     _ = try file(disk, Array(repeating: 7, count: 4096))
     var random = SeededRandom(world: 1)
@@ -24,7 +24,7 @@ import Wire
     #expect(try again.read(at: 0, count: 4096) == Array(repeating: 7, count: 4096))
   }
 
-  @Test func `what was not synced is lost by whole sectors, in some seed`() throws {
+  @Test func `unsynced data is lost in whole sectors, in some seed`() throws {
     var seen: Set<[UInt8]> = []
     for seed in 0..<40 as Range<UInt64> {
       let disk = SimDisk()
@@ -42,7 +42,7 @@ import Wire
     #expect(seen.count > 2, "all, nothing and a part survive in some seed")
   }
 
-  @Test func `a name that was not synced may be lost`() throws {
+  @Test func `an unsynced directory entry may be lost`() throws {
     var lost = 0
     for seed in 0..<40 as Range<UInt64> {
       let disk = SimDisk()
@@ -55,7 +55,7 @@ import Wire
     #expect(lost > 5 && lost < 35)
   }
 
-  @Test func `after a failed sync the cache lies until it is dropped`() throws {
+  @Test func `after a failed sync, the cache returns unwritten data until it is dropped`() throws {
     let disk = SimDisk()
     let file = try file(disk, Array(repeating: 0, count: 512))
     try file.write(Array(repeating: 1, count: 512), at: 0)
@@ -65,7 +65,7 @@ import Wire
     #expect(try file.read(at: 0, count: 1) == [1])
   }
 
-  @Test func `a disk that stops takes no more`() throws {
+  @Test func `a stopped disk accepts no more writes`() throws {
     let disk = SimDisk()
     let file = try file(disk, [1])
     disk.stopAfter = 0
@@ -75,7 +75,7 @@ import Wire
     try file.write([2], at: 0)
   }
 
-  @Test func `a copy is independent and holds what is durable`() throws {
+  @Test func `a copy is independent and contains the durable data`() throws {
     let disk = SimDisk()
     let file = try file(disk, Array(repeating: 3, count: 512))
     try file.write(Array(repeating: 4, count: 512), at: 0)

@@ -14,7 +14,7 @@ import Testing
     #expect(first.tally.acknowledged == second.tally.acknowledged, "seed \(seed)")
   }
 
-  @Test func `a trace changes nothing`() {
+  @Test func `tracing does not change the history`() {
     var options = SimOptions()
     var lines = 0
     options.trace = { _ in lines += 1 }
@@ -27,7 +27,7 @@ import Testing
   }
 
   @Test(arguments: 100...105 as ClosedRange<UInt64>)
-  func `seeds without a planted bug pass`(seed: UInt64) {
+  func `seeds without an injected bug pass`(seed: UInt64) {
     let report = Simulation.run(seed: seed)
     #expect(report.failure == nil, "seed \(seed): \(String(describing: report.failure))")
     #expect(report.simulated >= Simulation.simulatedMin)
@@ -41,7 +41,7 @@ import Testing
     "replica:rowsWithoutMarker", "replica:ignoreDeadline", "replica:rowsBeforeDurable",
     "replica:rowsWithoutDuplicates", "replica:freshRequestIDs", "replica:compactsBeforeFlush",
   ])
-  func `a planted bug is caught`(name: String) throws {
+  func `an injected bug is detected`(name: String) throws {
     let plant = try #require(InjectableBug.all.first { $0.name == name })
     var options = SimOptions()
     plant.apply(to: &options)
@@ -67,7 +67,7 @@ import Testing
     #expect(Simulation.run(seed: 0, options: options).failure?.check == check)
   }
 
-  @Test func `a report survives its line`() {
+  @Test func `a report round-trips through the worker protocol`() {
     let report = Simulation.run(seed: 4)
     guard
       case .report(let read, cpuNanoseconds: 7) = WorkerProtocol.decode(
@@ -86,7 +86,9 @@ import Testing
   }
 
   @Test(arguments: 0...3 as ClosedRange<UInt64>)
-  func `a cluster that lost a majority of its disks halts and tells no lie`(seed: UInt64) {
+  func `a cluster that lost a majority of its disks halts without contradicting a response`(
+    seed: UInt64
+  ) {
     var options = SimOptions()
     options.unsurvivable = true
     options.faults = [.lostDisk, .bitRot, .crashPower, .crashLeader]

@@ -1,4 +1,4 @@
-// TransferTests: unit tests of the snapshot sender and receiver: limits, throttling, timeouts and
+// SnapshotTransferTests: unit tests of the snapshot sender and receiver: limits, throttling, timeouts and
 // switching sources.
 
 import Raft
@@ -7,7 +7,7 @@ import Wire
 
 @testable import Replica
 
-@Suite struct TransferTests {
+@Suite struct SnapshotTransferTests {
   static let id = EntryID(term: Term(2), index: LogIndex(100))
   static let chunk = SnapshotChunk(file: 1, offset: 0, count: 1000)
 
@@ -21,7 +21,8 @@ import Wire
     .manifestRequest(transfer: number, atLeast: atLeast, offset: 0)
   }
 
-  @Test func `a server serves so many at a time, and the next once one is done or silent`() {
+  @Test
+  func `a server limits concurrent transfers, and starts the next when one ends or times out`() {
     var server = Self.server()
     var effects: [SnapshotEffect] = []
     let manifest = SnapshotMessage.manifest(
@@ -38,7 +39,7 @@ import Wire
     #expect(server.isIdle)
   }
 
-  @Test func `whoever asks again hears that none could be made, once`() {
+  @Test func `a client that retries is notified once that snapshot creation failed`() {
     var server = Self.server()
     var effects: [SnapshotEffect] = []
     let preparing = SnapshotMessage.refused(transfer: 5, .preparing)
@@ -51,7 +52,7 @@ import Wire
     #expect(effects.count == 2)
   }
 
-  @Test func `an old snapshot makes a new one, once; a wrong or late state serves nobody`() {
+  @Test func `an old snapshot is replaced once, and a diverged or lagging state is not served`() {
     var server = Self.server()
     var effects: [SnapshotEffect] = []
     for _ in 0..<2 {
@@ -68,7 +69,7 @@ import Wire
     }
   }
 
-  @Test func `a state is compared before it is sent, or the voters are silent for long`() {
+  @Test func `a state is sent only after a comparison or a long silence of the voters`() {
     var server = Self.server()
     var effects: [SnapshotEffect] = []
     func ask(_ trust: StateTrust, _ now: Int64) -> SnapshotMessage? {
@@ -84,7 +85,7 @@ import Wire
     #expect(server.transferCount == 0)
     server.tick(limit + SnapshotServer.silenceMax + 2, &effects)
     #expect(server.wantsComparison == nil && server.isIdle)
-    #expect(ask(.open, 3 * limit + SnapshotServer.silenceMax) == preparing, "it waits anew")
+    #expect(ask(.open, 3 * limit + SnapshotServer.silenceMax) == preparing, "the wait restarts")
     _ = ask(.agreed, 3 * limit + SnapshotServer.silenceMax + 1)
     #expect(server.isAgreed(for: NodeID(2)) == true)
     #expect(server.wantsComparison == nil)
@@ -98,10 +99,10 @@ import Wire
     #expect(silent.receive(chunk, from: NodeID(2), stored: nil, .open, limit, &effects) == gone)
   }
 
-  @Test func `a transfer that nobody confirmed ends when it is contradicted`() {
+  @Test func `an unconfirmed transfer ends when it is contradicted`() {
     let chunk = SnapshotMessage.chunkRequest(transfer: 5, chunk: Self.chunk)
     var effects: [SnapshotEffect] = []
-    func begun() -> SnapshotServer {
+    func startedServer() -> SnapshotServer {
       var server = Self.server()
       for time in [0, SnapshotServer.compareMax] {
         _ = server.receive(Self.ask(5), from: NodeID(2), stored: 100, .open, time, &effects)
@@ -109,18 +110,18 @@ import Wire
       _ = server.receive(chunk, from: NodeID(2), stored: 100, .open, 0, &effects)
       return server
     }
-    var server = begun()
+    var server = startedServer()
     #expect(effects.count == 1 && server.unconfirmed == [Self.id])
     let refused = server.receive(chunk, from: NodeID(2), stored: 100, .disputed, 0, &effects)
     #expect(refused == .refused(transfer: 5, .unable))
     #expect(effects.count == 1 && server.transferCount == 0)
     // This also holds between two requests, and a chunk already being read is not sent.
-    server = begun()
+    server = startedServer()
     server.contradicted(Self.id)
     let bytes = [UInt8](repeating: 0, count: 1000)
     #expect(server.read(NodeID(2), 5, Self.chunk, bytes, 0) == nil)
     // The transfer continues if a majority has confirmed the snapshot in the meantime.
-    server = begun()
+    server = startedServer()
     let count = effects.count
     let next = SnapshotChunk(file: 2, offset: 0, count: 1000)
     for (trust, chunk) in [(StateTrust.agreed, Self.chunk), (.disputed, next)] {
@@ -131,7 +132,8 @@ import Wire
     #expect(effects.count == count + 2 && server.transferCount == 1)
   }
 
-  @Test func `voters that speak have their time for a newer snapshot, silent ones have had it`() {
+  @Test
+  func `the wait for a newer snapshot restarts for responsive voters, but not for silent ones`() {
     let limit = SnapshotServer.compareMax
     var effects: [SnapshotEffect] = []
     for speak in [true, false] {
@@ -152,7 +154,7 @@ import Wire
     }
   }
 
-  @Test func `bytes leave no faster than the bucket fills`() {
+  @Test func `the transfer rate is limited by the token bucket`() {
     var server = Self.server(1_000_000)
     var effects: [SnapshotEffect] = []
     _ = server.receive(Self.ask(5), from: NodeID(2), stored: 100, .agreed, 0, &effects)
@@ -163,12 +165,12 @@ import Wire
         .chunkRequest(transfer: 5, chunk: chunk), from: NodeID(2), stored: 100, .agreed, 0, &effects
       )
     }
-    #expect(effects.count == 1, "the bucket begins with one piece")
+    #expect(effects.count == 1, "the bucket starts with one chunk")
     for step in 1...300 as ClosedRange<Int64> { server.tick(step * 10_000, &effects) }
-    #expect(effects.count == 3, "three seconds give less than three pieces more")
+    #expect(effects.count == 3, "three seconds allow fewer than three more chunks")
   }
 
-  @Test func `a piece that cannot be read ends the transfer and the snapshot`() {
+  @Test func `an unreadable chunk ends the transfer and discards the snapshot`() {
     var server = Self.server()
     var effects: [SnapshotEffect] = []
     _ = server.receive(Self.ask(5), from: NodeID(2), stored: 100, .agreed, 0, &effects)
@@ -205,14 +207,14 @@ import Wire
       return 0
     }
 
-    func hear(_ message: SnapshotMessage) {
+    func receive(_ message: SnapshotMessage) {
       guard let source = client.source else { return }
       client.receive(message, from: source, moment, &output)
     }
 
     func begin(_ chunks: [SnapshotChunk]) {
       tick()
-      hear(.manifest(transfer: transfer, id: id, total: 1, offset: 0, bytes: [7]))
+      receive(.manifest(transfer: transfer, id: id, total: 1, offset: 0, bytes: [7]))
       client.began(chunks, moment, &output)
     }
 
@@ -223,12 +225,12 @@ import Wire
 
   static let chunks = (0..<10).map { SnapshotChunk(file: 0, offset: UInt64($0) * 10, count: 10) }
 
-  @Test func `a few pieces are asked for at a time, and the end comes when all are written`() {
+  @Test func `a few chunks are requested at a time, and the fetch ends when all are written`() {
     let fetch = Fetch()
     fetch.begin(Self.chunks)
     #expect(fetch.asked == Array(Self.chunks.prefix(SnapshotClient.windowMax)))
     for chunk in Self.chunks {
-      fetch.hear(
+      fetch.receive(
         .chunk(
           transfer: fetch.transfer, chunk: chunk, bytes: [UInt8](repeating: 0, count: 10)))
       fetch.client.wrote(chunk, again: [], fetch.moment, &fetch.output)
@@ -238,7 +240,7 @@ import Wire
     #expect(fetch.effects.count { if case .write = $0 { true } else { false } } == 10)
   }
 
-  @Test func `a silent source is left for the next, with what was written kept`() {
+  @Test func `a fetch moves on from a silent source and keeps the written chunks`() {
     let fetch = Fetch()
     fetch.begin(Self.chunks)
     #expect(fetch.client.source == NodeID(2))
@@ -248,24 +250,24 @@ import Wire
     #expect(fetch.asked.count == SnapshotClient.windowMax * SnapshotClient.attemptsMax)
   }
 
-  @Test func `a source from which pieces came is asked once more before the next`() {
+  @Test func `a source that has sent chunks is retried once before the next`() {
     let fetch = Fetch()
     fetch.begin(Self.chunks)
     let bytes = [UInt8](repeating: 0, count: 10)
-    fetch.hear(.chunk(transfer: fetch.transfer, chunk: Self.chunks[0], bytes: bytes))
+    fetch.receive(.chunk(transfer: fetch.transfer, chunk: Self.chunks[0], bytes: bytes))
     fetch.client.wrote(Self.chunks[0], again: [], fetch.moment, &fetch.output)
     for source in [2, 3] as [UInt64] {
-      fetch.hear(.refused(transfer: fetch.transfer, .gone))
+      fetch.receive(.refused(transfer: fetch.transfer, .gone))
       fetch.tick(SnapshotClient.pauseMin)
       #expect(fetch.client.source == NodeID(source))
     }
   }
 
-  @Test func `a client that is at work says so, and its transfer lasts as long`() {
+  @Test func `a busy client sends keepalives, which keep its transfer open`() {
     let fetch = Fetch()
     fetch.tick()
     #expect(fetch.client.keepalive(fetch.now) == nil)
-    fetch.hear(.manifest(transfer: fetch.transfer, id: Self.id, total: 1, offset: 0, bytes: [7]))
+    fetch.receive(.manifest(transfer: fetch.transfer, id: Self.id, total: 1, offset: 0, bytes: [7]))
     #expect(fetch.client.keepalive(fetch.now) == fetch.transfer)
     #expect(fetch.client.keepalive(fetch.now) == nil, "not all the time")
     var server = Self.server()
@@ -284,31 +286,31 @@ import Wire
     #expect(server.transferCount == 0)
   }
 
-  @Test func `refusals pass on to the next source, and a full round is followed by a pause`() {
+  @Test func `a rejected fetch tries the next source, and pauses after a full round`() {
     let fetch = Fetch()
     fetch.tick()
-    fetch.hear(.refused(transfer: fetch.transfer, .busy))
+    fetch.receive(.refused(transfer: fetch.transfer, .busy))
     fetch.tick()
     #expect(fetch.client.source == NodeID(3))
-    fetch.hear(.refused(transfer: fetch.transfer, .unable))
+    fetch.receive(.refused(transfer: fetch.transfer, .unable))
     fetch.tick(SnapshotClient.pauseMin / 2)
     #expect(fetch.client.source == nil)
     fetch.tick(SnapshotClient.pauseMin)
     #expect(fetch.client.source == NodeID(2))
   }
 
-  @Test func `what belongs to an earlier transfer, or does not fit, is not written`() {
+  @Test func `stale or mismatched chunks are not written`() {
     let fetch = Fetch()
     fetch.begin(Self.chunks)
     let before = fetch.effects.count
-    fetch.hear(.chunk(transfer: fetch.transfer - 1, chunk: Self.chunks[0], bytes: [1]))
+    fetch.receive(.chunk(transfer: fetch.transfer - 1, chunk: Self.chunks[0], bytes: [1]))
     #expect(fetch.effects.count == before)
-    fetch.hear(.chunk(transfer: fetch.transfer, chunk: Self.chunks[0], bytes: [1]))
+    fetch.receive(.chunk(transfer: fetch.transfer, chunk: Self.chunks[0], bytes: [1]))
     #expect(fetch.effects.count == before)
     #expect(fetch.client.source == nil, "the source is left")
   }
 
-  @Test func `a fetch can be ended until all is written`() {
+  @Test func `a fetch can be cancelled until all chunks are written`() {
     for chunks in 0..<4 {
       let fetch = Fetch()
       if chunks > 0 { fetch.begin(Array(Self.chunks.prefix(chunks - 1))) }
@@ -330,11 +332,11 @@ import Wire
     }
   }
 
-  @Test func `an old manifest is refused`() {
+  @Test func `an old manifest is rejected`() {
     let fetch = Fetch()
     fetch.tick()
     let old = EntryID(term: Term(1), index: LogIndex(89))
-    fetch.hear(.manifest(transfer: fetch.transfer, id: old, total: 1, offset: 0, bytes: [7]))
+    fetch.receive(.manifest(transfer: fetch.transfer, id: old, total: 1, offset: 0, bytes: [7]))
     #expect(!fetch.effects.contains { if case .begin = $0 { true } else { false } })
     #expect(fetch.client.source == nil)
   }

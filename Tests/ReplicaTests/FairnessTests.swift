@@ -1,4 +1,4 @@
-// ShareTests: one account's pending requests or recorded outcomes cannot starve other accounts or
+// FairnessTests: one account's pending requests or recorded outcomes cannot starve other accounts or
 // the operator.
 
 import Raft
@@ -10,16 +10,16 @@ import Testing
 @testable import Simulator
 
 /// A single-node cluster whose disk writes complete immediately.
-private final class LoneNode {
+private final class SingleNode {
   var coordinator: Coordinator
   var effects = Effects()
-  var now = GreetingTests.now
+  var now = HandshakeTests.now
   /// The number in the last request id.
   var number: UInt64 = 0
 
   init(_ settings: ReplicaSettings) throws {
     coordinator = try Coordinator(
-      identity: GreetingTests.members[0], voters: [NodeID(1)], genesis: Venue.definitions,
+      identity: HandshakeTests.members[0], voters: [NodeID(1)], genesis: Venue.definitions,
       genesisHash: Venue.genesisHash, settings: settings, restored: RestoredReplica(),
       rows: MemoryStore(), seed: 1)
     for _ in 0..<200 where !coordinator.ready { turn() }
@@ -58,17 +58,17 @@ private final class LoneNode {
   }
 
   /// Consumes the responses so far and counts the replies and rejections.
-  func takeAnswers() -> (replies: Int, refused: Int) {
+  func takeAnswers() -> (replies: Int, rejected: Int) {
     let outcomes = effects.answers.map(\.outcome)
     effects.answers.removeAll()
-    let refused = outcomes.filter { $0 == .overloaded }.count
+    let rejected = outcomes.filter { $0 == .overloaded }.count
     let replies = outcomes.filter { if case .reply = $0 { true } else { false } }.count
-    return (replies, refused)
+    return (replies, rejected)
   }
 
   /// Submits commands one at a time, waiting for each response.
   @discardableResult
-  func send(_ commands: [Command], _ key: KeyID) -> (replies: Int, refused: Int) {
+  func send(_ commands: [Command], _ key: KeyID) -> (replies: Int, rejected: Int) {
     for command in commands {
       submit([command], key)
       turn()
@@ -78,62 +78,62 @@ private final class LoneNode {
   }
 }
 
-@Suite struct ShareTests {
+@Suite struct FairnessTests {
   private static let first = KeyID(1)
   private static let second = KeyID(2)
 
   /// Returns cheap commands whose outcomes are recorded: cancels of a nonexistent order.
-  private static func work(_ count: Int, _ account: UInt64) -> [Command] {
+  private static func cancels(_ count: Int, _ account: UInt64) -> [Command] {
     let cancel = CancelOrder(
       account: AccountID(account), symbol: SymbolID(1), orderID: OrderID(77),
       originalClientOrderID: .empty, cancelClientOrderID: .empty, restriction: .none)
     return [Command](repeating: .cancelOrder(cancel), count: count)
   }
 
-  private static func adminWork(_ count: Int) -> [Command] {
+  private static func revocations(_ count: Int) -> [Command] {
     [Command](repeating: .revokeKey(RevokeKey(apiKey: "unknown")), count: count)
   }
 
   @Test func `an account that floods the duplicate table is shed, and only that account`() throws {
     var settings = ReplicaSettings()
     settings.duplicatesMax = 400
-    let node = try LoneNode(settings)
-    let flood = node.send(Self.work(400, 1001), Self.first)
-    #expect((180...260).contains(flood.replies) && flood.refused == 400 - flood.replies)
-    #expect(node.send(Self.work(3, 1002), Self.second) == (3, 0))
+    let node = try SingleNode(settings)
+    let flood = node.send(Self.cancels(400, 1001), Self.first)
+    #expect((180...260).contains(flood.replies) && flood.rejected == 400 - flood.replies)
+    #expect(node.send(Self.cancels(3, 1002), Self.second) == (3, 0))
     let load = node.coordinator.status(node.now).load
-    #expect(load.shed == [.cancel: UInt64(flood.refused)] && load.admissionRate != nil)
+    #expect(load.shed == [.cancel: UInt64(flood.rejected)] && load.admissionRate != nil)
     let free = 400 - node.coordinator.machine.duplicatesCount
-    #expect(node.send(Self.adminWork(free + 5), .admin) == (free, 5))
-    #expect(node.send(Self.work(1, 1002), Self.second) == (0, 1), "the table is full")
+    #expect(node.send(Self.revocations(free + 5), .admin) == (free, 5))
+    #expect(node.send(Self.cancels(1, 1002), Self.second) == (0, 1), "the table is full")
   }
 
   @Test func `a retry of an executed write gets its reply while new writes are shed`() throws {
     var settings = ReplicaSettings()
     settings.duplicatesMax = 80
-    let node = try LoneNode(settings)
+    let node = try SingleNode(settings)
     let before = node.number
-    #expect(node.send(Self.work(1, 1001), Self.first) == (1, 0))
-    node.send(Self.adminWork(100), .admin)
-    #expect(node.send(Self.work(1, 1001), Self.first) == (0, 1))
+    #expect(node.send(Self.cancels(1, 1001), Self.first) == (1, 0))
+    node.send(Self.revocations(100), .admin)
+    #expect(node.send(Self.cancels(1, 1001), Self.first) == (0, 1))
     node.number = before
-    #expect(node.send(Self.work(1, 1001), Self.first) == (1, 0))
+    #expect(node.send(Self.cancels(1, 1001), Self.first) == (1, 0))
   }
 
-  @Test func `a full table empties by itself, although nobody gets in to move the log's time`()
+  @Test func `a full table empties even if no write advances log time`()
     throws
   {
     var settings = ReplicaSettings()
     settings.duplicatesMax = 80
-    let node = try LoneNode(settings)
-    #expect(node.send(Self.adminWork(100), .admin).refused > 20)
+    let node = try SingleNode(settings)
+    #expect(node.send(Self.revocations(100), .admin).rejected > 20)
     #expect(node.coordinator.machine.duplicatesCount == 80)
     for _ in 0..<700 { node.turn(100_000) }
     #expect(node.coordinator.machine.duplicatesCount < 20)
-    #expect(node.send(Self.work(5, 1001), Self.first) == (5, 0))
+    #expect(node.send(Self.cancels(5, 1001), Self.first) == (5, 0))
     let index = node.coordinator.commitIndex
     for _ in 0..<100 { node.turn(100_000) }
-    #expect(node.coordinator.commitIndex == index, "no ticks without need")
+    #expect(node.coordinator.commitIndex == index, "an idle log gets no empty entries")
   }
 
   @Test
@@ -143,30 +143,30 @@ private final class LoneNode {
     var settings = ReplicaSettings()
     settings.duplicatesMax = 4000
     settings.duplicateBytesMax = 1000
-    let node = try LoneNode(settings)
-    #expect(node.send(Self.work(1000, 1001), Self.first).refused > 0)
+    let node = try SingleNode(settings)
+    #expect(node.send(Self.cancels(1000, 1001), Self.first).rejected > 0)
     #expect(node.coordinator.machine.duplicatesCount < 1000)
     #expect((500..<875).contains(node.coordinator.machine.duplicateBytes))
-    #expect(node.send(Self.work(1, 1002), Self.second) == (1, 0))
-    #expect(node.send(Self.adminWork(5), .admin) == (5, 0))
+    #expect(node.send(Self.cancels(1, 1002), Self.second) == (1, 0))
+    #expect(node.send(Self.revocations(5), .admin) == (5, 0))
   }
 
   @Test func `an account cannot fill the pending table, and can cancel beyond its share`() throws {
     var settings = ReplicaSettings()
     settings.pendingMax = 40
-    let node = try LoneNode(settings)
-    node.submit(Self.adminWork(30), Self.first)
+    let node = try SingleNode(settings)
+    node.submit(Self.revocations(30), Self.first)
     #expect(node.takeAnswers() == (0, 20))
-    node.submit(Self.work(5, 1001), Self.first)
+    node.submit(Self.cancels(5, 1001), Self.first)
     #expect(node.takeAnswers() == (0, 3))
-    node.submit(Self.work(10, 1002), Self.second)
+    node.submit(Self.cancels(10, 1002), Self.second)
     #expect(node.takeAnswers() == (0, 0))
-    node.submit(Self.adminWork(23), .admin)
+    node.submit(Self.revocations(23), .admin)
     #expect(node.takeAnswers() == (0, 5))
     for _ in 0..<5 { node.turn() }
     #expect(node.takeAnswers() == (40, 0))
     #expect(node.coordinator.pending.backlog(of: AccountID(1001)).own == 0)
-    node.submit(Self.work(10, 1001), Self.first)
-    #expect(node.takeAnswers() == (0, 0), "the places are free again")
+    node.submit(Self.cancels(10, 1001), Self.first)
+    #expect(node.takeAnswers() == (0, 0), "the capacity is free again")
   }
 }

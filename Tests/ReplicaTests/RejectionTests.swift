@@ -1,4 +1,4 @@
-// RefusalTests: a write is reported as rejected only if no node can have accepted it.
+// RejectionTests: a write is reported as rejected only if no node can have accepted it.
 
 import Raft
 import Schema
@@ -8,60 +8,60 @@ import Testing
 @testable import Replica
 @testable import Simulator
 
-@Suite struct RefusalTests {
+@Suite struct RejectionTests {
   private static func submission(_ ticket: UInt64, _ number: UInt64) -> Submission {
     var request = QueueTests.request(number)
     request.header.deadline = SimNode.wallStart + 60_000_000
     return Submission(ticket: ticket, request: request)
   }
 
-  @Test func `a repetition of a waiting write joins it, also at a node that takes nothing new`()
+  @Test func `a duplicate of a pending write joins it, even on a node that rejects new writes`()
     throws
   {
-    var node = try GreetingTests.coordinator()
+    var node = try HandshakeTests.coordinator()
     var effects = Effects()
-    node.submit([Self.submission(1, 7)], GreetingTests.now, &effects)
+    node.submit([Self.submission(1, 7)], HandshakeTests.now, &effects)
     node.rejectWrites()
-    node.submit([Self.submission(2, 7)], GreetingTests.now, &effects)
+    node.submit([Self.submission(2, 7)], HandshakeTests.now, &effects)
     #expect(effects.answers.isEmpty)
-    node.submit([Self.submission(3, 8)], GreetingTests.now, &effects)
+    node.submit([Self.submission(3, 8)], HandshakeTests.now, &effects)
     #expect(effects.answers.map(\.outcome) == [.overloaded])
     effects.removeAll()
     let late = Moment(
-      monotonic: GreetingTests.now.monotonic + 20_000_000, wall: GreetingTests.now.wall)
+      monotonic: HandshakeTests.now.monotonic + 20_000_000, wall: HandshakeTests.now.wall)
     node.tick(late, &effects)
     #expect(effects.answers.map(\.ticket) == [1, 2])
     #expect(effects.answers.map(\.outcome) == [.unknown, .unknown])
   }
 
-  @Test func `a repetition for which there is no room is unknown, not refused`() throws {
-    var node = try GreetingTests.coordinator()
+  @Test func `a duplicate that does not fit is unknown, not rejected`() throws {
+    var node = try HandshakeTests.coordinator()
     node.pending = PendingTable(limit: 1)
     var effects = Effects()
     node.submit(
-      [Self.submission(1, 7), Self.submission(2, 7), Self.submission(3, 8)], GreetingTests.now,
+      [Self.submission(1, 7), Self.submission(2, 7), Self.submission(3, 8)], HandshakeTests.now,
       &effects)
     #expect(effects.answers.map(\.ticket) == [2, 3])
     #expect(effects.answers.map(\.outcome) == [.unknown, .overloaded])
   }
 
-  @Test func `what a peer's client has under way here is unknown to a drained leader's own`()
+  @Test func `a draining leader reports a duplicate of a forwarded write as unknown`()
     throws
   {
-    var node = try GreetingTests.coordinator()
+    var node = try HandshakeTests.coordinator()
     var effects = Effects()
     _ = node.queue.add(RequestID(0, 0, 0, 7), [1])
     node.rejectWrites()
     node.submit(
-      [Self.submission(1, 7), Self.submission(2, 8)], GreetingTests.now, &effects)
+      [Self.submission(1, 7), Self.submission(2, 8)], HandshakeTests.now, &effects)
     #expect(effects.answers.map(\.outcome) == [.unknown, .overloaded])
   }
 
-  @Test func `a command that no replica could read is refused before the log`() throws {
-    var node = try GreetingTests.coordinator(1, voters: [1])
+  @Test func `an undecodable command is rejected before it is logged`() throws {
+    var node = try HandshakeTests.coordinator(1, voters: [1])
     var effects = Effects()
-    var now = GreetingTests.now
-    func turn() { GreetingTests.turn(&node, &now, &effects) }
+    var now = HandshakeTests.now
+    func turn() { HandshakeTests.turn(&node, &now, &effects) }
     for _ in 0..<200 where !node.ready { turn() }
     let isReady = node.ready
     #expect(isReady)
@@ -70,30 +70,29 @@ import Testing
     node.submit([long], now, &effects)
     for _ in 0..<20 { turn() }
     #expect(effects.answers.map(\.outcome) == [.overloaded])
-    #expect(GreetingTests.faults(node) == "")
+    #expect(HandshakeTests.faults(node) == "")
   }
 
-  @Test func `a key that programs of this version could not read is refused with its cause`() throws
-  {
-    var node = try GreetingTests.coordinator()
+  @Test func `a key that needs a newer behaviour version is rejected with the reason`() throws {
+    var node = try HandshakeTests.coordinator()
     var effects = Effects()
     var early = Self.submission(1, 7)
     early.request.command = .createKey(
       CreateKey(
         account: AccountID(1001), permissions: [], apiKey: "k", sealedSecret: [],
         terms: KeyTerms(label: "x")))
-    node.submit([early], GreetingTests.now, &effects)
+    node.submit([early], HandshakeTests.now, &effects)
     let needed = Behaviour.publicKeys
     let reason = "this needs behaviour version \(needed): 'exctl settings behaviour \(needed)'"
     #expect(effects.answers.map(\.outcome) == [.refused(reason)])
   }
 
-  @Test func `a genesis that no replica could read is refused before the log`() {
+  @Test func `an undecodable genesis is rejected before it is logged`() {
     var genesis = Venue.definitions
     genesis[1].command = .addAsset(AddAsset(name: String(repeating: "B", count: 300), scale: 2))
     let error = #expect(throws: ReplicaError.self) {
       _ = try Coordinator(
-        identity: GreetingTests.members[0], voters: [NodeID(1)], genesis: genesis,
+        identity: HandshakeTests.members[0], voters: [NodeID(1)], genesis: genesis,
         genesisHash: Venue.genesisHash, settings: ReplicaSettings(),
         restored: RestoredReplica(), rows: MemoryStore(), seed: 1)
     }

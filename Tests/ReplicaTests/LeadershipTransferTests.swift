@@ -1,4 +1,4 @@
-// HandOverTests: leadership transfer when a leader is stuck, shutting down or out of disk space.
+// LeadershipTransferTests: leadership transfer when a leader is stuck, shutting down or out of disk space.
 
 import Raft
 import Schema
@@ -7,17 +7,17 @@ import Testing
 @testable import Replica
 @testable import Simulator
 
-@Suite struct HandOverTests {
+@Suite struct LeadershipTransferTests {
   @Test(arguments: [91, 92, 93] as [UInt64])
-  func `a draining leader hands over, and its clients see no error`(seed: UInt64) throws {
-    let world = try World.market(seed)
+  func `a draining leader transfers leadership without client errors`(seed: UInt64) throws {
+    let world = try World.serving(seed)
     let leader = try #require(world.leader)
     for round in 0..<120 {
       world.trade(every: 1_000)
       if round == 40 { leader.boot?.coordinator.drain() }
     }
     #expect(world.run(upTo: 2_000_000) { leader.boot?.coordinator.isDrained == true })
-    #expect(world.run(upTo: 2_000_000) { world.owed == 0 })
+    #expect(world.run(upTo: 2_000_000) { world.unanswered == 0 })
     #expect(world.leader !== leader && world.leader != nil)
     #expect(world.failures == [])
     world.run(2_000_000)
@@ -25,8 +25,8 @@ import Testing
     #expect(world.violations == [])
   }
 
-  @Test func `a draining leader tries until somebody can take over`() throws {
-    let world = try World.market(94)
+  @Test func `a draining leader retries until another node can take over`() throws {
+    let world = try World.serving(94)
     let leader = try #require(world.leader)
     // Drop many of the leadership transfer messages for a while.
     world.swarm.network.lossPercent = 60
@@ -37,8 +37,8 @@ import Testing
     #expect(world.run(upTo: 1_000_000) { leader.boot?.coordinator.isDrained == true })
   }
 
-  @Test func `a draining node that is alone is drained once it owes nothing`() throws {
-    let world = try World.market(95)
+  @Test func `a single draining node is drained once no writes are pending`() throws {
+    let world = try World.serving(95)
     let leader = try #require(world.leader)
     for node in world.nodes where node !== leader {
       world.crash(node)
@@ -47,10 +47,10 @@ import Testing
     #expect(world.run(upTo: 3_000_000) { leader.boot?.coordinator.isDrained == true })
   }
 
-  @Test func `low space refuses writes, not reads, and leadership goes where there is space`()
+  @Test func `low space rejects writes but not reads, and moves leadership to a node with space`()
     throws
   {
-    let world = try World.market(96)
+    let world = try World.serving(96)
     let leader = try #require(world.leader)
     leader.boot?.coordinator.setSpace(isLow: true)
     #expect(world.run(upTo: 3_000_000) { world.leader != nil && world.leader !== leader })
@@ -72,8 +72,8 @@ import Testing
     #expect(world.outcomes(again) != [.overloaded])
   }
 
-  @Test func `where space is low everywhere every node refuses writes`() throws {
-    let world = try World.market(97)
+  @Test func `every node rejects writes while the leader is low on space`() throws {
+    let world = try World.serving(97)
     let leader = try #require(world.leader)
     for node in world.nodes where node !== leader {
       node.boot?.coordinator.setSpace(isLow: true)
@@ -81,15 +81,15 @@ import Testing
     world.run(100_000)
     leader.boot?.coordinator.setSpace(isLow: true)
     world.run(2_000_000)
-    #expect(world.leader === leader, "nobody is better off")
+    #expect(world.leader === leader, "no node has more space")
     for node in world.nodes where node !== leader {
       node.boot?.coordinator.setSpace(isLow: false)
       #expect(node.boot?.coordinator.lacksSpace == true, "the leader's disk counts")
     }
   }
 
-  @Test func `leadership goes past a node whose state must not be used`() throws {
-    let world = try World.market(100, FenceTests.settings)
+  @Test func `a leadership transfer skips a fenced node`() throws {
+    let world = try World.serving(100, FenceTests.settings)
     world.run(1_000_000)
     // Fence the node with the lowest id, which would win a tie. It receives no snapshot.
     let wrong = world.nodes[0]
@@ -105,8 +105,8 @@ import Testing
     #expect(world.run(upTo: 1_000_000) { leader.boot?.coordinator.isDrained == true })
   }
 
-  @Test func `leadership goes where there is space, not to and fro where there is none`() throws {
-    let world = try World.market(101)
+  @Test func `leadership moves to a node with space, and stays if no node has any`() throws {
+    let world = try World.serving(101)
     var leader = try #require(world.leader)
     let others = world.nodes.filter { $0 !== leader }
     // The follower with the lowest id is also low on space.
@@ -120,10 +120,10 @@ import Testing
     #expect(world.leader === leader)
   }
 
-  @Test func `leadership does not go to a node that has much to apply first`() throws {
+  @Test func `leadership does not move to a node with an apply backlog`() throws {
     var settings = Swarm.calm
     settings.batching.batchesOutstanding = 4
-    let world = try World.market(111, settings)
+    let world = try World.serving(111, settings)
     let leader = try #require(world.leader)
     // Use the follower with the lowest id, which would win a tie.
     let behind = try #require(world.nodes.first { $0 !== leader })
@@ -141,17 +141,17 @@ import Testing
     #expect(world.run(upTo: 5_000_000) { boot.coordinator.ownHealth.isEmpty })
   }
 
-  @Test func `a leader whose store takes nothing hands over`() throws {
+  @Test func `a leader with a stalled store transfers leadership`() throws {
     var settings = Swarm.calm
     settings.batching.batchesOutstanding = 4
-    let world = try World.market(98, settings)
+    let world = try World.serving(98, settings)
     let leader = try #require(world.leader)
     leader.machine.storeHangs = true
     world.trade(100)
     #expect(world.run(upTo: 3_000_000) { world.leader != nil && world.leader !== leader })
     leader.machine.storeHangs = false
     world.run(3_000_000)
-    #expect(world.owed == 0)
+    #expect(world.unanswered == 0)
     world.finish()
     #expect(world.violations == [])
   }

@@ -1,11 +1,11 @@
-// PeerBookTests: the peers that a node dials while it lags, while it is a member and after removal.
+// PeerDirectoryTests: the peers that a node dials while it lags, while it is a member and after removal.
 
 import Raft
 import Testing
 
 @testable import Replica
 
-@Suite struct PeerBookTests {
+@Suite struct PeerDirectoryTests {
   typealias Book = PeerDirectory<String>
 
   static func entries(_ ids: [UInt64]) -> [Book.Entry] {
@@ -26,7 +26,7 @@ import Testing
 
   static func dialled(_ book: Book) -> [UInt64] { book.dialled.map(\.id.value) }
 
-  @Test func `the founders' configuration cuts a newcomer off from nobody`() {
+  @Test func `the initial configuration does not disconnect a new node from any peer`() {
     var book = Book(own: NodeID(6), configured: Self.entries([3, 4, 5, 6]))
     Self.follow(&book, Self.contacts([3, 4, 5, 6], names: true))
     #expect(Self.dialled(book) == [3, 4, 5])
@@ -37,7 +37,7 @@ import Testing
     #expect(Self.dialled(book) == [4, 5])
   }
 
-  @Test func `one that was let in before there was a configuration is answered after it`() {
+  @Test func `a peer accepted before the first configuration still gets responses after it`() {
     var book = Book(own: NodeID(6), configured: Self.entries([1, 2, 3]))
     book.hear(from: Self.entries([5])[0], of: Self.entries([4, 6]))
     Self.follow(&book, Self.contacts([1, 2, 3], names: false))
@@ -45,7 +45,7 @@ import Testing
     #expect(Self.dialled(book) == [1, 2, 3, 4, 5])
   }
 
-  @Test func `a member dials the members, and whoever joined later than its log says`() {
+  @Test func `a member dials the members and the nodes that joined after its configuration`() {
     var book = Book(own: NodeID(3), configured: Self.entries([1, 2, 3]))
     Self.follow(&book, Self.contacts([1, 2, 3], names: true))
     book.hear(from: Self.entries([5])[0], of: Self.entries([4]))
@@ -54,14 +54,14 @@ import Testing
     #expect(Self.dialled(book) == [5], "4 left before the newest configuration")
   }
 
-  @Test func `a node that was removed goes on knocking, to be told so`() {
+  @Test func `a removed node keeps dialling, so that it learns of its removal`() {
     var book = Book(own: NodeID(3), configured: Self.entries([1, 2, 3]))
     Self.follow(&book, Self.contacts([1, 2, 3], names: true))
     Self.follow(&book, Self.contacts([1, 2], highest: 3, names: false))
     #expect(Self.dialled(book) == [1, 2])
   }
 
-  @Test func `others are believed only about those of whom nothing is known`() {
+  @Test func `addresses from peers are used only for unknown nodes`() {
     var book = Book(own: NodeID(1), configured: Self.entries([2]))
     let wrong = [
       Book.Entry(id: NodeID(2), address: "x"), Book.Entry(id: NodeID(1), address: "x"),
@@ -73,7 +73,7 @@ import Testing
     #expect(book.entries.map(\.address) == ["moved", "y"])
   }
 
-  @Test func `hearsay fills a bounded book`() {
+  @Test func `the number of addresses learned from peers is bounded`() {
     var book = Book(own: NodeID(1), configured: [])
     for start in stride(from: UInt64(2), to: 2_000, by: 50) {
       book.hear(of: Self.entries(Array(start..<start + 50)))

@@ -1,4 +1,4 @@
-// GreetingTests: the identity rules that admit or reject peers, at bootstrap and later.
+// HandshakeTests: the identity rules that admit or reject peers, at bootstrap and later.
 
 import Raft
 import Schema
@@ -9,7 +9,7 @@ import Wire
 @testable import Replica
 @testable import Simulator
 
-@Suite struct GreetingTests {
+@Suite struct HandshakeTests {
   static let now = Moment(monotonic: 1_000_000, wall: SimNode.wallStart)
 
   static func coordinator(
@@ -62,7 +62,7 @@ import Wire
     #expect(Self.faults(node) == "")
   }
 
-  @Test func `a cluster is founded once all named the same founders`() throws {
+  @Test func `a cluster bootstraps once all nodes propose the same initial members`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
     _ = node.greet(Self.handshake(2, initialMembers: Array(Self.members[..<2])), Self.now, &effects)
@@ -76,7 +76,9 @@ import Wire
   /// Regression: node 3 missed the bootstrap and still believed node 1 to be new when node 2
   /// returned with an empty disk. The two bootstrapped a second cluster over the first one's
   /// orders.
-  @Test func `a node that lost its disk founds nothing on what a member said before`() throws {
+  @Test func `a node that lost its disk does not bootstrap from a member's earlier handshake`()
+    throws
+  {
     var node = try Self.coordinator(3)
     var effects = Effects()
     _ = node.greet(Self.handshake(1), Self.now, &effects)
@@ -92,7 +94,7 @@ import Wire
     #expect(node.configuration?.voters == initialMembers)
   }
 
-  @Test func `nodes that were told of different peers found nothing, and say why`() throws {
+  @Test func `nodes configured with different peers do not bootstrap, and report why`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
     let others = Self.members[..<2] + [Member(id: NodeID(4), incarnation: 40)]
@@ -120,7 +122,7 @@ import Wire
     return handshake
   }
 
-  @Test func `a peer whose disk was put back to an older copy is refused, however old it grows`()
+  @Test func `a peer whose disk was rolled back is rejected, whatever age it reaches`()
     throws
   {
     var node = try Self.coordinator()
@@ -148,7 +150,7 @@ import Wire
       }
       #expect(reason.contains("rolled back"))
     }
-    #expect(effects.boots == nil, "what a copy says is not remembered")
+    #expect(effects.boots == nil, "boots reported by a rolled-back node are not stored")
     // The original directory is accepted.
     var later = try Self.coordinator(
       restored: RestoredReplica(history: Self.history((1, 4)), boots: kept))
@@ -161,7 +163,7 @@ import Wire
     #expect(later.greet(other, Self.now, &effects) == .accept)
   }
 
-  @Test func `a node hears from a peer that its own directory is an older copy, and stays outside`()
+  @Test func `a node that learns from a peer that it was rolled back stays outside the cluster`()
     throws
   {
     let copy = Self.history((7, 3), (8, 4))
@@ -180,7 +182,7 @@ import Wire
 
   /// All machines are rolled back together. One then gets its current disk back while the others
   /// are still running.
-  @Test func `what a copy has heard of other copies condemns nobody`() throws {
+  @Test func `boots reported by a rolled-back node do not exclude other nodes`() throws {
     var node = try Self.coordinator(
       restored: RestoredReplica(
         history: Self.history((1, 50), (2, 60)),
@@ -196,7 +198,7 @@ import Wire
 
   /// This node has been down since the copy was taken. If it trusted the copy's reports, it would
   /// reject the current directory.
-  @Test func `a copy that knows what it is condemns itself alone`() throws {
+  @Test func `a node that knows that it was rolled back excludes only itself`() throws {
     var copy = Self.aged(Self.history((5, 30), (6, 40)))
     copy.boots = [DirectoryBoot(node: NodeID(2), incarnation: 20, age: .max, nonce: 0)]
     var node = try Self.coordinator()
@@ -207,8 +209,7 @@ import Wire
   }
 
   /// A peer unaware of the rollback admitted the node before the up-to-date peer connected.
-  @Test func `a node that finds out that it is an older copy answers no consensus any more`() throws
-  {
+  @Test func `a node that detects its own rollback stops responding to Raft messages`() throws {
     let configuration = Configuration(voters: Self.members)
     let request = Message(
       from: NodeID(2), to: NodeID(1), term: Term(5),
@@ -229,7 +230,7 @@ import Wire
     }
   }
 
-  @Test func `peers hear that a directory has become older`() throws {
+  @Test func `peers are notified when a directory's age increases`() throws {
     var node = try Self.coordinator(restored: RestoredReplica(history: Self.history((1, 4))))
     var effects = Effects()
     _ = node.greet(Self.handshake(3), Self.now, &effects)
@@ -260,7 +261,7 @@ import Wire
 
   /// Regression found by the simulator: the first handshake received decided the result
   /// permanently.
-  @Test func `a new node joins although an older hello does not name it`() throws {
+  @Test func `a new node joins although an older handshake does not list it`() throws {
     var node = try Self.coordinator(4, voters: [1, 2, 3, 4])
     var effects = Effects()
     let old = try #require(Configuration(voters: Self.members))
@@ -276,7 +277,7 @@ import Wire
 
   /// Regression found by the simulator: a lagging member rejected the new leader and never caught
   /// up.
-  @Test func `a member that lags lets those in who joined later, but not those who left`() throws {
+  @Test func `a lagging member accepts nodes that joined later, but not removed ones`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
     for id in [2, 3] as [UInt64] { _ = node.greet(Self.handshake(id), Self.now, &effects) }
@@ -303,8 +304,7 @@ import Wire
     #expect(later.greet(left, Self.now, &effects) != .accept)
   }
 
-  @Test func `a member of the cluster that this one was begun anew from is refused by name`() throws
-  {
+  @Test func `a restored cluster rejects a member of the original cluster and names it`() throws {
     let anew = try #require(Configuration(voters: Self.members, lineage: 0xAB))
     var effects = Effects()
     var member = try Self.coordinator(
@@ -327,7 +327,7 @@ import Wire
     #expect(reason.contains("restored or recovered") && reason.contains("00ab"), "\(reason)")
   }
 
-  @Test func `a peer that knows no configuration is told the one in force`() throws {
+  @Test func `a peer without a configuration receives the current one`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
     func told() -> [NodeID] {
@@ -377,10 +377,10 @@ import Wire
 
   /// Regression found by the simulator: the three initial members, since replaced and wiped,
   /// bootstrapped an empty cluster beside the live one.
-  @Test func `wiped nodes found nothing beside a cluster that one of them was told of`() throws {
+  @Test func `wiped nodes do not bootstrap if one of them knows of an existing cluster`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
-    func toldToBeNew() -> [Bool] {
+    func announcedAsNew() -> [Bool] {
       effects.messages.compactMap { outgoing in
         guard case .handshake(let handshake) = outgoing.message.body else { return nil }
         return handshake.isNew
@@ -395,7 +395,7 @@ import Wire
     let member = Self.handshake(5, empty: false, configuration: present)
     #expect(node.greet(member, Self.now, &effects) != .accept)
     #expect(!node.handshake.isNew)
-    #expect(toldToBeNew() == [false], "the peer that believed it to be new has to hear otherwise")
+    #expect(announcedAsNew() == [false], "the peer must learn that the node is not new")
     _ = node.greet(Self.handshake(3), Self.now, &effects)
     for _ in 0..<500 { node.tick(Self.now, &effects) }
     #expect(node.configuration == nil)
@@ -414,7 +414,7 @@ import Wire
   }
 
   @Test(arguments: [[1, 2, 3], [1]] as [[UInt64]])
-  func `a node that may only join founds nothing, and joins`(voters: [UInt64]) throws {
+  func `a join-only node joins and never bootstraps`(voters: [UInt64]) throws {
     var node = try Self.coordinator(voters: voters, mayBootstrap: false)
     var effects = Effects()
     node.tick(Self.now, &effects)
@@ -429,8 +429,7 @@ import Wire
     #expect(Self.faults(node) == "")
   }
 
-  @Test func `a configuration that lists this incarnation starts it, another keeps it out`() throws
-  {
+  @Test func `a node starts only with a configuration that lists its incarnation`() throws {
     var effects = Effects()
     var listed = try Self.coordinator()
     let configuration = Configuration(voters: Self.members)
@@ -451,7 +450,7 @@ import Wire
     #expect(effects.answers.map(\.outcome) == [.overloaded])
   }
 
-  @Test func `another genesis is refused with both hashes`() throws {
+  @Test func `a different genesis is rejected with both hashes`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
     let other = [UInt8](repeating: 0xAB, count: 32)
@@ -461,7 +460,7 @@ import Wire
     #expect(reason.contains(Hex.encode(Venue.genesisHash)))
   }
 
-  @Test func `another incarnation of a known node is refused with both numbers`() throws {
+  @Test func `a different incarnation of a known node is rejected with both numbers`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
     _ = node.greet(Self.handshake(2), Self.now, &effects)
@@ -474,7 +473,7 @@ import Wire
     #expect(reason.contains(Hex.encode(30 as UInt64)))
   }
 
-  @Test func `the own id and strangers are refused`() throws {
+  @Test func `the node's own id and unknown nodes are rejected`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
     for id in [1, 9] as [UInt64] {
@@ -491,7 +490,7 @@ import Wire
     #expect(two.configuration?.voters == Self.members)
   }
 
-  @Test func `a node that is alone founds its cluster at once`() throws {
+  @Test func `a single node bootstraps its cluster at once`() throws {
     var node = try Self.coordinator(1, voters: [1])
     var effects = Effects()
     var now = Self.now
@@ -512,7 +511,7 @@ import Wire
     #expect(Set(log.map(\.kind)) == [.noop, .configuration, .command])
   }
 
-  @Test func `a store that is ahead of its log is refused`() throws {
+  @Test func `a store that is ahead of its log is rejected`() throws {
     let store = MemoryStore()
     var marker = AppliedMarker.initial
     marker.applied = EntryID(term: Term(1), index: LogIndex(5))
@@ -523,7 +522,7 @@ import Wire
     #expect(throws: (any Error).self) { _ = try Self.coordinator(rows: store) }
   }
 
-  @Test func `rows that do not add up are told apart from parts that do not fit`() throws {
+  @Test func `a state hash mismatch is distinguished from inconsistent startup inputs`() throws {
     let store = MemoryStore()
     var marker = AppliedMarker.initial
     marker.applied = EntryID(term: Term(1), index: LogIndex(5))
@@ -535,7 +534,7 @@ import Wire
     #expect(try #require(damage).description.contains("do not match the state hash"))
   }
 
-  @Test func `a peer's hello tells its priority`() throws {
+  @Test func `a peer's handshake carries its priority`() throws {
     var node = try Self.coordinator()
     var effects = Effects()
     for id: UInt64 in 2...3 {
@@ -546,7 +545,7 @@ import Wire
     #expect(node.status(Self.now).members.map(\.priority) == [100, 2, 3])
   }
 
-  @Test func `a genesis without its mark is refused`() throws {
+  @Test func `a genesis without its mark is rejected`() throws {
     #expect(throws: ReplicaError.self) {
       _ = try Coordinator(
         identity: Self.members[0], voters: [NodeID(1)], genesis: [],
