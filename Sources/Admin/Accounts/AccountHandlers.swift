@@ -24,7 +24,7 @@ struct AccountHandlers: AdminHandlers {
       let name = try fields.text("name")
       guard AdminNames.isName(name), !name.utf8.allSatisfy({ (0x30...0x39).contains($0) }) else {
         throw fields.invalid(
-          "name", "must be 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-', and not only digits")
+          "name", "must be 1 to 64 of A-Z, a-z, 0-9, '.', '_' and '-', and cannot be digits only")
       }
       let permissions = try fields.permissions() ?? .trade
       var limits = OrderLimits.standard

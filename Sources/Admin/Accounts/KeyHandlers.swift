@@ -77,7 +77,7 @@ struct KeyHandlers: AdminHandlers {
     terms.end = try fields.expiry(now: context.time)
     let maximum = CommandCodec.Limit.label
     guard terms.isValid else {
-      throw fields.invalid("label", "must be a single line of at most \(maximum) bytes")
+      throw fields.invalid("label", "must have at most \(maximum) bytes and no line breaks")
     }
     return terms
   }

@@ -39,7 +39,7 @@ struct NoticeHandlers: AdminHandlers {
         text: text, begins: begins, ends: ends, stops: try fields.optionalFlag("stops") ?? false)
       guard notice.isValid else {
         throw fields.invalid(
-          "text", "must be a single line of 1 to \(VenueNotice.textMax) bytes")
+          "text", "must have 1 to \(VenueNotice.textMax) bytes and no line breaks")
       }
       return notice
     }

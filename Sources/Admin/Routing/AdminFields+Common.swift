@@ -52,7 +52,7 @@ extension AdminFields {
     let note = (try optionalText("note") ?? "").split(whereSeparator: \.isWhitespace)
       .joined(separator: "-")
     guard isPrintable(note, 0...CommandCodec.Limit.address) else {
-      throw invalid("note", "must be up to 128 ASCII characters")
+      throw invalid("note", "must be up to 128 characters, all ASCII")
     }
     return note
   }
