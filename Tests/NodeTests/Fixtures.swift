@@ -65,7 +65,8 @@ func withChannel(from ip: String = "192.0.2.1", _ body: (EmbeddedChannel) throws
 extension EmbeddedChannel {
   /// Feeds bytes to the pipeline and runs the tasks that it schedules.
   func receive(_ bytes: [UInt8]) throws {
-    try writeInbound(ByteBuffer(bytes: bytes))
+    // A socket never delivers an empty read, and TLS would take one for the end of the stream.
+    if !bytes.isEmpty { try writeInbound(ByteBuffer(bytes: bytes)) }
     embeddedEventLoop.run()
   }
 

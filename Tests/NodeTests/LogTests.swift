@@ -50,7 +50,7 @@ import Testing
   @Test func `JSON lines escape strings and write numeric fields as numbers`() {
     let line = asJSON { message("a \"b\"\n", [("index", "7"), ("request", "12")]) }
     let start = #"{"time":"2024-02-29T23:59:59.007Z","level":"info","#
-    #expect(line == start + #""message":"a \"b\"\n","index":7,"request":"12"}"# + "\n")
+    #expect(line == start + #""message":"a \"b\"\u000a","index":7,"request":"12"}"# + "\n")
   }
 
   @Test func `a value cannot add a field to an access log line`() {

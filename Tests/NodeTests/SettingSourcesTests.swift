@@ -39,10 +39,9 @@ import Testing
   }
 
   @Test func `every setting has a flag of the same name`() throws {
-    for name in SettingName.allCases {
-      let flags = try NodeFlags.parse(["--" + name.rawValue, "value"])
-      #expect(flags.values == [name: "value"])
-    }
+    let arguments: [String] = SettingName.allCases.flatMap { ["--" + $0.rawValue, $0.rawValue] }
+    let values = try NodeFlags.parse(arguments).values
+    for name in SettingName.allCases { #expect(values[name] == name.rawValue) }
   }
 
   @Test func `a variable name is the flag in upper case with underscores`() {
