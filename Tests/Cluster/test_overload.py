@@ -1,37 +1,49 @@
 """A flood beyond the outcome table's capacity is paced, and other customers and operators keep working."""
 
+import http.client
 import itertools
 import json
+import socket
 
-from castle import Cluster, Worker, at_work, connection_to, until
+from castle import Cluster, Worker, at_work, until
 
 FUNDS = {"BTC": 1000, "USDT": 1_000_000}
 ORDER = {"symbol": "BTCUSDT", "side": "BUY", "type": "LIMIT", "quantity": "0.001", "price": "20000"}
 
 
 class Flood(Worker):
-    """Sends orders, or cancels of unknown orders, as fast as possible and ignores rejections."""
+    """Sends pipelined batches of orders, or of cancels of unknown orders, and ignores rejections."""
 
     numbers = itertools.count(1_000_000)
 
     def __init__(self, customer, node, method):
         super().__init__()
         self.customer, self.method = customer, method
-        self.connection = connection_to(customer.cluster.client_ports[node])
+        self.socket = socket.create_connection(("127.0.0.1", customer.cluster.client_ports[node]), timeout=30)
+        self.responses = self.socket.makefile("rb")
         self.executed = self.shed = 0
 
     def one(self):
+        self.socket.sendall(b"".join(self.request() for _ in range(64)))
+        for _ in range(64):
+            self.read_response()
+
+    def request(self):
         if self.method == "POST":
-            params = {**ORDER, "timeInForce": "IOC"}
+            params = {**ORDER, "timeInForce": "IOC", "newOrderRespType": "ACK"}
         else:
             params = {"symbol": "BTCUSDT", "orderId": next(self.numbers)}
         # The longest receive window keeps every outcome in the table for two minutes.
         query = self.customer.sign(params, recv_window=60_000)
-        self.connection.request(self.method, f"/api/v3/order?{query}", headers={"X-MBX-APIKEY": self.customer.key})
-        response = self.connection.getresponse()
-        body = json.loads(response.read())
+        return (f"{self.method} /api/v3/order?{query} HTTP/1.1\r\n"
+                f"Host: localhost\r\nX-MBX-APIKEY: {self.customer.key}\r\n\r\n").encode()
+
+    def read_response(self):
+        status = int(self.responses.readline().split()[1])
+        headers = http.client.parse_headers(self.responses)
+        body = json.loads(self.responses.read(int(headers["Content-Length"])))
         if body.get("code") == -1008:
-            assert response.status == 503
+            assert status == 503
             self.shed += 1
         else:
             assert body.get("code") in (None, -2011), body
@@ -50,7 +62,7 @@ def test_a_flood_is_paced_and_a_quiet_customer_can_still_trade_and_cancel():
 
         resting = [place() for _ in range(10)]
         assert cluster.metrics(node)["castle_admission_rate"] == 0
-        floods = [Flood(customer, node, method) for customer in heavy for method in ("POST", "DELETE") * 3]
+        floods = [Flood(customer, node, method) for customer in heavy for method in ("POST", "DELETE")]
         with at_work(floods):
             until(100, "the flood is not shed", lambda: all(flood.shed for flood in floods))
             place()
