@@ -1,6 +1,6 @@
 """docs/reference/binance-api.md names the clients that are installed and tested here, and no others.
 
-Not here: its routes and streams (GatewayTests/CompatibilityPageTests).
+Not here: its routes and streams (GatewayTests/Binance/CompatibilityPageTests).
 """
 
 import pathlib

@@ -1,7 +1,7 @@
 """contract: what the programs offer, one item a line, as scripts and dashboards of other people depend on it.
 
 Run as a program it adds what is new to contract.txt; nothing takes a line away.
-Not here: routes and streams for customers (Tests/GatewayTests/ContractTests.swift), comparing (test_contract).
+Not here: routes and streams for customers (Tests/GatewayTests/Binance/ContractTests.swift), comparing (test_contract).
 """
 
 import json

@@ -1,7 +1,7 @@
 // FundsRecord: the stored record of a booked funds movement.
 //
 // Invariant: equal records encode to equal bytes, so a retry can be compared by fingerprint.
-// Not here: the set of booked ids (FundsIDs), two-phase withdrawals (Withdrawal).
+// Not here: the set of booked ids (MovementIDs), two-phase withdrawals (Withdrawal).
 
 import Wire
 

@@ -7,7 +7,7 @@
 // approved -> requested (a deposit of the account was reversed)
 //
 // Raw values are stored: add new ones, but never renumber.
-// Not here: state transitions (Exchange+Withdrawals), customer requests (Engine/Funds).
+// Not here: state transitions (FundingState+Withdrawals), customer requests (Engine/Funds).
 
 import Wire
 
