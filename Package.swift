@@ -150,7 +150,7 @@ let package = Package(
       [
         "exnode", "Gateway", "BinanceAPI", "CustomerAPI", "Admin", "Replica", "Raft", "Market",
         "Engine", "Schema", "Storage", "Remote", "Support", "Wire", "TestSupport",
-      ]),
+      ] + nio + [.product(name: "NIOEmbedded", package: "swift-nio"), arguments, logging]),
     tests(
       "Ctl",
       [

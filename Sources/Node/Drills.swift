@@ -15,7 +15,7 @@
 //   EXNODE_DRILL_NEWEST_LEVEL=N     simulates a binary that supports behaviour versions up to N
 //   EXNODE_DRILL_HASH_INTERVAL=N    the number of entries between state hash comparisons
 //   EXNODE_DRILL_DEMO=FOLDER        the admin port serves FOLDER/count.json and writes the id of
-//                                   a node to FOLDER/kill, for scripts/demo.sh to kill it
+//                                   a node to FOLDER/kill, for demo/demo.sh to kill it
 //
 // Not here: a permanently slow disk (--added-sync-delay-us).
 

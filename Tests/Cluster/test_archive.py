@@ -190,7 +190,7 @@ def test_damage_and_gaps_are_named_with_the_last_index_that_can_be_reached(histo
     first = int(victim.name.split("-")[1])
     corrupt(victim)
     err = history.restore("--to-index", first, place=copy, expect=FAILED)
-    assert victim.name in err and "damaged" in err and f"--to-index {first - 1})" in err
+    assert victim.name in err and "corrupt" in err and f"--to-index {first - 1})" in err
     _, said = history.restore("--to-index", first - 1, "--erased", os.devnull, place=copy)
     assert said["index"] == first - 1
     victim.unlink()

@@ -336,5 +336,5 @@ def test_a_reversed_deposit_survives_a_restart_until_it_is_cleared(venue):
 
 def test_the_token_of_a_service_counts_at_its_addresses(venue):
     token = venue.post("services", name="far", role="custody", addresses=["192.0.2.0/24"])["token"]
-    with pytest.raises(wallets.Refused, match="other addresses"):
+    with pytest.raises(wallets.Refused, match="IP allowlist"):
         wallets.Desk(venue.wallet.desk.urls, token).ask("custody/withdrawals")

@@ -14,7 +14,7 @@ from castle import BUILD, ROOT, Unanswered, exchange, free_ports, until
 
 
 class Demo:
-    """One run of scripts/demo.sh with ports and a folder of its own."""
+    """One run of demo/demo.sh with ports and a folder of its own."""
 
     def __init__(self, folder, ports, command=("make", "-s", "run")):
         self.folder, self.ports = folder, ports
@@ -130,7 +130,7 @@ def test_a_port_in_use_is_one_line(tmp_path):
         taken.bind(("127.0.0.1", port))
         taken.listen()
         done = subprocess.run(
-            ["scripts/demo.sh"], cwd=ROOT, capture_output=True, text=True, timeout=30,
+            ["demo/demo.sh"], cwd=ROOT, capture_output=True, text=True, timeout=30,
             env={**os.environ, "CASTLE_CLIENT_PORT": str(port), "CASTLE_BUILD": str(BUILD),
                  "CASTLE_DEMO_DIR": str(tmp_path)})
     assert done.returncode == 1

@@ -254,7 +254,7 @@ def test_money_moves_once_per_id(cluster):
     assert (first["free"], first["repeated"]) == ("100.50000000", False)
     again = ok(cluster, "deposit", "mona", "USDT", "100.5", "--id", "m-1")
     assert (again["free"], again["repeated"]) == ("100.50000000", True)
-    assert "other contents" in refused(cluster, "deposit", "mona", "USDT", "100.6", "--id", "m-1")
+    assert "a different request" in refused(cluster, "deposit", "mona", "USDT", "100.6", "--id", "m-1")
     out = ok(cluster, "withdrawal", "create", "mona", "USDT", "0.5", "--id", "m-1")
     assert out["free"] == "100.00000000"
     refused(cluster, "withdrawal", "create", "mona", "USDT", "100.1", "--id", "m-2")
@@ -296,7 +296,7 @@ def test_a_withdrawal_is_held_and_then_posted_or_given_back(cluster):
     moved = ok(cluster, "transfer", "wanda", "willi", "USDT", "10", "--id", "t/1")
     assert (moved["free"], moved["repeated"]) == ("90.00000000", False)
     assert ok(cluster, "transfer", "wanda", "willi", "USDT", "10", "--id", "t/1")["repeated"] is True
-    assert "other contents" in refused(
+    assert "a different request" in refused(
         cluster, "transfer", "wanda", "willi", "USDT", "11", "--id", "t/1")
     assert "free balance" in refused(
         cluster, "transfer", "wanda", "willi", "USDT", "91", "--id", "t/2")
@@ -562,7 +562,7 @@ def test_the_next_node_is_asked_when_one_is_down(cluster):
         code, out, _ = exctl(cluster, "status", "-o", "json", urls=urls)
         assert code == DONE and ["error" in n for n in json.loads(out)] == [True, False, False, True]
         code, table, err = exctl(cluster, "verify", "--wait", "5", urls=urls)
-        assert code == FAILED and "did not answer" in err, err
+        assert code == FAILED and "not compared (unreachable" in err, err
         # Once, by its number.
         assert len(table.splitlines()) == 4 and f":{order[0]}" not in table + err
     finally:

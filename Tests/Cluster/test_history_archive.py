@@ -115,7 +115,7 @@ def assert_refused(trader, node):
     with pytest.raises(Refused) as refusal:
         oldest_orders(trader, node)
     assert (refusal.value.status, refusal.value.code) == (503, -1001)
-    assert refusal.value.msg.startswith("Old orders and trades cannot be read now")
+    assert refusal.value.msg.startswith("Archived orders and trades are temporarily unavailable")
 
 
 @pytest.fixture(scope="module")
@@ -168,7 +168,7 @@ def test_a_damaged_or_missing_object_is_refused_and_named(cluster, traders, stor
     for name in objects:
         store.client.delete_object(Bucket="venue", Key=name)
     assert_refused(traders[0], 1)
-    cluster.wait_log(1, "the archive lacks the object history/")
+    cluster.wait_log(1, "the archive has no object history/")
     assert cluster.metrics(1)["castle_history_failures_total"] == 1
     store.put(objects)
     assert answers(cluster, traders, 1) == before

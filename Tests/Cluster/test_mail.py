@@ -141,7 +141,7 @@ def test_exctl_says_whether_mails_arrive(cluster, mailbox):
     assert done.returncode == 0, done
     assert mailbox.to("ops@example.com")
     assert "550" in exctl(cluster, "mail", "test", "no-one@example.com").stderr
-    assert "must be an e-mail address" in exctl(cluster, "mail", "test", "ops").stderr
+    assert "must be an email address" in exctl(cluster, "mail", "test", "ops").stderr
 
 
 def test_without_a_mail_server_operators_hand_links_over():

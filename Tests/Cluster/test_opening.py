@@ -62,7 +62,7 @@ class Opening:
     def code(self, screen):
         who = self.environment["CASTLE_ADMIN_TOKEN_FILE"]
         if who not in self.apps:
-            self.apps[who] = App(re.search(r"type into it: (\w+)", screen)[1], self.clock)
+            self.apps[who] = App(re.search(r"enter this secret: (\w+)", screen)[1], self.clock)
         return self.apps[who].code()
 
     def run(self, command):
@@ -72,13 +72,13 @@ class Opening:
         name = self.environment["CASTLE_ADMIN_TOKEN_FILE"].removesuffix(".login")
         typed = command.replace("LINK", self.links.get(name, "LINK")).replace(" ID", f" {self.payment}")
         answers = {
-            "New password": lambda _: PASSWORD, "The same again": lambda _: PASSWORD,
-            "Password": lambda _: PASSWORD, "Code": self.code}
+            "New password": lambda _: PASSWORD, "Repeat the password": lambda _: PASSWORD,
+            "Password": lambda _: PASSWORD, "Authenticator code": self.code}
         status, screen = type_in(typed, self.environment, self.cluster.folder, answers)
         assert status == 0, f"{typed}\n{screen}"
         assert PASSWORD not in screen
         self.shown[command] = screen
-        if link := re.search(r"(\w+) runs this:\n  exctl accept (\S+)", screen):
+        if link := re.search(r"Ask (\w+) to run:\n  exctl accept (\S+)", screen):
             self.links[link[1]] = link[2]
         if page := re.search(r"in a browser:\n  http://\S+/#invitation=(\S+)", screen):
             self.ada = Ada(self.cluster, self.clock, page[1])
@@ -115,7 +115,7 @@ def test_three_people_open_a_venue_as_the_manual_says():
         assert "ann (risk,admin)" in shown["exctl whoami"]
         assert "1000" in shown["exctl deposit c4 USDT 1000 --id ada-1"]
         assert "records are intact" in shown["exctl audit verify trail.jsonl"]
-        assert re.search(r"person \d+\) deposit.book person 4", shown["exctl audit tail"]), shown["exctl audit tail"]
+        assert re.search(r"user \d+\) deposit.book user 4", shown["exctl audit tail"]), shown["exctl audit tail"]
         for name in ("ann", "ben", "cleo"):
             assert (cluster.folder / f"{name}.login").stat().st_mode & 0o777 == 0o600
         assert "1.50000000" in shown["exctl deposit list --account c4"]

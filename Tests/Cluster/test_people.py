@@ -128,7 +128,7 @@ def test_a_changed_trail_is_found_out(cluster, tmp_path):
     changed = verify([lines[0].replace('"details":"', '"details":"x'), *lines[1:]])
     assert changed.returncode == FAILED and "line 1" in changed.stderr
     short = verify(lines[:-1])
-    assert short.returncode == FAILED and "missing at its end" in short.stderr
+    assert short.returncode == FAILED and "the export is truncated" in short.stderr
 
 
 def test_a_copy_of_the_data_tells_no_name_and_no_secret(cluster):

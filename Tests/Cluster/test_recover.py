@@ -271,7 +271,7 @@ def test_a_cluster_is_begun_anew_from_a_state_that_its_log_does_not_reach(lost):
     cut_short(cluster)
     code, out, err = begin_anew(cluster)
     assert code == DONE, out + err
-    assert "damaged" in out
+    assert "corrupt" in out
     alone(cluster)
     assert {o["orderId"] for o in customer.orders("BTCUSDT")} == set(orders)
     assert place(customer, 1)[0] > max(orders)

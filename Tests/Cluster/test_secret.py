@@ -50,7 +50,7 @@ def test_another_secret_takes_the_place_of_the_first(cluster):
         restart(cluster, 0, **{"--next-secret-file": new})
         first = f"http://127.0.0.1:{cluster.admin_ports[0]}"
         until(20, "it moves before all members know the new secret",
-              lambda: "does not know the new secret" in refused(cluster, "key", "reseal", urls=first))
+              lambda: "does not have the new secret" in refused(cluster, "key", "reseal", urls=first))
         for node in (1, 2):
             restart(cluster, node, **{"--next-secret-file": new})
         moved = reseal(cluster)

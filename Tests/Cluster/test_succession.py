@@ -76,7 +76,7 @@ def test_a_node_that_missed_its_removal_is_told_so():
             ok(cluster, "leader", "transfer", "--to", "1")
         deaf.write_text("1 2")
         ok(cluster, "member", "remove", "3", "--wait", "60")
-        cluster.wait_log(2, "it refuses us: node 3")
+        cluster.wait_log(2, "it rejected this node: node 3")
         deaf.unlink()
         term = cluster.told(cluster.leader())["term"]
         time.sleep(2)

@@ -66,7 +66,7 @@ def settings(single):
 @pytest.mark.parametrize("form", FORMS)
 def test_a_configuration_file_in_any_form(single, tmp_path, form):
     code, text = start(tmp_path, FORMS[form](settings(single)))
-    assert code == 1 and f"cannot listen for admins on 127.0.0.1:{single.admin_ports[0]}" in text, text
+    assert code == 1 and f"cannot open the admin port 127.0.0.1:{single.admin_ports[0]}" in text, text
     assert (tmp_path / "node # 1" / "identity").exists()
 
 
@@ -74,7 +74,7 @@ def test_comments_capitals_and_underscores_in_a_configuration_file(single, tmp_p
     changed = settings(single).replace("id = 1", "ID = 1 # of one").replace("data-dir", "DATA_DIR")
     changed = changed.replace('"node # 1"', '"node # 1" # a folder')
     code, text = start(tmp_path, changed.encode())
-    assert code == 1 and "cannot listen for admins" in text, text
+    assert code == 1 and "cannot open the admin port" in text, text
     assert (tmp_path / "node # 1" / "identity").exists()
 
 
@@ -92,7 +92,7 @@ def test_a_wrong_line_is_named(single, tmp_path, old, new, expected):
 
 def test_characters_of_an_old_code_page_may_stand_in_a_comment(single, tmp_path):
     code, text = start(tmp_path, b"# Zw\xf6lf\n" + settings(single).encode())
-    assert code == 1 and "cannot listen for admins" in text, text
+    assert code == 1 and "cannot open the admin port" in text, text
 
 
 def test_a_token_file_in_any_form_is_the_same_token(single):

@@ -420,7 +420,7 @@ def test_a_program_without_tls_is_no_member_of_a_new_cluster(single):
         code = hmac.digest(secret, b"dial\0" + nonces + fields, "sha256")
         call = struct.pack(">IH", 0x4353544C, 2) + nonces[32:] + fields + code
         s.sendall(struct.pack(">II", len(call), crc32c(call)) + call)
-        assert b"it calls without TLS" in s.recv(4096)
+        assert b"it connected without TLS" in s.recv(4096)
 
 
 def test_without_a_cluster_secret_the_nodes_speak_plain():

@@ -1,4 +1,4 @@
-"""wallets: the pretended wallet of scripts/wallet.py beside the clusters of the tests.
+"""wallets: the pretended wallet of demo/wallet.py beside the clusters of the tests.
 
 Not here: what has to hold (test_custody, test_opening).
 """
@@ -8,7 +8,7 @@ import pathlib
 
 from castle import ROOT, until
 
-spec = importlib.util.spec_from_file_location("wallet", ROOT / "scripts" / "wallet.py")
+spec = importlib.util.spec_from_file_location("wallet", ROOT / "demo" / "wallet.py")
 wallet = importlib.util.module_from_spec(spec)
 spec.loader.exec_module(wallet)
 

@@ -11,7 +11,7 @@ import Raft
 import Wire
 
 /// A stub for the part of the node's log that the peer files use.
-enum StderrLog {
+enum LogLine {
   static func escaped(_ text: String) -> String { text }
 }
 
@@ -36,7 +36,7 @@ private final class Requests: ChannelInboundHandler {
     switch Self.unwrapInboundIn(data) {
     case .head(var next):
       if !next.uri.hasPrefix("/") { next.uri = HTTPHeadCheck.originForm(of: next.uri) }
-      isClosed = HTTPHeadCheck.refusal(of: next) != nil
+      isClosed = HTTPHeadCheck.rejection(of: next) != nil
       head = next
       bytes = 0
     case .body(let part): bytes += part.readableBytes

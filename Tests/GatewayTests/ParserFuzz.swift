@@ -4,7 +4,7 @@
 // ParserFuzzTests runs the targets on mutated seeds, and scripts/fuzz.sh runs them under libFuzzer.
 // The first byte selects the parser.
 // Invariant: runs are deterministic. A trap ends the process and also counts as a finding.
-// Not here: commands and the engine (scripts/fuzz/EngineFuzz.swift).
+// Not here: commands and the engine (Tests/Fuzz/EngineFuzz.swift).
 
 import Market
 import Replica

@@ -82,7 +82,7 @@ import Wire
         return
       }
       effects.removeAll()
-      node.refused(by: NodeID(1), "it refuses us: \(reason)", now, &effects)
+      node.refused(by: NodeID(1), "it rejected this node: \(reason)", now, &effects)
     } else {
       #expect(node.greet(Self.member(1), now, &effects) != .accept)
     }
@@ -108,12 +108,12 @@ import Wire
     var effects = Effects()
     let name = node.status(now).clusterID.dropLast(17)
     func refusal(_ exchange: String) -> String {
-      "it refuses us: node 3 belongs to cluster \(name)-000000000000001e, node 2 to cluster \(name)\(exchange):"
+      "it rejected this node: node 3 belongs to cluster \(name)-000000000000001e, node 2 to cluster \(name)\(exchange):"
         + " one was begun anew from the other; a node changes over with an empty data directory and a new id"
     }
     // A cluster with a newer lineage is ignored.
     node.refused(by: NodeID(2), refusal("-00000000000000ff"), now, &effects)
-    node.refused(by: NodeID(2), "it refuses us: this node is node 2", now, &effects)
+    node.refused(by: NodeID(2), "it rejected this node: this node is node 2", now, &effects)
     Self.run(&node, seconds: 1, &now, &effects)
     #expect(!HandshakeTests.faults(node).contains("belongs"))
     node.refused(by: NodeID(2), refusal(""), now, &effects)
