@@ -52,7 +52,9 @@ func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
 }
 
 /// Test fixtures that are read by path and excluded from the build.
-let fixtures: [String: [String]] = ["Engine": ["Scenarios"], "Raft": ["Scenarios"]]
+let fixtures: [String: [String]] = [
+  "Schema": ["Golden"], "Engine": ["Scenarios"], "Raft": ["Scenarios"],
+]
 
 let package = Package(
   name: "castle",

@@ -1,8 +1,9 @@
-// Exchange+Commands: the handler, privilege, audit subject and audit text of each top-level command.
+// Exchange+Commands: the handler, audit subject and audit text of each top-level command.
 //
-// Invariant: the switches for the admin handler, the privilege and the audit text have no default case, so a new command
-// does not compile until it has all three.
-// Not here: user and funding commands (UserState+Commands, FundingState+Commands), orders (Exchange).
+// Invariant: the switches for the admin handler and the audit text have no default case, so a new command does not
+// compile until it has both.
+// Not here: privileges (Schema's AdminCommand), user and funding commands (UserState+Commands, FundingState+Commands),
+// orders (Exchange).
 
 import Schema
 
@@ -168,47 +169,9 @@ extension UserState {
   /// Returns the privilege that `actor` needs for `command` in the current state.
   func privilege(for command: Command, _ actor: Actor, _ shared: borrowing SharedState) -> Privilege
   {
-    switch command {
-    case .placeOrder, .cancelReplace, .amendOrder, .placeOrderList, .setCountdown, .endListening:
-      .trade
-    case .cancelOrder, .cancelAllOrders, .cancelOrderList: .cancelOrders
-
-    // The creator receives a key to an account that belongs to the parent's owner.
-    case .createAccount(let create): create.parent == .operator ? .createAccount : .createSubAccount
-    case .createKey: .createKey
-    case .revokeKey: .revokeKey
-    case .setOrderLimits, .setTradeGroup: .limitCustomer
-    case .setAccountDiscount: .setAccountDiscount
-
-    case .deposit, .withdraw: .bookFunds
-    case .transfer: .transfer
-    case .requestWithdrawal: .requestWithdrawal
-    case .moveWithdrawal(let move): move.state.privilege
-
-    case .setSymbolStatus, .setFeatures: .haltMarkets
-    case .addAsset, .addSymbol, .setSelfTradeRules, .setSymbolFilters, .setAssetLimit,
-      .setExchangeLimits, .setDiscount, .setSymbolDiscount:
-      .configureMarkets
-    case .setCommission: .setCommission
-    case .setBehaviour: .operateCluster
-    case .genesis: .genesis
-
-    case .people(let command): privilege(for: command, actor, shared)
-    case .money(let command): command.privilege
-    case .proven(let proven): privilege(for: proven.command, actor, shared)
-    }
-  }
-}
-
-extension WithdrawalState {
-  /// The privilege needed to move a withdrawal to this state.
-  fileprivate var privilege: Privilege {
-    switch self {
-    case .approved: .approveWithdrawal
-    case .rejected: .rejectWithdrawal
-    case .cancelled: .cancelWithdrawal
-    case .failed: .failWithdrawal
-    case .requested, .sending, .sent, .confirmed: .settleWithdrawal
+    switch command.requiredPrivilege {
+    case .fixed(let privilege): privilege
+    case .dependsOnUsers(let command): privilege(for: command, actor, shared)
     }
   }
 }

@@ -74,7 +74,7 @@ extension Exchange {
     if old?.commission == set.commission { return .done }
     guard old != nil || commissions.count < CommissionTable.countMax else { throw .limitReached }
     let hash = shared.writer.write(
-      EngineRows.commissionKey(set.account, set.symbol), RowValues.commission(set.commission),
+      EngineRows.commissionKey(set.account, set.symbol), EngineRows.row(set.commission),
       replacing: old?.hash ?? 0)
     commissions.set(set, hash: hash)
     events.append(.commissionChanged(set))

@@ -36,7 +36,7 @@ extension Exchange {
     let info = AssetInfo(id: symbols.nextAsset, name: add.name, scale: add.scale)
     symbols.add(info)
     assetHashes.append(
-      shared.writer.write(EngineRows.assetKey(info.id), RowValues.asset(info), replacing: 0))
+      shared.writer.write(EngineRows.assetKey(info.id), EngineRows.row(info), replacing: 0))
     events.append(.assetAdded(info))
     return .asset(info.id)
   }
@@ -60,7 +60,7 @@ extension Exchange {
     symbols.add(info)
     openDiscount()
     symbolHashes.append(
-      shared.writer.write(EngineRows.symbolKey(info.id), RowValues.symbol(info), replacing: 0))
+      shared.writer.write(EngineRows.symbolKey(info.id), EngineRows.row(info), replacing: 0))
     events.append(.symbolChanged(info))
     return .symbol(info.id)
   }
@@ -97,7 +97,7 @@ extension Exchange {
       mark.hash.count == CommandCodec.Limit.hash
     else { throw .invalidDefinition }
     genesis = mark
-    genesisHash = shared.writer.write(EngineRows.genesisKey, RowValues.genesis(mark), replacing: 0)
+    genesisHash = shared.writer.write(EngineRows.genesisKey, EngineRows.row(mark), replacing: 0)
     return .done
   }
 }

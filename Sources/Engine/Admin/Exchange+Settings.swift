@@ -35,7 +35,7 @@ extension Exchange {
     let index = Int(set.asset.value) - 1
     let info = symbols.assets[index]
     assetHashes[index] = shared.writer.write(
-      EngineRows.assetKey(info.id), RowValues.asset(info), replacing: assetHashes[index])
+      EngineRows.assetKey(info.id), EngineRows.row(info), replacing: assetHashes[index])
     events.append(.assetAdded(info))
     return .done
   }
@@ -73,7 +73,7 @@ extension Exchange {
     if new == settings { return .done }
     shared.settings = new
     settingsHash = shared.writer.write(
-      EngineRows.settingsKey, RowValues.settings(new), replacing: settingsHash)
+      EngineRows.settingsKey, EngineRows.row(new), replacing: settingsHash)
     events.append(.settingsChanged(new))
     return .done
   }
@@ -82,7 +82,7 @@ extension Exchange {
   mutating func publishSymbol(_ symbol: Int32, _ events: inout EventBatch) {
     let info = symbols.infos[Int(symbol)]
     symbolHashes[Int(symbol)] = shared.writer.write(
-      EngineRows.symbolKey(info.id), RowValues.symbol(info), replacing: symbolHashes[Int(symbol)])
+      EngineRows.symbolKey(info.id), EngineRows.row(info), replacing: symbolHashes[Int(symbol)])
     events.append(.symbolChanged(info))
   }
 

@@ -1,27 +1,12 @@
-// FundingState+Commands: the privilege, handler, audit subject and audit text of each funding command.
+// FundingState+Commands: the handler, audit subject and audit text of each funding command.
 //
 // Routine connector reports are not audited; a deposit is audited when it is credited, dropped or
 // reversed.
-// Invariant: the switches over `MoneyCommand` have no default case, so a new command does not compile until it has all four.
+// Invariant: the switches over `MoneyCommand` have no default case, so a new command does not compile until it has
+// all three.
 // Not here: other commands (Exchange+Commands, UserState+Commands).
 
 import Schema
-
-extension MoneyCommand {
-  /// The privilege that the sender needs.
-  var privilege: Privilege {
-    switch self {
-    case .setNetwork, .setAllowances: .configureNetworks
-    case .addAddresses: .addAddresses
-    case .takeAddress: .takeAddress
-    case .reportDeposit, .reportHolding, .claim: .runConnector
-    case .addPayee, .withdraw: .payOut
-    case .removePayee: .removePayee
-    case .release: .releaseWithdrawal
-    case .clearReversal: .clearReversal
-    }
-  }
-}
 
 extension FundingState {
   mutating func apply(

@@ -1,7 +1,7 @@
 // FundingState+Load: loads movement ids, withdrawals, networks, address books, deposit addresses and deposits from rows, and
 // validates them.
 //
-// Not here: row encoding (Schema's MoneyRows).
+// Not here: row encoding (Schema's FundingRows).
 
 import Schema
 import Wire

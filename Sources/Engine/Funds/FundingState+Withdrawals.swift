@@ -235,7 +235,7 @@ extension FundingState {
     _ withdrawal: Withdrawal, replacing old: UInt128, _ shared: inout SharedState
   ) -> UInt128 {
     shared.writer.write(
-      EngineRows.withdrawalKey(withdrawal.id), RowValues.withdrawal(withdrawal), replacing: old)
+      EngineRows.withdrawalKey(withdrawal.id), EngineRows.row(withdrawal), replacing: old)
   }
 
   /// Checks that the sender is an operator, or a key of `account` that has `permission`.

@@ -2,7 +2,7 @@
 //
 // Invariants: encoded values decode to the same fields. Every field of the replicated state is in
 // one row.
-// Not here: keys (RowKeys), public decoders (EngineRows).
+// Not here: keys (RowKeys), definition rows and public decoders (EngineRows).
 
 import Schema
 import Wire
@@ -199,65 +199,5 @@ enum RowValues {
     let list = version > 1 ? try v.i64() : 1
     try v.finish()
     return (next, list)
-  }
-}
-
-// Definition rows, written as soon as a command changes them.
-extension RowValues {
-  static func asset(_ info: AssetInfo) -> [UInt8] {
-    written(version: 2) {
-      $0.text(info.name)
-      $0.u8(info.scale)
-      $0.i64(info.orderMax)
-    }
-  }
-
-  // A newer row version is written only when its extra fields are needed.
-  static func symbol(_ info: SymbolInfo) -> [UInt8] {
-    written(version: info.offersDiscount ? 4 : 3) {
-      $0.text(info.name)
-      $0.u32(info.base.value)
-      $0.u32(info.quote.value)
-      $0.u8(info.status.rawValue)
-      $0.filters(info.filters)
-      $0.i64(info.makerRate)
-      $0.i64(info.takerRate)
-      $0.selfTradeRules(info.selfTrade)
-      $0.rules(info.filters.rules)
-      if info.offersDiscount { $0.bool(true) }
-    }
-  }
-
-  static func genesis(_ mark: GenesisMark) -> [UInt8] {
-    written {
-      $0.text(mark.clusterID)
-      $0.blob16(mark.hash)
-    }
-  }
-
-  static func commission(_ commission: Commission) -> [UInt8] {
-    written { $0.commission(commission) }
-  }
-
-  static func withdrawal(_ withdrawal: Withdrawal) -> [UInt8] {
-    written(version: withdrawal.isPlain ? 1 : 2) { $0.withdrawal(withdrawal) }
-  }
-
-  static func settings(_ settings: ExchangeSettings) -> [UInt8] {
-    written(version: settings.discount == .none ? 1 : 2) {
-      $0.u32(settings.behaviour)
-      $0.u32(settings.refused.rawValue)
-      $0.exchangeLimits(settings.limits)
-      if settings.discount != .none { $0.discount(settings.discount) }
-    }
-  }
-
-  private static func written(
-    version: UInt8 = RowValues.version, _ body: (inout ByteWriter) -> Void
-  ) -> [UInt8] {
-    var writer = ByteWriter(capacity: 256)
-    writer.u8(version)
-    body(&writer)
-    return writer.bytes
   }
 }

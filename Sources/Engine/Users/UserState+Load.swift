@@ -1,7 +1,7 @@
 // UserState+Load: loads users, sessions, attempts, proposals and the policy from rows, and
 // validates them.
 //
-// Not here: row encoding (Schema's PeopleRows).
+// Not here: row encoding (Schema's UserRows).
 
 import Schema
 import Wire
