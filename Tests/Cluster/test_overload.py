@@ -43,7 +43,7 @@ class Flood(Worker):
         headers = http.client.parse_headers(self.responses)
         body = json.loads(self.responses.read(int(headers["Content-Length"])))
         if body.get("code") == -1008:
-            assert status == 503
+            assert (status, headers["Retry-After"]) == (503, "1")
             self.shed += 1
         else:
             assert body.get("code") in (None, -2011), body

@@ -46,6 +46,7 @@ import Wire
       try store.flush()
     }
     #expect(try files(".sst").count == 12)
+    #expect(store.compactionDebt == 400)
     // Closing does not block on the compaction that is waiting for space.
     store.close()
 
@@ -55,6 +56,7 @@ import Wire
     defer { store.close() }
     for _ in 0..<3000 where try files(".sst").count > 4 { usleep(10_000) }
     #expect(try files(".sst").count <= 4)
+    #expect(store.compactionDebt == 0)
     #expect(try store.row([1]) == [11])
     #expect(try LinuxDisk().list(path).filter { $0.hasPrefix("LOG") } == [])
   }

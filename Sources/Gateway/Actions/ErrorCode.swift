@@ -92,7 +92,8 @@ public enum ErrorCode {
   /// The command was not submitted because the node is overloaded.
   public static let overloaded = APIError(
     503, -1008,
-    "Server is currently overloaded with other requests. Please try again in a few minutes.")
+    "Server is currently overloaded with other requests. Please try again in a few minutes.",
+    retryAfter: 1)
 
   /// The command was not submitted because there is no leader.
   public static let noLeader = APIError(

@@ -69,8 +69,8 @@ struct NodeFlags: ParsableArguments {
   var config: String?
   @Option(
     help: """
-      The maximum number of write outcomes kept for duplicate detection. New writes are rejected \
-      at the limit. Use the same value on all nodes (default: 400000).
+      The maximum number of write outcomes kept for duplicate detection. Writes are paced once \
+      half are in use. Use the same value on all nodes (default: 400000).
       """)
   var outcomesMax: String?
   @Option(

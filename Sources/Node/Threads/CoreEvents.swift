@@ -19,6 +19,7 @@ import Gateway
 import Market
 import Raft
 import Replica
+import Schema
 import Wire
 
 /// A read for the publisher to execute.
@@ -81,6 +82,22 @@ enum CoreEvent: Sendable {
   /// Rejects new writes. Pending writes still complete.
   case rejectWrites
   case stop
+}
+
+extension CoreEvent {
+  /// Whether the event is queued even if the core thread's inbox is full.
+  var mayUseReserve: Bool {
+    switch self {
+    case .submit(let submission): submission.request.mayUseReserve
+    case .control: true
+    default: false
+    }
+  }
+}
+
+extension Request {
+  /// Whether the request may use the queue capacity that is reserved for cancels and operators.
+  var mayUseReserve: Bool { header.key == .admin || WriteClass(command).isCancel }
 }
 
 /// Work for the disk thread.

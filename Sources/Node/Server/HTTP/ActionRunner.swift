@@ -21,7 +21,8 @@ struct ActionRunner: Sendable {
     switch action {
     case .respond(let response): reply.send(response)
     case .write(let command, let render):
-      guard let ticket = loop.issue(.write(reply, render)) else {
+      guard let ticket = loop.issue(.write(reply, render), mayUseReserve: command.mayUseReserve)
+      else {
         return reply.send(render(.overloaded))
       }
       metrics.submitted.add()
@@ -56,7 +57,9 @@ struct ActionRunner: Sendable {
     }
     switch step {
     case .submit(let command, let then):
-      guard let ticket = loop.issue(.submit { resume(then($0)) }) else {
+      guard
+        let ticket = loop.issue(.submit { resume(then($0)) }, mayUseReserve: command.mayUseReserve)
+      else {
         return resume(then(.overloaded))
       }
       metrics.submitted.add()
@@ -93,7 +96,7 @@ struct ActionRunner: Sendable {
     case .saveSnapshot, .copySnapshot: timeout = LoopState.snapshotTimeout
     case .cluster, .readLog: break
     }
-    guard let ticket = loop.issue(.control(reply), timeout: timeout) else {
+    guard let ticket = loop.issue(.control(reply), timeout: timeout, mayUseReserve: true) else {
       return reply.send(ServiceReply.overloaded)
     }
     loop.offer(
@@ -106,7 +109,7 @@ struct ActionRunner: Sendable {
     _ control: ControlRequest, after record: Request, _ reply: ReplySlot, on loop: LoopState
   ) {
     let resume: (WriteOutcome) -> Void = { [unowned loop] _ in run(control, reply, on: loop) }
-    guard let ticket = loop.issue(.submit(resume)) else {
+    guard let ticket = loop.issue(.submit(resume), mayUseReserve: true) else {
       return reply.send(ServiceReply.overloaded)
     }
     loop.offer(

@@ -52,6 +52,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   /// The timeout for an email that a client waits for; longer than the SMTP timeout.
   static let mailTimeout: Int64 = 75_000_000
   private static let ticketsMax = 16_384
+  /// The further tickets that only cancels and operators' requests may use.
+  private static let ticketsReserved = 4096
 
   /// The continuation of a pending request.
   enum Waiting {
@@ -148,8 +150,14 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   // MARK: Tickets
 
   /// Registers a pending request and returns its ticket, or `nil` if too many are pending.
-  func issue(_ continuation: Waiting, timeout: Int64 = requestTimeout) -> UInt64? {
-    guard waiting.count < Self.ticketsMax else { return nil }
+  func issue(
+    _ continuation: Waiting, timeout: Int64 = requestTimeout,
+    mayUseReserve: @autoclosure () -> Bool = false
+  ) -> UInt64? {
+    guard
+      waiting.count < Self.ticketsMax
+        || waiting.count < Self.ticketsMax + Self.ticketsReserved && mayUseReserve()
+    else { return nil }
     let ticket = nextTicket << Self.indexBits | index
     nextTicket += 1
     waiting[ticket] = (SystemClock.monotonic() + timeout, continuation)
@@ -166,7 +174,14 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
       let all = self.offers
       self.offers.removeAll(keepingCapacity: true)
       let taken = core.offer(contentsOf: all.map(\.event))
-      for offer in all[taken...] { self.complete(offer.rejection) }
+      // The number of tickets bounds the events that bypass the inbox's capacity.
+      for offer in all[taken...] {
+        if offer.event.mayUseReserve {
+          core.post(offer.event)
+        } else {
+          self.complete(offer.rejection)
+        }
+      }
     }
   }
 

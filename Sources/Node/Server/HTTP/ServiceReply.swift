@@ -25,7 +25,8 @@ enum ServiceReply {
   static let overloaded = Response.error(
     APIError(
       503, -1008,
-      "Server is currently overloaded with other requests. Please try again in a few minutes."))
+      "Server is currently overloaded with other requests. Please try again in a few minutes.",
+      retryAfter: 1))
 
   /// The node is still catching up. Clients treat -1001 as transient.
   static let catchingUp = Response.error(
