@@ -13,7 +13,7 @@ import Wire
 /// The API for logged-in users. Safe to share; its only state is the login concurrency limit.
 public struct CustomerService: Sendable {
   /// The response when logins are disabled.
-  public static let refusal = UserError.unavailable(
+  public static let loginsDisabled = UserError.unavailable(
     "Logins require a cluster secret, and TLS unless the port is on loopback."
   ).response
 
@@ -22,21 +22,21 @@ public struct CustomerService: Sendable {
   let site: SiteCheck
   let venue: String
   /// `nil` without a mail server, in which case operators deliver links themselves.
-  let letters: MailComposer?
+  let composer: MailComposer?
 
   /// Fails if logins are disabled.
   ///
   /// - Parameters:
   ///   - venue: the issuer name shown in authenticator apps.
-  ///   - letters: `nil` without a mail server.
+  ///   - composer: `nil` without a mail server.
   public init?(
-    _ flow: LoginFlow, settings: GatewaySettings, venue: String, letters: MailComposer? = nil
+    _ flow: LoginFlow, settings: GatewaySettings, venue: String, composer: MailComposer? = nil
   ) {
     guard let cookies = Cookies(settings.login) else { return nil }
     self.flow = flow
     self.cookies = cookies
     self.venue = venue
-    self.letters = letters
+    self.composer = composer
     site = SiteCheck(publicURL: settings.publicURL)
   }
 
@@ -45,11 +45,11 @@ public struct CustomerService: Sendable {
   /// - Parameters:
   ///   - time: cluster time in microseconds.
   ///   - limiter: limits all requests.
-  ///   - tries: limits attempts at passwords, codes and links.
+  ///   - loginAttempts: limits attempts at passwords, codes and links.
   ///   - isRetry: true after a `barrier`, when the catalog is up to date.
   public func handle(
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, time: Int64,
-    limiter: inout RateLimiter, tries: inout RateLimiter, isRetry: Bool
+    limiter: inout RateLimiter, loginAttempts: inout RateLimiter, isRetry: Bool
   ) -> Action {
     let address = request.address.group
     let match = CustomerRoute.router.match(
@@ -70,7 +70,7 @@ public struct CustomerService: Sendable {
         catalog: catalog, secrets: secrets, steps: UserSteps(time: time))
       guard case .found(let route, let arguments) = match else { throw UserError.unknown("path") }
       if route.isAttempt, !isRetry {
-        do throws(APIError) { try tries.use(1, address, at: time) } catch {
+        do throws(APIError) { try loginAttempts.use(1, address, at: time) } catch {
           throw UserError.wait(error.retryAfter ?? 60)
         }
       }
@@ -137,7 +137,7 @@ struct CustomerCall: Sendable {
     _ user: AuthenticatedUser,
     _ result: @escaping @Sendable (ReadModel, Person) throws -> Response
   ) -> Action {
-    look(user) { model, person in
+    readState(user) { model, person in
       var response = try result(model, person)
       response.index = model.appliedIndex
       return .respond(response)
@@ -145,10 +145,10 @@ struct CustomerCall: Sendable {
   }
 
   /// Continues with the current state, if the session is still valid.
-  func look(
+  func readState(
     _ user: AuthenticatedUser, _ then: @escaping @Sendable (ReadModel, Person) throws -> Action
   ) -> Action {
-    steps.look { [time] model in
+    steps.readState { [time] model in
       let directory = model.catalog.directory
       guard let session = directory.session(user.session.id), time < session.end,
         let person = directory.person(session.person)
@@ -176,7 +176,7 @@ struct CustomerCall: Sendable {
   ) -> Action {
     steps.submit(command, as: user.session.id, id: idempotentRequestID(user.session.id)) {
       [steps] reply, _ in
-      steps.look { model in
+      steps.readState { model in
         guard try isStored(model, reply) else { throw UserError.shown }
         return .respond(answer)
       }

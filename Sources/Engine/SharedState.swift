@@ -37,7 +37,7 @@ struct SharedState: ~Copyable {
   /// Rejects the command if the feature is disabled.
   @inline(__always)
   func checkFeature(_ feature: Features) throws(Rejection) {
-    guard settings.refused.isDisjoint(with: feature) else { throw .featureRefused }
+    guard settings.disabledFeatures.isDisjoint(with: feature) else { throw .featureRefused }
   }
 
   /// Emits an event for each balance that the command changed, and clears the change list.

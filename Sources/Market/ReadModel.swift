@@ -63,7 +63,7 @@ public final class ReadModel {
 
   /// Expires the oldest day of events to free space. Returns `false` if no day precedes the current
   /// one. Store `batch`, then delete the rows returned by `takeExpiredRows`.
-  public func forgetOldestEvents(into batch: inout RowBatch) -> Bool {
+  public func expireOldestEvents(into batch: inout RowBatch) -> Bool {
     market.events.expireOldestDay(into: &batch)
   }
 

@@ -44,7 +44,7 @@ final class ClusterSearch: Sendable {
       return join(handshake.genesisHash, of: peer)
     }
     if let file, file.hash != directory.genesisHash,
-      reason.contains(Genesis.digits(file.hash))
+      reason.contains(Genesis.hex(file.hash))
     {
       return join(file.hash, of: peer, storing: file.contents.text)
     }
@@ -68,7 +68,7 @@ final class ClusterSearch: Sendable {
       return log.error("cannot switch to the cluster of node \(peer): \(error)")
     }
     log.notice(
-      "node \(peer) belongs to the cluster with genesis \(Genesis.digits(hash)): this node has no data yet and is restarting to join it"
+      "node \(peer) belongs to the cluster with genesis \(Genesis.hex(hash)): this node has no data yet and is restarting to join it"
     )
     Restart.request()
   }

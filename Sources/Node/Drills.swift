@@ -39,20 +39,20 @@ enum Drills {
   }
 
   /// Corrupts the in-memory state once each time a file appears.
-  struct WrongState: Sendable {
+  struct StateCorrupter: Sendable {
     fileprivate let path: String
 
     /// Removes the trigger file and returns whether it existed.
-    func take() -> Bool { access(path, F_OK) == 0 && unlink(path) == 0 }
+    func consumeTrigger() -> Bool { access(path, F_OK) == 0 && unlink(path) == 0 }
   }
 
   /// Corrupts a stored row without changing the in-memory state.
-  struct WrongRow: Sendable {
+  struct RowCorrupter: Sendable {
     fileprivate let path: String
 
     /// If triggered, corrupts a rarely written row, so that the next full read fails its
     /// consistency check.
-    func strike(_ store: StoreBuffer) throws {
+    func corruptIfTriggered(_ store: StoreBuffer) throws {
       guard access(path, F_OK) == 0 else { return }
       var batch = RowBatch()
       try store.scan(prefix: EngineRows.balancePrefix(account: .custody)) { key, value in
@@ -106,10 +106,12 @@ enum Drills {
     }
   }
 
-  static func wrongRow() -> WrongRow? { text("WRONG_ROW").map { WrongRow(path: $0) } }
+  static func rowCorrupter() -> RowCorrupter? { text("WRONG_ROW").map { RowCorrupter(path: $0) } }
   static func messageFilter() -> MessageFilter? { text("DEAF").map { MessageFilter(path: $0) } }
   static func clockSkew() -> ClockSkew? { text("CLOCK").map { ClockSkew(path: $0) } }
-  static func wrongState() -> WrongState? { text("WRONG_STATE").map { WrongState(path: $0) } }
+  static func stateCorrupter() -> StateCorrupter? {
+    text("WRONG_STATE").map { StateCorrupter(path: $0) }
+  }
   static func diskHang() -> DiskHang? { text("DISK_HANG").map { DiskHang(path: $0) } }
   static func segmentBytes() -> Int? { number("SEGMENT_KIB", 16...(1 << 20)).map { $0 / 4 * 4096 } }
   static func flushBytes() -> Int? { number("FLUSH_KIB", 1...(1 << 20)).map { $0 << 10 } }

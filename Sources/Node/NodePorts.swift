@@ -56,12 +56,12 @@ struct NodePorts {
     let venue = genesis.contents.clusterID
     let composer = flow.flatMap { Self.mailComposer(settings, $0.vault) }
     let customers = flow.flatMap {
-      CustomerService($0, settings: gateway, venue: venue, letters: composer)
+      CustomerService($0, settings: gateway, venue: venue, composer: composer)
     }
     let client = ClientService(
       settings: gateway, secrets: secrets, customers: customers, shared: shared, queues: queues)
-    api.door = flow.flatMap { operatorAuthenticator(settings, $0, venue) }
-    api.door?.letters = composer
+    api.authenticator = flow.flatMap { operatorAuthenticator(settings, $0, venue) }
+    api.authenticator?.composer = composer
     api.vault = flow?.vault
     let addresses = AddressConnections(connectionLimits(settings))
     let features = HTTPServer.ClientFeatures(
@@ -105,7 +105,7 @@ struct NodePorts {
   func apply(_ settings: NodeSettings) {
     client.apply(Self.gatewaySettings(settings))
     addresses.apply(Self.connectionLimits(settings))
-    admin.take(settings)
+    admin.apply(settings)
   }
 
   private static func connectionLimits(_ settings: NodeSettings) -> AddressConnections.Limits {
@@ -163,7 +163,7 @@ struct NodePorts {
         }
         shared.metrics.peerMessages.received.add()
         if case .statusReport(let statusReport) = message.body {
-          return shared.watch.hear(statusReport, from: node)
+          return shared.watch.record(statusReport, from: node)
         }
         if !queues.core.offer(.message(message, from: node, connection: connection)) {
           shared.metrics.peerMessages.refused.add()

@@ -4,7 +4,7 @@
 // Invariants: reports are informational only. Decoding is bounded, never traps, and ignores fields
 // added by later versions.
 // Not here: sending and storing reports (Node's ClusterStatistics), and their JSON form (Admin's
-// AdminNodes).
+// NodeHandlers).
 
 import Raft
 import Schema

@@ -45,7 +45,7 @@ final class ApprovalVenue {
     }
     for id in [Self.admin, Self.treasurer, Self.support, Self.insider] { _ = try login(id) }
     try addFunding()
-    (policy.others, policy.requiresPeople) = (others, others > 0)
+    (policy.approvalsRequired, policy.requiresPeople) = (others, others > 0)
     accept(.people(.setPolicy(policy)))
     world.collect()
   }

@@ -155,12 +155,12 @@ import Wire
   @Test func `an overlong text in a request is detected before it is encoded for the log`() {
     var random = SeededRandom(test: 3)
     for command in Self.everyCommand() {
-      #expect(CommandCodec.reads(Self.request(command, &random)))
+      #expect(CommandCodec.roundTrips(Self.request(command, &random)))
     }
     let long = String(repeating: "k", count: CommandCodec.Limit.apiKey + 1)
-    #expect(!CommandCodec.reads(Self.request(.revokeKey(RevokeKey(apiKey: long)), &random)))
+    #expect(!CommandCodec.roundTrips(Self.request(.revokeKey(RevokeKey(apiKey: long)), &random)))
     let asset = AddAsset(name: String(repeating: "A", count: 21), scale: 8)
-    #expect(!CommandCodec.reads(Self.request(.addAsset(asset), &random)))
+    #expect(!CommandCodec.roundTrips(Self.request(.addAsset(asset), &random)))
   }
 
   @Test func `random orders round-trip`() throws {

@@ -16,7 +16,7 @@ struct ErasureTests {
     world.begin(World.setUp(accounts: 1))
     world.run(.setBehaviour(SetBehaviour(version: behaviour)))
     var policy = PeoplePolicy.standard
-    policy.keepDays = keepDays
+    policy.retentionDays = keepDays
     world.run(.people(.setPolicy(policy)))
     world.run(.people(UserTests.add(ShortHash(bits: 1), .newAccount)))
     let terms = KeyTerms(
@@ -92,6 +92,6 @@ struct ErasureTests {
     #expect(command.behaviour == Behaviour.accountRecovery)
     let header = CommandHeader(
       requestID: RequestID(0, 0, 0, 1), key: .edge, timestamp: 0, deadline: .max)
-    #expect(CommandCodec.reads(Request(header: header, command: command)))
+    #expect(CommandCodec.roundTrips(Request(header: header, command: command)))
   }
 }

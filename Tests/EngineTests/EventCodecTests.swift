@@ -52,7 +52,7 @@ import Wire
   private static var settings: ExchangeSettings {
     var settings = ExchangeSettings()
     settings.behaviour = 3
-    settings.refused = [.icebergs, .deposits]
+    settings.disabledFeatures = [.icebergs, .deposits]
     settings.limits.maxOrders = 4
     settings.discount = DiscountSettings(asset: AssetID(3), factor: 5)
     return settings

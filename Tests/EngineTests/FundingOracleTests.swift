@@ -24,7 +24,9 @@ struct RandomFundingCommands {
     network.takesDeposits = random.chance(85)
     network.takesWithdrawals = random.chance(90)
     network.fee = random.pick(0...3)
-    (network.aloneMax, network.oneMax) = (random.pick(0...200), random.pick(0...1_500))
+    (network.autoApprovalMax, network.singleApprovalMax) = (
+      random.pick(0...200), random.pick(0...1_500)
+    )
     network.confirmations = UInt16(random.pick(1...4))
     return network
   }

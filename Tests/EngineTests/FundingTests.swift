@@ -13,7 +13,7 @@ import Wire
     var network = Network(asset: World.base, name: "BASE-1")
     (network.takesDeposits, network.takesWithdrawals, network.isDefault) = (true, true, true)
     (network.fee, network.withdrawalMin, network.withdrawalMax, network.step) = (2, 10, 5_000, 5)
-    (network.aloneMax, network.oneMax) = (100, 1_000)
+    (network.autoApprovalMax, network.singleApprovalMax) = (100, 1_000)
     (network.confirmations, network.depositMin) = (3, 4)
     (network.addressPattern, network.tagPattern) = ("[a-z0-9]+", "[0-9]+")
     return network
@@ -78,7 +78,7 @@ import Wire
 
   static let everyReply: [Reply] = [
     .withdrawal(
-      WithdrawalAnswer(
+      WithdrawalResult(
         state: .sending, amount: .max, fee: 2, agreed: 1, needed: 2, isRepeated: true)),
     .payee(number: .max, usableFrom: 5), .stock(7),
     .address(DepositAddress(account: World.account(1), network: "N", address: "a", tag: "t")),

@@ -27,7 +27,9 @@ extension NaiveExchange {
   mutating func move(_ funds: Funds, isDeposit: Bool) throws(Rejection) -> Reply {
     let id = (isDeposit ? "d " : "w ") + funds.id
     if let reply = try earlier(id, funds, funds.account, funds.asset) { return reply }
-    if settings.refused.contains(isDeposit ? .deposits : .withdrawals) { throw .featureRefused }
+    if settings.disabledFeatures.contains(isDeposit ? .deposits : .withdrawals) {
+      throw .featureRefused
+    }
     let amount = isDeposit ? Int128(funds.amount) : -Int128(funds.amount)
     guard free(funds.account, funds.asset) + amount >= 0 else { throw .insufficientBalance }
     self.funds[id] = funds
@@ -41,7 +43,7 @@ extension NaiveExchange {
     guard transfer.from != transfer.to else { throw .accountUnknown }
     let id = "t " + transfer.id
     if let reply = try earlier(id, transfer, transfer.from, transfer.asset) { return reply }
-    if settings.refused.contains(.transfers) { throw .featureRefused }
+    if settings.disabledFeatures.contains(.transfers) { throw .featureRefused }
     guard free(transfer.from, transfer.asset) >= Int128(transfer.amount) else {
       throw .insufficientBalance
     }
@@ -54,7 +56,7 @@ extension NaiveExchange {
   mutating func request(_ request: RequestWithdrawal, _ stamp: Int64) throws(Rejection) -> Reply {
     let id = "r " + request.id
     if let reply = try earlier(id, request, request.account, request.asset) { return reply }
-    if settings.refused.contains(.withdrawals) { throw .featureRefused }
+    if settings.disabledFeatures.contains(.withdrawals) { throw .featureRefused }
     let all = Int128(request.amount) + Int128(request.fee)
     guard free(request.account, request.asset) >= all else { throw .insufficientBalance }
     funds[id] = request

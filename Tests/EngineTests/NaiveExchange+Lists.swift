@@ -7,7 +7,7 @@ extension NaiveExchange {
   mutating func place(_ list: PlaceOrderList, _ stamp: Int64) throws(Rejection) -> ListPlaced {
     let s = Int(list.symbol.value) - 1
     if symbols[s].info.status != .trading { throw .marketClosed }
-    if settings.refused.contains(.orderLists) { throw .featureRefused }
+    if settings.disabledFeatures.contains(.orderLists) { throw .featureRefused }
     if list.legs.count != list.kind.legCount { throw .combinationNotSupported }
     try checkShape(list)
     for leg in list.legs {
@@ -302,7 +302,7 @@ extension NaiveExchange {
     let order = replace.order
     let s = Int(order.symbol.value) - 1
     if symbols[s].info.status != .trading { throw .marketClosed }
-    if settings.refused.contains(.cancelReplace) { throw .featureRefused }
+    if settings.disabledFeatures.contains(.cancelReplace) { throw .featureRefused }
     try checkFeatures(order)
     if replace.mode == .allOrNothing {
       if settings.behaviour < 7 { throw .levelRefused }
@@ -387,7 +387,7 @@ extension NaiveExchange {
       amend.orderID, amend.originalClientOrderID, amend.account, amend.symbol)
     let info = symbols[s].info
     if info.status != .trading, info.status != .cancelOnly { throw .marketClosed }
-    if settings.refused.contains(.amendments) { throw .featureRefused }
+    if settings.disabledFeatures.contains(.amendments) { throw .featureRefused }
     let l = list(of: order.view)
     if let l, lists[l].kind.passesProceeds, lists[l].legs[0].order != order.view.id,
       order.state == .pending

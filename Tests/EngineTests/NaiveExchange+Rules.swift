@@ -21,7 +21,7 @@ extension NaiveExchange {
     case .setCommission(let entry): commissions.append(entry)
     case .setDiscount, .setSymbolDiscount, .setAccountDiscount:
       return try applyDiscount(command)
-    case .setFeatures(let features): settings.refused = features
+    case .setFeatures(let features): settings.disabledFeatures = features
     case .setBehaviour(let set):
       guard set.version >= settings.behaviour, set.version <= 7 else { throw .levelRefused }
       settings.behaviour = set.version
@@ -48,10 +48,10 @@ extension NaiveExchange {
     let type: Features =
       order.type.isParked ? .stopOrders : order.type == .market ? .marketOrders : .limitOrders
     let x = order.conditional
-    if settings.refused.contains(type)
-      || (x.trailingDelta > 0 && settings.refused.contains(.trailingStops))
-      || (x.icebergQuantity > 0 && settings.refused.contains(.icebergs))
-      || (x.peg != .none && settings.refused.contains(.peggedOrders))
+    if settings.disabledFeatures.contains(type)
+      || (x.trailingDelta > 0 && settings.disabledFeatures.contains(.trailingStops))
+      || (x.icebergQuantity > 0 && settings.disabledFeatures.contains(.icebergs))
+      || (x.peg != .none && settings.disabledFeatures.contains(.peggedOrders))
     {
       throw .featureRefused
     }

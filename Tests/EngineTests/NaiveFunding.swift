@@ -198,7 +198,7 @@ struct NaiveFunding {
       fee: terms.fee, network: pay.network, address: pay.address, state: .requested, note: "",
       requestedAt: stamp, updatedAt: stamp)
     new.isCounted = true
-    new.needed = sum <= terms.aloneMax ? 0 : sum <= terms.oneMax ? 1 : 2
+    new.needed = sum <= terms.autoApprovalMax ? 0 : sum <= terms.singleApprovalMax ? 1 : 2
     let isFirst = !own.contains { $0.state == .confirmed }
     if owner.isWatched || isFirst || isReversed(pay.account), new.needed == 0 { new.needed = 1 }
     if new.needed == 0 { new.state = .approved }
@@ -210,11 +210,11 @@ struct NaiveFunding {
   private func answer(_ withdrawal: Withdrawal, isRepeated: Bool) -> Reply {
     guard withdrawal.state.isOpen else {
       return .withdrawal(
-        WithdrawalAnswer(
+        WithdrawalResult(
           state: withdrawal.state, amount: 0, fee: 0, agreed: 0, needed: 0, isRepeated: isRepeated))
     }
     return .withdrawal(
-      WithdrawalAnswer(
+      WithdrawalResult(
         state: withdrawal.state, amount: withdrawal.amount, fee: withdrawal.fee,
         agreed: UInt8(withdrawal.approvers.count), needed: withdrawal.needed,
         isRepeated: isRepeated))

@@ -112,7 +112,7 @@ struct NaiveUsers {
       case .people(.addPerson(let add)) where add.roles == .admin:
         return try check(
           !persons.contains { $0.roles.contains(.admin) && $0.state == .active }
-            || activeApprovers.count <= Int(policy.others))
+            || activeApprovers.count <= Int(policy.approvalsRequired))
       default: throw Rejected()
       }
     }
@@ -316,7 +316,7 @@ struct NaiveUsers {
       if new.requiresPeople, new != policy {
         try check(
           activeApprovers.contains { $0.roles.contains(.admin) }
-            && activeApprovers.count > Int(new.others))
+            && activeApprovers.count > Int(new.approvalsRequired))
       }
       policy = new
     case .bookMail(let subject):

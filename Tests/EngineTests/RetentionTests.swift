@@ -14,7 +14,7 @@ import Wire
     world.begin()
     world.run(.setBehaviour(SetBehaviour(version: Behaviour.people)))
     var policy = PeoplePolicy.standard
-    (policy.keepDays, policy.auditDays) = (keepDays, auditDays)
+    (policy.retentionDays, policy.auditDays) = (keepDays, auditDays)
     world.run(.people(.setPolicy(policy)))
     return world
   }
@@ -107,7 +107,7 @@ import Wire
     var plain = world(auditDays: 30)
     var loaded = world(auditDays: 30)
     var hashes: [UInt64: [UInt8]] = [:]
-    var cuts: [TrailHead] = []
+    var cuts: [AuditLogHead] = []
     for turn in 0..<70 {
       plain.stamp += Self.day / 2
       loaded.stamp = plain.stamp

@@ -76,7 +76,7 @@ extension ScenarioVenue {
     case "policy":
       var policy = PeoplePolicy.standard
       policy.requiresPeople = tokens.take("people")
-      if tokens.take("others") { policy.others = UInt8(try tokens.number()) }
+      if tokens.take("others") { policy.approvalsRequired = UInt8(try tokens.number()) }
       return try apply(.people(.setPolicy(policy)))
     case "trail": return trail()
     default: return nil

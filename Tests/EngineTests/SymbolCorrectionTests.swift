@@ -61,6 +61,6 @@ import Wire
     var writer = ByteWriter(capacity: 256)
     CommandCodec.encode(request, into: &writer)
     #expect(writer.bytes[3] == (halted ? 3 : 2))
-    #expect(CommandCodec.reads(request))
+    #expect(CommandCodec.roundTrips(request))
   }
 }

@@ -11,7 +11,7 @@ import Wire
   @Test(arguments: 1...5)
   func `the word map agrees with a dictionary`(seed: UInt64) {
     var random = SeededRandom(test: seed)
-    var map = WordMap(bits: 2)
+    var map = FingerprintMap(bits: 2)
     var model: [UInt64: UInt64] = [:]
     for _ in 0..<3_000 {
       // Mix adjacent and random keys. The table treats 0 and 1 as the same.
@@ -29,7 +29,7 @@ import Wire
   }
 
   @Test func `the word map stores a zero fingerprint separately`() {
-    var map = WordMap()
+    var map = FingerprintMap()
     #expect(map[0] == nil)
     map.set(0, 7)
     #expect(map[0] == 7 && map.count == 1)

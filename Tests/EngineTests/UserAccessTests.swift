@@ -41,7 +41,7 @@ import Wire
 
   private func setPolicy(requiresPeople: Bool = false) {
     var policy = PeoplePolicy.standard
-    policy.others = 1
+    policy.approvalsRequired = 1
     policy.requiresPeople = requiresPeople
     #expect(world.run(.people(.setPolicy(policy))) == .done)
   }
@@ -131,7 +131,7 @@ import Wire
     for (command, isRead) in [(raise, true), (.proven(proven), false)] {
       let header = CommandHeader(
         requestID: RequestID(0, 0, 0, 1), key: sessions[0], timestamp: 0, deadline: .max)
-      #expect(CommandCodec.reads(Request(header: header, command: command)) == isRead)
+      #expect(CommandCodec.roundTrips(Request(header: header, command: command)) == isRead)
     }
   }
 

@@ -75,9 +75,9 @@ import Wire
       .erasePerson(PersonID(3)),
       .setPolicy(
         PeoplePolicy(
-          signUp: .open, requiresFactor: true, requiresPeople: true, others: 2,
+          signUp: .open, requiresFactor: true, requiresPeople: true, approvalsRequired: 2,
           newAddressHours: 168,
-          keepDays: .max, auditDays: .max, movementsMax: 1_000_000_000)),
+          retentionDays: .max, auditDays: .max, movementsMax: 1_000_000_000)),
       .note(AuditNote(subject: PersonID(1), action: "profile.open", details: "a=1", sealed: [1])),
       .decide(Decide(proposal: .max, agrees: true)), .bookMail(admin), .noteMailed(.max),
       .setNotice(nil), .setNotice(notice), .setSecret(SecretName(.max)),
@@ -120,7 +120,7 @@ import Wire
     world.run(.people(.bookAttempt(BookAttempt(subject: admin))), key: .edge)
     world.run(.people(.setNotice(notice)))
     var policy = PeoplePolicy.standard
-    policy.others = 1
+    policy.approvalsRequired = 1
     world.run(.people(.setPolicy(policy)))
     let deposit = Command.deposit(
       Funds(account: World.account(0), asset: World.base, amount: 5, id: "proposed"))
@@ -150,7 +150,7 @@ import Wire
     world.begin()
     let sessions = Self.people(&world)
     var policy = PeoplePolicy.standard
-    policy.others = 2
+    policy.approvalsRequired = 2
     world.run(.people(.setPolicy(policy)))
     world.exchange.injector = BugInjector(bug)
     func proven(_ command: Command, _ person: Int) -> Reply {

@@ -110,7 +110,7 @@ enum ParserFuzz {
       try check(then)
       try check(rejection)
     case .submit(let request, _): try check(request)
-    case .look(_, let failure), .hash(_, _, let failure): try check(failure)
+    case .readState(_, let failure), .hash(_, _, let failure): try check(failure)
     case .read, .barrier, .mail: break
     }
   }

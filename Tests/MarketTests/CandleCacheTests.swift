@@ -49,7 +49,7 @@ import Wire
       run(venue.run(entries: 1))
       guard let first = venue.trades.first(where: { $0.symbol.value == 1 }) else { continue }
       for interval in Interval.allCases {
-        for offset in [0, Interval.eastern] {
+        for offset in [0, Interval.utcPlus8] {
           let running = interval.start(of: venue.stamp, offset: offset)
           let closed = interval.start(of: running - 1, offset: offset)
           for openTime in running > before ? [closed, running] : [running]

@@ -53,7 +53,7 @@ import Wire
     let (publisher, venue) = try Self.venue(seed: seed, step: step, entries: 300)
     let quarters = 5 * Self.hour + 45 * 60_000_000
     for offset in [
-      0, Self.hour, Interval.eastern, -12 * Self.hour, quarters, Self.hour / 2, -420_000_000,
+      0, Self.hour, Interval.utcPlus8, -12 * Self.hour, quarters, Self.hour / 2, -420_000_000,
     ] {
       let candles = try publisher.model.klines(
         SymbolID(1), interval, start: nil, end: nil, offset: offset, limit: 1000, now: venue.stamp)

@@ -88,13 +88,13 @@ import Wire
     #expect(days.count > 2)
     var rows = RowBatch()
     for day in days.dropFirst() {
-      #expect(publisher.model.forgetOldestEvents(into: &rows))
+      #expect(publisher.model.expireOldestEvents(into: &rows))
       let first = batch.entries.first { $0.stamp / EventRows.dayLength == day }
       #expect(publisher.model.oldestEvent == first?.index)
       let ranges = publisher.model.takeExpiredRows()
       #expect(ranges.first?.upTo == MarketRows.eventKey(publisher.model.oldestEvent))
     }
-    #expect(!publisher.model.forgetOldestEvents(into: &rows))
+    #expect(!publisher.model.expireOldestEvents(into: &rows))
     #expect(publisher.model.takeExpiredRows().isEmpty)
     publisher.rows.write(rows)
     let again = try ReadModel(

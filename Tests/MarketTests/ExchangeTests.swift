@@ -151,11 +151,12 @@ struct Venue: ~Copyable {
     for interval in Interval.allCases {
       let running = model.market.runningCandle(symbol, interval)
       #expect(again.market.runningCandle(symbol, interval) == running)
-      let openTime = interval.start(of: model.stamp, offset: Interval.eastern)
+      let openTime = interval.start(of: model.stamp, offset: Interval.utcPlus8)
       let eastern = try model.candle(
-        symbol, interval, openTime: openTime, offset: Interval.eastern)
+        symbol, interval, openTime: openTime, offset: Interval.utcPlus8)
       #expect(
-        try again.candle(symbol, interval, openTime: openTime, offset: Interval.eastern) == eastern)
+        try again.candle(symbol, interval, openTime: openTime, offset: Interval.utcPlus8) == eastern
+      )
     }
     for account in accounts {
       #expect(try again.balances(account).map(\.asset) == [AssetID(1), AssetID(2)])

@@ -33,11 +33,11 @@ import Testing
     let histogram = Histogram(bounds: [100, 200])
     let start = histogram.counts
     histogram.add(5000)
-    #expect(histogram.most(since: start) == 200)
+    #expect(histogram.percentile99(since: start) == 200)
     let earlier = histogram.counts
-    #expect(histogram.most(since: earlier) == 0)
+    #expect(histogram.percentile99(since: earlier) == 0)
     for _ in 0..<98 { histogram.add(50) }
     for _ in 0..<2 { histogram.add(120) }
-    #expect(histogram.most(since: earlier) == 150)
+    #expect(histogram.percentile99(since: earlier) == 150)
   }
 }

@@ -17,7 +17,7 @@ extension Sample {
     reply(
       "withdrawal",
       .withdrawal(
-        WithdrawalAnswer(state: .sending, amount: 3, fee: 4, agreed: 5, needed: 6, isRepeated: true)
+        WithdrawalResult(state: .sending, amount: 3, fee: 4, agreed: 5, needed: 6, isRepeated: true)
       )),
     reply(
       "address",

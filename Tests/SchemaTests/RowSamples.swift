@@ -159,7 +159,7 @@ extension Sample {
         "row.address", address, encode: { EngineRows.row($0).value },
         decode: { try EngineRows.decodeAddress(key: EngineRows.row(address).key, value: $0) }),
       Sample(
-        "row.holding", Holding(asset: V.asset, amount: 3, toldAt: 4),
+        "row.holding", Holding(asset: V.asset, amount: 3, reportedAt: 4),
         encode: { EngineRows.row($0) },
         decode: { try EngineRows.decodeHolding(key: EngineRows.holdingKey(V.asset), value: $0) }),
     ]

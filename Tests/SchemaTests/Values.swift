@@ -57,7 +57,7 @@ enum Values {
       special: CommissionRates(maker: 9, taker: 10, buyer: 11, seller: 12)))
   static let settings = with(ExchangeSettings()) {
     $0.behaviour = 6
-    $0.refused = [.icebergs, .deposits]
+    $0.disabledFeatures = [.icebergs, .deposits]
     $0.limits = exchangeLimits
     $0.discount = discount
   }
@@ -85,8 +85,9 @@ enum Values {
     verifier: bytes("verifier"), factor: bytes("factor"), codes: [hash, otherHash],
     key: bytes("key"))
   static let policy = PeoplePolicy(
-    signUp: .open, requiresFactor: true, requiresPeople: false, others: 1, newAddressHours: 3,
-    keepDays: 4, auditDays: 5, movementsMax: 6)
+    signUp: .open, requiresFactor: true, requiresPeople: false, approvalsRequired: 1,
+    newAddressHours: 3,
+    retentionDays: 4, auditDays: 5, movementsMax: 6)
   static let notice = VenueNotice(text: "closed", begins: 1, ends: 2, stops: true)
   static let note = AuditNote(
     subject: person, action: "action", details: "details", sealed: bytes("sealed"))
@@ -96,8 +97,8 @@ enum Values {
   static let network = with(Network(asset: asset, name: "ETH")) {
     ($0.takesDeposits, $0.isDefault) = (true, true)
     ($0.fee, $0.withdrawalMin, $0.withdrawalMax, $0.step) = (1, 2, 3, 4)
-    $0.aloneMax = 5
-    $0.oneMax = 6
+    $0.autoApprovalMax = 5
+    $0.singleApprovalMax = 6
     ($0.confirmations, $0.depositMin) = (7, 8)
     ($0.sharedAddress, $0.addressPattern, $0.tagPattern) = ("shared", "address", "tag")
   }

@@ -22,7 +22,9 @@ extension AdminContext {
   /// can create an account alone, and would then receive the transfers that colleagues address to
   /// `fees`.
   func checkNotFeeAccount(_ name: String) throws(AdminRequestError) {
-    guard name == AccountInfo.fees.name, catalog.directory.policy.others > 0 else { return }
+    guard name == AccountInfo.fees.name, catalog.directory.policy.approvalsRequired > 0 else {
+      return
+    }
     throw .failure(AdminFailure(409, "\(name) is the name of the fee account: choose another name"))
   }
 }

@@ -65,7 +65,7 @@ struct KeyHandlers: AdminHandlers {
   private func readTerms(_ fields: inout AdminFields) throws(AdminFailure) -> KeyTerms {
     var terms = KeyTerms()
     if let text = try fields.optionalText("publicKey") {
-      do throws(PublicKey.Refusal) {
+      do throws(PublicKey.ParseError) {
         let key = try PublicKey(text: Array(text.utf8))
         (terms.kind, terms.publicKey) = (key.kind, key.der)
       } catch {

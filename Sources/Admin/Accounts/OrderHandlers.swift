@@ -41,7 +41,7 @@ struct OrderHandlers: AdminHandlers {
           w.field("accountId", order.account.value)
           w.field("account", model.catalog.directory.account(order.account)?.name ?? "")
           w.key("order")
-          OrderText.write(order, model.catalog, into: &w)
+          OperatorOrderJSON.write(order, model.catalog, into: &w)
         }
       } catch {
         return AdminResponse.unreadable
@@ -57,7 +57,7 @@ struct OrderHandlers: AdminHandlers {
     }
     let account = try context.account(accountName)
     if let symbolName { return cancel(account, [try context.symbol(symbolName).id], count: 0) }
-    return .look(
+    return .readState(
       then: { model in
         guard let orders = try? model.openOrders(account.id, nil, limit: Int.max) else {
           return .respond(AdminResponse.unreadable)

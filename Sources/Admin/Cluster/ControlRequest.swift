@@ -13,7 +13,7 @@ public enum AdminAction: Sendable {
   case exchange(Action)
   /// Submit an audit record, then run the control request whether or not the record was committed.
   /// An operator who is salvaging a cluster may have no quorum.
-  case noted(Request, then: ControlRequest)
+  case audited(Request, then: ControlRequest)
   /// Run a control request and respond with `AdminAPI.response`.
   case control(ControlRequest)
 }

@@ -34,7 +34,7 @@ struct EventHandlers: AdminHandlers {
           "event \(start) does not exist yet: the log ends at index \(model.appliedIndex)")
       }
       do {
-        guard try mark.map(model.knows) ?? true else {
+        guard try mark.map(model.contains) ?? true else {
           return Self.replaced("event \(mark?.number ?? start) has been replaced")
         }
         return try Self.page(from: start, limit: Int(limit), model)
@@ -131,7 +131,7 @@ struct EventHandlers: AdminHandlers {
       w.field("type", "listChanged")
       w.field("accountId", list.account.value)
       w.key("list")
-      OrderText.write(list, catalog, into: &w)
+      OperatorOrderJSON.write(list, catalog, into: &w)
     case .balanceChanged(let change):
       w.field("type", "balanceChanged")
       w.field("accountId", change.account.value)
@@ -198,7 +198,7 @@ struct EventHandlers: AdminHandlers {
     w.field("type", "\(type)")
     w.field("accountId", order.account.value)
     w.key("order")
-    OrderText.write(order, catalog, into: &w)
+    OperatorOrderJSON.write(order, catalog, into: &w)
   }
 
   private static func write(_ trade: Trade, _ catalog: Catalog, to w: inout JSONWriter) {
@@ -227,7 +227,7 @@ struct EventHandlers: AdminHandlers {
         w.field("commissionAsset", asset?.name ?? "")
       }
       w.key("order")
-      OrderText.write(order, catalog, into: &w)
+      OperatorOrderJSON.write(order, catalog, into: &w)
     }
   }
 }

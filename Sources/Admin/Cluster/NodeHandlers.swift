@@ -56,7 +56,7 @@ struct NodeHandlers: AdminHandlers {
 
   func showStatus() -> Action {
     var current = context.status
-    current.trail = context.catalog.directory.trail
+    current.auditHead = context.catalog.directory.auditHead
     return .respond(Response(body: current.json()))
   }
 
@@ -165,7 +165,7 @@ extension NodeStatus {
       w.object { w in
         w.key("figures")
         w.array { w in
-          for sample in figures {
+          for sample in metricsSamples {
             w.object { w in
               w.field("time", sample.time)
               w.field("commands", sample.commands)

@@ -64,7 +64,7 @@ public struct NodeStatus: Sendable {
   /// node's clock.
   public var statusReport: [NodeID: (statusReport: NodeStatusReport, time: Int64)] = [:]
   /// Metric samples of the last 15 minutes, oldest first.
-  public var figures: [MetricsSample] = []
+  public var metricsSamples: [MetricsSample] = []
   /// This node's wall clock, microseconds since 1970.
   public var time: Int64 = 0
   /// The node's configuration, excluding the contents of files that it refers to.
@@ -75,7 +75,7 @@ public struct NodeStatus: Sendable {
   public var demo: Demo?
 
   /// The number and hash of the latest audit record; `nil` if there is none.
-  public var trail: TrailHead?
+  public var auditHead: AuditLogHead?
 
   public init(_ replica: ReplicaStatus) { self.replica = replica }
 
@@ -110,10 +110,10 @@ public struct NodeStatus: Sendable {
         }
       }
       w.key("trail")
-      if let trail {
+      if let auditHead {
         w.object {
-          $0.field("number", trail.number)
-          $0.field("hash", Hex.encode(trail.hash))
+          $0.field("number", auditHead.number)
+          $0.field("hash", Hex.encode(auditHead.hash))
         }
       } else {
         w.null()

@@ -66,7 +66,7 @@ struct ResealHandlers: AdminHandlers {
   private func reencrypt(
     after key: KeyID, _ person: PersonID, to secret: SecretName, _ vault: Vault
   ) -> Action {
-    .look(
+    .readState(
       then: { model in
         do {
           guard model.catalog.directory.secret == secret else {

@@ -24,7 +24,7 @@ struct SnapshotHandlers: AdminHandlers {
       subject: .nobody, action: "snapshot.copy",
       details: "snapshot=\(snapshot) node=\(context.status.replica.id.value)")
     guard let audit = context.request(.people(.note(note))) else { return .control(step) }
-    return .noted(audit, then: step)
+    return .audited(audit, then: step)
   }
 
   func chunk(_ text: String, file: String) throws(AdminRequestError) -> ControlRequest {

@@ -50,7 +50,7 @@ struct CustodyHandlers: AdminHandlers {
     let id = try context.readBody { fields throws(AdminFailure) in try fields.movementID() }
     return context.submit(.money(.claim(id: id))) { reply, _ in
       guard case .withdrawal(let result) = reply else { return .respond(AdminResponse.unreadable) }
-      return .look(
+      return .readState(
         then: { model in
           guard let payment = try? model.withdrawal(id) else {
             return .respond(AdminResponse.unreadable)
@@ -89,7 +89,7 @@ struct CustodyHandlers: AdminHandlers {
   /// Returns the number of unassigned deposit addresses per network.
   func listAddressPool() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
-      guard let stock = try? model.stock() else { return AdminResponse.unreadable }
+      guard let stock = try? model.unusedAddresses() else { return AdminResponse.unreadable }
       return AdminResponse.list("stock", stock, at: model.appliedIndex) {
         $1.field("network", $0.network)
         $1.field("unused", $0.unused)
@@ -236,7 +236,7 @@ struct CustodyHandlers: AdminHandlers {
         w.field("missing", decimal: reserve.missing, scale: scale)
         w.field("short", reserve.missing > 0)
         w.field("reported", reserve.holding != nil)
-        w.field("toldAt", reserve.holding?.toldAt ?? 0)
+        w.field("toldAt", reserve.holding?.reportedAt ?? 0)
       }
     }
   }

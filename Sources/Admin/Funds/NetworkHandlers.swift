@@ -67,8 +67,8 @@ struct NetworkHandlers: AdminHandlers {
     try set("min", \.withdrawalMin)
     try set("max", \.withdrawalMax)
     try set("step", \.step)
-    try set("aloneMax", \.aloneMax)
-    try set("oneMax", \.oneMax)
+    try set("aloneMax", \.autoApprovalMax)
+    try set("oneMax", \.singleApprovalMax)
     try set("depositMin", \.depositMin)
     // 0 means no limit.
     network.step = max(1, network.step)
@@ -121,8 +121,8 @@ struct NetworkHandlers: AdminHandlers {
     let maximum = network.withdrawalMax == Amounts.amountMax ? 0 : network.withdrawalMax
     w.field("max", decimal: maximum, scale: scale)
     w.field("step", decimal: network.step, scale: scale)
-    w.field("aloneMax", decimal: network.aloneMax, scale: scale)
-    w.field("oneMax", decimal: network.oneMax, scale: scale)
+    w.field("aloneMax", decimal: network.autoApprovalMax, scale: scale)
+    w.field("oneMax", decimal: network.singleApprovalMax, scale: scale)
     w.field("confirmations", network.confirmations)
     w.field("depositMin", decimal: network.depositMin, scale: scale)
     w.field("sharedAddress", network.sharedAddress)

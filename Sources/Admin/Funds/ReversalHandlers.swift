@@ -36,7 +36,7 @@ struct ReversalHandlers: AdminHandlers {
     let (id, note) = try context.readBody { fields throws(AdminFailure) in
       (try fields.movementID(), try fields.note())
     }
-    return .look(
+    return .readState(
       then: { model in
         // No reversal exists below `Behaviour.custodyChecks`, so older nodes never receive the
         // command.

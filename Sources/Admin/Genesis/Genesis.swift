@@ -112,7 +112,7 @@ public enum Genesis {
   }
 
   /// Formats a hash as 64 hexadecimal digits, as shown in handshake errors.
-  public static func digits(_ hash: [UInt8]) -> String { Hex.encode(hash) }
+  public static func hex(_ hash: [UInt8]) -> String { Hex.encode(hash) }
 
   private static func json(_ text: [UInt8]) throws(AdminFailure) -> JSONValue {
     guard text.contains(where: { $0 > 0x20 }) else { throw AdminFailure(400, "the file is empty") }

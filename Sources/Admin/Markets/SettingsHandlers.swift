@@ -123,7 +123,7 @@ struct SettingsHandlers: AdminHandlers {
 
   /// Writes every setting except the behaviour version.
   static func write(_ settings: ExchangeSettings, _ catalog: Catalog, to w: inout JSONWriter) {
-    write(disabled: settings.refused, to: &w)
+    write(disabled: settings.disabledFeatures, to: &w)
     w.key("limits")
     w.object { write(settings.limits, to: &$0) }
     w.key("discount")

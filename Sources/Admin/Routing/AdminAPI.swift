@@ -22,7 +22,7 @@ public struct AdminAPI: Sendable {
 
   private let tokenHash: [UInt8]
   /// Authenticates operators; `nil` if this node does not support logins.
-  public var door: OperatorAuthenticator?
+  public var authenticator: OperatorAuthenticator?
   /// `nil` without a cluster secret.
   public var vault: Vault?
 
@@ -56,13 +56,12 @@ public struct AdminAPI: Sendable {
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, status: NodeStatus, time: Int64,
     isRetry: Bool = false
   ) -> AdminAction {
-    if let authenticator = door, let action = LoginHandlers.action(request, authenticator, at: time)
-    {
+    if let authenticator, let action = LoginHandlers.action(request, authenticator, at: time) {
       return .exchange(action)
     }
     var caller = AdminCaller.token
     if !authorizes(request) {
-      guard let authenticator = door, let token = Self.bearer(request).flatMap({ SessionToken($0) })
+      guard let authenticator, let token = Self.bearer(request).flatMap({ SessionToken($0) })
       else {
         return .exchange(.respond(Self.unauthorized("the admin token is missing or invalid")))
       }
@@ -87,7 +86,7 @@ public struct AdminAPI: Sendable {
     }
     let context = AdminContext(
       request: request, catalog: catalog, secrets: secrets, status: status, time: time,
-      isFresh: isRetry, caller: caller, authenticator: door, vault: vault)
+      isFresh: isRetry, caller: caller, authenticator: authenticator, vault: vault)
     do throws(AdminRequestError) {
       return try context.route()
     } catch {

@@ -89,7 +89,7 @@ extension AdminContext {
     let request = Request(header: header, command: command)
     // The handlers already limit field lengths. Check again, because an undecodable command in the
     // log would permanently stop `apply` on every node.
-    return CommandCodec.reads(request) ? request : nil
+    return CommandCodec.roundTrips(request) ? request : nil
   }
 
   private static var tooLong: Action {

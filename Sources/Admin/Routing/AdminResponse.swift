@@ -152,7 +152,7 @@ enum AdminResponse {
 extension Action {
   /// Continues with the current state, and responds with 500 if it cannot be read.
   static func withState(_ then: @escaping @Sendable (ReadModel) throws -> Action) -> Action {
-    .look(
+    .readState(
       then: { (try? then($0)) ?? .respond(AdminResponse.unreadable) },
       failure: AdminResponse.unreadable)
   }

@@ -19,8 +19,8 @@ struct AuditHandlers: AdminHandlers {
     let last = try context.queryInteger("last", in: 1...Self.recordsPerPageMax).map { UInt64($0) }
     let limit = Int(try context.queryInteger("limit", in: 1...Self.recordsPerPageMax) ?? 1_000)
     return .read(linearizable: true) { model in
-      let head = model.catalog.directory.trail?.number ?? 0
-      let cut = model.catalog.directory.trailCut
+      let head = model.catalog.directory.auditHead?.number ?? 0
+      let cut = model.catalog.directory.auditCut
       let start = max(after ?? last.map { head - min($0, head) } ?? 0, cut?.number ?? 0)
       do {
         var previous = start == cut?.number ? cut?.hash : try model.record(start)?.hash

@@ -61,7 +61,7 @@ public struct AuditCheck {
   /// The number and hexadecimal hash of the last verified record.
   public private(set) var last: (number: UInt64, hash: String)?
   /// The record that precedes the first line, according to that line. It may have expired.
-  private var start: TrailHead?
+  private var start: AuditLogHead?
 
   public init() {}
 
@@ -90,7 +90,7 @@ public struct AuditCheck {
       if record.number == 1, previous != AuditRecord.none {
         throw Fault(description: "\(location) is the first record but refers to a previous one")
       }
-      start = TrailHead(number: record.number &- 1, hash: previous)
+      start = AuditLogHead(number: record.number &- 1, hash: previous)
     }
     var sum = SHA256()
     sum.update(previous)

@@ -12,15 +12,15 @@ struct MailHandlers: AdminHandlers {
   /// Sends a test email to `{address}`. Returns `{address, warning?}` once the mail server accepts
   /// it.
   func testMail() throws(AdminRequestError) -> Action {
-    let letters = try context.requireAuthenticator().letters
+    let composer = try context.requireAuthenticator().composer
     let address = try context.readBody { fields throws(AdminFailure) in try fields.text("address") }
-    guard let letters else {
+    guard let composer else {
       throw .failure(AdminFailure(409, "this node has no mail server: start it with --mail-url"))
     }
     guard let name = LoginName(address), name.isMailAddress else {
       throw .failure(AdminFailure(400, "address must be an email address"))
     }
-    return .mail(letters.test(name, at: context.time), isAwaited: true) { receipt in
+    return .mail(composer.test(name, at: context.time), isAwaited: true) { receipt in
       if let reason = receipt.failure {
         return .respond(
           AdminResponse.error(AdminFailure(502, "the email was not accepted: \(reason)")))

@@ -44,13 +44,13 @@ struct PolicyHandlers: AdminHandlers {
       if let flag = try fields.optionalFlag("requiresFactor") { policy.requiresFactor = flag }
       if let flag = try fields.optionalFlag("requiresPeople") { policy.requiresPeople = flag }
       if let count = try fields.optionalInteger("others", in: 0...2) {
-        policy.others = UInt8(count)
+        policy.approvalsRequired = UInt8(count)
       }
       if let hours = try fields.optionalInteger("newAddressHours", in: 0...168) {
         policy.newAddressHours = UInt16(hours)
       }
       if let days = try fields.optionalInteger("keepDays", in: 0...Self.keepDaysMax) {
-        policy.keepDays = UInt16(days)
+        policy.retentionDays = UInt16(days)
       }
       if let days = try fields.optionalInteger("auditDays", in: 0...Self.keepDaysMax) {
         let minimum = PeoplePolicy.auditDaysMin
@@ -72,9 +72,9 @@ struct PolicyHandlers: AdminHandlers {
     w.field("signUp", signUps.first { $0.value == policy.signUp }?.name ?? "")
     w.field("requiresFactor", policy.requiresFactor)
     w.field("requiresPeople", policy.requiresPeople)
-    w.field("others", policy.others)
+    w.field("others", policy.approvalsRequired)
     w.field("newAddressHours", policy.newAddressHours)
-    w.field("keepDays", policy.keepDays)
+    w.field("keepDays", policy.retentionDays)
     w.field("auditDays", policy.auditDays)
     w.field("movementsMax", policy.movementsMax)
   }
@@ -96,7 +96,7 @@ struct PolicyHandlers: AdminHandlers {
       throw .failure(AdminFailure(400, "role must be custody or identity"))
     }
     try context.requireUnusedName(name, authenticator)
-    let (add, seal) = AddPerson.draw(name, .none, .active, roles, level: 0, authenticator.vault)
+    let (add, seal) = AddPerson.generate(name, .none, .active, roles, level: 0, authenticator.vault)
     let credentials = ServiceCredentials(addresses, seal)
     let service = AddService(
       person: add, token: credentials.hash, addresses: addresses, device: credentials.device)

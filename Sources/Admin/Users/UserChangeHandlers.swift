@@ -46,7 +46,7 @@ struct UserChangeHandlers: AdminHandlers {
       case "new": .newAccount
       case let text?: .account(try context.account(text).id)
       }
-    var (add, _) = AddPerson.draw(
+    var (add, _) = AddPerson.generate(
       name, owner, .invited, roles, level: UInt8(level ?? 0), authenticator.vault)
     if (try? context.require(anyOf: [.viewCustomers])) != nil {
       try context.requireUnusedName(name, authenticator)
@@ -64,7 +64,7 @@ struct UserChangeHandlers: AdminHandlers {
   private func checkMail(
     to name: LoginName, isOperator: Bool, _ authenticator: OperatorAuthenticator
   ) throws(AdminRequestError) {
-    guard authenticator.letters != nil else {
+    guard authenticator.composer != nil else {
       throw .failure(AdminFailure(409, "this node has no mail server: start it with --mail-url"))
     }
     guard !isOperator, name.isMailAddress else {
@@ -77,7 +77,7 @@ struct UserChangeHandlers: AdminHandlers {
   private func link(
     _ purpose: Link.Purpose, for id: PersonID, _ authenticator: OperatorAuthenticator, byMail: Bool
   ) -> Action {
-    .look(
+    .readState(
       then: { model in
         guard let person = model.catalog.directory.person(id),
           let profile = try? UserHandlers.profile(of: person, model, authenticator)
@@ -103,11 +103,11 @@ struct UserChangeHandlers: AdminHandlers {
               w.field("ends", link.end)
             }
           })
-        guard byMail, let letters = authenticator.letters else { return .respond(response) }
+        guard byMail, let composer = authenticator.composer else { return .respond(response) }
         let mail =
           purpose == .invitation
-          ? letters.invitation(profile, person, at: context.time)
-          : letters.password(profile, person, at: context.time)
+          ? composer.invitation(profile, person, at: context.time)
+          : composer.password(profile, person, at: context.time)
         return .mail(mail, isAwaited: true) { receipt in
           guard let reason = receipt.redactedFailure else { return .respond(response) }
           return .respond(
@@ -235,7 +235,7 @@ struct UserChangeHandlers: AdminHandlers {
     guard [.invited, .active, .pending].contains(person.state) else {
       throw .failure(AdminFailure(409, "cannot create a link: the user is \(person.state.text)"))
     }
-    if byMail, authenticator.letters == nil || person.isOperator {
+    if byMail, authenticator.composer == nil || person.isOperator {
       throw .failure(
         AdminFailure(
           409, "links can be emailed only to customers, and only by a node with --mail-url"))
@@ -260,7 +260,8 @@ struct UserChangeHandlers: AdminHandlers {
   /// who requested the invitation or the removal of the second factor. Otherwise any admin could
   /// take over a colleague's pending invitation and approve their own proposals.
   private func restrictToRequester(_ issue: Action, of person: Person) -> Action {
-    guard context.catalog.directory.policy.others > 0, case .person(let login) = context.caller
+    guard context.catalog.directory.policy.approvalsRequired > 0,
+      case .person(let login) = context.caller
     else {
       return issue
     }

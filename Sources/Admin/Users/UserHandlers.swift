@@ -10,16 +10,13 @@ import Market
 import Schema
 import Support
 
-extension AdminContext {
-  /// The maximum number of profiles that an operator may open in 24 hours.
-  static let profilesPerDay = 200
-}
-
 /// The routes for viewing users, and the caller's own session.
 struct UserHandlers: AdminHandlers {
   let context: AdminContext
 
   private static let usersPerPageMax: Int64 = 1_000
+  /// The maximum number of profiles that an operator may open in 24 hours.
+  static let profilesPerDay = 200
 
   // MARK: Reads
 
@@ -122,25 +119,25 @@ struct UserHandlers: AdminHandlers {
     let authenticator = try context.requireAuthenticator()
     let note = AuditNote(subject: person.id, action: "profile.open", details: "")
     let open = context.submit(.people(.note(note))) { _, _ in
-      .look(
+      .readState(
         then: { model in
           .respond(
             (try? Self.profileResponse(person, model, authenticator)) ?? AdminResponse.unreadable)
         }, failure: AdminResponse.error(AdminFailure(503, "the profile could not be read")))
     }
     guard case .person(let login) = context.caller else { return open }
-    return .look(
+    return .readState(
       then: { model in
         guard
           let count = try? Self.profilesOpened(
             by: login.person.id, since: context.time - microsecondsPerDay, model)
         else { return .respond(AdminResponse.unreadable) }
-        guard count < AdminContext.profilesPerDay else {
+        guard count < Self.profilesPerDay else {
           return .respond(
             AdminResponse.error(
               AdminFailure(
                 429,
-                "you have reached the limit of \(AdminContext.profilesPerDay) profile views in 24 hours"
+                "you have reached the limit of \(Self.profilesPerDay) profile views in 24 hours"
               )))
         }
         return open
@@ -151,7 +148,7 @@ struct UserHandlers: AdminHandlers {
     by reader: PersonID, since start: Int64, _ model: ReadModel
   ) throws -> Int {
     var (count, before): (Int, UInt64?) = (0, nil)
-    while count < AdminContext.profilesPerDay {
+    while count < Self.profilesPerDay {
       let page = try model.records(of: reader, before: before, limit: 500)
       let recent = page.filter { $0.stamp >= start }
       count += recent.count { $0.person == reader && $0.note.action == "profile.open" }

@@ -17,11 +17,11 @@ extension RequestPipeline {
   ) -> Action {
     switch result {
     case .respond(let response): return .respond(response)
-    case .look(let next):
+    case .readState(let next):
       let (key, time) = (caller.key.id, call.parameters.now)
-      return .look(
+      return .readState(
         then: { model in
-          guard let now = model.catalog.directory.credential(key), now.isLiving(at: time) else {
+          guard let now = model.catalog.directory.credential(key), now.isActive(at: time) else {
             return .respond(.error(.keyRejected))
           }
           guard let result = try? next(model) else { return .respond(.error(.unexpected)) }
@@ -35,7 +35,7 @@ extension RequestPipeline {
           answer: Self.catchingErrors { model in
             // The earlier check may have used a stale catalog. Check again after the read index, so
             // that a revoked key cannot read through a lagging node.
-            guard let now = model.catalog.directory.credential(key), now.isLiving(at: time) else {
+            guard let now = model.catalog.directory.credential(key), now.isActive(at: time) else {
               return .error(.keyRejected)
             }
             return try response(model)
@@ -67,7 +67,7 @@ extension RequestPipeline {
     guard case .reply(.rejected(let rejection), _, let stamp) = outcome else {
       return .respond(result)
     }
-    return .look(
+    return .readState(
       then: { model in
         guard let detail = try? FundsRejection(rejection, of: pay, model, at: stamp) else {
           return .respond(result)

@@ -115,7 +115,7 @@ struct RequestPipeline: Sendable {
     _ call: Call, _ address: ClientAddress, _ catalog: Catalog
   ) throws(APIError) -> Caller? {
     guard let key = try key(call, catalog) else { return nil }
-    guard key.isLiving(at: call.parameters.now), key.allows(address.ip),
+    guard key.isActive(at: call.parameters.now), key.allows(address.ip),
       let account = catalog.directory.account(key.account)
     else { throw .keyRejected }
     if call.operation.security == .trade {
@@ -182,7 +182,7 @@ struct RequestPipeline: Sendable {
     guard let signature, !isHMAC else { return then }
     let claim = PublicSignature(signature, over: bytes, by: caller.key.terms, secrets.publicKeys)
     guard let claim else { throw .signature }
-    return .check(claim, then: then, refusal: Self.errorResponse(.signature, failureWeight))
+    return .check(claim, then: then, failure: Self.errorResponse(.signature, failureWeight))
   }
 
   /// Returns the bytes that identify the request, and the signature if one is required.
@@ -206,7 +206,7 @@ struct RequestPipeline: Sendable {
     case .respond(let response): return .respond(response)
     case .read(let linearizable, let response):
       return Self.indexed(.read(linearizable: linearizable, answer: Self.catchingErrors(response)))
-    case .write, .look: throw .unexpected
+    case .write, .readState: throw .unexpected
     }
   }
 }

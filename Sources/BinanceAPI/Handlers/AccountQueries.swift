@@ -90,7 +90,7 @@ enum AccountQueries {
           $0.key("exchangeFilters")
           $0.array { SymbolFiltersJSON.write(settings.limits, into: &$0) }
           $0.key("symbolFilters")
-          SymbolJSON(symbol, model.catalog, disabled: settings.refused).filters(into: &$0)
+          SymbolJSON(symbol, model.catalog, disabled: settings.disabledFeatures).filters(into: &$0)
           $0.key("assetFilters")
           $0.array {
             for asset in [symbol.base, symbol.quote].compactMap(model.catalog.asset)

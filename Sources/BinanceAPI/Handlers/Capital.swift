@@ -112,7 +112,7 @@ enum Capital {
         }
       }
     }
-    return .look { model in
+    return .readState { model in
       if let known = try model.depositAddress(account, network: network.name) {
         return .respond(response(known))
       }

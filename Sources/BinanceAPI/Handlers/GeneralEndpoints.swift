@@ -69,7 +69,7 @@ enum GeneralEndpoints {
           $0.key("symbols")
           $0.array { json in
             for symbol in symbols {
-              SymbolJSON(symbol, catalog, disabled: settings.refused)
+              SymbolJSON(symbol, catalog, disabled: settings.disabledFeatures)
                 .write(permissionSets: withSets, into: &json)
             }
           }

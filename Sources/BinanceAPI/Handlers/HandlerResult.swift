@@ -20,7 +20,7 @@ enum HandlerResult: Sendable {
   case respond(Response)
   case read(linearizable: Bool, @Sendable (ReadModel) throws -> Response)
   /// Reads the state, then continues with the returned result.
-  case look(@Sendable (ReadModel) throws -> HandlerResult)
+  case readState(@Sendable (ReadModel) throws -> HandlerResult)
   /// `success` renders a successful reply, or returns `nil` if the reply does not match the
   /// command.
   case write(Command, kind: RequestKind, success: @Sendable (Reply) -> Response?)

@@ -108,7 +108,7 @@ public struct StreamName: Hashable, Sendable {
     let isEastern = text.hasSuffix(zone)
     let name = text.dropFirst("kline_".count).dropLast(isEastern ? zone.count : 0)
     return Interval(name: String(name)).map {
-      .candle($0, offset: isEastern ? Interval.eastern : 0)
+      .candle($0, offset: isEastern ? Interval.utcPlus8 : 0)
     }
   }
 

@@ -32,8 +32,8 @@ public struct UserDataPermit: Equatable, Sendable {
   }
 
   /// Returns whether the permit is valid at the given cluster time.
-  public func holds(_ catalog: Catalog, at time: Int64) -> Bool {
-    guard time < end, let key = catalog.directory.credential(key), key.isLiving(at: time)
+  public func isValid(_ catalog: Catalog, at time: Int64) -> Bool {
+    guard time < end, let key = catalog.directory.credential(key), key.isActive(at: time)
     else { return false }
     return !isEnded(by: Revocation(key))
   }
@@ -66,7 +66,7 @@ public struct Revocation: Equatable, Sendable {
 
 extension UserDataPermit.Origin {
   /// Returns the event announcing the end of the permit. `time` is in microseconds since 1970.
-  public func ending(at time: Int64, _ unit: TimeUnit) -> [UInt8] {
+  public func terminationEvent(at time: Int64, _ unit: TimeUnit) -> [UInt8] {
     var json = JSONWriter(capacity: 192)
     json.object {
       if case .listenKey(let name) = self {

@@ -45,11 +45,11 @@ public enum UserDataRequest: Sendable {
 extension APIError {
   public static let notLoggedOn = APIError(
     401, -2015, "Invalid API-key, IP, or permissions for action.")
-  public static let subscribedAlready = APIError(
+  public static let alreadySubscribed = APIError(
     400, -2035, "User Data Stream subscription already active.")
   public static let notSubscribed = APIError(
     400, -2036, "User Data Stream subscription not active.")
-  public static let subscriptionsUsedUp = APIError(
+  public static let subscriptionIDsExhausted = APIError(
     400, -2042, "Maximum subscription ID reached for this connection.")
   public static let eventNumber = APIError(
     400, -1130, "Data sent for parameter 'after' is not valid.")

@@ -43,7 +43,7 @@ public struct UserDataSubscription: Sendable {
 
   /// Returns whether to send a live event, and if so records it as sent. If `hasCapacity` is false, the
   /// client is too slow, and the subscription switches to pages from this event on.
-  public mutating func takes(_ number: EventNumber, hasCapacity: Bool = true) -> Bool {
+  public mutating func accepts(_ number: EventNumber, hasCapacity: Bool = true) -> Bool {
     guard !isBehind, number > last else { return false }
     if hasCapacity {
       last = number
@@ -86,7 +86,7 @@ public struct UserDataSubscription: Sendable {
       guard start >= model.oldestEvent else {
         return .error(.eventsGone(oldest: model.oldestEvent))
       }
-      guard let isKnown = try? claim.map(model.knows) ?? true,
+      guard let isKnown = try? claim.map(model.contains) ?? true,
         let entries = try? model.events(from: start, of: account, limit: Self.pageEvents)
       else { return .error(.unexpected) }
       guard isKnown else { return .error(.eventReplaced(last)) }
@@ -113,7 +113,7 @@ public struct UserDataSubscription: Sendable {
   public mutating func take(_ page: Response) throws(PageFailure) -> [ArraySlice<UInt8>] {
     guard page.status == 200 || page.status == 206,
       let next = page.headers.first.flatMap({ EventNumber($0.1) })
-    else { throw PageFailure(answer: page) }
+    else { throw PageFailure(response: page) }
     last = max(last, next)
     claim = nil
     isBehind = page.status == 206
@@ -122,7 +122,7 @@ public struct UserDataSubscription: Sendable {
 
   /// A page could not be read, which ends the subscription.
   public struct PageFailure: Error {
-    public let answer: Response
+    public let response: Response
   }
 }
 

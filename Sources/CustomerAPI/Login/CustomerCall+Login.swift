@@ -80,7 +80,7 @@ extension CustomerCall {
     }
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     let choose: @Sendable () -> Action = { [self] in
-      steps.look { model in
+      steps.readState { model in
         guard let person = model.catalog.directory.person(link.person), link.isValid(for: person),
           !person.isOperator, let secrets = try model.secrets(of: person.id),
           let seal = PersonalDataCipher(secrets, vault),
@@ -111,7 +111,7 @@ extension CustomerCall {
 
   /// Opens a session for a user who has just set a password and has no second factor.
   func enter(_ id: PersonID, _ entry: LoginFlow.Entry, _ subject: ShortHash) -> Action {
-    steps.look { [flow = api.flow, steps, loginResponse] model in
+    steps.readState { [flow = api.flow, steps, loginResponse] model in
       guard let person = model.catalog.directory.person(id),
         let secrets = try model.secrets(of: id)
       else { throw UserError.link }

@@ -21,7 +21,7 @@ extension CustomerCall {
       .json {
         $0.object {
           $0.field("signUp", "\(policy.signUp)")
-          $0.field("mail", api.letters != nil)
+          $0.field("mail", api.composer != nil)
           $0.key("notice")
           guard let notice, time < notice.ends else { return $0.null() }
           notice.write(to: &$0)
@@ -36,7 +36,7 @@ extension CustomerCall {
     guard api.flow.slots.admitMail(at: time) else { return UserSteps.fail(.busy) }
     return steps.submit(.people(.bookMail(vault.mailSubject(of: name))), as: .edge) {
       [steps] reply, _ in
-      steps.look { model in
+      steps.readState { model in
         guard reply == .wait(until: 0), let mail = try write(model) else {
           return .respond(Self.accepted)
         }
@@ -62,7 +62,7 @@ extension CustomerCall {
     }
     try checkSignUp()
     let name = try mailAddress(typed)
-    guard let letters = api.letters else {
+    guard let composer = api.composer else {
       guard let password else { throw .input("password is missing.") }
       return try signUp(name, password)
     }
@@ -71,7 +71,7 @@ extension CustomerCall {
     }
     return mail(to: name) { [vault, time] model in
       vault.person(named: name, in: model.catalog.directory) == nil
-        ? letters.signUp(name, at: model.stamp) : letters.known(name, at: time)
+        ? composer.signUp(name, at: model.stamp) : composer.known(name, at: time)
     }
   }
 
@@ -99,7 +99,7 @@ extension CustomerCall {
     if let violation = PasswordRules.violation(to: password, of: name) { throw .input(violation) }
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     let state = catalog.directory.policy.signUp == .open ? PersonState.active : .pending
-    return steps.look { [self] model in
+    return steps.readState { [self] model in
       // A used link must not work again once its account has moved to another address or was erased.
       for hash in vault.hashes(of: name) {
         if let released = try model.attempts(hash.released)?.last, link.start <= released {
@@ -123,7 +123,7 @@ extension CustomerCall {
       // During secret rotation, the name may be stored under a hash that `apply` does not check.
       guard vault.person(named: name, in: catalog.directory) == nil else { return then(nil) }
       let verifier = PasswordVerifier(job, hash: hash, vault)
-      let (add, _) = AddPerson.draw(
+      let (add, _) = AddPerson.generate(
         name, .newAccount, state, [], level: level, password: verifier, vault)
       return steps.submit(
         .people(.addPerson(add)), as: .edge, refused: { $0 == .personExists ? then(nil) : nil }
@@ -142,7 +142,7 @@ extension CustomerCall {
     let typed = try CustomerFields.read(request.body) { fields throws(UserError) in
       try fields.text("name")
     }
-    guard let letters = api.letters else {
+    guard let composer = api.composer else {
       throw .unavailable(
         "This exchange does not send email. Contact it for a password reset link.")
     }
@@ -151,7 +151,7 @@ extension CustomerCall {
       guard let person = vault.person(named: name, in: model.catalog.directory),
         !person.isOperator, person.state == .active || person.state == .pending
       else { return nil }
-      return letters.password(try profile(of: person, model), person, at: time)
+      return composer.password(try profile(of: person, model), person, at: time)
     }
   }
 
@@ -166,7 +166,7 @@ extension CustomerCall {
     let name = try mailAddress(typed)
     return try prove(sent, user, needsPassword: true) {
       [self] proof, person, secrets throws(UserError) in
-      guard let letters = api.letters else { return rename(user, name, proof) }
+      guard let composer = api.composer else { return rename(user, name, proof) }
       // Consumes the code and notifies the old address.
       let note = AuditNote(subject: person.id, action: "person.address", details: "")
       let command = proven(.people(.note(note)), proof, secrets)
@@ -177,7 +177,7 @@ extension CustomerCall {
           guard let person = directory.person(person.id), person.version == proof.version,
             vault.person(named: name, in: directory) == nil
           else { return nil }
-          return letters.address(name, person, at: time)
+          return composer.address(name, person, at: time)
         }
       }
     }
@@ -228,7 +228,7 @@ extension CustomerCall {
   ) throws(UserError) -> Action {
     guard let slot = api.flow.slots.take(isKnown: false) else { throw .busy }
     return steps.book(BookAttempt(subject: link.subject)) { [steps, vault] in
-      steps.look { model in
+      steps.readState { model in
         guard let person = model.catalog.directory.person(link.person), link.isValid(for: person),
           let verifier = PasswordVerifier(stored: try model.secrets(of: person.id)?.verifier ?? [])
         else { throw UserError.link }
@@ -244,7 +244,7 @@ extension CustomerCall {
     _ id: PersonID, at version: UInt32, to name: LoginName,
     then: @escaping @Sendable (Command) -> Action
   ) -> Action {
-    steps.look { [vault, device] model in
+    steps.readState { [vault, device] model in
       guard let person = model.catalog.directory.person(id), person.version == version,
         let seal = PersonalDataCipher(try model.secrets(of: id), vault),
         let sealed = try model.profile(of: id)

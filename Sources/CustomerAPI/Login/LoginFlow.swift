@@ -67,7 +67,7 @@ public struct LoginFlow: Sendable {
     let name = vault.hash(of: entry.name)
     let subject = device?.subject ?? (entry.scope == .customer ? name : name.ofOperator)
     return steps.book(BookAttempt(subject: subject)) { [entry] in
-      steps.look { model in
+      steps.readState { model in
         let directory = model.catalog.directory
         let found = vault.person(named: entry.name, in: directory)
         let person = found.flatMap { Self.belongs($0, entry.scope) ? $0 : nil }

@@ -37,7 +37,7 @@ extension OperatorAuthenticator {
       return UserSteps.fail(.link)
     }
     guard let slot = flow.slots.take(isKnown: true) else { return UserSteps.fail(.busy) }
-    return steps.look { [self] model in
+    return steps.readState { [self] model in
       guard let person = model.catalog.directory.person(link.person), link.isValid(for: person),
         let secrets = try model.secrets(of: person.id),
         let seal = PersonalDataCipher(secrets, vault),

@@ -21,7 +21,7 @@ public struct OperatorAuthenticator: Sendable {
   /// The exchange's public URL, used in links for customers.
   public let site: String
   /// `nil` without a mail server.
-  public var letters: MailComposer?
+  public var composer: MailComposer?
 
   public var vault: Vault { flow.vault }
 
@@ -53,7 +53,7 @@ public struct OperatorAuthenticator: Sendable {
   ) -> Action {
     let steps = UserSteps(time: time)
     return steps.book(BookAttempt(session: login.session.id)) { [flow] in
-      steps.look { model in
+      steps.readState { model in
         guard let person = model.catalog.directory.person(login.person.id),
           let secrets = try model.secrets(of: person.id)
         else { throw UserError.login }

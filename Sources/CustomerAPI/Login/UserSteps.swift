@@ -31,7 +31,7 @@ public struct UserSteps: Sendable {
       deadline: time + Self.timeout)
     let request = Request(header: header, command: command)
     // An undecodable command in the log would permanently stop `apply` on every node.
-    guard CommandCodec.reads(request) else { return Self.fail(.input("A field is too long.")) }
+    guard CommandCodec.roundTrips(request) else { return Self.fail(.input("A field is too long.")) }
     return .submit(request) { outcome in
       switch outcome {
       case .reply(.rejected(let rejection), _, _):
@@ -45,8 +45,8 @@ public struct UserSteps: Sendable {
   }
 
   /// Continues with `then` after a linearizable read.
-  public func look(_ then: @escaping @Sendable (ReadModel) throws -> Action) -> Action {
-    .look(
+  public func readState(_ then: @escaping @Sendable (ReadModel) throws -> Action) -> Action {
+    .readState(
       then: { model in
         do {
           return try then(model)
@@ -79,7 +79,7 @@ public struct UserSteps: Sendable {
   /// Responds with `error` to a failed attempt within a session, after ending the session if it has no attempts left.
   func fail(_ error: UserError, in session: KeyID) -> Action {
     let (attempt, failure) = (BookAttempt(session: session), Self.fail(error))
-    return look { model in
+    return readState { model in
       let count = try model.attempts(attempt.subject)?.count ?? 0
       guard count >= BookAttempt.triesPerWait else { return failure }
       // The engine ends a session when an attempt beyond the limit is booked.

@@ -9,7 +9,7 @@ import Gateway
 
 /// The result of an attempt to send an email.
 public enum MailOutcome: Sendable {
-  case taken, refused, away
+  case accepted, rejected, unavailable
 }
 
 /// A node's unsent emails.
@@ -50,7 +50,7 @@ public struct Outbox: Sendable {
   /// The time of the next attempt in microseconds, or `nil` if the queue is empty.
   public var due: Int64? { entries.map(\.due).min().map { max($0, unavailableUntil) } }
 
-  /// Drops expired links and returns the next email that is due. It stays queued until `note`.
+  /// Drops expired links and returns the next email that is due. It stays queued until `record`.
   public mutating func next(at time: Int64) -> Mail? {
     entries.removeAll { $0.mail.end <= time && $0.mail.record == nil }
     guard time >= unavailableUntil else { return nil }
@@ -58,18 +58,18 @@ public struct Outbox: Sendable {
   }
 
   /// Records the outcome for the email from `next`. Returns whether it was abandoned.
-  public mutating func note(_ outcome: MailOutcome, of mail: Mail, at time: Int64) -> Bool {
+  public mutating func record(_ outcome: MailOutcome, of mail: Mail, at time: Int64) -> Bool {
     guard let index = entries.firstIndex(where: { $0.mail == mail }) else { return false }
-    if outcome != .away { wake() }
+    if outcome != .unavailable { wake() }
     switch outcome {
-    case .taken: entries.remove(at: index)
-    case .away:
+    case .accepted: entries.remove(at: index)
+    case .unavailable:
       pause = min(max(Self.minute, 2 * pause), Self.hour)
       unavailableUntil = time + pause
       // The failure may be specific to this email, so try a different one next.
       let entry = entries.remove(at: index)
       entries.append(entry)
-    case .refused:
+    case .rejected:
       entries[index].attempts += 1
       // Greylisting servers expect a retry after several minutes.
       entries[index].due = time + (entries[index].attempts == 1 ? 1 : 15) * Self.minute

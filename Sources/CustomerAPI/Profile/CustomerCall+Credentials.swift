@@ -40,7 +40,7 @@ extension CustomerCall {
     if needsPassword, sent.password == nil { throw .password }
     guard let slot = api.flow.slots.take(isKnown: true) else { throw .busy }
     return steps.book(BookAttempt(session: user.session.id)) { [self] in
-      steps.look { model in
+      steps.readState { model in
         guard let person = model.catalog.directory.person(user.person.id),
           person.version == user.person.version, let secrets = try model.secrets(of: person.id),
           let verifier = PasswordVerifier(stored: secrets.verifier)
@@ -89,7 +89,7 @@ extension CustomerCall {
         try fields.text("new")
       )
     }
-    return steps.look { [self] model in
+    return steps.readState { [self] model in
       let name = LoginName(try profile(of: user.person, model).login)
       if let violation = PasswordRules.violation(to: new, of: name) {
         throw UserError.input(violation)
@@ -115,7 +115,7 @@ extension CustomerCall {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
     return try prove(sent, user, needsPassword: true) {
       [self] proof, person, secrets throws(UserError) in
-      steps.look { [self] model in
+      steps.readState { [self] model in
         guard try model.settings().behaviour >= Behaviour.accountRecovery else {
           // Older versions require the code in the command that stores the factor, and consume it there.
           return showNewFactor(user, proof)
@@ -203,7 +203,7 @@ extension CustomerCall {
     _ user: AuthenticatedUser, _ proof: Proof, confirmedStep: Int64 = 0,
     _ change: @escaping @Sendable (inout PersonSecrets, RecoveryCodes) -> SetCredentials.Change
   ) -> Action {
-    steps.look { [self] model in
+    steps.readState { [self] model in
       guard var secrets = try model.secrets(of: user.person.id) else {
         throw UserError.outdated
       }

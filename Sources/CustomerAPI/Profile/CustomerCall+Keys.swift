@@ -21,7 +21,7 @@ extension CustomerCall {
   /// Lists active keys as `{keys: [{apiKey, label, permissions, addresses, until, created}]}`.
   func listKeys(_ user: AuthenticatedUser) -> Action {
     read(user) { [time] model, person in
-      let keys = model.catalog.directory.keys(of: person.account).filter { $0.isLiving(at: time) }
+      let keys = model.catalog.directory.keys(of: person.account).filter { $0.isActive(at: time) }
       return .json(capacity: 256 * keys.count + 32) {
         $0.object {
           $0.key("keys")
@@ -48,7 +48,7 @@ extension CustomerCall {
       return (permissions, try self.terms(permissions, &fields), try ProofFields(&fields))
     }
     let active = catalog.directory.keys(of: user.person.account).count {
-      $0.isLiving(at: time)
+      $0.isActive(at: time)
     }
     guard active < Self.activeKeysMax else { throw .full }
     guard user.person.hasFactor || !catalog.directory.policy.requiresFactor else {
@@ -105,7 +105,7 @@ extension CustomerCall {
     var terms = KeyTerms(
       label: try Self.line("label", CommandCodec.Limit.label, &fields) ?? "")
     if let text = try fields.optionalText("publicKey") {
-      do throws(PublicKey.Refusal) {
+      do throws(PublicKey.ParseError) {
         let key = try PublicKey(text: Array(text.utf8))
         (terms.kind, terms.publicKey) = (key.kind, key.der)
       } catch {

@@ -55,7 +55,7 @@ extension CustomerCall {
       )
     }
     if let quote, !quote.isEmpty, catalog.asset(named: quote) == nil { throw .unknown("asset") }
-    return steps.look { [self] model in
+    return steps.readState { [self] model in
       guard let seal = PersonalDataCipher(try model.secrets(of: user.person.id), vault),
         let sealed = try model.profile(of: user.person.id)
       else { throw UserError.outdated }

@@ -106,7 +106,7 @@ extension CustomerCall {
         }
       }
     }
-    return steps.look { [self] model in
+    return steps.readState { [self] model in
       let account = user.person.account
       if let known = try model.depositAddress(account, network: network.name) {
         return read(user) { _, _ in response(known) }
@@ -140,7 +140,7 @@ extension CustomerCall {
     let account = user.person.account
     let id =
       headers.idempotencyKey.map { WithdrawalID.of(account, page: $0) } ?? WithdrawalID.generate()
-    return steps.look { [self] model in
+    return steps.readState { [self] model in
       guard let payee = try model.payees(account).first(where: { $0.number == number }) else {
         throw UserError.unknown("address")
       }
@@ -172,13 +172,13 @@ extension CustomerCall {
     steps.submit(
       command, as: user.session.id, id: idempotentRequestID(user.session.id),
       refused: { [steps, time] rejection in
-        steps.look { model in
+        steps.readState { model in
           let refusal = try FundsRejection(rejection, of: pay, model, at: time)
           return UserSteps.fail(refusal.map { .money($0) } ?? UserError(rejection))
         }
       },
       then: { [steps] _, _ in
-        steps.look { model in
+        steps.readState { model in
           guard let made = try model.withdrawal(pay.id) else { return UserSteps.fail(.unclear) }
           return .respond(Self.response(made, asset))
         }
@@ -204,7 +204,7 @@ extension CustomerCall {
       .moveWithdrawal(cancel), as: user.session.id,
       refused: { [steps] rejection in
         // This may be a retry of a cancel that succeeded.
-        steps.look { model in
+        steps.readState { model in
           let known = try model.withdrawal(cancel.id)
           return known?.account == cancel.account && known?.state == .cancelled
             ? .respond(Self.done) : UserSteps.fail(UserError(rejection))

@@ -86,12 +86,12 @@ extension CustomerCall {
     let after = try Self.integer("after", parameters) ?? from
     guard from < to else { throw .input("from must be before to.") }
     guard (from..<to).contains(after) else { throw .input("after must be between from and to.") }
-    return look(user) { [self] model, person in
+    return readState(user) { [self] model, person in
       let reader = try StatementReader(
         of: person.account, from: from, to: to, start: after, model)
       return try StatementTable.page(
         reader, model, next: { "from=\(from)&to=\(to)&after=\($0)" },
-        again: { then in look(user) { model, _ in try then(model) } })
+        again: { then in readState(user) { model, _ in try then(model) } })
     }
   }
 }

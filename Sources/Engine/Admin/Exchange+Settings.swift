@@ -59,7 +59,7 @@ extension Exchange {
   ) throws(Rejection) -> Reply {
     guard Features.all.isSuperset(of: refused) else { throw .invalidDefinition }
     var new = settings
-    new.refused = refused
+    new.disabledFeatures = refused
     return change(new, &events)
   }
 
@@ -93,7 +93,7 @@ extension Exchange {
   /// Rejects an order that uses a disabled feature.
   @inline(__always)
   func checkFeatures(_ order: PlaceOrder) throws(Rejection) {
-    if shared.settings.refused.isEmpty { return }
+    if shared.settings.disabledFeatures.isEmpty { return }
     var needed: Features =
       switch order.type {
       case .limit, .limitMaker: .limitOrders
@@ -103,6 +103,6 @@ extension Exchange {
     if order.conditional.trailingDelta > 0 { needed.insert(.trailingStops) }
     if order.conditional.icebergQuantity > 0 { needed.insert(.icebergs) }
     if order.conditional.peg != .none { needed.insert(.peggedOrders) }
-    guard shared.settings.refused.isDisjoint(with: needed) else { throw .featureRefused }
+    guard shared.settings.disabledFeatures.isDisjoint(with: needed) else { throw .featureRefused }
   }
 }

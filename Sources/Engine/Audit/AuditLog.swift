@@ -11,7 +11,7 @@ import Wire
 struct AuditLogDay: Equatable {
   /// Days since 1970.
   var day: UInt32
-  var before: TrailHead
+  var before: AuditLogHead
 
   static func of(_ stamp: Int64) -> UInt32 { UInt32(clamping: stamp / Attempt.day) }
 
@@ -33,7 +33,8 @@ struct AuditLog: ~Copyable {
   /// Notification emails are sent or unnecessary for all records up to this number.
   private var mailed: UInt64 = 0
   /// The last record removed by retention.
-  private var cut = TrailHead(number: 0, hash: [UInt8](repeating: 0, count: AuditRecord.hashBytes))
+  private var cut = AuditLogHead(
+    number: 0, hash: [UInt8](repeating: 0, count: AuditRecord.hashBytes))
   /// The start of each retained day, oldest first.
   private var days: [AuditLogDay] = []
 
@@ -92,7 +93,8 @@ struct AuditLog: ~Copyable {
 
   /// Records the start of a day, before its first audit record.
   private mutating func startDay(_ stamp: Int64, _ writer: inout RowWriter) {
-    let day = AuditLogDay(day: AuditLogDay.of(stamp), before: TrailHead(number: number, hash: hash))
+    let day = AuditLogDay(
+      day: AuditLogDay.of(stamp), before: AuditLogHead(number: number, hash: hash))
     guard day.day > days.last?.day ?? 0 else { return }
     days.append(day)
     writer.write(day.key, day.row, replacing: 0)
@@ -118,7 +120,7 @@ struct AuditLog: ~Copyable {
       let day = try RowKeys.id32(key, RowKind.trailDay)
       var r = ByteReader(value)
       try r.rowVersion()
-      let head = TrailHead(number: try r.u64(), hash: try r.raw(AuditRecord.hashBytes))
+      let head = AuditLogHead(number: try r.u64(), hash: try r.raw(AuditRecord.hashBytes))
       try r.finish()
       days.append(AuditLogDay(day: day, before: head))
     }
@@ -128,7 +130,7 @@ struct AuditLog: ~Copyable {
     number = try r.u64()
     hash = try r.raw(AuditRecord.hashBytes)
     mailed = try r.u64()
-    cut = TrailHead(number: try r.u64(), hash: try r.raw(AuditRecord.hashBytes))
+    cut = AuditLogHead(number: try r.u64(), hash: try r.raw(AuditRecord.hashBytes))
     try r.finish()
     writer.stateHash &+= RowHash.of(key: EngineRows.trailKey, value: value)
   }

@@ -27,7 +27,7 @@ struct DepositIndex: ~Copyable {
   }
 
   /// Positions in `entries`, by key.
-  private var positions = WordMap()
+  private var positions = FingerprintMap()
   private var entries: [Settled] = []
   private var pendingIDs: [UInt64: [String]] = [:]
 

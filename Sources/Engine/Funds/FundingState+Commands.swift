@@ -24,7 +24,7 @@ extension FundingState {
     case .clearReversal(let id, let note): return try clearReversal(id, note: note, &shared)
     case .reportHolding(let asset, let amount):
       return try reportHolding(
-        Holding(asset: asset, amount: amount, toldAt: stamp), symbols, &shared, &events)
+        Holding(asset: asset, amount: amount, reportedAt: stamp), symbols, &shared, &events)
     case .addPayee(let add): return try addPayee(add, actor, stamp, users, &shared)
     case .removePayee(let account, let number):
       return try removePayee(account, number, actor, users, &shared)
@@ -77,8 +77,8 @@ extension FundingState {
         "network.set",
         "asset=\(symbols.name(of: network.asset)) network=\(network.name) deposits=\(network.takesDeposits)"
           + " withdrawals=\(network.takesWithdrawals) fee=\(symbols.decimal(network.fee, network.asset))"
-          + " aloneMax=\(symbols.decimal(network.aloneMax, network.asset))"
-          + " oneMax=\(symbols.decimal(network.oneMax, network.asset))"
+          + " aloneMax=\(symbols.decimal(network.autoApprovalMax, network.asset))"
+          + " oneMax=\(symbols.decimal(network.singleApprovalMax, network.asset))"
       )
     case .setAllowances(let all):
       let levels = all.map { "\($0.level)" }.joined(separator: ",")

@@ -83,7 +83,8 @@ extension FundingState {
   /// Returns the approvals required for a 24-hour total of `sum`. A watched customer, or one who
   /// has never completed a withdrawal, always needs at least one.
   private func approvalsNeeded(for sum: Int64, _ network: Network, _ person: Person) -> UInt8 {
-    let needed: UInt8 = sum <= network.aloneMax ? 0 : sum <= network.oneMax ? 1 : 2
+    let needed: UInt8 =
+      sum <= network.autoApprovalMax ? 0 : sum <= network.singleApprovalMax ? 1 : 2
     return person.isWatched || !person.hasWithdrawn ? max(1, needed) : needed
   }
 
@@ -160,13 +161,13 @@ extension FundingState {
   func statusReply(_ id: String, _ finalState: WithdrawalState?, isRepeated: Bool) -> Reply {
     guard let index = withdrawals.index(of: id) else {
       return .withdrawal(
-        WithdrawalAnswer(
+        WithdrawalResult(
           state: finalState ?? .cancelled, amount: 0, fee: 0, agreed: 0, needed: 0,
           isRepeated: isRepeated))
     }
     let withdrawal = withdrawals.all[index]
     return .withdrawal(
-      WithdrawalAnswer(
+      WithdrawalResult(
         state: withdrawal.state, amount: withdrawal.amount, fee: withdrawal.fee,
         agreed: UInt8(clamping: withdrawal.approvers.count), needed: withdrawal.needed,
         isRepeated: isRepeated))

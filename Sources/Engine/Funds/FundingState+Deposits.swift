@@ -201,7 +201,8 @@ extension FundingState {
   ) throws(Rejection) -> DepositState {
     if isGone { return .gone }
     if deposit.amount < network.depositMin { return .small }
-    let isOpen = network.takesDeposits && shared.settings.refused.isDisjoint(with: .deposits)
+    let isOpen =
+      network.takesDeposits && shared.settings.disabledFeatures.isDisjoint(with: .deposits)
     let isConfirmed = deposit.confirmations >= deposit.needed && isOpen
     return isConfirmed ? .credited : .pending
   }

@@ -21,7 +21,7 @@ enum MovementLookup {
 
 struct MovementIDs: ~Copyable {
   // The low three bits of each content fingerprint hold a withdrawal's final state, or 0.
-  private var contents = WordMap()
+  private var contents = FingerprintMap()
 
   var count: Int { contents.count }
 

@@ -439,7 +439,7 @@ extension Exchange {
     removeFromOpenOrders(record)
     deleteRow(ofOrder: slot)
     let fingerprint = book.orders.remove(slot)
-    if injector.has(.slotLeaked) { book.orders.forgetFree() }
+    if injector.has(.slotLeaked) { book.orders.discardFreeList() }
     clientIDs.close(
       fingerprint, account: record.account, at: stamp, accounts: &shared.accounts.states)
   }

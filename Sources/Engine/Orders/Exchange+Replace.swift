@@ -136,7 +136,7 @@ extension Exchange {
     guard replace.mode == .allowFailure || injector.has(.replaceContinues) else {
       // Binance counts the new order even though it was not attempted.
       if overLimit == nil { shared.accounts.countOrder(account, at: stamp) }
-      let result = isAt(Behaviour.toldOrderLimits) ? overLimit : nil
+      let result = isAt(Behaviour.reportedOrderLimits) ? overLimit : nil
       return Replaced(cancel: .failed(reason), order: result.map { .failed($0) } ?? .notAttempted)
     }
     if let overLimit { return Replaced(cancel: .failed(reason), order: .failed(overLimit)) }

@@ -153,7 +153,7 @@ struct OrderSlab: ~Copyable {
     fingerprint: UInt64, hash: UInt128 = 0
   ) -> Int32 {
     let slot = records.allocate(record, keeping: { $0.dirty = $1.dirty })
-    details.follow(slot)
+    details.mirror(slot)
     details[slot] = OrderDetail(view, priority: priority, fingerprint: fingerprint, hash: hash)
     if !isPlain { putRareFields(RareOrderFields(of: view), slot) }
     byID.insert(Self.hash(record.symbol, record.id), slot)
@@ -175,9 +175,9 @@ struct OrderSlab: ~Copyable {
   }
 
   /// Leaks the free slots. Used only by an injected bug.
-  mutating func forgetFree() {
-    records.forgetFree()
-    details.forgetFree()
+  mutating func discardFreeList() {
+    records.discardFreeList()
+    details.discardFreeList()
   }
 
   /// Changes an order's client order id and returns the old id's fingerprint.

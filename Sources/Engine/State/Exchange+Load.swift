@@ -63,7 +63,7 @@ extension Exchange {
     try each(rows, RowKind.settings) { exchange, _, value, hash throws(WireError) in
       let settings = try EngineRows.decodeSettings(value: value)
       guard settings.behaviour >= Behaviour.first, settings.behaviour <= Behaviour.newest,
-        Features.all.isSuperset(of: settings.refused), settings.discount.isValid
+        Features.all.isSuperset(of: settings.disabledFeatures), settings.discount.isValid
       else { throw .invalid("settings row") }
       exchange.shared.settings = settings
       exchange.settingsHash = hash

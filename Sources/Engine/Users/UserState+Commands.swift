@@ -137,8 +137,8 @@ extension UserState {
       return note(
         "policy.set",
         "signUp=\(policy.signUp) factor=\(policy.requiresFactor) people=\(policy.requiresPeople)"
-          + " others=\(policy.others) newAddressHours=\(policy.newAddressHours)"
-          + " keepDays=\(policy.keepDays) auditDays=\(policy.auditDays)"
+          + " others=\(policy.approvalsRequired) newAddressHours=\(policy.newAddressHours)"
+          + " keepDays=\(policy.retentionDays) auditDays=\(policy.auditDays)"
           + " movementsMax=\(policy.movementsMax)")
     case .note(let note): return note
     case .decide(let decide):

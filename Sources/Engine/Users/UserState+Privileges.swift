@@ -54,7 +54,7 @@ extension UserState {
   /// Returns whether no proposal could pass without `person`.
   private func isLastApprover(_ person: Person) -> Bool {
     let approvers = activeApprovers
-    return policy.others > 0 && approvers.count == Int(policy.others) + 1
+    return policy.approvalsRequired > 0 && approvers.count == Int(policy.approvalsRequired) + 1
       && approvers.contains { $0.id == person.id }
   }
 
@@ -66,12 +66,12 @@ extension UserState {
     let hasAdmin = table.operators.contains {
       table[$0].state == .active && table[$0].roles.contains(.admin)
     }
-    return !hasAdmin || activeApprovers.count <= Int(policy.others)
+    return !hasAdmin || activeApprovers.count <= Int(policy.approvalsRequired)
   }
 
   /// How long an admin whom the token invited waits before accepting, in microseconds. It applies even when no admin
   /// is active, because one admin can lock all the others and then their own login.
   func recoveryDelay(_ shared: borrowing SharedState) -> Int64 {
-    shared.hasStrictApprovals && policy.others > 0 ? Person.day : 0
+    shared.hasStrictApprovals && policy.approvalsRequired > 0 ? Person.day : 0
   }
 }

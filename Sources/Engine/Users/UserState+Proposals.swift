@@ -24,7 +24,7 @@ struct ProposalTable {
 extension UserState {
   /// Returns whether other operators must approve before the actor uses a privilege with this permit.
   func needsApproval(_ permit: Permit, _ actor: Actor, _ shared: borrowing SharedState) -> Bool {
-    guard policy.others > 0, actor.person >= 0, let version = permit.approvalFrom,
+    guard policy.approvalsRequired > 0, actor.person >= 0, let version = permit.approvalFrom,
       shared.isAt(version)
     else { return false }
     let person = table[actor.person]
@@ -113,7 +113,7 @@ extension UserState {
       !proposal.agreed.contains(person) || shared.injector.has(.approvalTwice)
     else { throw .roleMissing }
     proposal.agreed = validApprovers(proposal.agreed, shared) + [person]
-    if proposal.agreed.count < Int(policy.others) {
+    if proposal.agreed.count < Int(policy.approvalsRequired) {
       replace(proposal: index, with: proposal, &shared)
       return nil
     }

@@ -46,7 +46,7 @@ extension UserState {
     }
     var changes: [(action: String, details: String)] = []
     for var key in shared.accounts.keys(under: index)
-    where key.permissions.contains(.withdraw) && key.isLiving(at: stamp) {
+    where key.permissions.contains(.withdraw) && key.isActive(at: stamp) {
       key.revoked = true
       shared.rewrite(key, &events)
       changes.append(("key.revoke", "key=\(key.apiKey.prefix(8))..."))

@@ -14,14 +14,14 @@ extension UserState {
 
   /// Returns whether a closed user's data is still within its retention period.
   func isRetained(_ person: Person, _ stamp: Int64) -> Bool {
-    AuditLogDay.of(stamp) < UInt32(person.closedOn) + UInt32(policy.keepDays)
+    AuditLogDay.of(stamp) < UInt32(person.closedOn) + UInt32(policy.retentionDays)
   }
 
   mutating func eraseNextExpired(
     _ stamp: Int64, _ funding: inout FundingState, _ shared: inout SharedState,
     _ events: inout EventBatch
   ) {
-    guard policy.keepDays > 0, !table.closed.isEmpty else { return }
+    guard policy.retentionDays > 0, !table.closed.isEmpty else { return }
     let index = Int(shared.audit.number % UInt64(table.closed.count))
     let id = table[table.closed[index]].id
     // A user with a balance is kept until it is paid out. A user with many accounts must be erased
@@ -33,7 +33,7 @@ extension UserState {
       return
     }
     let note = AuditNote(
-      subject: id, action: "person.erase", details: "keepDays=\(policy.keepDays)")
+      subject: id, action: "person.erase", details: "keepDays=\(policy.retentionDays)")
     shared.audit.record(note, .node, stamp, &shared.writer, &events)
   }
 }

@@ -355,7 +355,8 @@ extension UserState {
     // Prevent a lockout: an admin and enough approvers must have logged in.
     if policy.requiresPeople {
       let able = activeApprovers
-      guard able.contains(where: { $0.roles.contains(.admin) }), able.count > Int(policy.others)
+      guard able.contains(where: { $0.roles.contains(.admin) }),
+        able.count > Int(policy.approvalsRequired)
       else { throw .personStateRefused }
     }
     self.policy = policy

@@ -18,8 +18,8 @@ public enum Action: Sendable {
   /// `handle` again with `isRetry`.
   case barrier
   /// Verifies a signature off the event loop, because it is expensive. Continues with `then` if it
-  /// is valid; otherwise responds with `refusal`.
-  indirect case check(PublicSignature, then: Action, refusal: Response)
+  /// is valid; otherwise responds with `failure`.
+  indirect case check(PublicSignature, then: Action, failure: Response)
 
   // The remaining cases are steps of a multi-step request. Each continues with the action that
   // `then` returns, or responds with `failure` if the step cannot run.
@@ -27,7 +27,7 @@ public enum Action: Sendable {
   /// Submits the command.
   case submit(Request, then: @Sendable (WriteOutcome) -> Action)
   /// Reads replicated state on the publisher thread, after a new read index.
-  case look(then: @Sendable (ReadModel) -> Action, failure: Response)
+  case readState(then: @Sendable (ReadModel) -> Action, failure: Response)
   /// Queues an email on the mail thread. `then` runs after the server replies if `isAwaited`, and
   /// otherwise immediately with an empty receipt.
   case mail(Mail, isAwaited: Bool, then: @Sendable (MailReceipt) -> Action)
@@ -45,10 +45,10 @@ extension Action {
       .read(linearizable: linearizable) { change(result($0)) }
     case .barrier: .barrier
     case .check(let signature, let then, let failure):
-      .check(signature, then: then.mapResponse(change), refusal: change(failure))
+      .check(signature, then: then.mapResponse(change), failure: change(failure))
     case .submit(let request, let then): .submit(request) { then($0).mapResponse(change) }
-    case .look(let then, let failure):
-      .look(then: { then($0).mapResponse(change) }, failure: change(failure))
+    case .readState(let then, let failure):
+      .readState(then: { then($0).mapResponse(change) }, failure: change(failure))
     case .mail(let mail, let isAwaited, let then):
       .mail(mail, isAwaited: isAwaited) { then($0).mapResponse(change) }
     case .hash(let job, let then, let failure):

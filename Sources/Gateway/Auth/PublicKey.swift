@@ -20,7 +20,7 @@ public struct PublicKey: Hashable, Sendable {
   public var text: String { Base64.encode(der) }
 
   /// The reason a public key was rejected.
-  public struct Refusal: Error, Sendable { public let reason: String }
+  public struct ParseError: Error, Sendable { public let reason: String }
 
   private static let begin = Array("-----BEGIN ".utf8)
   private static let dashes = Array("-----".utf8)
@@ -29,22 +29,24 @@ public struct PublicKey: Hashable, Sendable {
 
   /// Parses PEM as written by `openssl pkey -pubout`, or its Base64 body alone. Accepts any line
   /// endings and surrounding white space.
-  public init(text: [UInt8]) throws(Refusal) {
-    guard text.count <= Self.textMax else { throw Refusal(reason: "is too long for a public key") }
+  public init(text: [UInt8]) throws(ParseError) {
+    guard text.count <= Self.textMax else {
+      throw ParseError(reason: "is too long for a public key")
+    }
     let plain = (try? PlainText(text))?.bytes ?? []
     let words = PlainText.trimmed(String(decoding: plain, as: UTF8.self)).uppercased()
     if words.contains("PRIVATE") {
-      throw Refusal(
+      throw ParseError(
         reason: "contains a private key, which must stay secret; 'openssl pkey -in FILE -pubout' "
           + "prints the public key")
     }
     if words.contains("BEGIN RSA PUBLIC KEY") {
-      throw Refusal(
+      throw ParseError(
         reason:
           "is in PKCS#1 format; convert it with 'openssl rsa -RSAPublicKey_in -in FILE -pubout'")
     }
     if words.hasPrefix("SSH-") {
-      throw Refusal(
+      throw ParseError(
         reason: "is in SSH format; convert an RSA key with 'ssh-keygen -e -m PKCS8 -f FILE'")
     }
     try self.init(der: Base64.decode(Self.body(plain)) ?? [])
@@ -59,24 +61,24 @@ public struct PublicKey: Hashable, Sendable {
     return rest[..<(rest.firstRange(of: dashes)?.lowerBound ?? rest.endIndex)]
   }
 
-  private init(der: [UInt8]) throws(Refusal) {
+  private init(der: [UInt8]) throws(ParseError) {
     guard let key = ParsedKey(der) else {
-      throw Refusal(reason: "contains no public key in PEM format")
+      throw ParseError(reason: "contains no public key in PEM format")
     }
     switch EVP_PKEY_get_base_id(key.pointer) {
     case EVP_PKEY_ED25519: kind = .ed25519
     case EVP_PKEY_RSA:
       let bits = EVP_PKEY_get_bits(key.pointer)
       guard (2048...4096).contains(bits) else {
-        throw Refusal(reason: "is an RSA key of \(bits) bits; it must have 2048 to 4096")
+        throw ParseError(reason: "is an RSA key of \(bits) bits; it must have 2048 to 4096")
       }
       kind = .rsa
-    default: throw Refusal(reason: "is neither an Ed25519 key nor an RSA key")
+    default: throw ParseError(reason: "is neither an Ed25519 key nor an RSA key")
     }
     // Re-encode the key so that its stored form is canonical.
     self.der = key.der
     guard !self.der.isEmpty, self.der.count <= CommandCodec.Limit.publicKey else {
-      throw Refusal(reason: "is an RSA key with an exponent that is too long")
+      throw ParseError(reason: "is an RSA key with an exponent that is too long")
     }
   }
 }
@@ -127,7 +129,7 @@ public struct PublicSignature: Sendable {
   }
 
   /// Returns whether the signature is valid. Do not call this on an event loop.
-  public func holds() -> Bool {
+  public func isValid() -> Bool {
     guard let key = keys.open(publicKey), let context = EVP_MD_CTX_new() else { return false }
     defer { EVP_MD_CTX_free(context) }
     // Ed25519 has a built-in digest.

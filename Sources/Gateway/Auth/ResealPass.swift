@@ -102,7 +102,7 @@ extension SetCredentials {
 
 extension AddPerson {
   /// Creates the command that adds a user, and generates the user's encryption key.
-  public static func draw(
+  public static func generate(
     _ name: LoginName, _ owner: Owner, _ state: PersonState, _ roles: Roles, level: UInt8,
     password: PasswordVerifier? = nil, _ vault: Vault
   ) -> (add: AddPerson, seal: PersonalDataCipher) {

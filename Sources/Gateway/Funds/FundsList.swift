@@ -95,7 +95,7 @@ package struct FundsList {
         id: transfer.id, asset: asset, amount: abs(transfer.amount), time: transfer.time,
         doneAt: transfer.time)
       switch try model.origin(of: transfer, account) {
-      case .outside: break
+      case .manual: break
       case .account: continue
       case .deposit where byHand, .withdrawal where byHand: continue
       case .deposit(let deposit): entry.deposit = deposit

@@ -43,7 +43,7 @@ public struct GatewaySettings: Sendable {
 extension GatewaySettings {
   /// The limits for attempts at passwords, codes and links: ten per minute and address. A higher
   /// weight limit raises this too, since it suggests that many users share an address.
-  public var tries: GatewaySettings {
+  public var loginAttempts: GatewaySettings {
     GatewaySettings(weightPerMinute: max(10, weightPerMinute / 600), strikesUntilBan: .max)
   }
 }

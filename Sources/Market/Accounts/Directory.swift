@@ -98,10 +98,10 @@ public final class Directory: Sendable {
   public var secret: SecretName { list.withLock { $0.secret } }
 
   /// The head of the audit log; `nil` if it has no records.
-  public var trail: TrailHead? { list.withLock { $0.trail } }
+  public var auditHead: AuditLogHead? { list.withLock { $0.auditHead } }
 
   /// The last audit record removed by retention; `nil` if none has been removed.
-  public var trailCut: TrailHead? { list.withLock { $0.trailCut } }
+  public var auditCut: AuditLogHead? { list.withLock { $0.auditCut } }
 
   // MARK: Changes, by the publisher only
 
@@ -141,8 +141,8 @@ public final class Directory: Sendable {
     if let trail = try rows.row(EngineRows.trailKey) {
       let (head, _, cut) = try EngineRows.decodeTrail(value: trail)
       list.withLock { list in
-        list.trail = head
-        if cut.number > 0 { list.trailCut = cut }
+        list.auditHead = head
+        if cut.number > 0 { list.auditCut = cut }
       }
     }
   }

@@ -9,7 +9,7 @@ import Wire
 /// The cause of a `Transfer`.
 public enum TransferOrigin: Hashable, Sendable {
   /// A deposit or withdrawal that an operator booked by hand.
-  case outside
+  case manual
   /// An on-chain deposit.
   case deposit(Deposit)
   /// A confirmed two-phase withdrawal.
@@ -46,7 +46,7 @@ extension ReadModel {
         (deposit.account, deposit.asset, deposit.amount) == (
           account, transfer.asset, transfer.amount
         )
-      else { return .outside }
+      else { return .manual }
       return .deposit(deposit)
     }
     // Immediate and two-phase withdrawals have separate id spaces, so the id alone is ambiguous.
@@ -54,7 +54,7 @@ extension ReadModel {
       withdrawal.state == .confirmed, withdrawal.account == account,
       withdrawal.updatedAt == transfer.time, withdrawal.asset == transfer.asset,
       withdrawal.amount &+ withdrawal.fee == 0 &- transfer.amount
-    else { return .outside }
+    else { return .manual }
     return .withdrawal(withdrawal)
   }
 

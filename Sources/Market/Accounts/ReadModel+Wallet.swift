@@ -194,7 +194,7 @@ extension ReadModel {
     var inFlight: [AssetID: Int64] = [:]
     for payment in try claimedWithdrawals() {
       // An older report still includes the payment, so counting it again would hide a shortfall.
-      guard let holding = holdings[payment.asset], payment.requestedAt <= holding.toldAt else {
+      guard let holding = holdings[payment.asset], payment.requestedAt <= holding.reportedAt else {
         continue
       }
       inFlight[payment.asset, default: 0] += payment.amount
@@ -225,7 +225,7 @@ extension ReadModel {
 
   /// Returns the number of unassigned addresses per network, in name order. Omits networks with
   /// none.
-  public func stock() throws -> [(network: String, unused: Int)] {
+  public func unusedAddresses() throws -> [(network: String, unused: Int)] {
     var counts: [(network: String, unused: Int)] = []
     for network in Set(catalog.networks.map(\.name)).sorted() {
       var unused = 0

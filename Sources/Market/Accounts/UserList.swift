@@ -34,8 +34,8 @@ struct UserList: ~Copyable {
   private(set) var secret = SecretName.first
   /// The indexes of users with roles, so that listing them needs no full scan.
   private var staff: [Int32] = []
-  var trail: TrailHead?
-  var trailCut: TrailHead?
+  var auditHead: AuditLogHead?
+  var auditCut: AuditLogHead?
 
   // MARK: Look-ups
 
@@ -99,8 +99,8 @@ struct UserList: ~Copyable {
     case .policyChanged(let policy): self.policy = policy
     case .noticeChanged(let notice): self.notice = notice
     case .secretChanged(let name): secret = name
-    case .trailCut(let cut): trailCut = cut
-    case .recorded(let record): trail = TrailHead(number: record.number, hash: record.hash)
+    case .trailCut(let cut): auditCut = cut
+    case .recorded(let record): auditHead = AuditLogHead(number: record.number, hash: record.hash)
     }
   }
 

@@ -22,8 +22,8 @@ struct CandleCache {
   /// intervals whose boundaries differ in UTC+8.
   static let all =
     Interval.allCases.map { CandleCache(interval: $0, offset: 0) }
-    + Interval.allCases.filter { $0.start(of: 0, offset: Interval.eastern) != $0.start(of: 0) }
-    .map { CandleCache(interval: $0, offset: Interval.eastern) }
+    + Interval.allCases.filter { $0.start(of: 0, offset: Interval.utcPlus8) != $0.start(of: 0) }
+    .map { CandleCache(interval: $0, offset: Interval.utcPlus8) }
 
   private init(interval: Interval, offset: Int64) {
     (self.interval, self.offset) = (interval, offset)

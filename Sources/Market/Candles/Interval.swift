@@ -147,7 +147,7 @@ public enum Interval: UInt8, Sendable, CaseIterable {
   }
 
   /// The offset of UTC+8, the only time zone besides UTC that candle streams support.
-  public static let eastern: Int64 = 8 * hour
+  public static let utcPlus8: Int64 = 8 * hour
 
   private static let hour: Int64 = 3_600_000_000
   private static let day: Int64 = 24 * hour

@@ -16,7 +16,7 @@ extension ReadModel {
   }
 
   /// Returns whether `mark` still identifies the same event. A restore from backup can replace it.
-  public func knows(_ mark: EventMark) throws -> Bool {
+  public func contains(_ mark: EventMark) throws -> Bool {
     guard let time = mark.time else { return true }
     guard let value = try rows.row(MarketRows.eventKey(mark.number.index)) else { return false }
     var reader = try MarketRows.open(value)

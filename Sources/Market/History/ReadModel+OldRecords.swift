@@ -11,7 +11,7 @@ extension ReadModel {
 
   /// Deletes a batch of expired audit records, which queries already hide.
   func removeOldRecords(into batch: inout RowBatch) {
-    guard let cut = catalog.directory.trailCut, removed < cut.number else { return }
+    guard let cut = catalog.directory.auditCut, removed < cut.number else { return }
     do {
       let old = try storedRecords(after: removed, limit: Self.removedPerRecord)
       for record in old where record.number <= cut.number {

@@ -204,7 +204,7 @@ public struct StatementReader: Sendable {
       time: movement.time, kind: movement.amount < 0 ? .withdrawal : .deposit,
       asset: movement.asset, amount: movement.amount, reference: movement.id)
     switch try model.origin(of: movement, account) {
-    case .outside: break
+    case .manual: break
     case .account: line.kind = .transfer
     case .deposit(let deposit):
       (line.network, line.address, line.transaction) =

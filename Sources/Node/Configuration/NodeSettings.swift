@@ -110,7 +110,7 @@ struct NodeSettings {
   }
 
   /// The explicitly given settings, for display to operators. Secrets appear only as file names.
-  var told: [NodeSetting] {
+  var explicitSettings: [NodeSetting] {
     SettingName.allCases.compactMap { name in
       sources[name].map { NodeSetting(name: name.rawValue, value: $0.text, origin: $0.origin) }
     }

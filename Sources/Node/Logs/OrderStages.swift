@@ -35,12 +35,12 @@ struct StageClock {
   /// Bounded by the limit on pending writes.
   private var received: [UInt64: (request: RequestID, at: Int64)] = [:]
 
-  mutating func take(_ submission: Submission, at now: Int64) {
+  mutating func begin(_ submission: Submission, at now: Int64) {
     received[submission.ticket] = (submission.request.header.requestID, now)
   }
 
   /// Records the log's progress at the end of an iteration.
-  mutating func note(last: UInt64, durable: UInt64, committed: UInt64) {
+  mutating func record(last: UInt64, durable: UInt64, committed: UInt64) {
     let now = SystemClock.monotonic()
     if let before = iterations.last, before.last == last, before.durable == durable,
       before.committed == committed

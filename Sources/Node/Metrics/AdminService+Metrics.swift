@@ -64,7 +64,7 @@ extension AdminService {
         ),
         ("resident_bytes", "Resident memory.", "\(AdminService.residentBytes())"),
       ] + replicaGauges(status) + certificateGauges + timeGauges(status) + processGauges,
-      labelled: peerLines(status) + shedLines(status) + moneyLines,
+      labelled: peerLines(status) + shedLines(status) + fundsLines,
       linesLost: shared.requests.lost)
   }
 
@@ -172,7 +172,7 @@ extension AdminService {
       }.joined()
   }
 
-  private var moneyLines: String {
+  private var fundsLines: String {
     shared.money.withLock { $0 }.text(at: shared.clusterTime)
   }
 

@@ -24,7 +24,7 @@ struct NodeInfo: Sendable {
 /// Serves `/admin/v1`, `/metrics` and `/health`.
 final class AdminService: HTTPService {
   private let api: Mutex<AdminAPI>
-  private let told: Mutex<[NodeSetting]>
+  private let explicitSettings: Mutex<[NodeSetting]>
   private let secrets: SecretBox
   let shared: NodeShared
   let queues: NodeQueues
@@ -42,7 +42,7 @@ final class AdminService: HTTPService {
     loops: [LoopState], peers: PeerNetwork, certificate: CertificateReloader?
   ) {
     self.api = Mutex(api)
-    told = Mutex(facts.settings.told)
+    explicitSettings = Mutex(facts.settings.explicitSettings)
     self.secrets = secrets
     self.shared = shared
     self.queues = queues
@@ -54,11 +54,11 @@ final class AdminService: HTTPService {
   }
 
   /// Applies reloaded settings: the admin token and the list shown to operators.
-  func take(_ settings: NodeSettings) {
-    told.withLock { $0 = settings.told }
+  func apply(_ settings: NodeSettings) {
+    explicitSettings.withLock { $0 = settings.explicitSettings }
     api.withLock { api in
       guard var new = AdminAPI(token: settings.adminToken) else { return }
-      (new.door, new.vault) = (api.door, api.vault)
+      (new.authenticator, new.vault) = (api.authenticator, api.vault)
       api = new
     }
   }
@@ -85,7 +85,7 @@ final class AdminService: HTTPService {
           handle(request, reply, on: loop, isRetry: true)
         }
       case .control(let control): runner.run(control, reply, on: loop)
-      case .noted(let note, let control): runner.run(control, after: note, reply, on: loop)
+      case .audited(let note, let control): runner.run(control, after: note, reply, on: loop)
       }
     }
   }
@@ -131,9 +131,9 @@ final class AdminService: HTTPService {
     status.addresses[replica.id] = facts.settings.ownPeerAddress.description
     status.connected = peers.connected.withLock { $0 }
     status.demo = demo
-    status.settings = told.withLock { $0 }
+    status.settings = explicitSettings.withLock { $0 }
     status.lines = { LogLine.recent }
-    (status.statusReport, status.figures) = shared.watch.present
+    (status.statusReport, status.metricsSamples) = shared.watch.present
     status.time = SystemClock.wall()
     return status
   }
@@ -148,7 +148,7 @@ final class AdminService: HTTPService {
   /// Returns whether the node can serve clients with current market data.
   func isReady(_ replica: ReplicaStatus) -> Bool {
     // In this order: the publisher sets a secret fault before it shows the market.
-    replica.ready && shared.showsMarket.load(ordering: .acquiring) && obstacle == nil
+    replica.ready && shared.servesMarketData.load(ordering: .acquiring) && obstacle == nil
   }
 
   /// The reason why the node is not ready even if its replica is healthy.

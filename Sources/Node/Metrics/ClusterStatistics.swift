@@ -33,13 +33,13 @@ final class ClusterStatistics: Sendable {
     memory.withLock { ($0.statusReport, $0.figures) }
   }
 
-  func hear(_ statusReport: NodeStatusReport, from node: NodeID) {
+  func record(_ statusReport: NodeStatusReport, from node: NodeID) {
     let now = SystemClock.wall()
     memory.withLock { $0.statusReport[node] = (statusReport, now) }
   }
 
   /// Adds a sample computed from the current reports.
-  func note(commands: UInt64) {
+  func addSample(commands: UInt64) {
     let now = SystemClock.wall()
     memory.withLock { memory in
       let said = memory.statusReport.values.filter { now - $0.time < Self.silence }.map(
@@ -74,30 +74,30 @@ extension AdminService {
     loop.execute { [self] in
       let reading = NIOLoopBound(Reading(), eventLoop: loop)
       loop.scheduleRepeatedTask(initialDelay: .seconds(1), delay: .seconds(1)) { [self] _ in
-        tell(reading.value)
+        sendStatusReport(reading.value)
       }
     }
   }
 
-  private func tell(_ reading: Reading) {
+  private func sendStatusReport(_ reading: Reading) {
     let status = status()
     let load = status.replica.load.commandsApplied
     let isDue = reading.turns % ClusterStatistics.step == 0
     if isDue {
-      reading.syncTime = shared.metrics.syncTimes.most(since: reading.syncs)
-      reading.commitTime = shared.metrics.commitTimes.most(since: reading.commits)
+      reading.syncTime = shared.metrics.syncTimes.percentile99(since: reading.syncs)
+      reading.commitTime = shared.metrics.commitTimes.percentile99(since: reading.commits)
       reading.syncs = shared.metrics.syncTimes.counts
       reading.commits = shared.metrics.commitTimes.counts
     }
     let statusReport = statusReport(status, reading)
-    shared.watch.hear(statusReport, from: status.replica.id)
+    shared.watch.record(statusReport, from: status.replica.id)
     if isDue, reading.turns > 0 {
       let step = UInt64(ClusterStatistics.step)
-      shared.watch.note(commands: (load - min(load, reading.commands) + step / 2) / step)
+      shared.watch.addSample(commands: (load - min(load, reading.commands) + step / 2) / step)
     }
     if isDue {
       reading.commands = load
-      refreshMoneyFigures()
+      refreshFundsMetrics()
     }
     reading.turns += 1
     let message = PeerMessage(wall: SystemClock.wall(), .statusReport(statusReport))

@@ -66,7 +66,7 @@ struct FundsMetrics: Sendable {
 
 extension AdminService {
   /// Asks the publisher to refresh `shared.money` in the background.
-  func refreshMoneyFigures() {
+  func refreshFundsMetrics() {
     let query = Query(
       ticket: 0,
       answer: .response { [shared] model in

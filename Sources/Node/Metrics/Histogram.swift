@@ -43,7 +43,7 @@ final class Histogram: Sendable {
 
   /// Returns the 99th percentile of the observations since `earlier`, a previous value of `counts`,
   /// or 0 if there are none. Interpolates within the bucket, as Prometheus does.
-  func most(since earlier: [UInt64]) -> UInt64 {
+  func percentile99(since earlier: [UInt64]) -> UInt64 {
     let fresh = zip(counts, earlier).map { $0 - min($0, $1) }
     let total = fresh.reduce(0, +)
     var below: UInt64 = 0

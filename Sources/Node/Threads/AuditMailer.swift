@@ -97,7 +97,7 @@ struct AuditMailer {
       return Response(body: [])
     }
     run(
-      .look(
+      .readState(
         then: { [composer] model in
           .respond(found(try? Self.page(after: seen, composer, model, at: time)))
         }, failure: Response(status: 503, body: [])), orElse: { _ = found(nil) })

@@ -11,7 +11,7 @@ struct CommitTimer {
   private var proposed: [(index: UInt64, at: Int64)] = []
 
   /// Records the entries that the leader appended at `now`.
-  mutating func note(_ writes: [LogWrite], at now: Int64) {
+  mutating func record(_ writes: [LogWrite], at now: Int64) {
     for write in writes {
       guard let last = write.entries.last, proposed.count < Self.watchedMax else { continue }
       proposed.append((last.index.value, now))

@@ -29,7 +29,7 @@ extension CoreThread {
     guard coordinator.role == .leader else {
       return conclude(ticket, .notLeader(coordinator.leader))
     }
-    if let refusal = addressRefusal(request) { return conclude(ticket, .refused(refusal)) }
+    if let refusal = addressRejection(request) { return conclude(ticket, .refused(refusal)) }
     switch request {
     case .transferLeadership(let to): conclude(ticket, transfer(to, now))
     case .addMember(let id, let asVoter):
@@ -81,26 +81,26 @@ extension CoreThread {
   }
 
   /// Returns the address that a node reported in its last handshake.
-  private func address(of id: NodeID) -> String { guests[id]?.address.description ?? "" }
+  private func address(of id: NodeID) -> String { lastHandshakes[id]?.address.description ?? "" }
 
   /// Rejects a new member whose address is already in use. Raft cannot check this, because the
   /// initial configuration has no addresses.
-  private func addressRefusal(_ request: ClusterRequest) -> MembershipError? {
+  private func addressRejection(_ request: ClusterRequest) -> MembershipError? {
     let (newcomer, leaving): (NodeID, NodeID?) =
       switch request {
       case .addMember(let id, _): (id, nil)
       case .replaceMember(let id, let with): (with, id)
       default: (NodeID(0), nil)
       }
-    guard let guest = guests[newcomer],
+    guard let lastHandshake = lastHandshakes[newcomer],
       let members = coordinator.configuration?.members.map(\.id)
     else { return nil }
     let known = addresses()
     let holder = members.first { id in
-      id != newcomer && id != leaving && known[id] == guest.address
+      id != newcomer && id != leaving && known[id] == lastHandshake.address
     }
     return holder.map {
-      MembershipError(.sameAddress(as: $0, guest.address.description))
+      MembershipError(.sameAddress(as: $0, lastHandshake.address.description))
     }
   }
 

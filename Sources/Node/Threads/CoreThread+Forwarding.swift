@@ -11,7 +11,7 @@ import Replica
 /// Tracks admin requests forwarded by other nodes.
 struct ForwardedRequests {
   /// The origin of a forwarded request.
-  private struct Asker {
+  private struct Origin {
     var node: NodeID
     var boot: UInt64
     var ticket: UInt64
@@ -22,7 +22,7 @@ struct ForwardedRequests {
   /// Starts above any ticket that an event loop issues.
   private var nextTicket: UInt64 = 1 << 63
   /// Bounded by the uncommitted membership changes; other requests complete immediately.
-  private var askers: [UInt64: Asker] = [:]
+  private var origins: [UInt64: Origin] = [:]
 
   /// Registers a forwarded request and returns its local ticket.
   mutating func begin(
@@ -31,17 +31,17 @@ struct ForwardedRequests {
     -> UInt64
   {
     nextTicket += 1
-    askers[nextTicket] = Asker(node: node, boot: adminMessage.boot, ticket: adminMessage.ticket)
+    origins[nextTicket] = Origin(node: node, boot: adminMessage.boot, ticket: adminMessage.ticket)
     return nextTicket
   }
 
   /// Returns the reply to the forwarding node, or `nil` if the request was local.
   mutating func end(_ ticket: UInt64, _ outcome: ClusterOutcome) -> Outgoing? {
-    guard let asker = askers.removeValue(forKey: ticket) else { return nil }
+    guard let origin = origins.removeValue(forKey: ticket) else { return nil }
     let adminMessage = PeerMessage.ForwardedAdminMessage(
-      boot: asker.boot, ticket: asker.ticket, content: outcome)
+      boot: origin.boot, ticket: origin.ticket, content: outcome)
     return Outgoing(
-      to: asker.node, message: PeerMessage(wall: SystemClock.wall(), .tell(adminMessage)))
+      to: origin.node, message: PeerMessage(wall: SystemClock.wall(), .tell(adminMessage)))
   }
 }
 
@@ -49,14 +49,14 @@ extension CoreThread {
   /// Forwards a request. Returns `false` if the target is this node, unknown, or does not support
   /// forwarding.
   func forward(_ request: ClusterRequest, _ ticket: UInt64, _ now: Moment) -> Bool {
-    let doer: NodeID? =
+    let target: NodeID? =
       if case .drain(let node, _) = request { node == own ? nil : node } else {
         coordinator.role == .leader ? nil : coordinator.leader
       }
-    guard let doer, coordinator.acceptsAdminRequests(doer) else { return false }
+    guard let target, coordinator.acceptsAdminRequests(target) else { return false }
     let adminMessage = PeerMessage.ForwardedAdminMessage(
-      boot: errands.boot, ticket: ticket, content: request)
-    send([Outgoing(to: doer, message: PeerMessage(wall: now.wall, .ask(adminMessage)))])
+      boot: forwardedRequests.boot, ticket: ticket, content: request)
+    send([Outgoing(to: target, message: PeerMessage(wall: now.wall, .ask(adminMessage)))])
     return true
   }
 
@@ -65,12 +65,12 @@ extension CoreThread {
     _ adminMessage: PeerMessage.ForwardedAdminMessage<ClusterRequest>, from node: NodeID,
     _ now: Moment
   ) {
-    perform(adminMessage.content, errands.begin(adminMessage, for: node), now)
+    perform(adminMessage.content, forwardedRequests.begin(adminMessage, for: node), now)
   }
 
   /// Delivers the outcome of a request that this node forwarded.
   func take(_ adminMessage: PeerMessage.ForwardedAdminMessage<ClusterOutcome>) {
-    guard adminMessage.boot == errands.boot,
+    guard adminMessage.boot == forwardedRequests.boot,
       loops.indices.contains(LoopState.index(of: adminMessage.ticket))
     else { return }
     deliver(.control(adminMessage.ticket, .ended(adminMessage.content)))
@@ -78,7 +78,7 @@ extension CoreThread {
 
   /// Sends an outcome to the local client or the forwarding node.
   func conclude(_ ticket: UInt64, _ outcome: ClusterOutcome) {
-    if let message = errands.end(ticket, outcome) { return send([message]) }
+    if let message = forwardedRequests.end(ticket, outcome) { return send([message]) }
     deliver(.control(ticket, .ended(outcome)))
   }
 }

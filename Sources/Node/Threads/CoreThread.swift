@@ -33,10 +33,10 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   /// Each peer's current inbound connection.
   private var inbound: [NodeID: UInt64] = [:]
   /// The last handshake of each node, even if rejected. Operators can add these nodes as members.
-  var guests: [NodeID: Guest] = [:]
+  var lastHandshakes: [NodeID: LastHandshake] = [:]
   /// When read replicas are next checked, in monotonic microseconds.
   var readersDue: Int64 = 0
-  var errands = ForwardedRequests()
+  var forwardedRequests = ForwardedRequests()
   private var nextTick: Int64
   private var lastFaults: [String] = []
   private var lastContacts: Contacts?
@@ -47,10 +47,10 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   /// Set only while the slow order log is enabled.
   private var stages: StageClock?
   var catchUp = CatchUp.isBehind
-  private let wrongState = Drills.wrongState()
+  private let stateCorrupter = Drills.stateCorrupter()
 
   /// A node's most recent handshake.
-  struct Guest {
+  struct LastHandshake {
     var handshake: HandshakeMessage
     var address: NodeAddress
     var at: Int64
@@ -94,7 +94,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       submitCollected(now)
       let ticked = now.monotonic >= nextTick
       if ticked {
-        if wrongState?.take() == true { coordinator.corruptState() }
+        if stateCorrupter?.consumeTrigger() == true { coordinator.corruptState() }
         coordinator.watchTime(feed.isTimed)
         coordinator.setStoreDebt(shared.compactionDebt.load(ordering: .relaxed))
         coordinator.tick(now, &effects)
@@ -109,7 +109,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       timeApply()
       let changed = effects.roleChange != nil
       timeCommits(now)
-      stages?.note(
+      stages?.record(
         last: coordinator.lastID.index.value, durable: coordinator.durableIndex,
         committed: coordinator.commitIndex)
       dispatch()
@@ -133,7 +133,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
 
   private func timeCommits(_ now: Moment) {
     guard coordinator.role == .leader else { return commits.reset() }
-    commits.note(effects.writes, at: now.monotonic)
+    commits.record(effects.writes, at: now.monotonic)
     commits.measure(committed: coordinator.commitIndex, into: shared.metrics.commitTimes)
   }
 
@@ -144,7 +144,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private func handle(_ event: CoreEvent, _ now: Moment) {
     switch event {
     case .submit(let submission):
-      stages?.take(submission, at: now.monotonic)
+      stages?.begin(submission, at: now.monotonic)
       submissions.append(submission)
     case .read(let query):
       queries[query.ticket] = query
@@ -188,7 +188,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       return arrival.verdict(
         "it connects as node \(peer.id) and says that it is node \(handshake.node)")
     }
-    guests[peer.id] = Guest(handshake: handshake, address: peer.address, at: now.monotonic)
+    lastHandshakes[peer.id] = LastHandshake(
+      handshake: handshake, address: peer.address, at: now.monotonic)
     switch coordinator.greet(handshake, now, &effects) {
     case .refuse(let reason): arrival.verdict(reason)
     case .accept where arrival.isRemembered:

@@ -56,7 +56,7 @@ final class MailThread: Sendable {
           if !outbox.add(mail, at: shared.clusterTime) { shared.metrics.mailsLost.add() }
         case .sendNow(let mail, let ticket):
           let (outcome, receipt) = send(mail)
-          if outcome == .taken { outbox.wake() }
+          if outcome == .accepted { outbox.wake() }
           loops[LoopState.index(of: ticket)].deliver([.mailed(ticket, receipt)])
         case .trail(let page):
           for mail in auditMailer?.receive(page) ?? []
@@ -81,7 +81,7 @@ final class MailThread: Sendable {
       auditMailer?.reset()
       return outbox.dropRecords()
     }
-    let newest = shared.catalog.withLock { $0 }.directory.trail?.number ?? 0
+    let newest = shared.catalog.withLock { $0 }.directory.auditHead?.number ?? 0
     if newest > 0 { auditMailer?.advance(outbox, newest: newest, at: shared.clusterTime) }
   }
 
@@ -89,11 +89,11 @@ final class MailThread: Sendable {
   private func send(_ mail: Mail, of outbox: inout Outbox) -> Bool {
     let (outcome, receipt) = send(mail)
     let reason = receipt.redactedFailure ?? ""
-    let isAbandoned = outbox.note(outcome, of: mail, at: shared.clusterTime)
+    let isAbandoned = outbox.record(outcome, of: mail, at: shared.clusterTime)
     switch outcome {
-    case .taken: shared.metrics.mailsSent.add()
-    case .away: shared.log.warning("email delivery is delayed: \(reason)")
-    case .refused:
+    case .accepted: shared.metrics.mailsSent.add()
+    case .unavailable: shared.log.warning("email delivery is delayed: \(reason)")
+    case .rejected:
       if isAbandoned { shared.metrics.mailsLost.add() }
       shared.log.notice("the mail server rejected an email: \(reason)")
     }
@@ -101,16 +101,18 @@ final class MailThread: Sendable {
   }
 
   private func send(_ mail: Mail) -> (MailOutcome, MailReceipt) {
-    guard let smtp else { return (.away, MailReceipt(failure: "this node has no --mail-url")) }
+    guard let smtp else {
+      return (.unavailable, MailReceipt(failure: "this node has no --mail-url"))
+    }
     let name = mail.record.map { "record-\($0)" } ?? Random.alphanumeric(24)
     let message = mail.message(from: smtp.sender, name: name, at: SystemClock.wall())
     switch smtp.client.send(message, from: smtp.sender, to: mail.to) {
     case .accepted(let warning):
       let isRepeated = hasWarned.exchange(warning != nil, ordering: .relaxed)
       if let warning, !isRepeated { shared.log.warning("mail: \(warning)") }
-      return (.taken, MailReceipt(warning: warning))
-    case .rejected(let reason): return (.refused, MailReceipt(failure: reason))
-    case .unavailable(let reason): return (.away, MailReceipt(failure: reason))
+      return (.accepted, MailReceipt(warning: warning))
+    case .rejected(let reason): return (.rejected, MailReceipt(failure: reason))
+    case .unavailable(let reason): return (.unavailable, MailReceipt(failure: reason))
     }
   }
 }

@@ -25,7 +25,7 @@ final class NodeShared: Sendable {
   /// The last index whose rows are in the state store.
   let storedIndex: Atomic<UInt64>
   /// Whether the node has caught up and serves market data. The publisher sets it after publishing.
-  let showsMarket = Atomic<Bool>(false)
+  let servesMarketData = Atomic<Bool>(false)
   /// Set by the publisher while the state needs a cluster secret that this node lacks.
   let secretFault = Mutex<SecretCheck.Fault?>(nil)
   /// When this node last knew a leader, on the monotonic clock.

@@ -37,7 +37,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private var backlog = CircularBuffer<Query>()
   /// The store's compaction debt, and when it was last measured on the monotonic clock.
   private var debt = (value: 0, measuredAt: Int64(0))
-  private let wrongRow = Drills.wrongRow()
+  private let rowCorrupter = Drills.rowCorrupter()
 
   /// The time spent on queries before checking for new batches, in microseconds.
   private static let answering: Int64 = 5000
@@ -78,10 +78,10 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
       }
       batch.removeAll(keepingCapacity: true)
       let stored = goOn(&outgoing.updates, stopping: stopping)
-      try? wrongRow?.strike(state)
+      try? rowCorrupter?.corruptIfTriggered(state)
       shared.storedIndex.store(state.writtenIndex, ordering: .releasing)
       if let stored { queues.core.post(.stored(stored)) }
-      if stored != nil, shared.showsMarket.load(ordering: .relaxed) { checkSecret() }
+      if stored != nil, shared.servesMarketData.load(ordering: .relaxed) { checkSecret() }
       outgoing.publish(&streams, model)
       let end = stopping ? Int64.max : SystemClock.monotonic() + Self.answering
       answer(until: end, &outgoing)
@@ -140,7 +140,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   private func show(_ isShown: Bool, _ updates: inout [MarketUpdate]) {
     updates.removeAll(keepingCapacity: true)
     if isShown { checkSecret() }
-    shared.showsMarket.store(isShown, ordering: .releasing)
+    shared.servesMarketData.store(isShown, ordering: .releasing)
     if !isShown { for loop in loops { loop.endStreams() } }
   }
 
@@ -254,7 +254,7 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
   /// Discards the oldest day of events. The next flush frees the space.
   private func makeSpace() {
     var rows = RowBatch()
-    guard !state.isFull, model.forgetOldestEvents(into: &rows) else { return }
+    guard !state.isFull, model.expireOldestEvents(into: &rows) else { return }
     shared.log.warning(
       "disk space is getting low: events before \(model.oldestEvent)-0 are no longer kept")
     write(rows, upTo: state.waitingIndex)

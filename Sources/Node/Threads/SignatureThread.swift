@@ -20,7 +20,7 @@ final class SignatureThread: Sendable {
       queues.signatures.take(into: &batch, until: nil)
       for event in batch {
         guard case .check(let signature, let ticket) = event else { return }
-        loops[LoopState.index(of: ticket)].deliver([.checked(ticket, signature.holds())])
+        loops[LoopState.index(of: ticket)].deliver([.checked(ticket, signature.isValid())])
       }
       batch.removeAll(keepingCapacity: true)
     }

@@ -28,7 +28,7 @@ struct BootstrapEntries {
       let header = CommandHeader(
         requestID: id, key: request.header.key, timestamp: 0, deadline: Int64.max)
       let framed = Request(header: header, command: request.command)
-      guard CommandCodec.reads(framed) else {
+      guard CommandCodec.roundTrips(framed) else {
         throw ReplicaError(
           "genesis command \(ordinal) is invalid: it cannot be decoded after encoding")
       }

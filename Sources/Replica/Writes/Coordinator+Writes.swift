@@ -67,7 +67,7 @@ extension Coordinator {
     // An undecodable command would permanently halt `apply` on every node. This check catches
     // anything that the gateway's field limits miss. The leader checks forwarded writes too
     // (`take`).
-    guard pending.contains(id) || (acceptsWrites && CommandCodec.reads(request)) else {
+    guard pending.contains(id) || (acceptsWrites && CommandCodec.roundTrips(request)) else {
       return refusal
     }
     let account = machine.account(of: request.header.key)

@@ -26,7 +26,7 @@ struct OutcomeCells: ~Copyable {
     repeating: nil, count: OutcomeCells.kind(OutcomeCells.cellMax) + 1)
 
   init() {
-    let first: UnsafeMutablePointer<UInt8> = Memory.take(Self.pageBytes)
+    let first: UnsafeMutablePointer<UInt8> = Memory.allocate(Self.pageBytes)
     pages.append(first)
     page = UnsafeMutableRawPointer(first)
     pageLeft = Self.pageBytes
@@ -35,7 +35,7 @@ struct OutcomeCells: ~Copyable {
   @inline(never)
   private mutating func openPage() {
     pageLeft = Self.bytes(ofPage: pages.count)
-    let next: UnsafeMutablePointer<UInt8> = Memory.take(pageLeft)
+    let next: UnsafeMutablePointer<UInt8> = Memory.allocate(pageLeft)
     pages.append(next)
     page = UnsafeMutableRawPointer(next)
   }
@@ -45,7 +45,7 @@ struct OutcomeCells: ~Copyable {
   }
 
   deinit {
-    for (number, page) in pages.enumerated() { Memory.give(page, Self.bytes(ofPage: number)) }
+    for (number, page) in pages.enumerated() { Memory.deallocate(page, Self.bytes(ofPage: number)) }
   }
 
   /// Copies `bytes` into a new cell and returns the cell.

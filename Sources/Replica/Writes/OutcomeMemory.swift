@@ -81,7 +81,7 @@ struct OutcomeMemory: ~Copyable {
       OutcomeCells.releaseIfLarge(cell, Int(groups[group].count))
     }
     building.deallocate()
-    Memory.give(buckets, 1 << Int(bits))
+    Memory.deallocate(buckets, 1 << Int(bits))
   }
 
   subscript(slot: Int32) -> StoredOutcome {
@@ -311,11 +311,11 @@ extension OutcomeMemory {
     mask = (1 << Int(bits)) - 1
     buckets = Self.vacantBuckets(bits)
     for i in 0..<oldCount where old[i] & Self.vacant != Self.vacant { insert(old[i]) }
-    Memory.give(old, oldCount)
+    Memory.deallocate(old, oldCount)
   }
 
   private static func vacantBuckets(_ bits: UInt32) -> UnsafeMutablePointer<UInt64> {
-    let buckets: UnsafeMutablePointer<UInt64> = Memory.take(1 << Int(bits))
+    let buckets: UnsafeMutablePointer<UInt64> = Memory.allocate(1 << Int(bits))
     buckets.initialize(repeating: vacant, count: 1 << Int(bits))
     return buckets
   }

@@ -133,7 +133,7 @@ public enum CommandCodec {
 
   /// Returns whether the request survives encoding and decoding unchanged. A request that fails
   /// this check must never enter the log, because no replica could apply it.
-  public static func reads(_ request: Request) -> Bool {
+  public static func roundTrips(_ request: Request) -> Bool {
     var writer = ByteWriter(capacity: 256)
     encode(request, into: &writer)
     var reader = ByteReader(writer.bytes)

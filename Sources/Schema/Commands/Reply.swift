@@ -104,7 +104,7 @@ public enum Reply: Hashable, Sendable {
   /// The command has not run yet. It awaits approval as the `Proposal` with this number.
   case proposed(UInt64)
   /// The status of a withdrawal, including its approvals.
-  case withdrawal(WithdrawalAnswer)
+  case withdrawal(WithdrawalResult)
   /// A new payee and the time at which it becomes usable.
   case payee(number: UInt64, usableFrom: Int64)
   indirect case address(DepositAddress)

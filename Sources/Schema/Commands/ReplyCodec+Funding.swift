@@ -12,7 +12,7 @@ extension ByteWriter {
     }
   }
 
-  mutating func withdrawalAnswer(_ answer: WithdrawalAnswer) {
+  mutating func withdrawalResult(_ answer: WithdrawalResult) {
     u8(answer.state.rawValue)
     i64(answer.amount)
     i64(answer.fee)
@@ -37,8 +37,8 @@ extension ByteReader {
     try FieldCoder.decode(&self) { c throws(WireError) in try Deposit.rowLayout(nil, id: id, &c) }
   }
 
-  mutating func withdrawalAnswer() throws(WireError) -> WithdrawalAnswer {
-    WithdrawalAnswer(
+  mutating func withdrawalResult() throws(WireError) -> WithdrawalResult {
+    WithdrawalResult(
       state: try tag("withdrawal state"), amount: try i64(), fee: try i64(), agreed: try u8(),
       needed: try u8(), isRepeated: try bool())
   }

@@ -113,7 +113,7 @@ public enum ReplyCodec {
       writer.u64(number)
     case .withdrawal(let answer):
       writer.u8(Tag.withdrawal.rawValue)
-      writer.withdrawalAnswer(answer)
+      writer.withdrawalResult(answer)
     case .payee(let number, let usableFrom):
       writer.u8(Tag.payee.rawValue)
       writer.u64(number)
@@ -176,7 +176,7 @@ public enum ReplyCodec {
     case .person: return .person(PersonID(try r.u64()), AccountID(try r.u64()))
     case .wait: return .wait(until: try r.i64())
     case .proposed: return .proposed(try r.u64())
-    case .withdrawal: return .withdrawal(try r.withdrawalAnswer())
+    case .withdrawal: return .withdrawal(try r.withdrawalResult())
     case .payee: return .payee(number: try r.u64(), usableFrom: try r.i64())
     case .address:
       return .address(

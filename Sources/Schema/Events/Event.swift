@@ -161,7 +161,7 @@ public enum PeopleEvent: Hashable, Sendable {
   /// New values are encrypted with this cluster secret from now on.
   case secretChanged(SecretName)
   /// Retention has expired for all audit records up to and including this one.
-  case trailCut(TrailHead)
+  case trailCut(AuditLogHead)
   /// An audit record was added. The event follows the command's other changes.
   case recorded(AuditRecord)
 }

@@ -118,7 +118,7 @@ extension ExchangeSettings: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     var settings = Self()
     settings.behaviour = try c.field(v?.behaviour)
-    settings.refused = try c.field(v?.refused)
+    settings.disabledFeatures = try c.field(v?.disabledFeatures)
     settings.limits = try c.field(v?.limits)
     settings.discount = try c.field(v?.discount)
     return settings

@@ -151,7 +151,7 @@ extension PayOut: Record {
 }
 
 /// The status of a withdrawal after a command.
-public struct WithdrawalAnswer: Hashable, Sendable {
+public struct WithdrawalResult: Hashable, Sendable {
   public var state: WithdrawalState
   /// The net amount and the fee. Both are 0 for a closed withdrawal, whose details are in its row.
   public var amount: Int64

@@ -23,12 +23,12 @@ public struct Network: Hashable, Sendable {
   public var withdrawalMin: Int64 = 1
   public var withdrawalMax: Int64 = Amounts.amountMax
   public var step: Int64 = 1
-  /// Approval thresholds for the 24-hour withdrawal total. Up to `aloneMax`, approval is automatic.
-  /// Up to `oneMax`, one operator must approve. Above that, two must. At least one must approve
+  /// Approval thresholds for the 24-hour withdrawal total. Up to `autoApprovalMax`, approval is automatic.
+  /// Up to `singleApprovalMax`, one operator must approve. Above that, two must. At least one must approve
   /// until the customer has completed a withdrawal, and while they are watched or have an open
   /// deposit reversal.
-  public var aloneMax: Int64 = 0
-  public var oneMax: Int64 = 0
+  public var autoApprovalMax: Int64 = 0
+  public var singleApprovalMax: Int64 = 0
   /// The confirmations required to credit a deposit, from 1 to 1,000.
   public var confirmations: UInt16 = 1
   /// The minimum deposit. Smaller deposits are listed but not credited.
@@ -59,8 +59,9 @@ public struct Network: Hashable, Sendable {
       $0 == 0x2D || (0x30...0x39).contains($0) || (0x41...0x5A).contains($0)
     }
     return isNamed && (1...CommandCodec.Limit.network).contains(name.utf8.count)
-      && [fee, aloneMax, oneMax, depositMin, withdrawalMin, withdrawalMax].allSatisfy(
-        amounts.contains)
+      && [fee, autoApprovalMax, singleApprovalMax, depositMin, withdrawalMin, withdrawalMax]
+        .allSatisfy(
+          amounts.contains)
       && withdrawalMin > fee && withdrawalMin <= withdrawalMax && step >= 1
       && (1...1_000).contains(confirmations) && (!needsTag || !tagPattern.isEmpty)
       && sharedAddress.utf8.count <= CommandCodec.Limit.address
@@ -89,8 +90,8 @@ extension Network: RowRecord {
     network.withdrawalMin = try c.field(v?.withdrawalMin)
     network.withdrawalMax = try c.field(v?.withdrawalMax)
     network.step = try c.field(v?.step)
-    network.aloneMax = try c.field(v?.aloneMax)
-    network.oneMax = try c.field(v?.oneMax)
+    network.autoApprovalMax = try c.field(v?.autoApprovalMax)
+    network.singleApprovalMax = try c.field(v?.singleApprovalMax)
     network.confirmations = try c.field(v?.confirmations)
     network.depositMin = try c.field(v?.depositMin)
     network.sharedAddress = try c.text(v?.sharedAddress, limit: Limit.address)
@@ -129,12 +130,12 @@ public struct Holding: Hashable, Sendable {
   public var asset: AssetID
   public var amount: Int64
   /// The time of the report, in microseconds since 1970.
-  public var toldAt: Int64
+  public var reportedAt: Int64
 
-  public init(asset: AssetID, amount: Int64, toldAt: Int64) {
+  public init(asset: AssetID, amount: Int64, reportedAt: Int64) {
     self.asset = asset
     self.amount = amount
-    self.toldAt = toldAt
+    self.reportedAt = reportedAt
   }
 }
 
@@ -142,6 +143,6 @@ extension Holding: RowRecord {
   var rowID: AssetID { asset }
 
   static func rowLayout(_ v: Self?, id: AssetID, _ c: inout FieldCoder) throws(WireError) -> Self {
-    try Self(asset: id, amount: c.field(v?.amount), toldAt: c.field(v?.toldAt))
+    try Self(asset: id, amount: c.field(v?.amount), reportedAt: c.field(v?.reportedAt))
   }
 }

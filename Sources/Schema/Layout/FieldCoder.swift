@@ -2,7 +2,7 @@
 //
 // Each method writes its argument and returns it, or reads a value if the argument is `nil`.
 // Invariant: limits and checks apply only when decoding. Encoding writes an oversized value as it
-// is, so that `CommandCodec.reads` can reject it.
+// is, so that `CommandCodec.roundTrips` can reject it.
 // Not here: how to declare a layout (Record), the encodings of integers and ids (Fields).
 
 import Wire

@@ -56,7 +56,7 @@ extension AuditNote: Record {
 }
 
 /// A position in the audit log's hash chain, on which all replicas agree.
-public struct TrailHead: Hashable, Sendable {
+public struct AuditLogHead: Hashable, Sendable {
   /// The number of the last record up to this position.
   public var number: UInt64
   public var hash: [UInt8]
@@ -86,7 +86,7 @@ public struct AuditRecord: Hashable, Sendable {
   /// The action of the record that marks where the audit log was truncated.
   public static let cutAction = "trail.cut"
 
-  public static func details(ofCut cut: TrailHead) -> String {
+  public static func details(ofCut cut: AuditLogHead) -> String {
     "number=\(cut.number) hash=\(Hex.encode(cut.hash))"
   }
 

@@ -4,7 +4,7 @@
 // ranges of API keys) are omitted, because the audit log cannot be erased. The text is hashed into the audit log, so
 // changing it requires a new behaviour version.
 // Not here: the fields of admin commands (AdminCommand), action names and results (Engine), personal data for
-// approvers (AdminProposals).
+// approvers (ProposalHandlers).
 
 import Wire
 
@@ -140,7 +140,8 @@ package struct CommandFields {
     let most = network.withdrawalMax == Amounts.amountMax ? 0 : network.withdrawalMax
     let amounts = [
       ("fee", network.fee), ("min", network.withdrawalMin), ("max", most),
-      ("step", network.step), ("aloneMax", network.aloneMax), ("oneMax", network.oneMax),
+      ("step", network.step), ("aloneMax", network.autoApprovalMax),
+      ("oneMax", network.singleApprovalMax),
       ("depositMin", network.depositMin),
     ]
     for (name, units) in amounts { add(name, units, of: network.asset) }
@@ -178,9 +179,9 @@ package struct CommandFields {
       add("signUp", "\(policy.signUp)")
       add("factor", policy.requiresFactor)
       add("people", policy.requiresPeople)
-      add("others", policy.others)
+      add("others", policy.approvalsRequired)
       add("newAddressHours", policy.newAddressHours)
-      add("keepDays", policy.keepDays)
+      add("keepDays", policy.retentionDays)
       add("auditDays", policy.auditDays)
       add("movementsMax", policy.movementsMax)
     case .setNotice(let notice):

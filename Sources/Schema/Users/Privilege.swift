@@ -20,7 +20,7 @@ package struct Permit: Sendable {
   package var customersProve = false
   /// Whether operators always need a fresh code. A proposal needs one in any case.
   package var operatorsProve = false
-  /// The behaviour version from which `PeoplePolicy.others` more operators must approve; `nil` if none must.
+  /// The behaviour version from which `PeoplePolicy.approvalsRequired` more operators must approve; `nil` if none must.
   package var approvalFrom: UInt32?
 }
 

@@ -1,4 +1,4 @@
-// Proposal: a command that awaits approval by other operators (`PeoplePolicy.others`).
+// Proposal: a command that awaits approval by other operators (`PeoplePolicy.approvalsRequired`).
 //
 // Invariant: a proposal stores the command itself, so the command cannot change before the final
 // approval.

@@ -22,12 +22,12 @@ public struct PeoplePolicy: Hashable, Sendable {
   public var requiresPeople: Bool
   /// The number of additional operators, 0 to 2, who must approve sensitive actions (see
   /// `Privilege`).
-  public var others: UInt8
+  public var approvalsRequired: UInt8
   /// The delay before a new payee becomes usable, from 0 to 168 hours.
   public var newAddressHours: UInt16
   /// The retention period in days for closed customers' data. The data cannot be erased earlier,
   /// and is erased automatically afterwards. 0 keeps it until it is erased manually.
-  public var keepDays: UInt16
+  public var retentionDays: UInt16
   /// The retention period of the audit log in days, or 0 to keep records forever.
   public var auditDays: UInt16
   /// The maximum total number of funds movements. Every node keeps each movement's id in memory.
@@ -39,25 +39,27 @@ public struct PeoplePolicy: Hashable, Sendable {
   public static let movementsRange: ClosedRange<Int64> = 1...1_000_000_000
 
   public static let standard = PeoplePolicy(
-    signUp: .off, requiresFactor: false, requiresPeople: false, others: 0, newAddressHours: 24)
+    signUp: .off, requiresFactor: false, requiresPeople: false, approvalsRequired: 0,
+    newAddressHours: 24)
 
   public init(
-    signUp: SignUp, requiresFactor: Bool, requiresPeople: Bool, others: UInt8,
-    newAddressHours: UInt16, keepDays: UInt16 = 0, auditDays: UInt16 = 0,
+    signUp: SignUp, requiresFactor: Bool, requiresPeople: Bool, approvalsRequired: UInt8,
+    newAddressHours: UInt16, retentionDays: UInt16 = 0, auditDays: UInt16 = 0,
     movementsMax: UInt32 = 16_000_000
   ) {
     self.signUp = signUp
     self.requiresFactor = requiresFactor
     self.requiresPeople = requiresPeople
-    self.others = others
+    self.approvalsRequired = approvalsRequired
     self.newAddressHours = newAddressHours
-    self.keepDays = keepDays
+    self.retentionDays = retentionDays
     self.auditDays = auditDays
     self.movementsMax = movementsMax
   }
 
   public var isValid: Bool {
-    others <= 2 && newAddressHours <= 168 && (auditDays == 0 || auditDays >= Self.auditDaysMin)
+    approvalsRequired <= 2 && newAddressHours <= 168
+      && (auditDays == 0 || auditDays >= Self.auditDaysMin)
       && Self.movementsRange.contains(Int64(movementsMax))
   }
 }
@@ -66,8 +68,8 @@ extension PeoplePolicy: Record {
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
       signUp: c.tag(v?.signUp, "sign-up"), requiresFactor: c.field(v?.requiresFactor),
-      requiresPeople: c.field(v?.requiresPeople), others: c.field(v?.others),
-      newAddressHours: c.field(v?.newAddressHours), keepDays: c.field(v?.keepDays),
+      requiresPeople: c.field(v?.requiresPeople), approvalsRequired: c.field(v?.approvalsRequired),
+      newAddressHours: c.field(v?.newAddressHours), retentionDays: c.field(v?.retentionDays),
       auditDays: c.field(v?.auditDays), movementsMax: c.field(v?.movementsMax))
   }
 }

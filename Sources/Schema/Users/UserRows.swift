@@ -73,12 +73,12 @@ extension EngineRows {
   /// the last record removed by retention. Each is 0 if there is none.
   public static func decodeTrail(
     value: [UInt8]
-  ) throws(WireError) -> (head: TrailHead, mailed: UInt64, cut: TrailHead) {
+  ) throws(WireError) -> (head: AuditLogHead, mailed: UInt64, cut: AuditLogHead) {
     var r = ByteReader(value)
     try r.rowVersion()
-    let head = TrailHead(number: try r.u64(), hash: try r.raw(AuditRecord.hashBytes))
+    let head = AuditLogHead(number: try r.u64(), hash: try r.raw(AuditRecord.hashBytes))
     let mailed = try r.u64()
-    let cut = TrailHead(number: try r.u64(), hash: try r.raw(AuditRecord.hashBytes))
+    let cut = AuditLogHead(number: try r.u64(), hash: try r.raw(AuditRecord.hashBytes))
     try r.finish()
     return (head, mailed, cut)
   }

@@ -263,7 +263,7 @@ public struct KeyInfo: Hashable, Sendable {
   }
 
   /// Returns whether the key is neither revoked nor expired at `time`, in microseconds since 1970.
-  public func isLiving(at time: Int64) -> Bool {
+  public func isActive(at time: Int64) -> Bool {
     !revoked && (terms.end == 0 || time < terms.end)
   }
 

@@ -34,7 +34,7 @@ public struct ExchangeSettings: Hashable, Sendable {
   /// same log index. It never decreases.
   public var behaviour: UInt32 = Behaviour.first
   /// The disabled features.
-  public var refused: Features = []
+  public var disabledFeatures: Features = []
   public var limits = ExchangeLimits.none
   public var discount = DiscountSettings.none
 
@@ -49,7 +49,7 @@ extension ExchangeSettings: RowRecord {
   static func rowLayout(_ v: Self?, id: Void, _ c: inout FieldCoder) throws(WireError) -> Self {
     var settings = Self()
     settings.behaviour = try c.field(v?.behaviour)
-    settings.refused = try c.field(v?.refused)
+    settings.disabledFeatures = try c.field(v?.disabledFeatures)
     settings.limits = try c.field(v?.limits)
     if c.version >= 2 {
       settings.discount = try c.field(v?.discount)
@@ -76,7 +76,7 @@ public enum Behaviour {
   /// API keys have a kind, a label, IP restrictions and an expiry time.
   @inlinable public static var publicKeys: UInt32 { 5 }
   /// A cancel-replace whose cancel fails also reports an exceeded order rate limit.
-  @inlinable public static var toldOrderLimits: UInt32 { 5 }
+  @inlinable public static var reportedOrderLimits: UInt32 { 5 }
 
   /// Accounts have countdowns that cancel their orders.
   @inlinable public static var countdowns: UInt32 { 5 }

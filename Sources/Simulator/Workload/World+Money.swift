@@ -57,7 +57,7 @@ extension World {
     network.takesWithdrawals = true
     network.fee = 1
     network.withdrawalMin = 2
-    (network.aloneMax, network.oneMax) = (1_000, 3_000)
+    (network.autoApprovalMax, network.singleApprovalMax) = (1_000, 3_000)
     network.confirmations = 2
     return network
   }

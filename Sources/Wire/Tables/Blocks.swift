@@ -59,12 +59,12 @@ public struct Blocks<Record>: ~Copyable {
     self.blank = .allocate(capacity: 1)
     self.blank.initialize(to: blank)
     self.capacity = max(8, capacity)
-    cells = Memory.take(self.capacity)
+    cells = Memory.allocate(self.capacity)
   }
 
   @inlinable deinit {
     cells.deinitialize(count: count)
-    Memory.give(cells, capacity)
+    Memory.deallocate(cells, capacity)
     blank.deinitialize(count: 1)
     blank.deallocate()
   }

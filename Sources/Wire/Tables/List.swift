@@ -16,7 +16,7 @@ public struct List<Record>: ~Copyable {
 
   @inlinable public init(capacity: Int = 16) {
     self.capacity = max(1, capacity)
-    base = Memory.take(self.capacity)
+    base = Memory.allocate(self.capacity)
   }
 
   /// Creates a list of `count` copies of `record`.
@@ -35,7 +35,7 @@ public struct List<Record>: ~Copyable {
 
   @inlinable deinit {
     base.deinitialize(count: used)
-    Memory.give(base, capacity)
+    Memory.deallocate(base, capacity)
   }
 
   @inlinable public var isEmpty: Bool { used == 0 }

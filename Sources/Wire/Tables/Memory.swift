@@ -15,7 +15,7 @@ public enum Memory {
   private static let unit = 2 << 20
 
   /// Allocates uninitialised memory for `capacity` records.
-  public static func take<Record>(_ capacity: Int) -> UnsafeMutablePointer<Record> {
+  public static func allocate<Record>(_ capacity: Int) -> UnsafeMutablePointer<Record> {
     let bytes = capacity * MemoryLayout<Record>.stride
     if bytes < largeMin { return .allocate(capacity: capacity) }
     return block(cm_take(rounded(bytes)))
@@ -31,14 +31,14 @@ public enum Memory {
       let (old, new) = (rounded(capacity * stride), rounded(larger * stride))
       return old == new ? base : block(cm_grow(base, old, new))
     }
-    let moved: UnsafeMutablePointer<Record> = take(larger)
+    let moved: UnsafeMutablePointer<Record> = allocate(larger)
     moved.moveInitialize(from: base, count: count)
     base.deallocate()
     return moved
   }
 
   /// Frees a table. Its records must already be deinitialised.
-  public static func give<Record>(_ base: UnsafeMutablePointer<Record>, _ capacity: Int) {
+  public static func deallocate<Record>(_ base: UnsafeMutablePointer<Record>, _ capacity: Int) {
     let bytes = capacity * MemoryLayout<Record>.stride
     if bytes < largeMin { base.deallocate() } else { cm_give(base, rounded(bytes)) }
   }

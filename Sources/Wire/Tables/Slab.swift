@@ -21,12 +21,12 @@ public struct Slab<Record>: ~Copyable {
 
   @inlinable public init(capacity: Int32 = 64) {
     self.capacity = max(1, capacity)
-    base = Memory.take(Int(self.capacity))
+    base = Memory.allocate(Int(self.capacity))
   }
 
   @inlinable deinit {
     base.deinitialize(count: Int(bound))
-    Memory.give(base, Int(capacity))
+    Memory.deallocate(base, Int(capacity))
   }
 
   /// The number of slots in use.
@@ -61,7 +61,7 @@ public struct Slab<Record>: ~Copyable {
   /// Mirrors a slot that another slab allocated. The caller must initialise the record, which must
   /// contain no references. Mirrored slots are never released in this slab.
   @inlinable @inline(__always)
-  public mutating func follow(_ slot: Int32) {
+  public mutating func mirror(_ slot: Int32) {
     if slot < bound { return }
     precondition(slot == bound, "slots must be mirrored in order")
     if bound == capacity { grow() }
@@ -75,7 +75,7 @@ public struct Slab<Record>: ~Copyable {
   }
 
   /// Discards the free list. Used only by an injected bug.
-  @inlinable public mutating func forgetFree() { free.removeAll() }
+  @inlinable public mutating func discardFreeList() { free.removeAll() }
 
   /// Prefetches the record in `slot`, if it exists.
   @inlinable @inline(__always)

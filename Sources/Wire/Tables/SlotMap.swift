@@ -40,7 +40,7 @@ public struct SlotMap: ~Copyable {
     entries = Self.allocate(bits: bits)
   }
 
-  deinit { Memory.give(entries, 1 << Int(bits)) }
+  deinit { Memory.deallocate(entries, 1 << Int(bits)) }
 
   @inlinable @inline(__always)
   static func tag(_ hash: UInt64) -> UInt32 {
@@ -141,11 +141,11 @@ public struct SlotMap: ~Copyable {
     limit = 1 << Int(bits - 1)
     entries = Self.allocate(bits: bits)
     for i in 0..<oldCount where old[i] & Self.vacant != Self.vacant { put(old[i]) }
-    Memory.give(old, oldCount)
+    Memory.deallocate(old, oldCount)
   }
 
   private static func allocate(bits: UInt32) -> UnsafeMutablePointer<UInt64> {
-    let entries: UnsafeMutablePointer<UInt64> = Memory.take(1 << Int(bits))
+    let entries: UnsafeMutablePointer<UInt64> = Memory.allocate(1 << Int(bits))
     entries.initialize(repeating: vacant, count: 1 << bits)
     return entries
   }

@@ -21,9 +21,9 @@ struct GenesisCommand: ParsableCommand {
       printing.show(
         .object([
           .init("clusterId", .string(genesis.clusterID)),
-          .init("genesisHash", .string(Genesis.digits(genesis.hash))),
+          .init("genesisHash", .string(Genesis.hex(genesis.hash))),
           // Earlier versions identify the cluster by this hash.
-          .init("fileHash", .string(Genesis.digits(SHA256.of(bytes)))),
+          .init("fileHash", .string(Genesis.hex(SHA256.of(bytes)))),
           .init("commands", .number(String(genesis.commands.count))),
         ]))
       if let fee = genesis.unconfirmedFee { throw fee }

@@ -324,7 +324,7 @@ private final class NoRows: RowReader {
     let body = #"{"apiKey":"\#(key)"}"#
     let request = try write(action("POST", "/admin/v1/keys/revoke", body)).0
     #expect(request.command == .revokeKey(RevokeKey(apiKey: key)))
-    #expect(CommandCodec.reads(request))
+    #expect(CommandCodec.roundTrips(request))
   }
 
   @Test func `a symbol has sensible defaults and can be changed`() throws {
@@ -384,7 +384,7 @@ private final class NoRows: RowReader {
 
   @Test func `audits a snapshot download before it starts`() throws {
     guard
-      case .noted(let note, then: .copySnapshot(.manifest(snapshot: 5))) = try adminAction(
+      case .audited(let note, then: .copySnapshot(.manifest(snapshot: 5))) = try adminAction(
         "GET", "/admin/v1/snapshots/5/manifest"),
       case .people(.note(let record)) = note.command
     else {

@@ -156,7 +156,7 @@ import Wire
     #expect(field(opened, "name") == "ada@example.com", "\(opened.text)")
     #expect(admin.get("audit?last=1").text.contains(#""action":"profile.open","about":\#(number)"#))
     #expect(admin.get("audit", as: ann).status == 403)
-    for _ in 1..<AdminContext.profilesPerDay {
+    for _ in 1..<UserHandlers.profilesPerDay {
       admin.venue.time += 1_000_000
       #expect(admin.post("people/\(number)/profile", as: ann).status == 200)
     }

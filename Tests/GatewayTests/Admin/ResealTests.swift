@@ -67,7 +67,7 @@ import Testing
     // This node does not yet know that the new secret is in use.
     let late = Vault(ClusterSecrets(old, next: new, genesisHash: genesis))
     let name = try #require(LoginName("ben"))
-    let (ben, _) = AddPerson.draw(name, .none, .invited, .risk, level: 0, late)
+    let (ben, _) = AddPerson.generate(name, .none, .invited, .risk, level: 0, late)
     let key = CreateKey(
       account: try #require(directory.account(named: "alice")).id, permissions: .trade,
       apiKey: "late", sealedSecret: SecretBox(late.secrets, for: "api secrets").seal([1, 2, 3]))

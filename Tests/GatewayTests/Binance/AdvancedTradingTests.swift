@@ -341,7 +341,7 @@ import Testing
     #expect(field(only, "data", "newOrderResponse", "code") == "-1015")
     #expect(only.header("Retry-After") != nil)
     #expect(venue.send("GET", "/api/v3/openOrders").text == "[]")
-    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.toldOrderLimits)))
+    try venue.administer(.setBehaviour(SetBehaviour(version: Behaviour.reportedOrderLimits)))
     let neither = venue.send("POST", path, request + "&orderRateLimitExceededMode=CANCEL_ONLY")
     #expect(neither.status == 429)
     #expect(field(neither, "code") == "-2022")

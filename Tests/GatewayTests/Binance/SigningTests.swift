@@ -175,7 +175,7 @@ import Wire
           Issue.record("not checked aside")
           continue
         }
-        #expect(claim.holds() && then.request != nil)
+        #expect(claim.isValid() && then.request != nil)
         #expect(rejection.failure == "400 -1022 Signature for this request is not valid.")
       }
       let other = RESTFixture.request(
@@ -185,7 +185,7 @@ import Wire
         Issue.record("not checked aside")
         continue
       }
-      #expect(!claim.holds())
+      #expect(!claim.isValid())
       for wrong in [Self.whole + "=", "none!"] {
         let request = RESTFixture.request("POST", "/api/v3/order", order + "&signature=" + wrong)
         #expect(

@@ -243,14 +243,14 @@ import Testing
         after: numbers[skipped - 1])
       var reported: [JSONValue] = []
       while subscription.isBehind {
-        let isTaken = subscription.takes(EventNumber(index: 1 << 40, ordinal: 0))
+        let isTaken = subscription.accepts(EventNumber(index: 1 << 40, ordinal: 0))
         #expect(!isTaken)
         let page = subscription.nextPage(venue.model)
         reported += try subscription.take(page).map { try JSONValue.parse(Array($0)) }
       }
       #expect(reported == Array(live[skipped...]))
-      let isRepeated = subscription.takes(numbers[live.count - 1].number)
-      let isNew = subscription.takes(EventNumber(index: 1 << 40, ordinal: 0))
+      let isRepeated = subscription.accepts(numbers[live.count - 1].number)
+      let isNew = subscription.accepts(EventNumber(index: 1 << 40, ordinal: 0))
       #expect(!isRepeated && isNew)
     }
     var late = UserDataSubscription(
@@ -289,7 +289,7 @@ import Testing
         account: AccountID(1001), permit: Self.permit, unit: .millisecond)
       var reported: [JSONValue] = []
       for (at, number) in numbers.enumerated() {
-        if subscription.takes(number, hasCapacity: at != room) { reported.append(live[at]) }
+        if subscription.accepts(number, hasCapacity: at != room) { reported.append(live[at]) }
       }
       #expect(subscription.isBehind)
       while subscription.isBehind {
@@ -325,13 +325,14 @@ import Testing
       account: AccountID(1001), permit: UserDataPermit(.listenKey("a"), key: key, end: end),
       unit: .millisecond)
     subscription.add(UserDataPermit(.listenKey("b"), key: key, end: end + 2))
-    #expect(subscription.revoke { !$0.holds(catalog, at: end - 1) }.isEmpty)
-    #expect(subscription.revoke { !$0.holds(catalog, at: end) }.map(\.origin) == [.listenKey("a")])
+    #expect(subscription.revoke { !$0.isValid(catalog, at: end - 1) }.isEmpty)
+    #expect(
+      subscription.revoke { !$0.isValid(catalog, at: end) }.map(\.origin) == [.listenKey("a")])
     #expect(subscription.permits.map(\.origin) == [.listenKey("b")])
     let unknown = UserDataPermit(.logon, key: KeyID(99))
-    #expect(!unknown.holds(catalog, at: 4))
+    #expect(!unknown.isValid(catalog, at: 4))
     let texts = [UserDataPermit.Origin.listenKey("a"), .logon].map {
-      String(decoding: $0.ending(at: 9000, .millisecond), as: UTF8.self)
+      String(decoding: $0.terminationEvent(at: 9000, .millisecond), as: UTF8.self)
     }
     #expect(
       texts == [
@@ -395,7 +396,7 @@ import Testing
     func permits(_ name: String) throws -> Bool {
       let key = try #require(ListenKey(name, venue.secrets))
       return UserDataPermit(.listenKey(name), key: key.key, end: key.end)
-        .holds(venue.model.catalog, at: venue.time)
+        .isValid(venue.model.catalog, at: venue.time)
     }
     let keys = [try make(), try make(), try make(), try make(Venue.bobKey)]
     #expect(venue.keyed("DELETE", path, "listenKey=\(keys[1])").status == 200)
@@ -404,6 +405,6 @@ import Testing
       #expect(field(venue.keyed(method, path, "listenKey=\(keys[1])"), "code") == "-1125")
     }
     #expect(venue.keyed("PUT", path, "listenKey=\(keys[2])").status == 200)
-    #expect(UserDataPermit(.logon, key: KeyID(1)).holds(venue.model.catalog, at: venue.time))
+    #expect(UserDataPermit(.logon, key: KeyID(1)).isValid(venue.model.catalog, at: venue.time))
   }
 }

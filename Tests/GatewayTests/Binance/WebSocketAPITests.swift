@@ -307,7 +307,7 @@ struct APIConnection {
       Issue.record("no signature to check: \(action.response?.failure ?? "")")
       return
     }
-    #expect(claim.holds() && rejection.status == 400)
+    #expect(claim.isValid() && rejection.status == 400)
     #expect(connection.session.isFull, "requests after a logon wait for it")
     let logon = connection.end(number, proven)
     #expect(logon.contains("\"apiKey\":\"\(RESTFixture.apiKey)\",\"authorizedSince\":\(time),"))

@@ -82,7 +82,7 @@ import Wire
   }
 
   @Test func `an IP address gets ten password attempts a minute across all names`() throws {
-    customers.tries = RateLimiter(settings: GatewaySettings(weightPerMinute: 10))
+    customers.loginAttempts = RateLimiter(settings: GatewaySettings(weightPerMinute: 10))
     let codes = (0..<12).map { number in
       customers.send(
         "POST", "login", #"{"name":"leaked\#(number)@example.com","password":"leaked \#(number)"}"#,

@@ -53,31 +53,31 @@ struct MailTests {
       // The failure may affect only one email, so the two take turns.
       let turn = mail(round.isMultiple(of: 2) ? "a" : "b")
       #expect(box.next(at: time) == turn)
-      #expect(!box.note(.away, of: turn, at: time))
+      #expect(!box.record(.unavailable, of: turn, at: time))
       #expect(box.next(at: time) == nil)
       let due = box.due ?? 0
       pauses.append((due - time) / Self.minute)
       time = due
     }
     #expect(pauses == [1, 2, 4, 8, 16, 32, 60, 60, 60])
-    #expect(!box.note(.taken, of: mail("a"), at: time))
+    #expect(!box.record(.accepted, of: mail("a"), at: time))
     #expect(box.next(at: time) == mail("b"))
-    #expect(!box.note(.away, of: mail("b"), at: time))
+    #expect(!box.record(.unavailable, of: mail("b"), at: time))
     #expect(box.due == time + Self.minute)
   }
 
   @Test func `a rejected email does not block others and is dropped after three attempts`() {
     let box = TestBox()
     #expect(box.add(mail("bad", record: 1), at: 0) && box.add(mail("good", record: 2), at: 0))
-    #expect(!box.note(.refused, of: mail("bad", record: 1), at: 0))
+    #expect(!box.record(.rejected, of: mail("bad", record: 1), at: 0))
     #expect(box.next(at: 0) == mail("good", record: 2))
-    #expect(!box.note(.taken, of: mail("good", record: 2), at: 0))
+    #expect(!box.record(.accepted, of: mail("good", record: 2), at: 0))
     #expect(box.firstRecord == 1)
     #expect(box.next(at: Self.minute - 1) == nil)
-    #expect(!box.note(.refused, of: mail("bad", record: 1), at: Self.minute))
+    #expect(!box.record(.rejected, of: mail("bad", record: 1), at: Self.minute))
     #expect(box.next(at: 15 * Self.minute) == nil)
     #expect(box.next(at: 16 * Self.minute) != nil)
-    #expect(box.note(.refused, of: mail("bad", record: 1), at: 16 * Self.minute))
+    #expect(box.record(.rejected, of: mail("bad", record: 1), at: 16 * Self.minute))
     #expect(box.count == 0 && box.firstRecord == nil)
   }
 
@@ -102,8 +102,8 @@ private final class TestBox {
 
   func add(_ mail: Mail, at time: Int64) -> Bool { box.add(mail, at: time) }
   func next(at time: Int64) -> Mail? { box.next(at: time) }
-  func note(_ outcome: MailOutcome, of mail: Mail, at time: Int64) -> Bool {
-    box.note(outcome, of: mail, at: time)
+  func record(_ outcome: MailOutcome, of mail: Mail, at time: Int64) -> Bool {
+    box.record(outcome, of: mail, at: time)
   }
 }
 

@@ -53,9 +53,9 @@ struct RecoveryTests {
   private func payees() throws -> [String] { try venue.model.payees(funds.account).map(\.address) }
 
   private func notices() throws -> [Mail] {
-    let letters = MailComposer(venue: "Castle", site: CustomerFixture.site, vault: customers.vault)
+    let composer = MailComposer(venue: "Castle", site: CustomerFixture.site, vault: customers.vault)
     return try venue.model.records(after: 0, limit: 1000).flatMap {
-      try letters.notices($0, venue.model, at: venue.time)
+      try composer.notices($0, venue.model, at: venue.time)
     }
   }
 

@@ -33,7 +33,7 @@ final class AdminFixture {
   /// Simulates a node restart with the given cluster secrets.
   func start(with secrets: ClusterSecrets) {
     self.secrets = secrets
-    api.door = OperatorAuthenticator(
+    api.authenticator = OperatorAuthenticator(
       LoginFlow(vault: vault), venue: "Test", site: "http://exchange")
     api.vault = vault
   }

@@ -46,7 +46,7 @@ final class CustomerFixture {
   var limiter = RateLimiter(
     settings: GatewaySettings(weightPerMinute: 1 << 40, rawRequestsPer5Minutes: 1 << 40))
   /// Limits attempts per IP address.
-  var tries = RateLimiter(settings: GatewaySettings(weightPerMinute: 1 << 40))
+  var loginAttempts = RateLimiter(settings: GatewaySettings(weightPerMinute: 1 << 40))
 
   /// - Parameter mails: whether there is a mail server.
   init(mails: Bool = false) throws {
@@ -57,7 +57,7 @@ final class CustomerFixture {
     api = try #require(
       CustomerService(
         LoginFlow(vault: vault), settings: settings, venue: "castle",
-        letters: mails ? MailComposer(venue: "Castle", site: Self.site, vault: vault) : nil))
+        composer: mails ? MailComposer(venue: "Castle", site: Self.site, vault: vault) : nil))
     trading = RESTAPI(settings: settings)
   }
 
@@ -76,7 +76,7 @@ final class CustomerFixture {
     let response = venue.finish(
       api.handle(
         request, catalog: venue.model.catalog, secrets: venue.secrets, time: venue.time,
-        limiter: &limiter, tries: &tries, isRetry: isRetry))
+        limiter: &limiter, loginAttempts: &loginAttempts, isRetry: isRetry))
     #expect(HTTPResponse(response).header("Cache-Control") == "no-store")
     browser.take(response)
     return response

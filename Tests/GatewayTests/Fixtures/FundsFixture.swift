@@ -45,8 +45,8 @@ final class FundsFixture {
     network.withdrawalMin = 100_000
     network.withdrawalMax = 500_000_000
     network.step = 1_000
-    network.aloneMax = 100_000_000
-    network.oneMax = 150_000_000
+    network.autoApprovalMax = 100_000_000
+    network.singleApprovalMax = 150_000_000
     network.confirmations = 2
     network.depositMin = 1_000
     network.addressPattern = "(bc1|[13])[a-zA-HJ-NP-Z0-9]{25,62}"

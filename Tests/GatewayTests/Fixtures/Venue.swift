@@ -136,7 +136,7 @@ final class Venue {
       return render(.reply(apply(request), index: index, stamp: time))
     case .submit(let request, let then):
       return finish(then(.reply(apply(request), index: index, stamp: time)))
-    case .look(let then, _): return finish(then(model))
+    case .readState(let then, _): return finish(then(model))
     case .hash(let job, let then, _): return finish(then(job.run()))
     case .mail(let mail, _, let then):
       mails.append(mail)
@@ -183,7 +183,7 @@ extension Action {
     case .barrier: "barrier"
     case .check: "check"
     case .submit: "submit"
-    case .look: "look"
+    case .readState: "look"
     case .hash: "hash"
     case .mail: "mail"
     }

@@ -113,7 +113,7 @@ final class SigningKey: @unchecked Sendable {  // Immutable after initialisation
       PublicSignature(
         keys: keys, kind: key.kind, publicKey: key.der, message: Array(message.utf8),
         signature: signature
-      ).holds()
+      ).isValid()
     }
     for (signer, other) in [(Self.ed25519, SigningKey()), (Self.rsa, SigningKey(rsa: 2048))] {
       let key = try read(signer.pem)

@@ -44,7 +44,7 @@ struct ActionRunner: Sendable {
       if !queues.signatures.offer(.check(signature, ticket: ticket)) {
         loop.completeUnqueued(.response(ticket, ServiceReply.overloaded))
       }
-    case .submit, .look, .hash, .mail: runStep(action, reply, on: loop, retry: retry)
+    case .submit, .readState, .hash, .mail: runStep(action, reply, on: loop, retry: retry)
     }
   }
 
@@ -65,8 +65,8 @@ struct ActionRunner: Sendable {
       metrics.submitted.add()
       let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
       loop.offer(event, to: queues.core, orElse: .outcome(ticket, .overloaded))
-    case .look(let then, let failure):
-      let waiting = LoopState.Waiting.look(reply, resume, failure: failure)
+    case .readState(let then, let failure):
+      let waiting = LoopState.Waiting.readState(reply, resume, failure: failure)
       guard let ticket = loop.issue(waiting) else { return reply.send(failure) }
       let query = Query(
         ticket: ticket, answer: .next(then), isLinearizable: true,

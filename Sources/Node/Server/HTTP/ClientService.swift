@@ -41,7 +41,7 @@ final class ClientService: HTTPService {
     queues: NodeQueues
   ) {
     self.customers = customers
-    loginAttempts = LimiterShards(settings.tries)
+    loginAttempts = LimiterShards(settings.loginAttempts)
     current = Mutex(APIs(settings))
     self.secrets = secrets
     limiters = LimiterShards(settings)
@@ -54,7 +54,7 @@ final class ClientService: HTTPService {
     let apis = APIs(settings)
     current.withLock { $0 = apis }
     limiters.apply(settings)
-    loginAttempts.apply(settings.tries)
+    loginAttempts.apply(settings.loginAttempts)
   }
 
   var messagesPerSecond: Int { apis.settings.messagesPerSecond }
@@ -70,7 +70,7 @@ final class ClientService: HTTPService {
       return handleCustomer(request, reply, on: loop, isRetry: isRetry)
     }
     // Read before the catalog, so that the catalog is at least as recent.
-    let showsMarket = shared.showsMarket.load(ordering: .acquiring)
+    let servesMarketData = shared.servesMarketData.load(ordering: .acquiring)
     let catalog = shared.catalog.withLock { $0 }
     let time = shared.clusterTime
     let api = apis.api
@@ -79,7 +79,8 @@ final class ClientService: HTTPService {
         request, catalog: catalog, secrets: secrets, time: time, limiter: &limiter,
         isRetry: isRetry)
     }
-    runner.run(showsMarket ? action : Self.whileCatchingUp(action), reply, on: loop) { [self] in
+    runner.run(servesMarketData ? action : Self.whileCatchingUp(action), reply, on: loop) {
+      [self] in
       handle(request, reply, on: loop, isRetry: true)
     }
   }
@@ -89,7 +90,7 @@ final class ClientService: HTTPService {
     _ request: HTTPRequest, _ reply: ReplySlot, on loop: LoopState, isRetry: Bool
   ) {
     guard let customers else {
-      return reply.send(CustomerService.refusal)
+      return reply.send(CustomerService.loginsDisabled)
     }
     let catalog = shared.catalog.withLock { $0 }
     let group = request.address.group
@@ -97,7 +98,7 @@ final class ClientService: HTTPService {
       loginAttempts.with(group) { tries in
         customers.handle(
           request, catalog: catalog, secrets: secrets, time: shared.clusterTime, limiter: &limiter,
-          tries: &tries, isRetry: isRetry)
+          loginAttempts: &tries, isRetry: isRetry)
       }
     }
     runner.run(action, reply, on: loop) { [self] in
@@ -113,7 +114,7 @@ final class ClientService: HTTPService {
   /// Returns the listener's API key or session if it is still valid.
   func key(of listener: UserDataListener) -> KeyInfo? {
     let key = shared.catalog.withLock { $0 }.directory.credential(of: listener)
-    return key.flatMap { $0.isLiving(at: shared.clusterTime) ? $0 : nil }
+    return key.flatMap { $0.isActive(at: shared.clusterTime) ? $0 : nil }
   }
 
   /// Resolves a listen key. Returns `nil` if it is invalid, expired or not allowed from `address`.
@@ -125,7 +126,7 @@ final class ClientService: HTTPService {
       let key = catalog.directory.credential(decoded.key), key.allows(address.ip)
     else { return nil }
     let permit = UserDataPermit(.listenKey(listenKey), key: key.id, end: decoded.end)
-    return permit.holds(catalog, at: shared.clusterTime) ? (key.account, permit) : nil
+    return permit.isValid(catalog, at: shared.clusterTime) ? (key.account, permit) : nil
   }
 
   // MARK: WebSocket API
@@ -159,7 +160,7 @@ final class ClientService: HTTPService {
     _ request: WebSocketRequest, of sender: WebSocketSender, _ reply: ReplySlot, on loop: LoopState,
     isRetry: Bool = false
   ) {
-    let showsMarket = shared.showsMarket.load(ordering: .acquiring)
+    let servesMarketData = shared.servesMarketData.load(ordering: .acquiring)
     let catalog = shared.catalog.withLock { $0 }
     let time = shared.clusterTime
     let webSocketAPI = apis.webSocketAPI
@@ -168,7 +169,8 @@ final class ClientService: HTTPService {
         request, of: sender, catalog: catalog, secrets: secrets, time: time, limiter: &limiter,
         isRetry: isRetry)
     }
-    runner.run(showsMarket ? action : Self.whileCatchingUp(action), reply, on: loop) { [self] in
+    runner.run(servesMarketData ? action : Self.whileCatchingUp(action), reply, on: loop) {
+      [self] in
       handle(request, of: sender, reply, on: loop, isRetry: true)
     }
   }
@@ -191,7 +193,7 @@ final class ClientService: HTTPService {
     switch action {
     case .read(linearizable: false, _): break
     case .check(let signature, let then, let refusal):
-      return .check(signature, then: whileCatchingUp(then), refusal: refusal)
+      return .check(signature, then: whileCatchingUp(then), failure: refusal)
     case .respond(let response) where response.status != 418 && response.status != 429:
       weight = response.weight
     default: return action

@@ -67,7 +67,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     /// Continues with the outcome of a write in a multi-step action.
     case submit((WriteOutcome) -> Void)
     /// Continues with the next action, or sends `failure` if the read fails.
-    case look(ReplySlot, (Action) -> Void, failure: Response)
+    case readState(ReplySlot, (Action) -> Void, failure: Response)
     case hash(ReplySlot, ([UInt8]) -> Void, failure: Response)
     case mail((MailReceipt) -> Void)
   }
@@ -196,7 +196,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
       slot.send(ServiceReply.overloaded)
     case .submit(let resume): resume(.overloaded)
     case .mail(let resume): resume(MailReceipt(failure: "this node is busy"))
-    case .look(let slot, _, let failure), .hash(let slot, _, let failure): slot.send(failure)
+    case .readState(let slot, _, let failure), .hash(let slot, _, let failure): slot.send(failure)
     }
   }
 
@@ -276,7 +276,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case (.barrier(_, let retry), .barrier): retry()
     case (.submit(let resume), .outcome(_, let outcome)): resume(outcome)
     case (.submit(let resume), .response): resume(.overloaded)
-    case (.look(_, let resume, _), .next(_, let action)): resume(action)
+    case (.readState(_, let resume, _), .next(_, let action)): resume(action)
     case (.hash(_, let resume, _), .hashed(_, let hash)): resume(hash)
     case (.mail(let resume), .mailed(_, let receipt)): resume(receipt)
     default: fail(continuation)
@@ -289,7 +289,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     case .control(let slot): slot.send(AdminAPI.response(.ended(.unknown)))
     case .submit(let resume): resume(.unknown)
     case .mail(let resume): resume(MailReceipt(failure: "the mail server timed out"))
-    case .look(let slot, _, let failure), .hash(let slot, _, let failure): slot.send(failure)
+    case .readState(let slot, _, let failure), .hash(let slot, _, let failure): slot.send(failure)
     case .read(let slot), .barrier(let slot, _), .check(let slot, _):
       slot.send(ServiceReply.readFailed)
     }

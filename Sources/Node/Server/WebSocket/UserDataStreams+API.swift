@@ -44,7 +44,7 @@ extension ClientService {
     if after != nil, place == nil { throw .eventNumber }
     guard let key = listener.flatMap({ self.key(of: $0) }) else { throw .notLoggedOn }
     guard users.numbers.count < Self.activeMax, users.next < Self.numbersMax else {
-      throw .subscriptionsUsedUp
+      throw .subscriptionIDsExhausted
     }
     let number = users.next
     let user = UserDataSubscription(
@@ -52,7 +52,7 @@ extension ClientService {
     let began = users.begin(number, user, on: connection) { _, event in
       Array("{\"subscriptionId\":\(number),\"event\":".utf8) + event + [UInt8(ascii: "}")]
     }
-    guard began else { throw .subscribedAlready }
+    guard began else { throw .alreadySubscribed }
     return number
   }
 

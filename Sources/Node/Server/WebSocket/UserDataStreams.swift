@@ -94,7 +94,7 @@ final class UserDataStreams {
       let gone = listener.subscription.revoke(isOver)
       if notifiesClient {
         for origin in gone.map(\.origin) {
-          let event = origin.ending(at: shared.clusterTime, listener.subscription.unit)
+          let event = origin.terminationEvent(at: shared.clusterTime, listener.subscription.unit)
           connection.send(listener.wrap(origin, event))
         }
       }
@@ -112,14 +112,14 @@ final class UserDataStreams {
   private func revokeEnded(_ some: [Int], on connection: WebSocketConnection) {
     let catalog = shared.catalog.withLock { $0 }
     let time = shared.clusterTime
-    revoke(some, on: connection) { !$0.holds(catalog, at: time) }
+    revoke(some, on: connection) { !$0.isValid(catalog, at: time) }
   }
 
   /// Returns the text of a live event, or `nil` if a replay page covers it.
   func text(of message: StreamMessage, on connection: WebSocketConnection) -> [UInt8]? {
     guard let event = message.number,
       let number = listeners.first(where: { $0.value.subscription.streamKey == message.key })?.key,
-      listeners[number]?.subscription.takes(event, hasCapacity: connection.hasCapacity) == true
+      listeners[number]?.subscription.accepts(event, hasCapacity: connection.hasCapacity) == true
     else { return nil }
     return listeners[number]?.text(message.payload)
   }
@@ -166,7 +166,7 @@ final class UserDataStreams {
       requestPage(number, on: connection)
     } catch {
       guard listener.subscription.isClaimed else { return connection.disconnectSlowClient() }
-      connection.send(error.answer.body)
+      connection.send(error.response.body)
       end(number, on: connection)
     }
   }

@@ -109,7 +109,8 @@ final class MarketStreams: WebSocketSession {
     guard let (account, permit) = client.permit(name, from: address) else {
       // Report an invalid key as expired, so that the client does not wait forever.
       let origin = UserDataPermit.Origin.listenKey(name)
-      return connection.send(wrap(origin, origin.ending(at: SystemClock.wall(), session.unit)))
+      return connection.send(
+        wrap(origin, origin.terminationEvent(at: SystemClock.wall(), session.unit)))
     }
     if users.add(permit, to: account) { return }
     let user = UserDataSubscription(

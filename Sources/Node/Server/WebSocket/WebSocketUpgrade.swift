@@ -43,7 +43,7 @@ struct WebSocketUpgrade: Sendable {
       return .rejected(
         .error(APIError(400, -1000, "Sec-WebSocket-Key must be 16 bytes in base64.")))
     }
-    guard shared.showsMarket.load(ordering: .relaxed) else {
+    guard shared.servesMarketData.load(ordering: .relaxed) else {
       return .rejected(ServiceReply.catchingUp)
     }
     // A WebSocket belongs to a single client even if a proxy opened the connection.

@@ -1,4 +1,4 @@
-// WordMap: maps 64-bit fingerprints to 64-bit values, using open addressing with linear probing.
+// FingerprintMap: maps 64-bit fingerprints to 64-bit values, using open addressing with linear probing.
 //
 // It is faster than Dictionary and no larger. Dictionary hashes its keys to resist collision
 // attacks, but these keys are already hashes.
@@ -7,7 +7,7 @@
 // Not here: the meaning of the values.
 
 /// A map from 64-bit fingerprints to 64-bit values.
-public struct WordMap: ~Copyable {
+public struct FingerprintMap: ~Copyable {
   // Not private, because the compiler refers to this type when other modules lay out the `List`.
   struct Entry: BitwiseCopyable {
     /// The key, or 0 if the entry is vacant.
@@ -52,7 +52,7 @@ public struct WordMap: ~Copyable {
   }
 
   private mutating func grow() {
-    var larger = WordMap(bits: bits + 1)
+    var larger = FingerprintMap(bits: bits + 1)
     for at in 0..<entries.count where entries[at].key != 0 {
       larger.set(entries[at].key, entries[at].word)
     }

@@ -1,4 +1,4 @@
-// OrderText: writes orders and lists for operators, in the customer format with microsecond times.
+// OperatorOrderJSON: writes orders and lists for operators, in the customer format with microsecond times.
 //
 // Not here: the fields (OrderJSON, OrderListJSON).
 
@@ -7,7 +7,7 @@ import Schema
 import Support
 
 /// Writes orders outside the Binance API.
-public enum OrderText {
+public enum OperatorOrderJSON {
   /// An order as `GET /api/v3/order` shows it. An unknown symbol has an empty object.
   public static func write(_ order: OrderView, _ catalog: Catalog, into json: inout JSONWriter) {
     guard let symbol = catalog.symbol(order.symbol) else { return json.object { _ in } }
