@@ -1,5 +1,5 @@
-// FundingState+Load: loads movement ids, withdrawals, networks, address books, deposit addresses and deposits from rows, and
-// validates them.
+// FundingState+Load: loads movement ids, withdrawals, networks, address books, deposit addresses
+// and deposits from rows, and validates them.
 //
 // Not here: row encoding (Schema's FundingRows).
 

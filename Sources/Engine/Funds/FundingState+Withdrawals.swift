@@ -3,7 +3,8 @@
 // Invariants: the amount and fee never change and stay locked while the withdrawal is open. They
 // are then either posted to custody and the fee account or released, exactly once. An invalid
 // transition is rejected and changes nothing.
-// Not here: immediate operator withdrawals (FundingState+Movements), customer requests (FundingState+CustomerWithdrawals).
+// Not here: immediate operator withdrawals (FundingState+Movements), customer requests
+// (FundingState+CustomerWithdrawals).
 
 import Schema
 

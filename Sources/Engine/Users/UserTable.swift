@@ -78,15 +78,19 @@ struct UserTable: ~Copyable {
     profileHashes.append(0)
     if person.name != .none { named.insert(person.name.word, index) }
     if person.isOperator { operators.append(index) }
-    if person.awaitsErasure { closed.append(index) }
+    if person.isErasurePending { closed.append(index) }
   }
 
   mutating func change(_ index: Int32, _ person: Person) {
     let old = self[index]
     entries[Int(index)].person = person
-    if old.awaitsErasure != person.awaitsErasure {
+    if old.isErasurePending != person.isErasurePending {
       let place = closed.partition(index)
-      if person.awaitsErasure { closed.insert(index, at: place) } else { closed.remove(at: place) }
+      if person.isErasurePending {
+        closed.insert(index, at: place)
+      } else {
+        closed.remove(at: place)
+      }
     }
     if old.name != person.name {
       if old.name != .none { named.remove(old.name.word, index) }
@@ -166,7 +170,7 @@ struct UserTable: ~Copyable {
 extension Person {
   /// Whether the user is subject to automatic erasure. Operators are erased manually, because
   /// approvals must stay attributable for as long as the audit log is kept.
-  fileprivate var awaitsErasure: Bool { state == .closed && !isOperator }
+  fileprivate var isErasurePending: Bool { state == .closed && !isOperator }
 }
 
 extension [Int32] {
