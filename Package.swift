@@ -18,6 +18,12 @@ let testable: [SwiftSetting] =
 /// For the single-threaded simulator, where exclusivity checks take a seventh of the run time.
 let singleThreaded: [SwiftSetting] = [.unsafeFlags(["-enforce-exclusivity=unchecked"])]
 
+/// Optimising the test code takes many times longer than running it unoptimised. The modules under
+/// test are still optimised.
+let unoptimised: [SwiftSetting] = [
+  .unsafeFlags(["-Onone", "-gnone"], .when(configuration: .release))
+]
+
 let strict: [SwiftSetting] =
   [.treatAllWarnings(as: .error), .enableUpcomingFeature("ExistentialAny")] + testable
 
@@ -48,7 +54,7 @@ func executable(_ name: String, _ folder: String, _ dependencies: [Target.Depend
 func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
   .testTarget(
     name: "\(name)Tests", dependencies: dependencies, exclude: fixtures[name] ?? [],
-    swiftSettings: strict)
+    swiftSettings: strict + unoptimised)
 }
 
 /// Test fixtures that are read by path and excluded from the build.
