@@ -12,7 +12,10 @@ import Wire
 
 /// One run of the overload scenario.
 struct OverloadScenario {
-  private static let outcomesMax = 8000
+  /// The table size and the number of flooding accounts. They keep an account's fair share several
+  /// times above the quiet customer's rate; an account near its share can have orders shed.
+  private static let outcomesMax = 16_000
+  private static let floodingAccounts = 3
   private static let seconds = 140
   private static let waitMax: Int64 = 500_000
   private static let stepsPerSecond = 50
@@ -33,7 +36,7 @@ struct OverloadScenario {
     swarm.hashInterval = 256
     swarm.network.delay = random.pick([100..<500, 200..<2_000, 500..<10_000])
     swarm.wallOffsets = (0..<swarm.nodes).map { _ in random.among(-150_000..<150_000) }
-    intensity = random.pick([6, 8, 12])
+    intensity = random.pick([10, 12, 16])
     world = World(seed: seed, swarm, options, &random)
     world.clients = Venue.accounts.enumerated().map { SimClient(position: $0, customer: $1) }
   }
@@ -63,7 +66,7 @@ struct OverloadScenario {
     sendQuietRequest()
     for _ in 0..<Self.stepsPerSecond {
       for _ in 0..<intensity {
-        let position = 1 + world.clientRandom.below(world.clients.count - 1)
+        let position = 1 + world.clientRandom.below(Self.floodingAccounts)
         let command = world.command(position, world.clients[position].customer)
         let number = send(command, of: position, to: world.anyNode())
         if case .placeOrder = command { orders.append(number) }
