@@ -26,6 +26,8 @@ final class NodeProcess: Sendable {
   private static let transferTimeout: Int64 = 2_000_000
   /// How long idle connections stay open for a final request, in microseconds.
   private static let idleGracePeriod: Int64 = 500_000
+  /// How long the last spans may take to reach the collector, in microseconds.
+  private static let exportGracePeriod: Int64 = 250_000
 
   let log: Logger
   let shared: NodeShared
@@ -35,6 +37,7 @@ final class NodeProcess: Sendable {
   let ports: NodePorts
   private let files: NodeFiles
   private let threads: NodeThreads
+  private let traceThread: WorkerThread?
   let certificate: CertificateReloader?
   /// The most recently loaded settings.
   let settings: Mutex<NodeSettings>
@@ -69,14 +72,15 @@ final class NodeProcess: Sendable {
     let shared = NodeShared(
       catalog: loaded.model.catalog,
       status: ReplicaStatus(id: settings.id, incarnation: files.directory.incarnation),
-      storedIndex: applied, log: log)
+      storedIndex: applied, tracer: settings.tracing.map { Tracer($0) }, log: log)
     self.shared = shared
 
     group = MultiThreadedEventLoopGroup(numberOfThreads: Self.loopCount)
     let feed = StreamFeed()
     let loops = group.makeIterator().enumerated().map { index, loop in
       LoopState(
-        loop: loop, index: index, metrics: shared.metrics, requests: shared.requests, feed: feed)
+        loop: loop, index: index, metrics: shared.metrics, requests: shared.requests, feed: feed,
+        tracer: shared.tracer)
     }
     self.loops = loops
     shared.requests.configure(accessFile, slowMilliseconds: settings.logs.slowMilliseconds)
@@ -95,6 +99,7 @@ final class NodeProcess: Sendable {
       watch: DiskSpaceMonitor(reserve: files.reserve, queues: queues, shared: shared),
       certificate: certificate, mail: (settings.mail, ports.composer),
       history: (settings.history, archive), secretCheck: ports.secretCheck)
+    traceThread = TraceThread.start(node: settings.id, shared: shared)
     queues.helper.post(.prepareSpare)
     for loop in loops { loop.startSweeping() }
     ports.admin.startStatusReports()
@@ -132,6 +137,8 @@ final class NodeProcess: Sendable {
     wait(until: end) { [self] in loops.allSatisfy { $0.pendingRequests == 0 } }
     ports.adminServer.stop()
     for loop in loops { loop.failPendingRequests() }
+    shared.tracer?.queue.post(.stop)
+    let exportEnd = SystemClock.monotonic() + Self.exportGracePeriod
     let isDone = threads.stop(
       queues, snapshotsUntil: max(end, SystemClock.monotonic() + 500_000))
     ports.peers.stop()
@@ -142,7 +149,8 @@ final class NodeProcess: Sendable {
     }
     if isDone { files.state.close() }
     log.notice(isDone ? "stopped" : "stopped; an unfinished snapshot was abandoned")
-    return isDone && settings.withLock { $0.history.archive == nil }
+    let isExported = traceThread?.join(until: exportEnd) ?? true
+    return isDone && isExported && settings.withLock { $0.history.archive == nil }
   }
 
   /// Waits until another node is leader. Returns immediately if no peer is connected.

@@ -44,6 +44,7 @@ extension NodeSettings {
     case .web: "on"
     case .webName: web.name
     case .mailHeloName: mail?.server.heloName
+    case .traceRatio: tracing.map { String($0.ratio) }
     default: nil
     }
   }

@@ -143,6 +143,7 @@ struct NodeFlags: ParsableArguments {
   @OptionGroup(title: "Web interface") var pages: WebFlags
   @OptionGroup(title: "Email") var mail: MailFlags
   @OptionGroup(title: "Logging") var logs: LogFlags
+  @OptionGroup(title: "Tracing") var tracing: TraceFlags
 
   var values: [SettingName: String] {
     let own: [(SettingName, String?)] = [
@@ -156,7 +157,9 @@ struct NodeFlags: ParsableArguments {
       (.sharedListen, sharedListen), (.tlsCertificate, tlsCertificate), (.tlsKey, tlsKey),
       (.publicURL, publicURL),
     ]
-    let all = [own, limits.values, history.values, pages.values, mail.values, logs.values].joined()
+    let all = [
+      own, limits.values, history.values, pages.values, mail.values, logs.values, tracing.values,
+    ].joined()
     return Dictionary(uniqueKeysWithValues: all.compactMap { pair in pair.1.map { (pair.0, $0) } })
   }
 }
@@ -334,6 +337,42 @@ struct LogFlags: ParsableArguments {
   var values: [(SettingName, String?)] {
     [
       (.logLevel, logLevel), (.logFormat, logFormat), (.accessLog, accessLog), (.slow, slowMs),
+    ]
+  }
+}
+
+struct TraceFlags: ParsableArguments {
+  @Option(
+    name: .customLong("trace-url"),
+    help: """
+      The OTLP/HTTP URL of an OpenTelemetry collector, such as http://127.0.0.1:4318. A URL \
+      without a path uses /v1/traces (default: none, which disables tracing).
+      """)
+  var traceURL: String?
+  @Option(
+    help: """
+      The fraction of writes to trace, from 0 to 1, among those without a traceparent header \
+      (default: 0.01).
+      """)
+  var traceSampleRatio: String?
+  @Option(
+    help: """
+      A file (mode 0600) of 'Name: value' lines, sent to the collector as HTTP headers (default: \
+      none).
+      """)
+  var traceHeadersFile: String?
+  @Option(
+    name: .customLong("trace-ca-file"),
+    help: """
+      A PEM file of CA certificates for verifying the collector (default: the system's trust \
+      store).
+      """)
+  var traceCAFile: String?
+
+  var values: [(SettingName, String?)] {
+    [
+      (.traceURL, traceURL), (.traceRatio, traceSampleRatio),
+      (.traceHeadersFile, traceHeadersFile), (.traceCAFile, traceCAFile),
     ]
   }
 }

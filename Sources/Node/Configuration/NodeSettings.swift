@@ -64,6 +64,8 @@ struct NodeSettings {
   var publicURL: PublicURL?
   /// `nil` disables email.
   var mail: MailSettings?
+  /// `nil` disables tracing.
+  var tracing: TraceSettings?
 
   init(_ sources: SettingSources) throws(SettingError) {
     self.sources = sources
@@ -106,6 +108,7 @@ struct NodeSettings {
     tls = try Self.tls(sources)
     publicURL = try Self.publicURL(sources)
     mail = try MailSettings(sources, publicURL)
+    tracing = try TraceSettings(sources)
     try checkExposure()
   }
 

@@ -71,6 +71,10 @@ enum SettingName: String, CaseIterable {
   case accessLog = "access-log"
   case logFormat = "log-format"
   case slow = "slow-ms"
+  case traceURL = "trace-url"
+  case traceRatio = "trace-sample-ratio"
+  case traceHeadersFile = "trace-headers-file"
+  case traceCAFile = "trace-ca-file"
 
   /// The settings that SIGHUP reloads. All others require a restart.
   static let reloaded: Set<SettingName> = [

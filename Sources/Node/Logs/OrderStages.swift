@@ -1,6 +1,6 @@
 // Measures the stages of an order on the core thread of the node that received it.
 //
-// Invariant: memory is bounded, and there is no cost while the slow order log is off.
+// Invariant: memory is bounded, and there is no cost while the slow order log and tracing are off.
 // Not here: time spent outside the core thread (RequestLog).
 
 import Replica
@@ -19,6 +19,16 @@ struct OrderStages: Sendable {
   var synced: Int64
   var committed: Int64
   var applied: Int64
+  /// Whether this node was the leader when it received the order.
+  var isOnLeader = false
+
+  /// Returns the name and end time of each stage, in order.
+  func ends(answered: Int64) -> [(name: String, end: Int64)] {
+    [
+      ("received", received), ("forwarded", logged), ("synced", synced), ("committed", committed),
+      ("applied", applied), ("answered", answered),
+    ]
+  }
 }
 
 /// Records the log's progress over recent iterations of the core thread.
@@ -33,10 +43,10 @@ struct StageClock {
   private static let iterationsMax = 16_384
   private var iterations: [Iteration] = []
   /// Bounded by the limit on pending writes.
-  private var received: [UInt64: (request: RequestID, at: Int64)] = [:]
+  private var received: [UInt64: (request: RequestID, at: Int64, isLeader: Bool)] = [:]
 
-  mutating func begin(_ submission: Submission, at now: Int64) {
-    received[submission.ticket] = (submission.request.header.requestID, now)
+  mutating func begin(_ submission: Submission, at now: Int64, isLeader: Bool) {
+    received[submission.ticket] = (submission.request.header.requestID, now, isLeader)
   }
 
   /// Records the log's progress at the end of an iteration.
@@ -53,7 +63,9 @@ struct StageClock {
 
   /// Returns the stages of a completed write; `nil` if it arrived before measuring began.
   mutating func end(_ answer: Answer) -> OrderStages? {
-    guard let (request, at) = received.removeValue(forKey: answer.ticket) else { return nil }
+    guard let (request, at, isLeader) = received.removeValue(forKey: answer.ticket) else {
+      return nil
+    }
     let now = SystemClock.monotonic()
     let index: UInt64? =
       switch answer.outcome {
@@ -62,7 +74,8 @@ struct StageClock {
       }
     guard let index else {
       return OrderStages(
-        request: request, received: at, logged: now, synced: now, committed: now, applied: now)
+        request: request, received: at, logged: now, synced: now, committed: now, applied: now,
+        isOnLeader: isLeader)
     }
     let (last, durable, committed) = reached(index)
     let logged = min(max(last ?? now, at), now)
@@ -70,7 +83,7 @@ struct StageClock {
     return OrderStages(
       request: request, index: index, received: at, logged: logged,
       synced: min(max(durable ?? commitTime, logged), commitTime), committed: commitTime,
-      applied: now)
+      applied: now, isOnLeader: isLeader)
   }
 
   /// Returns when `index` was appended, became durable and was committed.

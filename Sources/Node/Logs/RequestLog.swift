@@ -84,8 +84,14 @@ final class RequestLog: Sendable {
     let end = SystemClock.monotonic()
     let limit = slowMicroseconds
     guard limit > 0, end - start > limit else { return }
-    var slow = SlowOrder(stages: stages, start: start, end: end)
-    if case .reply(.placed(let placed), _, _) = outcome { slow.order = placed.order.id }
+    let slow = SlowOrder(stages: stages, order: outcome.placedOrder, start: start, end: end)
     if !queue.offer(.slow(slow)) { lost.add() }
+  }
+}
+
+extension WriteOutcome {
+  /// The id of the order that the write placed, if any.
+  var placedOrder: OrderID? {
+    if case .reply(.placed(let placed), _, _) = self { placed.order.id } else { nil }
   }
 }

@@ -33,12 +33,8 @@ extension AccessRecord {
 extension SlowOrder {
   /// The log message, with the total time and the time spent in each stage.
   var message: String {
-    let ends = [
-      ("received", stages.received), ("forwarded", stages.logged), ("synced", stages.synced),
-      ("committed", stages.committed), ("applied", stages.applied), ("answered", end),
-    ]
     var before = start
-    let parts = ends.map { name, end in
+    let parts = stages.ends(answered: end).map { name, end in
       defer { before = end }
       return "\(name) \(milliseconds(end - before))"
     }
@@ -59,5 +55,5 @@ private func milliseconds(_ time: Int64) -> String { "\(Double(max(0, time)) / 1
 
 extension RequestID {
   /// A prefix long enough to distinguish requests.
-  fileprivate var short: String { Hex.encode(words.0) }
+  var short: String { Hex.encode(words.0) }
 }

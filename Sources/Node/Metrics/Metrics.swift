@@ -53,6 +53,19 @@ final class Metrics: Sendable {
     let cutPolicy = Counter()
   }
 
+  /// Emails to users.
+  struct Mails {
+    let sent = Counter()
+    let lost = Counter()
+  }
+
+  /// Spans for the trace collector.
+  struct Traces {
+    let exported = Counter()
+    let dropped = Counter()
+    let failures = Counter()
+  }
+
   let outcomes = Outcomes()
   let snapshots = Snapshots()
   let archive = Archive()
@@ -89,8 +102,8 @@ final class Metrics: Sendable {
   let scrubbedBytes = Counter()
   let roleChanges = Counter()
   let passwordsHashed = Counter()
-  let mailsSent = Counter()
-  let mailsLost = Counter()
+  let mails = Mails()
+  let traces = Traces()
 
   func count(status: Int) {
     let hundred = status / 100
@@ -153,7 +166,7 @@ final class Metrics: Sendable {
     return Array(out.utf8)
   }
 
-  /// Passes the peer, stream, login, email and archive counters to `counter`.
+  /// Passes the peer, stream, login, email, archive and trace counters to `counter`.
   private func addServiceCounters(linesLost: Counter, _ counter: (String, String, Counter) -> Void)
   {
     counter("peer_messages_in_total", "Messages from other nodes.", peerMessages.received)
@@ -171,15 +184,21 @@ final class Metrics: Sendable {
       "WebSocket clients rejected or disconnected by a limit or protocol rule.", streams.cutPolicy)
     counter("passwords_hashed_total", "Password hashes computed.", passwordsHashed)
     counter("request_lines_lost_total", "Access log and slow order lines dropped.", linesLost)
-    counter("mails_sent_total", "Emails accepted by the mail server.", mailsSent)
+    counter("mails_sent_total", "Emails accepted by the mail server.", mails.sent)
     counter(
-      "mails_lost_total", "Emails dropped after rejection or because the queue was full.", mailsLost
+      "mails_lost_total", "Emails dropped after rejection or because the queue was full.",
+      mails.lost
     )
     counter("history_fetches_total", "Blocks fetched from the history archive.", archive.fetched)
     counter(
       "history_archived_bytes_total", "Bytes uploaded to the history archive.", archive.bytesStored)
     counter(
       "history_failures_total", "Failed history archive uploads and fetches.", archive.failures)
+    counter("trace_spans_exported_total", "Spans accepted by the collector.", traces.exported)
+    counter(
+      "trace_spans_dropped_total",
+      "Spans dropped after a failed export or because the queue was full.", traces.dropped)
+    counter("trace_export_failures_total", "Failed requests to the collector.", traces.failures)
   }
 
   private var histograms: String {

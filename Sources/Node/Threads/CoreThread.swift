@@ -44,7 +44,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private var commits = CommitTimer()
   /// When committed entries started waiting to be applied.
   private var applyWaits: Int64?
-  /// Set only while the slow order log is enabled.
+  /// Set only while the slow order log or tracing is enabled.
   private var stages: StageClock?
   var catchUp = CatchUp.isBehind
   private let stateCorrupter = Drills.stateCorrupter()
@@ -83,7 +83,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       // Do not wait for a tick while committed entries remain to be applied, as in a long replay.
       queues.core.take(into: &batch, until: coordinator.needsFlush ? 0 : nextTick)
       let now = moment()
-      if (shared.requests.slowMicroseconds > 0) != (stages != nil) {
+      if (shared.requests.slowMicroseconds > 0 || shared.tracer != nil) != (stages != nil) {
         stages = stages == nil ? StageClock() : nil
       }
       var stopping = false
@@ -144,7 +144,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private func handle(_ event: CoreEvent, _ now: Moment) {
     switch event {
     case .submit(let submission):
-      stages?.begin(submission, at: now.monotonic)
+      stages?.begin(submission, at: now.monotonic, isLeader: coordinator.role == .leader)
       submissions.append(submission)
     case .read(let query):
       queries[query.ticket] = query

@@ -53,7 +53,7 @@ final class MailThread: Sendable {
         switch event {
         case .stop: return
         case .send(let mail):
-          if !outbox.add(mail, at: shared.clusterTime) { shared.metrics.mailsLost.add() }
+          if !outbox.add(mail, at: shared.clusterTime) { shared.metrics.mails.lost.add() }
         case .sendNow(let mail, let ticket):
           let (outcome, receipt) = send(mail)
           if outcome == .accepted { outbox.wake() }
@@ -61,7 +61,7 @@ final class MailThread: Sendable {
         case .trail(let page):
           for mail in auditMailer?.receive(page) ?? []
           where !outbox.add(mail, at: shared.clusterTime) {
-            shared.metrics.mailsLost.add()
+            shared.metrics.mails.lost.add()
           }
         }
       }
@@ -91,10 +91,10 @@ final class MailThread: Sendable {
     let reason = receipt.redactedFailure ?? ""
     let isAbandoned = outbox.record(outcome, of: mail, at: shared.clusterTime)
     switch outcome {
-    case .accepted: shared.metrics.mailsSent.add()
+    case .accepted: shared.metrics.mails.sent.add()
     case .unavailable: shared.log.warning("email delivery is delayed: \(reason)")
     case .rejected:
-      if isAbandoned { shared.metrics.mailsLost.add() }
+      if isAbandoned { shared.metrics.mails.lost.add() }
       shared.log.notice("the mail server rejected an email: \(reason)")
     }
     return isAbandoned

@@ -48,6 +48,8 @@ final class NodeShared: Sendable {
   let metrics = Metrics()
   /// The access log and slow order log.
   let requests = RequestLog()
+  /// `nil` if tracing is off.
+  let tracer: Tracer?
   /// The members' status reports.
   let watch = ClusterStatistics()
   /// Replaced by the publisher every few seconds.
@@ -55,7 +57,8 @@ final class NodeShared: Sendable {
   let log: Logger
   private let clusterOffset: Atomic<Int64>
 
-  init(catalog: Catalog, status: ReplicaStatus, storedIndex: UInt64, log: Logger) {
+  init(catalog: Catalog, status: ReplicaStatus, storedIndex: UInt64, tracer: Tracer?, log: Logger) {
+    self.tracer = tracer
     self.catalog = Mutex(catalog)
     self.status = Mutex(status)
     self.storedIndex = Atomic(storedIndex)

@@ -23,7 +23,7 @@ struct ActionRunner: Sendable {
     case .write(let command, let render):
       guard let ticket = loop.issue(.write(reply, render), mayUseReserve: command.mayUseReserve)
       else {
-        return reply.send(render(.overloaded))
+        return loop.rejectOverloaded(.write(reply, render))
       }
       metrics.submitted.add()
       if loop.requests.isOn {
@@ -73,7 +73,7 @@ struct ActionRunner: Sendable {
         until: SystemClock.monotonic() + LoopState.requestTimeout)
       loop.offer(.read(query), to: queues.core, orElse: .readFailed(ticket))
     case .mail(let mail, isAwaited: false, let then):
-      if !queues.mail.offer(.send(mail)) { metrics.mailsLost.add() }
+      if !queues.mail.offer(.send(mail)) { metrics.mails.lost.add() }
       resume(then(MailReceipt()))
     case .mail(let mail, isAwaited: true, let then):
       guard let ticket = loop.issue(.mail { resume(then($0)) }, timeout: LoopState.mailTimeout)

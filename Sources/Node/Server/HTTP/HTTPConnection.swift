@@ -262,7 +262,10 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     request.browser = BrowserHeaders(headers, path: path)
     // Admin requests can take minutes and are left out of the latency histogram.
     let times = permit == nil ? nil : loop.metrics.requestTimes
-    let reply = ReplySlot(connection: self, number: number, times: times)
+    var reply = ReplySlot(connection: self, number: number, times: times)
+    if loop.tracer != nil, permit != nil, head.method != .GET {
+      reply.trace = TraceSource(method: request.method, path: path, parent: TraceParent(headers))
+    }
     service.handle(request, reply, on: loop, isRetry: false)
   }
 

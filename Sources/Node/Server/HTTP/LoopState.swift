@@ -8,6 +8,7 @@ import Admin
 import BinanceAPI
 import Gateway
 import NIOCore
+import Schema
 import Synchronization
 
 /// A result for the event loop that issued its ticket.
@@ -75,7 +76,9 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   let loop: any EventLoop
   let metrics: Metrics
   let requests: RequestLog
-  /// The stages of the write whose outcome is delivered next, if the slow order log is on.
+  /// `nil` if tracing is off.
+  let tracer: Tracer?
+  /// The stages of the write whose outcome is delivered next, if the slow order log or tracing is on.
   private var stages: OrderStages?
   private let index: UInt64
   private var nextTicket: UInt64 = 1
@@ -95,13 +98,15 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   let clock = HeaderClock()
 
   init(
-    loop: any EventLoop, index: Int, metrics: Metrics, requests: RequestLog, feed: StreamFeed
+    loop: any EventLoop, index: Int, metrics: Metrics, requests: RequestLog, feed: StreamFeed,
+    tracer: Tracer? = nil
   ) {
     precondition(index < Self.loopsMax, "too many event loops")
     self.loop = loop
     self.index = UInt64(index)
     self.metrics = metrics
     self.requests = requests
+    self.tracer = tracer
     streams = StreamHub(feed: feed, metrics: metrics)
   }
 
@@ -191,7 +196,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   /// Rejects a request for which no ticket was available.
   func rejectOverloaded(_ continuation: Waiting) {
     switch continuation {
-    case .write(let slot, let render): slot.send(render(.overloaded))
+    case .write(let slot, let render): finishWrite(slot, render(.overloaded))
     case .read(let slot), .barrier(let slot, _), .check(let slot, _), .control(let slot):
       slot.send(ServiceReply.overloaded)
     case .submit(let resume): resume(.overloaded)
@@ -264,9 +269,10 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     waitingCount.store(waiting.count, ordering: .relaxed)
     switch (continuation, delivery) {
     case (.write(let slot, let render), .outcome(_, let outcome)):
-      slot.send(render(outcome))
+      let stages = stages
+      finishWrite(slot, render(outcome), stages, order: outcome.placedOrder)
       if let stages { requests.recordIfSlow(stages, outcome, since: slot.start) }
-    case (.write(let slot, _), .response(_, let response)): slot.send(response)
+    case (.write(let slot, _), .response(_, let response)): finishWrite(slot, response, stages)
     case (.read(let slot), .response(_, let response)): slot.send(response)
     case (.barrier(let slot, _), .response(_, let response)): slot.send(response)
     case (.check(let slot, _), .response(_, let response)): slot.send(response)
@@ -283,9 +289,22 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     }
   }
 
+  /// Sends the response to a write and passes the write to the tracer.
+  private func finishWrite(
+    _ slot: ReplySlot, _ response: Response, _ stages: OrderStages? = nil,
+    order: @autoclosure () -> OrderID? = nil
+  ) {
+    slot.send(response)
+    guard let tracer, let source = slot.trace else { return }
+    let write = WriteTrace(
+      source: source, status: response.status, stages: stages, order: order(), start: slot.start,
+      end: SystemClock.monotonic())
+    tracer.record(write, dropped: metrics.traces.dropped)
+  }
+
   private func fail(_ continuation: Waiting) {
     switch continuation {
-    case .write(let slot, let render): slot.send(render(.unknown))
+    case .write(let slot, let render): finishWrite(slot, render(.unknown))
     case .control(let slot): slot.send(AdminAPI.response(.ended(.unknown)))
     case .submit(let resume): resume(.unknown)
     case .mail(let resume): resume(MailReceipt(failure: "the mail server timed out"))

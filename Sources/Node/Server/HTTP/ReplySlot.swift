@@ -25,6 +25,8 @@ struct ReplySlot {
   let number: UInt64
   /// The histogram that records the request's latency, if any.
   var times: Histogram?
+  /// Set if tracing is on and the request may be a write.
+  var trace: TraceSource?
   let start = SystemClock.monotonic()
 
   init(connection: any ResponseSink, number: UInt64, times: Histogram? = nil) {

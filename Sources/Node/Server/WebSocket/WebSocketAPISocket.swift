@@ -16,8 +16,11 @@ final class WebSocketAPISocket: WebSocketSession {
   let users: UserDataStreams
   /// The access log records of pending requests, by request number.
   private var records: [UInt64: AccessRecord] = [:]
+  /// The trace context of the upgrade request, which applies to every write on the connection.
+  private let traceParent: TraceParent?
 
-  init(_ session: WebSocketAPISession, client: ClientService) {
+  init(_ session: WebSocketAPISession, client: ClientService, traceParent: TraceParent?) {
+    self.traceParent = traceParent
     self.session = session
     self.client = client
     users = client.userData()
@@ -36,8 +39,11 @@ final class WebSocketAPISocket: WebSocketSession {
     checkLogon(on: connection)
     let number = session.begin(request)
     if connection.loop.requests.isOn { records[number] = accessRecord(request) }
-    let reply = ReplySlot(
+    var reply = ReplySlot(
       connection: connection, number: number, times: connection.loop.metrics.requestTimes)
+    if connection.loop.tracer != nil {
+      reply.trace = TraceSource(method: request.method, path: nil, parent: traceParent)
+    }
     client.handle(request, of: sender, reply, on: connection.loop)
   }
 

@@ -30,7 +30,8 @@ struct WebSocketUpgrade: Sendable {
       let browser = BrowserHeaders(head.headers, path: path)
       guard
         let found = try self.session(
-          path, query, address, browser, phase: loop.streams.nextPhase())
+          path, query, address, browser, phase: loop.streams.nextPhase(),
+          traceParent: loop.tracer == nil ? nil : TraceParent(head.headers))
       else { return nil }
       session = found
     } catch {
@@ -58,11 +59,12 @@ struct WebSocketUpgrade: Sendable {
 
   private func session(
     _ path: String, _ query: [UInt8], _ address: ClientAddress, _ browser: BrowserHeaders?,
-    phase: Int
+    phase: Int, traceParent: TraceParent?
   ) throws(APIError) -> (any WebSocketSession)? {
     if WebSocketAPISession.serves(path: path) {
       return WebSocketAPISocket(
-        try client.open(query: query, address: address, browser: browser), client: client)
+        try client.open(query: query, address: address, browser: browser), client: client,
+        traceParent: traceParent)
     }
     guard StreamSession.serves(path: path) else { return nil }
     return MarketStreams(

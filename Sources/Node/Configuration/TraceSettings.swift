@@ -1,0 +1,90 @@
+// The validated settings for exporting traces.
+//
+// Invariant: errors never quote the headers file or the URL, because either may contain a secret.
+// Not here: tracing itself (Node/Tracing).
+
+import NIOSSL
+import Support
+
+/// The collector and the sample ratio.
+struct TraceSettings: Sendable {
+  /// Headers that the exporter sets itself.
+  private static let reservedHeaders = [
+    "content-type", "content-length", "content-encoding", "transfer-encoding",
+  ]
+
+  let collector: NodeURL
+  let path: String
+  /// The fraction of writes without a `traceparent` that are traced.
+  let ratio: Double
+  let headers: [(name: String, value: String)]
+  let caFile: String?
+
+  /// `nil` without `--trace-url`.
+  init?(_ sources: SettingSources) throws(SettingError) {
+    guard let value = sources[.traceURL] else {
+      for name in [SettingName.traceRatio, .traceHeadersFile, .traceCAFile] {
+        if let other = sources[name] { throw SettingError("\(other.origin) needs --trace-url") }
+      }
+      return nil
+    }
+    guard let endpoint = Self.endpoint(PlainText.trimmed(value.text)) else {
+      throw SettingError(
+        "\(value.origin): expected a URL such as http://host:4318, without credentials or a query string"
+      )
+    }
+    (collector, path) = endpoint
+    ratio = try Self.ratio(sources)
+    headers = try Self.headers(sources)
+    caFile = sources[.traceCAFile]?.text
+    guard let caFile else { return }
+    let pem = try SmallFile.readText(caFile, what: "trace CA file").bytes
+    guard let certificates = try? NIOSSLCertificate.fromPEMBytes(pem), !certificates.isEmpty else {
+      throw SettingError("the trace CA file \(caFile) contains no PEM certificate")
+    }
+  }
+
+  private static func endpoint(_ text: String) -> (NodeURL, String)? {
+    guard let scheme = ["http://", "https://"].first(where: text.lowercased().hasPrefix),
+      text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F && !"?#@\\".utf8.contains($0) })
+    else { return nil }
+    let rest = text.dropFirst(scheme.count)
+    let authority = rest.prefix { $0 != "/" }
+    let path = rest.dropFirst(authority.count)
+    guard let url = NodeURL(scheme + authority) ?? NodeURL(scheme + authority + ":80") else {
+      return nil
+    }
+    return (url, path.count > 1 ? String(path) : "/v1/traces")
+  }
+
+  private static func ratio(_ sources: SettingSources) throws(SettingError) -> Double {
+    guard let value = sources[.traceRatio] else { return 0.01 }
+    guard let ratio = Double(PlainText.trimmed(value.text)), (0...1).contains(ratio) else {
+      throw SettingError(
+        "\(value.origin): '\(value.text)' is not a number from 0 to 1, such as 0.01")
+    }
+    return ratio
+  }
+
+  private static func headers(
+    _ sources: SettingSources
+  ) throws(SettingError) -> [(name: String, value: String)] {
+    guard let path = sources[.traceHeadersFile]?.text else { return [] }
+    let lines = try SmallFile.readPrivateText(path, what: "trace headers file").lines
+    var headers: [(name: String, value: String)] = []
+    for (index, line) in lines.map({ PlainText.trimmed($0) }).enumerated() {
+      if line.isEmpty || line.hasPrefix("#") { continue }
+      let location = "the trace headers file \(path), line \(index + 1)"
+      let parts = line.split(separator: ":", maxSplits: 1).map { PlainText.trimmed($0) }
+      guard parts.count == 2, line.utf8.allSatisfy({ $0 < 0x7F }),
+        parts[0].allSatisfy({ $0.isLetter || $0.isNumber || "-_.".contains($0) }),
+        parts[1].utf8.allSatisfy({ $0 >= 0x20 })
+      else { throw SettingError("\(location): expected 'Name: value' in printable ASCII") }
+      guard !reservedHeaders.contains(parts[0].lowercased()) else {
+        throw SettingError("\(location): the node controls this header; remove the line")
+      }
+      headers.append((parts[0], parts[1]))
+    }
+    return headers
+  }
+}
