@@ -80,7 +80,7 @@ enum Drills {
   struct ClockSkew: Sendable {
     fileprivate let path: String
 
-    /// Microseconds.
+    /// The offset in microseconds.
     var offset: Int64 { words(path).first.flatMap { Int64($0) }.map { $0 * 1_000_000 } ?? 0 }
   }
 

@@ -8,7 +8,7 @@ import Wire
 
 /// The validated history settings.
 struct HistorySettings {
-  /// Full days after which closed orders, trades and candles move to history files; 0: never.
+  /// Full days after which closed orders, trades and candles move to history files; 0 disables this.
   var days: Int
   /// The archive's bucket and key prefix; `nil` keeps history files on the local disk.
   var archive: (bucket: String, prefix: String)?
@@ -34,7 +34,8 @@ struct HistorySettings {
     archive = (parts.bucket, parts.folder.isEmpty ? "" : parts.folder + "/")
   }
 
-  /// Returns the archive's bucket as the environment describes it, without sending a request; `nil` without an archive.
+  /// Returns the archive's bucket as configured by the environment, or `nil` if there is no archive.
+  /// Sends no request.
   func archiveBucket() throws(SettingError) -> (bucket: S3Bucket, prefix: String)? {
     guard let (name, prefix) = archive else { return nil }
     do throws(BucketFailure) { return (try S3Bucket(name: name), prefix) } catch {

@@ -9,7 +9,7 @@ import Synchronization
 
 /// The log line formatter.
 enum LogLine {
-  /// `--log-format`.
+  /// Whether `--log-format` is `json`.
   static let isJSON = Atomic(false)
   private static let newestMax = 1000
   private static let newest = Mutex<[String]>([])

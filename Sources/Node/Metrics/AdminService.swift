@@ -147,7 +147,7 @@ final class AdminService: HTTPService {
 
   /// Returns whether the node can serve clients with current market data.
   func isReady(_ replica: ReplicaStatus) -> Bool {
-    // In this order: the publisher sets a secret fault before it shows the market.
+    // The order matters: the publisher sets a secret fault before it starts serving market data.
     replica.ready && shared.servesMarketData.load(ordering: .acquiring) && obstacle == nil
   }
 

@@ -166,14 +166,14 @@ final class NodeQueues: Sendable {
   /// The capacity limits clients and peers. Other threads only reply to the core's own requests.
   let core = Inbox<CoreEvent>(capacity: 65_536)
   let disk = Inbox<DiskEvent>(capacity: 65_536)
-  /// Bounded for public queries.
+  /// The capacity limits public queries.
   let publisher = Inbox<PublisherEvent>(capacity: 16_384)
   let helper = Inbox<HelperEvent>(capacity: 1024)
   let snapshots = Inbox<SnapshotEvent>(capacity: 1024)
   let watch = Inbox<WatchEvent>(capacity: 1)
   /// Bounded by the number of pending handshakes.
   let boots = Inbox<BootEvent>(capacity: 1)
-  /// Half a second of work.
+  /// The capacity is about half a second of work.
   let signatures = Inbox<SignatureEvent>(capacity: 4096)
   /// Bounded by the login concurrency limit (Gateway's LoginConcurrencyLimit).
   let vault = Inbox<PasswordHashEvent>(capacity: 1)

@@ -1,7 +1,7 @@
 // Executes operators' cluster management requests on the leader or the node that they name.
 //
 // Invariant: every request gets exactly one response; a rejected request changes nothing.
-// Not here: forwarding (CoreThread+ForwardedRequests), membership rules (Raft), JSON (Admin).
+// Not here: forwarding (CoreThread+Forwarding), membership rules (Raft), JSON (Admin).
 
 import Admin
 import Raft
@@ -56,7 +56,7 @@ extension CoreThread {
     return .accepted
   }
 
-  // MARK: At the leader
+  // MARK: On the leader
 
   private func transfer(_ to: NodeID?, _ now: Moment) -> ClusterOutcome {
     guard let to else {

@@ -158,7 +158,7 @@ struct HelperThread: Sendable {
   let queues: NodeQueues
   let shared: NodeShared
   let loops: [LoopState]
-  /// Microseconds.
+  /// The interval in microseconds.
   private static let spareRetry: Int64 = 1_000_000
 
   /// Runs until `.stop`.

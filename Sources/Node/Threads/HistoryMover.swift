@@ -62,7 +62,7 @@ struct HistoryMover {
     shared.historyBytes.store(state.historyBytes, ordering: .relaxed)
   }
 
-  /// Whether `step` has something to do now.
+  /// Whether `step` has work to do now.
   var isBusy: Bool { work != nil && !isWaiting }
 
   /// Starts moving old rows if a new period has begun.
@@ -135,7 +135,7 @@ struct HistoryMover {
   }
 
   private mutating func advance(_ writer: ArchiveWriter) throws {
-    // With many small accounts the index is a good part of the file.
+    // With many small accounts the index is a large part of the file.
     guard shared.hasCapacity(toFlush: Self.spareBytes) else {
       work = nil
       return shared.log.warning(

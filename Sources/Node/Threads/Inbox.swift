@@ -72,7 +72,7 @@ final class Inbox<Item: Sendable>: @unchecked Sendable {  // every member is gua
     return items.count
   }
 
-  /// Waits until there is an item or the monotonic clock passes `deadline` (microseconds; `nil`: for ever), and swaps
+  /// Waits until there is an item or the monotonic clock passes `deadline` (microseconds; `nil`: no limit), and swaps
   /// all items into `batch`, which must be empty.
   func take(into batch: inout [Item], until deadline: Int64?) {
     precondition(batch.isEmpty, "the last batch was not finished")

@@ -147,7 +147,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
 
   private func report(_ result: SnapshotResult) { queues.core.post(.snapshot(result)) }
 
-  // MARK: Making and serving
+  // MARK: Creating and serving
 
   /// Queues a request and has the publisher write its buffered rows to the store first.
   private func enqueue(_ request: PendingRequest) {

@@ -39,7 +39,7 @@ struct HTTPServer {
     var upgrade: WebSocketUpgrade
   }
 
-  /// What a connection needs to become a WebSocket.
+  /// The objects needed to upgrade a connection to a WebSocket.
   struct UpgradeContext {
     let upgrade: WebSocketUpgrade
     let encoder: HTTPResponseEncoder

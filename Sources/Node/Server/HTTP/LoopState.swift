@@ -53,7 +53,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   /// The timeout for an email that a client waits for; longer than the SMTP timeout.
   static let mailTimeout: Int64 = 75_000_000
   private static let ticketsMax = 16_384
-  /// The further tickets that only cancels and operators' requests may use.
+  /// The number of additional tickets that only cancels and operators' requests may use.
   private static let ticketsReserved = 4096
 
   /// The continuation of a pending request.
@@ -122,7 +122,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   /// The number of pending requests. Thread-safe.
   var pendingRequests: Int { waitingCount.load(ordering: .relaxed) }
 
-  /// Open client connections. Any thread.
+  /// The number of open client connections. Thread-safe.
   var openConnections: Int { openCount.load(ordering: .relaxed) }
 
   // MARK: Connections

@@ -11,7 +11,7 @@ import Replica
 import Support
 import Wire
 
-/// A node of `--peers`.
+/// A node listed in `--peers`.
 typealias PeerAddress = PeerDirectory<NodeAddress>.Entry
 
 /// The purpose of a connection. Bulk data has its own, so that it never delays heartbeats.

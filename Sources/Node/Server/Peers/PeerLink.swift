@@ -18,7 +18,7 @@ extension PeerMessage {
   var lane: PeerLane { isBulk ? .bulk : .consensus }
 }
 
-/// The dialled connection to one other node.
+/// An outbound connection to another node.
 final class PeerLink {
   /// The send buffer limit, above which messages are dropped.
   private var bufferedBytesMax: Int { lane == .bulk ? 4 << 20 : 16 << 20 }

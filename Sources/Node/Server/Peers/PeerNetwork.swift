@@ -36,7 +36,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   private var server: (any Channel)?
   private var lastRejection: [NodeID: String] = [:]
   private var unauthenticatedLog = UnauthenticatedPeerLog()
-  /// Which nodes this one can send to; readable from any thread.
+  /// The nodes that this node can send to; readable from any thread.
   let connected = Mutex<Set<NodeID>>([])
   /// The last known address of each node; readable from any thread.
   let addresses = Mutex<[NodeID: NodeAddress]>([:])
@@ -49,7 +49,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     syncLinks()
   }
 
-  /// Binds the listener. Blocking; before the loop is busy.
+  /// Binds the listener. Blocks, so call it during start-up.
   func listen(_ address: NodeAddress) throws {
     let bootstrap = ServerBootstrap(group: loop)
       .serverChannelOption(.backlog, value: 64)
@@ -62,7 +62,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
   }
 
   /// Accepts a connection, evicting the oldest unauthenticated one at the limit. Members
-  /// authenticate immediately, so idle strangers cannot lock them out.
+  /// authenticate immediately, so idle connections cannot lock them out.
   private func accept(_ channel: any Channel) throws {
     if pending.count >= Self.pendingMax { pending.removeFirst().close(promise: nil) }
     pending.append(channel)
@@ -77,7 +77,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     try pipeline.addHandlers([ByteToMessageHandler(decoder), handler])
   }
 
-  /// Starts dialling. Any thread.
+  /// Starts dialling. Thread-safe.
   func start() {
     loop.execute { [self] in
       self.started = true
@@ -145,7 +145,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
 
   // MARK: Sending
 
-  /// Sends messages, in order per node; drops those for nodes that cannot be reached now. Any thread.
+  /// Sends messages, in order per node; drops those for nodes that cannot be reached now. Thread-safe.
   func send(_ messages: [Outgoing]) {
     guard !messages.isEmpty else { return }
     loop.execute { [self] in
@@ -154,7 +154,7 @@ final class PeerNetwork: @unchecked Sendable {  // loop-bound, see above
     }
   }
 
-  /// Closes everything. Any thread.
+  /// Closes everything. Thread-safe.
   func stop() {
     loop.execute { [self] in
       self.server?.close(promise: nil)

@@ -50,7 +50,7 @@ final class CertificateReloader: Sendable {
   init(_ files: TLSFiles, log: Logger) throws(SettingError) {
     self.files = files
     self.log = log
-    // Taken before loading, so that a concurrent change triggers a reload.
+    // Read the file status before loading, so that a concurrent change triggers a reload.
     first = FileState(files)
     let certificate = try ServerCertificate(files)
     current = Mutex(certificate)

@@ -17,7 +17,7 @@ import Wire
 
 /// The files of one port.
 final class WebSite: Sendable {
-  /// The users that a port serves.
+  /// The kind of user that a port serves.
   enum Audience {
     case customers
     case operators

@@ -54,7 +54,7 @@ final class StreamFeed: Sendable {
     changes[key] = sum == 0 ? nil : sum
   }
 
-  /// How many subscriptions there are.
+  /// The number of subscriptions.
   var count: Int { subscriptions.load(ordering: .relaxed) }
 
   /// Whether any subscribed stream is driven by a timer.
@@ -101,7 +101,7 @@ final class StreamHub {
     for key in keys { unsubscribe(connection, key) }
   }
 
-  /// `false` if the connection's address or the node has too many subscriptions.
+  /// Returns `false` if the connection's address or the node has too many subscriptions.
   func subscribe(_ connection: WebSocketConnection, _ key: StreamKey) -> Bool {
     let id = ObjectIdentifier(connection)
     guard subscribers[key]?[id] == nil else { return true }
@@ -116,7 +116,7 @@ final class StreamHub {
     feed.remove(key, for: connection.address)
   }
 
-  /// Sends each message to its subscribers; their loop flushes each of them once.
+  /// Sends each message to its subscribers; the event loop then flushes each connection once.
   func deliver(_ messages: some Sequence<StreamMessage>) {
     for message in messages {
       guard let all = subscribers[message.key] else { continue }

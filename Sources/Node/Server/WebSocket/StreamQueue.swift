@@ -26,7 +26,7 @@ final class StreamQueue: Sendable {
     waiting.withLock { waiting in
       let isFirst = waiting.messages.isEmpty && waiting.lost.isEmpty
       for message in messages {
-        // After a loss, a smaller message that still fits would reach subscribers behind a gap.
+        // After a loss, drop the stream's later messages too, so that subscribers never see a gap.
         guard waiting.bytes + message.payload.count <= Self.bytesMax,
           !waiting.lost.contains(message.key)
         else {

@@ -27,8 +27,8 @@ final class UserDataStreams {
   /// The first request number used for pages, far above those of the session's own requests.
   static let firstPage: UInt64 = 1 << 63
 
-  /// How long subscriptions outlast the leader, in microseconds. With the election timeout and the sweep interval, a
-  /// node that is cut off closes them within 10 s.
+  /// How long subscriptions survive without a leader, in microseconds. With the election timeout and
+  /// the sweep interval, a node that is cut off closes them within 10 s.
   private static let leaderlessTimeout: Int64 = 7_000_000
 
   private let runner: ActionRunner
@@ -75,7 +75,7 @@ final class UserDataStreams {
     return true
   }
 
-  /// Ends a stream; `false` if there is no such number.
+  /// Ends a stream. Returns `false` if no subscription has this id.
   @discardableResult
   func end(_ number: Int, on connection: WebSocketConnection) -> Bool {
     guard listeners[number] != nil else { return false }

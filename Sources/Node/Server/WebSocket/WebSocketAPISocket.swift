@@ -34,7 +34,8 @@ final class WebSocketAPISocket: WebSocketSession {
 
   func receive(_ text: [UInt8], on connection: WebSocketConnection) {
     let request = WebSocketRequest(text)
-    // Taken first, so that a request under a revoked logon fails with -2015 and not as one without a key.
+    // Read the sender first, so that a request under a revoked logon fails with -2015 instead of a
+    // missing key error.
     let sender = session.sender
     checkLogon(on: connection)
     let number = session.begin(request)
