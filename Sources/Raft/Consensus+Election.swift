@@ -1,4 +1,5 @@
-// Consensus+Election: leader election: timeouts, pre-votes, votes and a new leader's first entries.
+// Consensus+Election: elects a leader. Covers election timeouts, pre-votes, votes and a new
+// leader's first entries.
 //
 // Invariants:
 //   * A node votes once per term, and the vote is durable before it is sent. A candidate's own vote

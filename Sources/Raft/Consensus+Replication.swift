@@ -261,9 +261,9 @@ extension Consensus {
   /// Handles a rejected append by probing again at the last entry that the two logs may share. This
   /// takes at most one round trip per conflicting term.
   private mutating func backOff(_ i: Int, _ previous: LogIndex, _ hint: EntryID) {
-    // A follower with a suspect log may have lost or replaced entries that it acknowledged. It may
-    // also have recovered before this leader heard of the problem, in which case it shows here as a
-    // rejection at the match index.
+    // A follower with a suspect log may have lost or replaced entries that it acknowledged. If it
+    // recovered before this leader heard of the corruption, the loss appears here as a rejection at
+    // the match index.
     if progress[i].isSuspect || previous == progress[i].match { progress[i].match = .zero }
     let isStale =
       progress[i].state == .snapshot || previous <= progress[i].match

@@ -42,7 +42,8 @@ public struct DirectoryBoot: Hashable, Sendable {
 
 /// The age and recent boots of a data directory.
 public struct DirectoryHistory: Hashable, Sendable {
-  /// The number of boots to keep. A report that predates the oldest kept boot is assumed to match.
+  /// The number of boots to keep. A peer's record that predates the oldest kept boot is assumed to
+  /// match.
   public static let startsMax = 200
 
   private struct Start: Hashable, Sendable {

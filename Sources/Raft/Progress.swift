@@ -37,8 +37,8 @@ struct Progress: Sendable {
   /// The value of `match` at the previous heartbeat response. It detects a stall when the in-flight
   /// entries are too old to be probed with an empty append.
   var stalledMatch: LogIndex?
-  /// In the `snapshot` state: the entry that the snapshot must include, followed by the ticks of
-  /// the first request, the last progress report and the last request.
+  /// The entry that the snapshot must include, in the `snapshot` state. The next three fields are
+  /// the ticks of the first request, the last progress report and the last request.
   var snapshotBase = EntryID.zero
   var snapshotSince: UInt64 = 0
   var snapshotHeard: UInt64 = 0

@@ -20,8 +20,8 @@ public struct Settings: Sendable {
   public let bytesPerAppendMax: Int
   /// The maximum number of unacknowledged append messages per follower.
   public let inflightAppendsMax: Int
-  /// The size limit of the in-memory log. A leader rejects proposals that would still exceed it
-  /// after dropping the entries that are applied and durable.
+  /// The size limit of the in-memory log. A leader rejects a proposal if the log would exceed this
+  /// limit even after dropping the entries that are applied and durable.
   public let windowBytesMax: Int
 
   /// This node's leader priority. Among healthy nodes, the one with the highest priority leads.

@@ -44,7 +44,7 @@ public struct Coordinator: ~Copyable {
   var gate: BehaviourGate
   /// The timestamp of the last entry that this node proposed in its current term as leader.
   var lastStamp: Int64 = 0
-  /// The end of the latest depth window that this node saw opened by an order book change.
+  /// The end of the latest market data depth window. An order book change opens a window.
   var lastWindowEnd: Int64 = 0
 
   // Membership.
@@ -76,7 +76,7 @@ public struct Coordinator: ~Copyable {
   ///   - restored: The log's contents after the marker returned by `AppliedMarker.load(rows)`.
   ///   - rows: The stored rows. They are read once and not retained.
   ///   - seed: A random value that differs between nodes and processes.
-  ///   - accounts: An empty register, which the replica keeps filled with accounts and keys for
+  ///   - accounts: An empty register, in which the replica maintains the accounts and keys for
   ///     other components to look up.
   /// - Throws: `StateCorruption` if the rows are unusable, in which case retry with
   ///   `RestoredReplica.storeCorruption` set. `BinaryTooOld` if their behaviour version is newer than

@@ -51,7 +51,7 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
   case takesOldDisks
   /// Admits writes at full speed until the duplicate table is full.
   case admitsUnpaced
-  /// Charges the cancels of all accounts to one allowance.
+  /// Makes all accounts share one rate limit for cancels.
   case sharesCancelReserve
 }
 

@@ -54,8 +54,8 @@ public struct ReplicaSettings: Sendable {
   /// The maximum log bytes to retain for an active follower. A follower that lags further gets a
   /// snapshot.
   public var retainedBytesMax: UInt64 = 1 << 30
-  /// The ticks without a response after which the leader removes a read replica. The default is one
-  /// hour.
+  /// The number of ticks without a response after which the leader removes a read replica. The
+  /// default is one hour.
   public var readReplicaTimeoutTicks = 360_000
   /// Whether this node may bootstrap a cluster with other new nodes. If `false`, it can only join
   /// one.

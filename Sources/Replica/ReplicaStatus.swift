@@ -59,8 +59,8 @@ public struct ReplicaStatus: Sendable {
     public var time: Int64 = 0
     /// The local wall clock minus the quorum's median, or `nil` while no majority of clocks agrees.
     public var offset: Int64?
-    /// How far the newest entry timestamp holds cluster time ahead of the wall clocks, or 0 if it
-    /// does not. Cluster time runs slow until the clocks catch up.
+    /// How far cluster time is ahead of the wall clocks because of the newest entry timestamp, or
+    /// 0. Cluster time runs slow until the clocks catch up.
     public var ahead: Int64 = 0
   }
 

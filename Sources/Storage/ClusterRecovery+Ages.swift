@@ -4,7 +4,7 @@
 // A rolled-back node may have lost acknowledged entries, so it cannot rejoin whatever its log
 // contains. Directories that look like a quorum may therefore not be one.
 //
-// Not here: the definition of an age (Raft/DirectoryBoot), rejection by running nodes (Replica).
+// Not here: the definition of an age (Raft.DirectoryBoot), rejection by running nodes (Replica).
 
 import Raft
 

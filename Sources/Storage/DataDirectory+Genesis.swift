@@ -1,5 +1,5 @@
-// DataDirectory+Genesis: stores the cluster's genesis, and moves an empty node to the cluster that
-// it turns out to belong to.
+// DataDirectory+Genesis: stores the cluster's genesis, and switches an empty node to another
+// cluster when it discovers that it belongs there.
 //
 //   DIR/genesis  the cluster's genesis; empty if this node joined an existing cluster, and missing
 //                if an older version created the directory

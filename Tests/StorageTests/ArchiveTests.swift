@@ -1,6 +1,6 @@
 // ArchiveTests: archiving history files: the data kept on disk, crashes, corruption and memory use.
 //
-// Not here: query results (HistoryMoveTests in MarketTests) and real buckets
+// Not here: query results (HistoryArchiveTests in MarketTests) and real buckets
 // (Tests/Cluster/test_history_archive.py).
 
 import TestSupport

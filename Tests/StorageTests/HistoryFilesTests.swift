@@ -1,6 +1,6 @@
 // HistoryFilesTests: history files beside a state store: file counts, crashes and corruption.
 //
-// Not here: query results (HistoryMoveTests in MarketTests).
+// Not here: query results (HistoryArchiveTests in MarketTests).
 
 import Glibc
 import TestSupport

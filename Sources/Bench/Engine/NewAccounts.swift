@@ -16,7 +16,7 @@ struct NewAccounts {
 
   /// The time to apply the log entry and collect the changed rows.
   private(set) var core = 0
-  /// The time to fold the events and buffer the resulting rows.
+  /// The time to apply the events to the read model and buffer the resulting rows.
   private(set) var publisher = 0
 
   /// Creates accounts one at a time. The changes stay buffered and never reach the store.

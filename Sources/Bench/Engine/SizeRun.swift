@@ -218,6 +218,6 @@ struct StartFigures {
 }
 
 enum SizeFault: Error {
-  /// The number of open orders, which differs from the number placed.
+  /// The number of open orders differs from the number placed. Carries the actual number.
   case orders(Int)
 }

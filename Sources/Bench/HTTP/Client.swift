@@ -62,7 +62,7 @@ final class Client {
   }
 
   /// Reopens connections, for example after the node was killed, until `width` are open. Returns
-  /// `false` if none is.
+  /// `false` if no connection is open.
   private func connect() -> Bool {
     let bounds = connections
     let open = try? loop.submit { bounds.map { $0.value.isOpen } }.wait()

@@ -5,7 +5,7 @@
 import Glibc
 import NIOCore
 
-/// Fills, measures and repairs one cluster.
+/// Runs the phases of the repair benchmark on one cluster.
 final class RepairSession {
   private let cluster: Cluster
   private let spawned: SpawnedCluster

@@ -95,7 +95,8 @@ final class WatchedNode {
   func streamTop() throws(BenchError) -> Top? {
     guard let feed else { throw BenchError("\(name): no stream") }
     do {
-      // Use two barriers: the node may answer the first before writing its queued messages.
+      // Use two barriers, because the node may respond to the first before writing its queued
+      // messages.
       for _ in 0..<2 { try loop.flatSubmit { feed.value.barrier() }.wait() }
       let (top, error, count) = try loop.submit {
         (feed.value.top, feed.value.error, feed.value.messages)

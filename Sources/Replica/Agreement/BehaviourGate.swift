@@ -4,7 +4,7 @@
 //   * The leader accepts a version only if every other member's latest handshake says that it
 //     supports that version.
 //   * A leader never accepts a forwarded request that it rejected earlier in its term, because the
-//     follower may already have told its client.
+//     follower may already have reported the rejection to its client.
 //   * A cluster is bootstrapped at a version that all members support.
 //   * A node can join only if it supports the active version and any version that is being
 //     proposed.

@@ -1,5 +1,5 @@
-// ClusterClock: cluster time: the local monotonic clock, slewed towards the median wall clock of a
-// quorum.
+// ClusterClock: computes cluster time by slewing the local monotonic clock towards the median wall
+// clock of a quorum.
 //
 // Invariants:
 //   * On the leader, wall clocks only slew cluster time, by at most 10 % of the elapsed time, and
@@ -129,8 +129,8 @@ public struct ClusterClock: Sendable {
     offset = medianOffset.map { -$0 }
     move(now, leading: leading)
     lag = medianOffset.map { now.wall + $0 - time(now) } ?? 0
-    // A follower's own clock, for example just after startup, is not enough to judge the log's
-    // time.
+    // A follower's clock alone, for example just after startup, cannot show that the log's time is
+    // ahead.
     guard medianOffset != nil || leading else { return }
     let gap = log.at(now) - clockTime(now)
     lead = gap > (lead > 0 ? Self.leadMin : Self.leadMax) ? gap : 0

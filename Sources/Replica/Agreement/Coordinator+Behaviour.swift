@@ -62,7 +62,7 @@ extension Coordinator {
     case .add(let newcomer, _, _, _), .replace(_, let newcomer, _, _): id = newcomer
     case .promote, .remove: return nil
     }
-    // Until then, the log may contain an upgrade that this leader has not applied.
+    // Until this leader may propose, the log may contain a version upgrade that it has not applied.
     guard mayPropose else { return .refused(MembershipError(.notCommittedYet)) }
     let version = gate.pendingVersion(inForce: machine.behaviourVersion) { queue.isInFlight($0) }
     guard let handshake = peers.unknown.first(where: { $0.node == id }) else {

@@ -25,7 +25,7 @@ enum StateTrust: Equatable, Sendable {
 
 /// Tracks the majority state hash at each comparison point.
 public struct HashAgreement: Hashable, Sendable {
-  /// The number of recent points to keep.
+  /// The number of recent comparison points to keep.
   public static let pointsMax = 8
   /// The maximum number of older points to keep: one per pair of voters, counting both halves of a
   /// joint configuration.
@@ -68,7 +68,8 @@ public struct HashAgreement: Hashable, Sendable {
   /// point at which some pair of current voters disagrees. A disagreement is therefore remembered
   /// until a majority resolves it, however many points follow.
   public private(set) var points: [Point] = []
-  /// The newest index at which a majority agreed, and its hash. It outlives the point itself.
+  /// The newest index at which a majority agreed, and its hash. It is kept after the comparison
+  /// point has been discarded.
   public var lastAgreed: HashSample? {
     agreedIndex == 0 ? nil : HashSample(index: agreedIndex, hash: agreedHash)
   }
@@ -114,10 +115,11 @@ public struct HashAgreement: Hashable, Sendable {
     return points.count >= Self.pointsMax && index < points[points.count - Self.pointsMax].index
   }
 
-  /// Whether any older points are held.
+  /// Whether any older comparison points are kept as unresolved.
   var holdsOld: Bool { points.count > Self.pointsMax }
 
-  /// Discards the held older points. Used only by an injected bug.
+  /// Discards the older comparison points that were kept as unresolved. Used only by an injected
+  /// bug.
   mutating func forgetOld() { points.removeFirst(points.count - Self.pointsMax) }
 
   /// Counts a report and returns whether the tally changed.
@@ -143,7 +145,7 @@ public struct HashAgreement: Hashable, Sendable {
     return true
   }
 
-  /// Returns whether an old point must be held (see `points`).
+  /// Returns whether an old comparison point must be kept (see `points`).
   private func isHeld(_ slot: Int, _ configuration: Configuration) -> Bool {
     guard points[slot].agreed == nil, points[slot].index > agreedIndex else { return false }
     let votes = points[slot].votes.filter { configuration.isVoter($0.node) }

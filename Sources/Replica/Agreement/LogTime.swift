@@ -20,7 +20,7 @@ struct LogTime: Sendable {
   private var stamp: Int64 = 0
   private var time: Int64 = 0
   private var monotonic: Int64 = 0
-  /// The clock loses one microsecond in every `loss`.
+  /// The clock falls behind real time by one microsecond every `loss` microseconds.
   private var loss: Int64 = 5
 
   /// Returns the log's time at `now`. It stays near 0 until the first timestamp.

@@ -1,12 +1,12 @@
 // StateFence: this replica's own state hashes at the comparison points, and the fence that is set
 // when they differ from the majority's.
 //
-// Both are stored in a row that describes the state next to it. The row is included in snapshots
-// and replaced with the state, but is not part of the state hash.
+// Both are stored in a metadata row alongside the state. The row is included in snapshots and
+// replaced with the state, but is not part of the state hash.
 // Invariants:
 //   * Samples are taken at the end of a batch.
 //   * A fence remains until the state is replaced.
-//   * A node never reports a sample that came with another node's snapshot as its own.
+//   * A node reports only its own samples, never those that came with another node's snapshot.
 // Not here: the majority's hash (HashAgreement).
 
 import Raft

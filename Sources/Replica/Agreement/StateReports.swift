@@ -69,8 +69,8 @@ struct StateReports {
     }
   }
 
-  /// Returns the local reports to send now. They are due immediately after a new point or a leader
-  /// change, and otherwise once per resend interval.
+  /// Returns the local reports to send now. They are due immediately after a new comparison point
+  /// or a leader change, and otherwise once per resend interval.
   mutating func due(in term: Term, to leader: NodeID?, _ now: Int64) -> [HashReport] {
     guard let last = uncounted.last else { return [] }
     let present = Addressed(term: term, leader: leader, index: last.index)

@@ -86,8 +86,8 @@ struct Admission {
 
   /// Returns the configuration to start with, if the peers' latest handshakes determine one.
   ///
-  /// - Parameter founders: The initial members that this node proposes, or empty if it must not
-  ///   bootstrap.
+  /// - Parameter initialMembers: The initial members that this node proposes, or empty if it must
+  ///   not bootstrap.
   mutating func seek(_ hellos: [HandshakeMessage], initialMembers: [Member]) -> Configuration? {
     outside = nil
     switch evaluate(hellos, initialMembers) {

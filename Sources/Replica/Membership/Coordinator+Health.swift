@@ -83,8 +83,8 @@ extension Coordinator {
     consensus.commit.value - machine.marker.applied.index.value > Self.behindMax
   }
 
-  /// Whether this leader is resting or still catching up, while another node could lead
-  /// immediately.
+  /// Whether this leader should yield because it was asked to avoid leadership (`rest`) or is still
+  /// catching up, and another node could lead immediately.
   private var shouldYieldLeadership: Bool {
     (health.isResting || isBehind && !mayPropose)
       && hasOtherVoter { member, health in !member.isSuspect && health.fitness == .able }
@@ -137,7 +137,7 @@ extension Coordinator {
 
   /// Gives up leadership if this leader cannot serve well. The triggers are a wrong clock, a
   /// hanging disk, a stalled store, low disk space while another voter has enough, an apply
-  /// backlog, a diverged state, a halted `apply`, and draining or resting.
+  /// backlog, a diverged state, a halted `apply`, and a call to `drain` or `rest`.
   mutating func watchLeadership(_ now: Moment, _ effects: inout Effects) {
     health.disk.check(against: applied, now.monotonic)
     guard consensus.role == .leader else { return health.markFit() }

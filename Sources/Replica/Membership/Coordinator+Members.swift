@@ -47,7 +47,8 @@ extension Coordinator {
           "this leader is about to hand over: try again", code: MembershipError(.handingOver).code
         ))
     }
-    // Checked first, because exctl keeps retrying while the new node has not been heard from.
+    // Check the old member first. If the new node were reported as not heard from, exctl would keep
+    // retrying a request that cannot succeed.
     if case .replace(let old, _, _, _) = request, consensus.configuration?.member(old) == nil {
       return answer(.refused(MembershipError(.unknown(old))))
     }

@@ -34,8 +34,8 @@ struct Origin {
   /// When the wait for peers started, in monotonic microseconds. It is `nil` before the first tick,
   /// and far in the past once the wait is over.
   var waitingSince: Int64?
-  /// The peers that responded for an older cluster, and when each last did so, in monotonic
-  /// microseconds.
+  /// The peers that responded as members of an older cluster, and when each last did so, in
+  /// monotonic microseconds.
   var heard: [(node: NodeID, at: Int64)] = []
 
   /// - Parameter last: The last log entry, or `nil` if it has been applied.
@@ -65,7 +65,7 @@ extension Coordinator {
 
   // MARK: Peer responses
 
-  /// Records the lineage in the handshake of a peer that connected to this node.
+  /// Records the lineage that a connecting peer sent in its handshake.
   mutating func noteExchange(
     of handshake: HandshakeMessage, _ now: Moment, _ effects: inout Effects
   ) {

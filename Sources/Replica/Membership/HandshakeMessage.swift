@@ -70,8 +70,8 @@ public struct HandshakeMessage: Hashable, Sendable {
   /// The encoded handshake.
   ///
   /// Layout: version u16 (3), genesis hash, node u64, incarnation u64, history, count u16 and
-  /// boots, count u8 and founders (id u64, incarnation u64), lowest and highest behaviour version
-  /// (u16 each), priority u8, optional configuration.
+  /// boots, count u8 and initial members (id u64, incarnation u64), lowest and highest behaviour
+  /// version (u16 each), priority u8, optional configuration.
   public var encoded: [UInt8] {
     var writer = ByteWriter(capacity: 128)
     writer.u16(3)

@@ -87,8 +87,8 @@ struct Health {
   }
 
   /// Returns whether to send a health report now. Reports are sent on every change, and once a
-  /// second while a flag is set or the node is a member. They are the only way in which followers
-  /// sample each other's clocks, which cluster time requires.
+  /// second while a flag is set or the node is a member. Cluster time depends on them, because they
+  /// are the only messages from which followers can sample each other's clocks.
   mutating func shouldAnnounce(_ present: NodeHealth, isMember: Bool, _ now: Int64) -> Bool {
     let isDue = now - announcedAt >= Self.announceInterval
     guard present != announced || (isDue && (isMember || !present.isEmpty)) else { return false }

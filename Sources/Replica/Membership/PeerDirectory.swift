@@ -66,8 +66,8 @@ public struct PeerDirectory<Address: Hashable & Sendable>: Hashable, Sendable {
       || contacts.members.contains { $0.id == node }
   }
 
-  /// Updates the book after a configuration change. `address` returns a member's address, if the
-  /// configuration has one.
+  /// Updates the directory after a configuration change. `address` returns a member's address, if
+  /// the configuration has one.
   public mutating func follow(_ contacts: Contacts, address: (Member) -> Address?) {
     self.contacts = contacts
     for member in contacts.members where find(member.id) == nil {

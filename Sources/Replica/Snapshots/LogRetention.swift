@@ -4,7 +4,7 @@
 // Invariants:
 //   * The log is compacted only up to an index covered by a completed flush.
 //   * Entries are retained for an active follower up to `retainedBytes`, or for as long as Raft
-//     allows while it fetches a snapshot. An inactive follower retains nothing
+//     allows while it fetches a snapshot. No entries are retained for an inactive follower
 //     (Consensus.advanceCompactable).
 //   * Samples are bounded and in index order. Entries applied before startup count as zero bytes.
 // Not here: compacting the files (`LogStore.compact`).
@@ -75,7 +75,7 @@ struct LogRetention: Sendable {
   /// Returns the index up to which the log may now be compacted, or `nil` if it has not advanced.
   ///
   /// - Parameters:
-  ///   - needless: The index up to which no active member needs the log.
+  ///   - compactable: The index up to which no active member needs the log.
   ///   - installing: A snapshot that may replace the store at the next startup.
   ///   - enforcesLimit: Whether to enforce `retainedBytes` even if a member needs more.
   mutating func compactionLimit(

@@ -254,8 +254,8 @@ struct SnapshotClient: Sendable {
   private mutating func repeatLost(_ now: Moment, _ effects: inout Effects) {
     guard let source else { return }
     for i in asked.indices where now.monotonic - asked[i].at > Self.answerMax {
-      // A chunk that has arrived may take `stepMax` to write. One that has not is requested again a
-      // few times.
+      // Allow `stepMax` for writing a chunk that has arrived. Request a missing chunk again, up to
+      // a few times.
       if asked[i].isHere {
         if now.monotonic - asked[i].at > Self.stepMax { return leave(now.monotonic) }
         continue

@@ -9,8 +9,8 @@
 //   * A snapshot is sent only after a majority confirms the state at its index or later. The
 //     exception is when peers have been requesting a snapshot for `compareMax` and no majority has
 //     agreed on any newer state in that time.
-//   * An unconfirmed snapshot is never sent, even in part, once as many voters dispute it as
-//     confirm it.
+//   * No part of an unconfirmed snapshot is sent if at least as many voters dispute it as confirm
+//     it.
 // Not here: files (Node, Storage), which members need a snapshot (Consensus), and counting hash
 // reports (HashAgreement).
 

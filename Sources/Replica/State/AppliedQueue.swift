@@ -27,8 +27,9 @@ struct AppliedQueue {
   }
 
   var hasCapacity: Bool { held.count + outstanding.count < limit && weight < weightMax }
-  /// The backlog as a storage debt. It rises from 0 at a quarter of either limit to its maximum at
-  /// seven eighths, so that admission slows down before `apply` pauses.
+  /// How close the backlog is to pausing `apply` (the storage debt). It is 0 up to a quarter of
+  /// either limit and reaches its maximum at seven eighths, so that writes are throttled before
+  /// `apply` pauses.
   var debt: Int {
     max(
       WriteThrottle.debt(held.count + outstanding.count, in: limit / 4..<limit - limit / 8),

@@ -97,8 +97,8 @@ extension Coordinator {
 
   /// Completes the requests that are past their deadline in log time, or have timed out.
   mutating func expireRequests(_ now: Moment, _ effects: inout Effects) {
-    // Expiry is final even if entries are still unapplied. Their timestamps are no earlier than
-    // this one, so `apply` will reject the request.
+    // Expiry is final even if entries are still unapplied. Their timestamps are no earlier than the
+    // last applied one, so `apply` will reject the request.
     let marker = machine.marker
     for id in pending.expired(at: marker.stamp) {
       answer(id, .expired(index: marker.applied.index.value), &effects)

@@ -1,10 +1,12 @@
-// StateMachine: the replicated state: the exchange, the duplicate table and the applied marker.
+// StateMachine: the replicated state, which consists of the exchange, the duplicate table and the
+// applied marker.
 //
 // Invariants:
 //   * The state is a pure function of the log. It uses no clock, no randomness and no iteration
 //     over hashed collections.
-//   * An entry is applied atomically. An undecodable entry faults before any change. So does an
-//     unsupported behaviour version, because newer binaries in the cluster would apply it.
+//   * An entry is applied atomically. An undecodable entry fails before any change is made. So does
+//     an entry with an unsupported behaviour version, because newer binaries in the cluster would
+//     apply it.
 //   * Each request id changes the state at most once.
 //   * The rows contain the whole state: `init(loading:)` restores the same state, hash and future
 //     behaviour.
@@ -275,7 +277,7 @@ public struct StateMachine: ~Copyable {
     return true
   }
 
-  /// Repeats, on a restored state, the user erasures that the original cluster performed later.
+  /// Erases from a restored state the users that the original cluster erased after the snapshot.
   /// This advances the applied index without a log entry, so a new log must start after it.
   ///
   /// - Returns: The users who had not been erased yet.

@@ -21,9 +21,9 @@ import Wire
 struct DuplicateTable: ~Copyable {
   /// The retention of an outcome past its deadline, in microseconds.
   static let keep: Int64 = 60_000_000
-  /// The time after its entry's timestamp that serves as the deadline of a request without one
-  /// (`.max`), in microseconds. Explicit deadlines are never capped, however distant: otherwise a
-  /// request rejected as too early could execute later.
+  /// A request without a deadline (`.max`) expires this many microseconds after its entry's
+  /// timestamp. Explicit deadlines are never capped, however distant: otherwise a request rejected
+  /// as too early could execute later.
   static let horizon: Int64 = 600_000_000
   /// The number of one-second buckets in the timing wheel. A record that expires later is revisited
   /// once per revolution.

@@ -294,7 +294,8 @@ extension OutcomeMemory {
       let moved = buckets[scan]
       if moved & Self.vacant == Self.vacant { break }
       let wanted = home(UInt32(moved >> 32))
-      // Move the entry into the hole unless its home is cyclically between the hole and the entry.
+      // Move the entry into the hole unless its ideal bucket lies cyclically between the hole and
+      // the entry.
       if (scan &- wanted) & mask >= (scan &- hole) & mask {
         buckets[hole] = moved
         hole = scan

@@ -4,8 +4,8 @@
 
 import Schema
 
-/// The class of a write. Each account's classes are paced separately, so that its orders cannot
-/// crowd out its cancels, nor its single cancels a mass cancel.
+/// The class of a write. Each account's classes are paced separately, so that orders cannot crowd
+/// out cancels, and single cancels cannot crowd out a mass cancel.
 public enum WriteClass: String, CaseIterable, Sendable {
   /// A new order, order list or cancel-replace.
   case order

@@ -90,13 +90,13 @@ extension Checker {
     }.sorted { $0.index < $1.index }
   }
 
-  /// Checks a refused write. A version raise may be refused if a member's binary is too old or a
-  /// member has not yet reported its version.
+  /// Checks a rejected write. A version upgrade may be rejected if a member's binary is too old or
+  /// a member has not yet reported its version.
   func see(
     refusal reason: String, _ operation: SimOperation, _ node: SimNode, askedAt known: UInt32
   ) {
     guard let behaviour = operation.behaviour else {
-      // A lagging node may not yet have applied the version raise that the command needs.
+      // A lagging node may not yet have applied the version upgrade that the command needs.
       if let needed = operation.request?.command.behaviour, needed > known { return }
       return fail("answers", "node \(node.id) rejects a write: \(reason)")
     }
@@ -120,7 +120,7 @@ extension Checker {
     }
   }
 
-  /// Checks that a request that was sent once and refused had no effect.
+  /// Checks that a request that was sent once and rejected had no effect.
   func check(refused operation: SimOperation, _ truth: ObservedReply?) {
     guard operation.attempts == 1, let truth else { return }
     fail("version", "a version raise was rejected, but the log has \(truth)")

@@ -46,7 +46,7 @@ extension World {
   }
 
   /// Simulates operators during healing. They request a state comparison if a replica may have
-  /// diverged, and decide themselves if too few voters have a state to settle it.
+  /// diverged, and discard diverged states themselves if too few voters can report a hash.
   func assistHealing() {
     guard phase == .healing else { return }
     queue.add(time + 1_000_000, .sample)
@@ -87,8 +87,8 @@ extension World {
     }
   }
 
-  /// Returns whether another node has a correct state from which some log continues. Operators
-  /// never discard the last such state.
+  /// Returns whether another node has a correct state, and some log holds the entries after it.
+  /// Operators never discard the last such state.
   private func isReplaceable(_ node: SimNode) -> Bool {
     let starts = nodes.compactMap { $0.boot?.coordinator.logStart.index.value }
     return nodes.contains { other in

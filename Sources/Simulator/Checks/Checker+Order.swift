@@ -1,7 +1,7 @@
 // Checker+Order: checks that writes submitted at one node take effect in submission order.
 //
 // Invariant: only requests submitted exactly once are compared, because a retry may overtake the
-// original. Version raises are excluded: if one leader's rejection is lost, the next leader may
+// original. Version upgrades are excluded: if one leader's rejection is lost, the next leader may
 // accept the request.
 // Not here: the order of operations that do not overlap (Checker+Answers).
 

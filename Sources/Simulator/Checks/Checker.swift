@@ -349,9 +349,9 @@ package final class Checker {
       + write.entries.map { LogWrite(sequence: write.sequence, entries: [$0]) }
   }
 
-  /// Returns the lowest last entry that the log can have had before it was corrupted. Any prefix of
-  /// the in-flight writes may have been applied, and may have replaced entries with ones from an
-  /// earlier term.
+  /// Returns the earliest entry at which the log could have ended before it was corrupted. Any
+  /// prefix of the in-flight writes may have been applied, and may have replaced entries with ones
+  /// from an earlier term.
   private static func lowestEnd(_ durable: ShadowLog, _ inFlight: [LogWrite]) -> EntryID {
     var log = durable
     var lowest = log.last

@@ -1,9 +1,9 @@
-// AvailabilityTrial: an availability test that injects one fault into a healthy cluster and limits
-// its impact.
+// AvailabilityTrial: an availability test that injects one fault into a healthy cluster and checks
+// that its impact is limited.
 //
 // Safety checks cannot detect a cluster that is correct but makes no progress. A trial suspends all
-// other faults and injects one grey failure. Depending on the failure, clients must be served
-// within a time limit or the leader must keep its role.
+// other faults and injects one partial (grey) failure. Depending on the failure, clients must be
+// served within a time limit or the leader must keep its role.
 // Invariant: a trial starts and ends with all nodes running, and no other fault occurs during it.
 // Not here: faults whose impact is unlimited (World+Faults).
 

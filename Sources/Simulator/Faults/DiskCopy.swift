@@ -68,7 +68,7 @@ extension World {
     scheduleIteration(node, boot)
   }
 
-  /// Rolls the disk back if the cluster can survive it. As for a lost disk, there must be no open
+  /// Rolls the disk back if the cluster can survive it. As with a lost disk, there must be no open
   /// state dispute. Every peer must also know the disk's current age, or it would accept the node.
   private func restoreCopy(of node: SimNode) {
     guard phase == .active, let copy = node.backup, copy.incarnation == node.incarnation,

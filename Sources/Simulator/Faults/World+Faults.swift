@@ -33,8 +33,8 @@ extension World {
       trace("fault: \(kind.rawValue)")
       tally.faults[kind.position] += 1
     }
-    // If the run is overdue and has too few acknowledged writes, space out the faults so that it
-    // can catch up. A shortage of fault kinds does not slow them.
+    // If the run is overdue and has too few acknowledged writes, space out the faults so that
+    // clients can make progress. Do not do so if the run only needs more kinds of fault.
     let isIdle = tally.acknowledged < Simulation.acknowledgedMin + 20
     let calm: Int64 = time > swarm.active && isIdle ? 6 * (time / swarm.active) : 1
     queue.add(time + calm * chance.among(swarm.faultPause), .fault)
@@ -346,8 +346,9 @@ extension World {
       node.injected.latentCorruptions += 1
       if chance.chance(60) { return crash(node, .process) }
     case .lostDisk:
-      // Never lose a disk during a state dispute that no third voter can settle. The cluster would
-      // halt for an operator rather than spread a state that may be wrong.
+      // Never lose a disk while two voters' state hashes differ and no third voter can decide
+      // between them. The cluster would halt for an operator rather than spread a state that may be
+      // wrong.
       guard mayDamage(node), !checker.canonical.isEmpty, !node.injected.hasDiverged,
         nodes.allSatisfy({ $0.boot?.coordinator.dispute == nil })
       else { return false }

@@ -1,4 +1,5 @@
-// OverloadScenario: floods a healthy cluster for two outcome lifetimes, beside a quiet customer.
+// OverloadScenario: floods a healthy cluster for twice the retention of an outcome, while a quiet
+// customer trades at a low rate.
 //
 // The flood sends orders and cancels to all nodes at several times the rate that the duplicate
 // table can sustain, and ignores rejections. In addition to the usual checks:

@@ -28,7 +28,7 @@ struct SimOperation {
     case read(index: UInt64)
     /// The request expired and was definitely not executed.
     case expired
-    /// The leader refused to raise the behaviour version.
+    /// The leader rejected a behaviour version upgrade.
     case refused
     /// The client gave up without a response.
     case unknown

@@ -52,7 +52,7 @@ extension World {
   private func isOld(_ node: SimNode) -> Bool { node.newestBehaviour < Behaviour.newest }
 
   /// Whether the version can be raised. After healing, every member must be able to report its
-  /// version, or it would block the raise forever.
+  /// version, or it would block the upgrade forever.
   private var mayRaise: Bool {
     phase == .active
       || members.allSatisfy { member in

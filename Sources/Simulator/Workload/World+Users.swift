@@ -32,7 +32,7 @@ extension World {
       )
     case 2: return (.bookAttempt(BookAttempt(subject: name)), .edge)
     case 3:
-      // Not the password: that would revoke the key with which the client trades.
+      // Change the second factor. A password change would revoke the client's API key.
       return (
         .setCredentials(SetCredentials(person: person, version: 1, change: .factor(secrets))),
         .edge

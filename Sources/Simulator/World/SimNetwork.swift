@@ -24,7 +24,7 @@ struct SimNetwork {
   var linked: [Bool]
   var clogged: [Int64]
   var lastArrival: [Int64]
-  /// When two nodes retry after a rejected handshake.
+  /// The time at which each pair of nodes retries after a rejected handshake.
   var retryAt: [Int64]
   var extraLoss = 0
   var extraRepeat = 0
@@ -32,7 +32,7 @@ struct SimNetwork {
   var scattered = false
   /// For each node, the number of faults that make it unreachable for clients.
   var unreachable: [Int]
-  /// A possibly deposed leader that attracts reads, and the time until which it does.
+  /// A possibly deposed leader to which clients send their reads, and the time when they stop.
   var lure: (position: Int, until: Int64) = (0, 0)
 
   init(machines: Int, chance: SeededRandom) {

@@ -92,7 +92,8 @@ final class SimNode {
 
   /// The faults injected into the node's disk and state.
   struct InjectedFaults {
-    /// Whether the storage has injected corruption, which entitles the node to report lost data.
+    /// Whether corruption was injected into the storage, in which case the node may report lost
+    /// data.
     var isDamaged = false
     /// The number of corruptions that no startup has detected yet.
     var latentCorruptions = 0

@@ -66,7 +66,7 @@ extension World {
   /// Returns whether the fault budget allows corrupting this node's storage.
   func mayDamage(_ node: SimNode) -> Bool {
     if options.unsurvivable {
-      // Always spare one node: losing every disk would simply start a new cluster.
+      // Always leave one node intact, because losing every disk would simply start a new cluster.
       return nodes.contains { $0.position != node.position && !$0.injected.isDamaged }
     }
     guard node.standing == .running, ask == nil else { return false }
@@ -144,7 +144,7 @@ extension World {
     guard let node = fresh.first else { return nil }
     if node.standing == .spare {
       node.standing = .running
-      // Some operators list only initial members as peers, and the last of those may not be the
+      // Some operators list only the remaining initial members as peers, which may not include the
       // leader.
       let first = present.voters.filter { $0.id.value <= swarm.nodes }
       let known = !first.isEmpty && chance.chance(30) ? first : present.voters

@@ -140,7 +140,7 @@ extension World {
     queue.add(again, .connect, a.position, b.position)
   }
 
-  /// Updates the peer book from the log's current members, as Node does on every tick.
+  /// Updates the peer directory from the log's current members, as Node does on every tick.
   func followContacts(_ node: SimNode, _ boot: Boot) {
     guard let contacts = boot.coordinator.contacts, contacts != boot.contacts else { return }
     boot.contacts = contacts
@@ -149,7 +149,8 @@ extension World {
     updateLinks(node, boot)
   }
 
-  /// Dials the peers in the node's book and disconnects all others, which then try to reconnect.
+  /// Dials the peers in the node's peer directory and disconnects all others, which then try to
+  /// reconnect.
   private func updateLinks(_ node: SimNode, _ boot: Boot) {
     for peer in nodes where peer.position != node.position {
       let (way, back) = (pair(node.position, peer.position), pair(peer.position, node.position))

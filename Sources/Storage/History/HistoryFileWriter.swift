@@ -21,7 +21,7 @@ public final class HistoryFileWriter {
   private var bytes = 0
   /// Whether the file reached its size limit. Any remaining rows go into another file.
   public private(set) var isFull = false
-  /// The position of `take` in the finished file.
+  /// The cursor from which `take` reads the finished file.
   private var written: HistoryIterator?
 
   /// - Parameters:

@@ -136,8 +136,8 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
     return newest.reversed()
   }
 
-  /// Returns the oldest unarchived file, provided that some unarchived file has at least
-  /// `bytesMin`.
+  /// Returns the oldest unarchived file, provided that some unarchived file has at least `bytesMin`
+  /// bytes.
   func nextToArchive(bytesMin: Int) -> HistoryFile? {
     let local = files.withLock { $0.inUse }.filter { !$0.isArchived }
     return local.contains { $0.bytes >= bytesMin } ? local.first : nil

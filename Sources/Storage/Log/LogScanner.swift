@@ -67,8 +67,8 @@ struct LogScanner {
   ///
   /// - Parameters:
   ///   - first: segments below this number are ignored, as if they had been removed.
-  ///   - leaps: skip corruption in the first segment, and start the log after the next intact
-  ///     group.
+  ///   - skipsCorruption: skip corruption in the first segment, and start the log after the next
+  ///     intact group.
   /// - Throws: if the directory or a file's size cannot be read. Corruption is reported in the
   ///   result.
   /// - Complexity: O(bytes of the log), with one segment in memory at a time.
@@ -202,7 +202,8 @@ struct LogScanner {
       adopt(newest.hardState)
       if newest.flags & BlockHeader.holdsClaim != 0 {
         // A claim starts in a segment head and every later head repeats it. Use the claim in the
-        // newest group's own segment: one from before the corruption may have been cleared since.
+        // newest group's own segment, because a claim from before the corruption may have been
+        // cleared since.
         let head = log.segments.first { $0.number == reader.newestSegment }
         let claim = head?.claim ?? .none
         found = found.joined(

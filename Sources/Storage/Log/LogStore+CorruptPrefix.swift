@@ -38,8 +38,8 @@ extension LogStore {
     return recovered(tail: .clean)
   }
 
-  /// Returns the intact segments after the corruption if the state reaches them. Otherwise returns
-  /// the log from just after the corruption within its segment.
+  /// Returns the intact segments after the corruption, if the state covers all entries before them.
+  /// Otherwise returns the log starting just after the corruption, within the corrupt segment.
   private func rest(after damage: UInt64, _ applied: EntryID) throws(StorageError) -> LogRemainder?
   {
     var damaged = damage

@@ -308,7 +308,8 @@ public final class LogStore: Sendable {
     let target = path(number)
     let temporary = target + ".tmp"
     if try disk.exists(temporary) { try disk.remove(temporary) }
-    // Check first: a doomed attempt would use up the state store's remaining space until it failed.
+    // Check the free space first. An attempt that cannot succeed would temporarily use up the space
+    // that the state store needs.
     guard try disk.freeBytes(directory) >= options.segmentBytes else {
       throw StorageError(target, "cannot create the next log segment", code: ENOSPC)
     }

@@ -121,7 +121,7 @@ struct SegmentImage {
     }
   }
 
-  /// Whether the file is shorter than its head records, or ends in a partial block.
+  /// Whether the file is shorter than the size recorded in its head, or ends in a partial block.
   var isShort: Bool {
     if fileBytes % LogFormat.blockBytes != 0 { return true }
     guard blocks > 0, case .whole(let header) = state(0), header.kind == .head,

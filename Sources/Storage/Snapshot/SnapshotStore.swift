@@ -163,8 +163,8 @@ public final class SnapshotStore: Sendable {
     return try disk.open(path, writable: false).read(at: offset, count: count)
   }
 
-  /// Returns whether a file takes too long to verify while a caller waits, which means a history
-  /// file over 64 MiB. The live store shares the file and scrubs it incrementally.
+  /// Returns whether a file is a history file over 64 MiB, which takes too long to verify while a
+  /// caller waits. The live store shares the file and scrubs it incrementally.
   public func isLarge(_ snapshot: Snapshot, file: Int) -> Bool {
     let file = snapshot.manifest.files[file]
     return file.bytes > 64 << 20 && file.name.contains("history-")

@@ -9,8 +9,9 @@
 // Invariants:
 //   * a store in which RocksDB found corruption is reopened only if it passes a full verification;
 //     otherwise the state is rebuilt from a peer or from the log
-//   * if it passes, but corruption recurs before a running node completes a scrub, it gets no
-//     second chance: a fault that verification misses would otherwise crash the node at every start
+//   * if it passes, but corruption recurs before a running node completes a scrub, it is not
+//     reopened again: a fault that verification misses would otherwise crash the node at every
+//     start
 // Not here: the node's response to corruption (Node), snapshot files (SnapshotStore.scrub).
 
 import CRocksCheck
@@ -61,7 +62,7 @@ extension StateStore {
   }
 
   /// Throws if the store is marked corrupt, unless verification shows that the error was transient.
-  /// The store gets this chance because it may be the only copy.
+  /// The store is verified instead of discarded because it may be the only copy.
   ///
   /// - Complexity: O(bytes of the store) if it is marked corrupt, otherwise O(1).
   static func requireIntact(_ path: String) throws(StorageError) {

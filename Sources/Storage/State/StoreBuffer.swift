@@ -35,7 +35,7 @@ public final class StoreBuffer: RowReader {
   /// Whether the last write to the store failed because the disk is full.
   public private(set) var isFull = false
   /// The archive block that a failed read needed. It is kept here because the read's caller does
-  /// not see the cause. The code that requests the block clears it.
+  /// not see the cause. The code that fetches the block resets this property.
   public var missing: ArchiveBlock?
 
   /// The bytes that the next flush must write, excluding this buffer. RocksDB flushes by itself
