@@ -6,7 +6,7 @@
 
 enum { RING = 4096, TRADE = 1 };
 
-// Never read. It makes each library pay for writing its reports and nothing else.
+// Reports are written here and never read, so the timing includes only the cost of writing them.
 static cm_report ring[RING];
 static cm_figures figures;
 

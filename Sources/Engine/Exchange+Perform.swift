@@ -48,7 +48,7 @@ extension Exchange {
         note(proposing: command, number, subject: subject, fields), actor, stamp, &shared.writer,
         &events)
     } else if var note = note(of: command, reply, subject: subject, fields) {
-      // Only the key of the user who gave the proof decrypts the device details, so keep them only
+      // The device details are encrypted with the key of the user who gave the proof, so keep them only
       // if that user is the record's subject.
       if note.sealed.isEmpty, prover >= 0, users.table[prover].id == subject {
         note.sealed = device
@@ -122,8 +122,9 @@ extension KeyID {
 }
 
 extension Command {
-  /// Whether this confirms a second factor whose setup has already consumed the old factor's code. `setCredentials`
-  /// checks the version itself.
+  /// Returns whether the command confirms a new second factor. It needs no further code from the old
+  /// factor, because starting the setup consumed one. `setCredentials` checks the credentials' version
+  /// itself.
   fileprivate func completesFactorSetup(_ proof: Proof) -> Bool {
     guard case .people(.setCredentials(let set)) = self, case .factor = set.change else {
       return false

@@ -5,7 +5,7 @@
 // depends only on the state, the command and the timestamp. It validates a command fully before
 // changing anything, so a rejection leaves the state unchanged, except that an engine fault halts
 // the symbol (Exchange+Quarantine). All state can be rebuilt from rows.
-// Not here: duplicate detection, deadlines and log encoding (Replica), names and JSON (Gateway).
+// Not here: duplicate detection, deadlines and log encoding (Replica), names and JSON (the API layer).
 
 import Schema
 import Wire

@@ -1,7 +1,7 @@
 // SharedState: the state that matching, users and funding all use.
 //
-// `Exchange` passes it to `UserState` and `FundingState`, and it is all that they can change outside
-// each other.
+// `Exchange` passes it to `UserState` and `FundingState`. Apart from each other, it is the only state
+// that they can change.
 // Invariant: it contains no orders, price levels or symbols.
 // Not here: account and key commands (SharedState+Accounts).
 

@@ -106,13 +106,11 @@ public struct Catalog: Sendable {
     return known.first { $0.isDefault } ?? (known.count == 1 ? known.first : nil)
   }
 
-  /// Decimals of the base asset of `symbol`: its quantities are units of 10^-scale. 8 for an
-  /// unknown asset.
+  /// Returns the number of decimal places in the symbol's quantities, or 8 if its base asset is unknown.
   public func baseScale(_ symbol: SymbolInfo) -> Int {
     asset(symbol.base).map { Int($0.scale) } ?? 8
   }
-  /// Decimals of the quote asset of `symbol`: its prices are units of 10^-scale. 8 for an unknown
-  /// asset.
+  /// Returns the number of decimal places in the symbol's prices, or 8 if its quote asset is unknown.
   public func quoteScale(_ symbol: SymbolInfo) -> Int {
     asset(symbol.quote).map { Int($0.scale) } ?? 8
   }

@@ -2,7 +2,7 @@
 //
 // Prices are in quote units per whole base unit, quantities in base units, and quote quantities in
 // quote units (10^-scale each). Times are microseconds since 1970.
-// Not here: computing the values (SymbolMarket), formatting them (Gateway).
+// Not here: computing the values (SymbolMarket), formatting them (BinanceAPI).
 
 import Schema
 
@@ -25,9 +25,8 @@ public struct DepthSnapshot: Hashable, Sendable {
   public var asks: [PriceLevel]
 }
 
-/// The levels that changed in one window of time, with their quantities at its end. Best price
-/// first on both sides. `firstUpdateID` is one more than the `lastUpdateID` of the symbol's diff
-/// before it.
+/// The levels that changed in one time window, with their final quantities, best price first on both
+/// sides. `firstUpdateID` is one more than the `lastUpdateID` of the symbol's previous diff.
 public struct DepthDiff: Hashable, Sendable {
   public var symbol: SymbolID
   public var firstUpdateID: Int64
@@ -56,7 +55,7 @@ public struct TradeRecord: Hashable, Sendable {
   public var buyerIsMaker: Bool
 }
 
-/// The trades of one taker order at one price, merged. Ids count per symbol from 1 without gaps.
+/// The combined trades of one taker order at one price. Ids are sequential within a symbol and start at 1.
 public struct AggregateTrade: Hashable, Sendable {
   public var symbol: SymbolID
   public var id: Int64
@@ -135,11 +134,11 @@ public struct TickerStatistics: Hashable, Sendable {
   public var low: Int64
   public var last: Int64
   public var lastQuantity: Int64
-  /// Price of the trade before the first one of the period, 0 if there is none.
+  /// The last trade price before the period, or 0 if there is none.
   public var previousClose: Int64
   public var volume: Int64
   public var quoteVolume: Int64
-  /// quoteVolume / volume as a price, 0 without trades.
+  /// The volume-weighted average price, or 0 if there were no trades.
   public var weightedAverage: Int64
   public var firstTrade: Int64
   public var lastTrade: Int64
@@ -147,7 +146,7 @@ public struct TickerStatistics: Hashable, Sendable {
   public var bid: PriceLevel
   public var ask: PriceLevel
 
-  /// last - open, 0 without trades.
+  /// The last price minus the open price, or 0 if there were no trades.
   public var change: Int64 { firstTrade < 0 ? 0 : last - open }
 
   /// The change in thousandths of a percent of the open price, rounded half away from zero.

@@ -2,7 +2,7 @@
 //
 // Invariant: memory and stored rows are at the same log index when a query runs, because the
 // publisher stores each batch before it serves queries.
-// Not here: JSON (Gateway), waiting for a read index (Replica), the queries (the ReadModel
+// Not here: JSON (the API layer), waiting for a read index (Replica), the queries (the ReadModel
 // extensions).
 
 import Schema

@@ -122,7 +122,7 @@ struct SymbolMarket {
 
   // MARK: Rows
 
-  /// Stores a run's current candle if it is a UTC candle of a stored interval.
+  /// Stores a cache's current candle if it is a UTC candle of a stored interval.
   private func put(_ run: CandleCache, into rows: inout RowBatch) {
     guard let candle = run.running, run.offset == 0, Interval.bases.contains(run.interval) else {
       return

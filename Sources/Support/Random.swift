@@ -16,7 +16,7 @@ public enum Random {
     }
   }
 
-  /// `count` characters of `[A-Za-z0-9]`, each equally likely.
+  /// Returns `count` characters chosen uniformly from `[A-Za-z0-9]`.
   public static func alphanumeric(_ count: Int) -> String {
     String(decoding: letters(count), as: UTF8.self)
   }
@@ -24,7 +24,7 @@ public enum Random {
   /// A random integer.
   public static func u64() -> UInt64 { bytes(8).reduce(0) { $0 << 8 | UInt64($1) } }
 
-  /// `alphanumeric` as bytes.
+  /// Like `alphanumeric`, but returns bytes.
   public static func letters(_ count: Int) -> [UInt8] {
     var letters: [UInt8] = []
     letters.reserveCapacity(count)

@@ -16,7 +16,7 @@ struct AccountState {
   // Placed here to fill the padding after `windows`.
   var permissions: Permissions = []
   var windowsTag = RowTag()
-  // Placed here to fill the padding after the tag, because there can be a million accounts.
+  // Placed here to fill the padding after the tag. The space matters because there can be a million accounts.
   var usesDiscount = false
   /// Whether the owner is currently barred from trading.
   var isLocked = false

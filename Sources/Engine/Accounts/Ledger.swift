@@ -88,8 +88,8 @@ struct Ledger: ~Copyable {
     change(account, asset, free: amount, locked: -amount)
   }
 
-  /// Moves `amount` from locked to free without an event or a row, for a check of funds. The caller must
-  /// move it back with the negated amount before anything else changes.
+  /// Moves `amount` from locked to free temporarily, to check funds without producing an event or a
+  /// row. The caller must move it back with the negated amount before anything else changes.
   mutating func assumeReleased(_ account: Int32, _ asset: AssetID, amount: Int64) {
     guard amount != 0 else { return }
     let index = balances.find(blocks[account], Int32(truncatingIfNeeded: asset.value))
@@ -112,7 +112,7 @@ struct Ledger: ~Copyable {
     if fee > 0, !injector.has(.feeLost) { change(collector, asset, free: fee, locked: 0) }
   }
 
-  // Posts one side. Private, so that callers cannot make an unbalanced posting.
+  // Applies one side of a posting. Private, so that callers cannot make an unbalanced posting.
   @inline(__always)
   private mutating func change(_ account: Int32, _ asset: AssetID, free: Int64, locked: Int64) {
     let index = balances.findOrInsert(&blocks[account], Int32(asset.value))

@@ -2,15 +2,15 @@
 //
 // Customers' orders and routine events, such as login attempts and session use, are not audited.
 // Invariant: details are `name=value` pairs in printable ASCII, without secrets or personal data.
-// From `Behaviour.strictApprovals` on, the command's remaining fields follow its own text.
+// From `Behaviour.strictApprovals` on, the details end with any fields that the command's audit text omits.
 // Not here: each command's text (the +Commands files), its fields (CommandFields), numbering and
 // hashing (AuditLog).
 
 import Schema
 
 extension Exchange {
-  /// Returns the command's fields for its audit record, or `nil` below version 7. Call it before the command runs,
-  /// because a withdrawal that ends leaves memory.
+  /// Returns the command's fields for its audit record, or `nil` below behaviour version 7. Call it
+  /// before the command runs, because closing a withdrawal removes it from memory.
   func auditFields(of command: Command) -> CommandFields? {
     guard isAt(Behaviour.strictApprovals) else { return nil }
     let index = command.withdrawalID.flatMap { funding.withdrawals.index(of: $0) }

@@ -45,7 +45,7 @@ extension Exchange {
       ? admission.needed : hold(order.side, price: price, left: order.quantity, symbol)
     guard needed <= shared.ledger.free(admission.account, asset) else { throw .insufficientBalance }
     if admission.rests, order.side == .buy {
-      // The base supply bounds the total of a SELL level. Only this check bounds a BUY level.
+      // A SELL level's total cannot exceed the base asset's supply, but a BUY level's total needs an overflow check.
       let tick = UInt64(price / symbols.states[symbol].filters.tickSize)
       let level = book.levels.find(symbols.states[symbol].bids, tick: tick)
       admission.level = level

@@ -149,7 +149,7 @@ struct Levels: ~Copyable {
     records.release(slot)
   }
 
-  /// Removes a level from the price order of its side. It stays in the trie and keeps its own links.
+  /// Unlinks a level from its side's price-ordered list. It stays in the trie and keeps its own links.
   @inline(__always)
   mutating func unlink(_ ladder: inout Ladder, _ level: Level) {
     if level.better >= 0 {

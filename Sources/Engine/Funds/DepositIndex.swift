@@ -1,8 +1,9 @@
 // DepositIndex: finds deposits by network, normalised transaction id and output.
 //
-// A deposit's id depends on the spelling in its first report, so the id alone cannot detect another spelling. The index
-// has no rows and is maintained at every behaviour version, so that it covers deposits from before
-// `Behaviour.custodyChecks`, where one transaction may have several.
+// A deposit's id depends on how its first report spelled the transaction id, so it cannot detect a
+// duplicate that is spelled differently. The index has no rows and is maintained at every behaviour
+// version, so that it covers deposits from before `Behaviour.custodyChecks`, when one transaction could
+// create several deposits.
 // Invariant: lookups depend only on the set of deposit rows, not on their order, so a node that replayed the log agrees
 // with one that loaded rows. Keys are 64 bits of SHA-256; a collision rejects a deposit and never credits one twice.
 
@@ -40,7 +41,7 @@ struct DepositIndex: ~Copyable {
     ShortHash(ReportDeposit.hash(network: network, transaction: transaction, output: output))
   }
 
-  /// Returns the settled deposit with this key. Among several, a credited one wins, then the smallest id.
+  /// Returns the settled deposit with this key. If several match, prefers a credited one, then the smallest id.
   func settled(_ key: UInt64) -> Settled? { positions[key].map { entries[Int($0)] } }
 
   /// Returns the ids of the pending deposits with this key, sorted.

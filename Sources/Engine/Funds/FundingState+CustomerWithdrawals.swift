@@ -80,8 +80,8 @@ extension FundingState {
     return try rules.check(amount: pay.amount, at: stamp)
   }
 
-  /// Returns the approvals required for a 24-hour total of `sum`. A watched customer, or one who
-  /// has never completed a withdrawal, always needs at least one.
+  /// Returns the approvals required for a 24-hour total of `sum`. At least one is required if the
+  /// customer is flagged for review (`isWatched`) or has never completed a withdrawal.
   private func approvalsNeeded(for sum: Int64, _ network: Network, _ person: Person) -> UInt8 {
     let needed: UInt8 =
       sum <= network.autoApprovalMax ? 0 : sum <= network.singleApprovalMax ? 1 : 2
@@ -121,7 +121,7 @@ extension FundingState {
       return statusReply(id, nil, isRepeated: true)
     }
     guard withdrawal.state == .approved else { throw .withdrawalStateRefused }
-    // The withdrawal waits if withdrawals have been disabled since it was approved.
+    // Reject the claim if withdrawals have been disabled since the approval. The withdrawal stays approved.
     try shared.checkFeature(.withdrawals)
     guard networks[withdrawal.asset, withdrawal.network]?.takesWithdrawals ?? true else {
       throw .networkClosed

@@ -109,7 +109,8 @@ extension FundingState {
       deposit.id = settled?.id ?? pending.first { $0 == id } ?? pending.first ?? id
       reply = try advance(deposit, network, isGone: report.isGone, stamp, users, &shared, &events)
     }
-    // Earlier behaviour versions kept a pending deposit for each spelling. The others can never be credited.
+    // Earlier behaviour versions kept one pending deposit per spelling of the transaction id. Drop
+    // these duplicates, which can never be credited.
     for other in pending where other != deposit.id {
       guard let old = deposits[other] else { continue }
       var dropped = old
@@ -119,8 +120,9 @@ extension FundingState {
     return reply
   }
 
-  /// Returns the credit that a reported deposit refers to, with the status that the report gives it, or `nil` if the
-  /// transaction was not credited in any spelling.
+  /// Compares a report with the earlier credit of the same deposit, and returns that credit with its
+  /// new status. Returns `nil` if the deposit was not credited under any spelling of its transaction
+  /// id.
   private func compareWithCredit(
     _ deposit: Deposit, _ settled: DepositIndex.Settled?, isGone: Bool, _ stamp: Int64
   ) -> DepositReversal? {
@@ -148,7 +150,7 @@ extension FundingState {
     return credit
   }
 
-  /// Creates the reported deposit, or moves the one with its id to the next state.
+  /// Creates the reported deposit, or advances its state if it already exists.
   private mutating func advance(
     _ reported: Deposit, _ network: Network, isGone: Bool, _ stamp: Int64,
     _ users: borrowing UserState, _ shared: inout SharedState, _ events: inout EventBatch
@@ -157,7 +159,7 @@ extension FundingState {
     let (old, record) = (deposits[deposit.id], deposit.record)
     if let old {
       guard old.isSame(as: deposit) else { throw .depositDiffers }
-      // The id is derived from the first spelling.
+      // Keep the transaction id as first reported, because the deposit's id is derived from it.
       deposit.transaction = old.transaction
       (deposit.seenAt, deposit.updatedAt) = (old.seenAt, old.updatedAt)
     } else if let state = try finalState(of: deposit.id, record, isGone: isGone) {

@@ -27,12 +27,12 @@ struct ReversalTable {
 }
 
 extension FundingState {
-  /// Returns whether the account, its main account or a sub-account of that has an open reversal.
+  /// Returns whether the account's main account, or any of its sub-accounts, has an open reversal.
   func hasOpenReversal(_ account: AccountID, _ shared: borrowing SharedState) -> Bool {
     reversals.isOpen(forMain: mainAccount(of: account, shared))
   }
 
-  /// Returns the index of the account's parent, or its own if it has none.
+  /// Returns the index of the account's parent, or `account` itself if it has no parent.
   func mainAccount(of account: AccountID, _ shared: borrowing SharedState) -> Int32 {
     guard let index = shared.accounts.index(of: account) else { return -1 }
     let parent = shared.accounts.links[Int(index)].parent
@@ -79,7 +79,7 @@ extension FundingState {
       insteadOf: old.map { EngineRows.row($0) })
   }
 
-  /// Returns unclaimed withdrawals to review, because their approvers did not know of the reversal.
+  /// Sends unclaimed withdrawals back for review, because their approvers did not know of the reversal.
   private mutating func revokeApprovals(
     of account: AccountID, _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
   ) {

@@ -88,7 +88,7 @@ extension FundingState {
         return shared.isAt(Behaviour.people) ? statusReply(move.id, nil, isRepeated: true) : .done
       }
       try checkConnector(withdrawal, actor, users)
-      // A second transaction hash may mean that the wallet sent it twice, so report an error.
+      // A second transaction hash may mean that the wallet sent the withdrawal twice, so report an error.
       guard withdrawal.transaction.isEmpty else { throw .fundsIDReused }
       (withdrawal.note, withdrawal.transaction) = (move.note, move.note)
       change(index, withdrawal, stamp, &shared, &events)

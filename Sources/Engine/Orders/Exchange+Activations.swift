@@ -1,5 +1,5 @@
-// Exchange+Activations: activates orders that enter the market after their own command: triggered
-// conditional orders and pending list legs.
+// Exchange+Activations: activates orders that enter the market later than the command that placed them:
+// triggered conditional orders and pending list legs.
 //
 // An activated order is validated like a new one, but without the duplicate id and order count
 // checks. If it fails, it expires with reason REJECTED. An engine fault also halts the symbol, so
@@ -104,7 +104,7 @@ extension Exchange {
       selfTradePrevention: view.selfTradePrevention, conditional: conditional)
   }
 
-  // Parks the order until it triggers, or matches it and rests the remainder.
+  // Parks the order until it triggers, or matches it and adds the remainder to the book.
   mutating func start(
     _ slot: Int32, _ admission: OrderAdmission, _ stamp: Int64, _ events: inout EventBatch
   ) {
@@ -125,7 +125,7 @@ extension Exchange {
     _ = run(slot, admission, stamp, &events)
   }
 
-  /// Matches an order that has no hold and rests the remainder. Returns the updated order.
+  /// Matches an order that has no hold and adds the remainder to the book. Returns the updated order.
   mutating func run(
     _ slot: Int32, _ admission: OrderAdmission, _ stamp: Int64, _ events: inout EventBatch
   ) -> OrderView {

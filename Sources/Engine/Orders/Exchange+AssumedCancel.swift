@@ -1,5 +1,5 @@
-// Hides open orders from the admission checks, so that an all-or-nothing replace can check its new
-// order against the state that the cancel would leave.
+// Exchange+AssumedCancel: hides open orders from the admission checks, so that an all-or-nothing
+// cancel-replace can check its new order against the state that the cancel would leave.
 //
 // A hidden order keeps its slot and its own links, and no row, level or balance is marked as changed.
 // Restoring the orders in reverse therefore gives back exactly the previous state.
@@ -14,7 +14,8 @@ extension Exchange {
     return (0..<3).map { lists[list].slots[$0] }.filter { $0 >= 0 }
   }
 
-  /// Removes the result of `ordersClosed(byCancelling:)` from the book, the account's counts and its holds.
+  /// Temporarily removes the orders returned by `ordersClosed(byCancelling:)` from the book and from
+  /// the account's order counts, and releases their holds.
   mutating func hide(_ slots: [Int32]) {
     for slot in slots {
       let record = book.orders[slot]

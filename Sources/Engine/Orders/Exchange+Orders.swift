@@ -1,4 +1,4 @@
-// Exchange+Orders: validates a new order, then rests or expires its remainder after matching.
+// Exchange+Orders: validates a new order and, after matching, adds its remainder to the book or expires it.
 //
 // Invariants: `admit` is read-only. An admitted order cannot be rejected and cannot overflow,
 // because its quantity, its notional value and each asset's supply are at most `Amounts.amountMax`.

@@ -1,9 +1,10 @@
-// Cancels one order and places another in one step.
+// Exchange+Replace: cancels one order and places another in one step.
 //
-// Binance's modes check filters and order limits before the cancel, with the old order still counted:
-// bands, MAX_ASSET, MAX_POSITION, counts of open orders. The book, the funds and a pegged order's price
-// are checked after it, so the old order can be lost. ALL_OR_NOTHING runs every check before the cancel,
-// as if the old order were gone (Exchange+AssumedCancel).
+// Binance's modes check the filters and limits (price bands, MAX_ASSET, MAX_POSITION and open order
+// counts) before the cancel, with the old order still counted. They check the book, the funds and a
+// pegged order's price after the cancel, so the old order may be cancelled without a replacement.
+// ALL_OR_NOTHING runs every check before the cancel, as if the old order were gone
+// (Exchange+AssumedCancel).
 // Invariant: an order whose cancel fails, or whose command is rejected, is unchanged.
 
 import Schema
@@ -47,7 +48,7 @@ extension Exchange {
     return cancelAndPlace(replace, slot, overLimit: overLimit, account, stamp, &events)
   }
 
-  /// Returns the slot of the old order if both halves will succeed. Leaves the state unchanged.
+  /// Returns the slot of the old order if both the cancel and the new order will succeed. Leaves the state unchanged.
   private mutating func checkAllOrNothing(
     _ replace: CancelReplace, _ account: Int32, _ symbol: Int32, _ stamp: Int64
   ) throws(Rejection) -> Int32 {

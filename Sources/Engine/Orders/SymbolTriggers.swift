@@ -4,7 +4,7 @@
 // take-profit) and one by falling prices. Trailing orders are kept in a list. Matching records its
 // trade prices. Afterwards, all orders that those prices trigger are queued for activation in id
 // order, and any orders that they trigger in turn queue behind them.
-// Invariants: an order triggers once. A trailing order's extreme price never retreats. A command
+// Invariants: an order triggers once. A trailing order's extreme price moves only in its favour. A command
 // runs at most `activationsPerCommandMax` activations, and the next command on the symbol continues
 // with the rest.
 // Not here: running activations (Exchange+Activations).

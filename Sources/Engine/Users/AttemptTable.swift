@@ -117,8 +117,8 @@ extension UserState {
     return .wait(until: 0)
   }
 
-  /// Records when a login name became free. Nodes reject sign-up links issued before that time; the entry is kept for a
-  /// day, as long as such a link lasts.
+  /// Records when a login name became free. Nodes reject sign-up links issued before that time. The
+  /// entry is kept for a day, which is the lifetime of such a link.
   mutating func release(name: ShortHash, _ stamp: Int64, _ shared: inout SharedState) {
     guard shared.isAt(Behaviour.accountRecovery) else { return }
     var attempt = Attempt(subject: name.released)

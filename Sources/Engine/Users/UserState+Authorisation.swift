@@ -32,7 +32,7 @@ extension UserState {
     } else if key == .edge {
       guard permit.edge else { throw .permissionMissing }
     } else if actor.person < 0 {
-      // API keys keep only the commands that they had before user logins existed.
+      // API keys may send only the commands that were available to them before user logins existed.
       guard permit.customers, command.isForKeys else { throw .permissionMissing }
     } else if !table[actor.person].isOperator {
       guard permit.customers else { throw .roleMissing }

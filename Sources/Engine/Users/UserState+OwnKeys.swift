@@ -3,7 +3,7 @@
 //
 // Invariant: a user creates at most `keysPerDay` keys per day and `keysMax` in total. Key slots
 // are never reused, so one user could otherwise fill the table.
-// Not here: keys managed by operators (SharedState+Accounts), the limit on active keys (Gateway).
+// Not here: keys managed by operators (SharedState+Accounts), the limit on active keys (CustomerAPI).
 
 import Schema
 

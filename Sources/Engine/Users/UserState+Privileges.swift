@@ -58,10 +58,11 @@ extension UserState {
       && approvers.contains { $0.id == person.id }
   }
 
-  /// Returns whether the admin token invites an admin because none is active, or too few approvers are left.
+  /// Returns whether this is an emergency invitation: the admin token invites an admin while no admin
+  /// is active or too few approvers are left.
   func isRecovery(_ add: AddPerson, _ actor: Actor, _ shared: borrowing SharedState) -> Bool {
     guard actor.key == .admin, policy.requiresPeople, add.roles == .admin else { return false }
-    // Any other state would skip the acceptance, which enforces the delay.
+    // The delay is enforced when the invitation is accepted, so any other initial state would bypass it.
     guard add.state == .invited || recoveryDelay(shared) == 0 else { return false }
     let hasAdmin = table.operators.contains {
       table[$0].state == .active && table[$0].roles.contains(.admin)
@@ -69,8 +70,9 @@ extension UserState {
     return !hasAdmin || activeApprovers.count <= Int(policy.approvalsRequired)
   }
 
-  /// How long an admin whom the token invited waits before accepting, in microseconds. It applies even when no admin
-  /// is active, because one admin can lock all the others and then their own login.
+  /// Returns the delay in microseconds before an invitation issued with the admin token can be
+  /// accepted. It applies even when no admin is active, because one admin can lock all the others and
+  /// then their own login.
   func recoveryDelay(_ shared: borrowing SharedState) -> Int64 {
     shared.hasStrictApprovals && policy.approvalsRequired > 0 ? Person.day : 0
   }

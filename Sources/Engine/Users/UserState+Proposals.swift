@@ -71,8 +71,8 @@ extension UserState {
     }
   }
 
-  /// Ties a proposal that restores access to the user's credentials and hold. Otherwise an old proposal could lift a
-  /// hold that a later takeover caused.
+  /// Returns a hash of the user's credentials and withdrawal hold for a proposal that restores access.
+  /// Without it, an old proposal could lift a hold caused by a later account takeover.
   private func base(ofChange set: SetPerson) -> ShortHash {
     guard let index = table.index(of: set.person) else { return .none }
     let person = table[index]
@@ -87,7 +87,7 @@ extension UserState {
   private func isOutdated(
     _ proposal: Proposal, _ funding: borrowing FundingState, _ shared: borrowing SharedState
   ) -> Bool {
-    // A change to a user that was proposed before version 7 has no base.
+    // A user change proposed before behaviour version 7 has no base hash.
     if case .people(.setPerson) = proposal.command, proposal.base == .none { return false }
     return proposal.base != base(of: proposal.command, funding, shared)
   }
@@ -141,8 +141,8 @@ extension UserState {
     }
   }
 
-  /// Removes the proposals and approvals of operators who were locked, closed or lost their role. A thief may have made
-  /// them, so unlocking the operator must not revive them.
+  /// Removes the proposals and approvals of operators who were locked, closed or lost their role. An
+  /// attacker may have made them, so unlocking the operator must not revive them.
   mutating func dropOrphanedProposals(
     _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
   ) {

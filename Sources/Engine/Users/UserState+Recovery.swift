@@ -1,12 +1,12 @@
-// UserState+Recovery: removes the access that a stolen login may have left behind, and the keys of
-// erased users.
+// UserState+Recovery: revokes the keys and payees that an attacker may have added with a stolen login,
+// and erases the keys of erased users.
 //
 // Invariant: log entries below `Behaviour.accountRecovery` never change keys or payees here.
 // Not here: ending sessions (UserState+Sessions), withdrawal holds (UserState+Authorisation).
 
 import Schema
 
-/// An event after which an account's login may have been in the wrong hands. Raw values appear in the audit log.
+/// An event that suggests that an account's login may have been compromised. Raw values appear in the audit log.
 enum RecoveryCause: String {
   /// The owner changed the password while logged in.
   case password
@@ -19,7 +19,7 @@ enum RecoveryCause: String {
   /// Covers accounts that were locked below `Behaviour.accountRecovery`, and keys issued during a lock.
   case unlock
 
-  /// Returns the cause that an operator's change to a user implies, if any.
+  /// Returns the recovery cause implied by an operator's change to a user, if any.
   init?(from old: Person, to new: Person) {
     switch (old.state, new.state) {
     case (.active, .locked), (.pending, .locked): self = .lock
@@ -31,7 +31,8 @@ enum RecoveryCause: String {
 }
 
 extension UserState {
-  /// A payee is recent until it has been usable for this long: the lifetime of the lock link in its notification email.
+  /// A payee counts as recent until it has been usable for this long. The period equals the lifetime of
+  /// the account lock link in the email that announces the payee.
   private static let recentPayeeAge = 7 * Attempt.day
 
   /// Revokes the user's withdrawal keys. Except after an ordinary password change, also removes
@@ -90,7 +91,8 @@ extension UserState {
     return !keys.isEmpty
   }
 
-  /// Completes the erasures of earlier behaviour versions. O(users), once in a cluster's life.
+  /// Erases the keys of users who were erased at earlier behaviour versions. Takes O(users) time and
+  /// runs once per cluster.
   mutating func eraseKeysOfErasedUsers(_ shared: inout SharedState, _ events: inout EventBatch) {
     for index in 0..<Int32(table.count) where table[index].state == .erased {
       eraseKeys(of: index, &shared, &events)

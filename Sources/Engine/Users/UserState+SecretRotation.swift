@@ -1,4 +1,4 @@
-// UserState+SecretRotation: rotates stored values from one cluster secret to another.
+// UserState+SecretRotation: switches to a new cluster secret and stores the re-encrypted values.
 //
 // Invariants: rotation does not change any user's or key's permissions. Once a secret is current,
 // values encrypted with another are rejected, so a single pass re-encrypts everything.
@@ -50,7 +50,7 @@ extension UserState {
 }
 
 extension SecretName {
-  /// Rejects a value that was encrypted with a secret other than this, the current one. Before the
+  /// Rejects a value that was not encrypted with the current secret, `self`. Before the
   /// first rotation, any secret is accepted.
   func checkCurrent(_ name: SecretName) throws(Rejection) {
     guard self == .first || name == self else { throw .secretOutdated }

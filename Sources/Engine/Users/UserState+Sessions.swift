@@ -107,8 +107,8 @@ extension UserState {
     return .key(session.id)
   }
 
-  /// Removes a bounded number of expired sessions, oldest first. Sessions that can expire do so
-  /// within a day, so the oldest cannot hold up removal for longer.
+  /// Removes a bounded number of expired sessions, oldest first. It stops at the first unexpired
+  /// session, which delays the others by at most a day, the maximum lifetime.
   private mutating func removeExpiredSessions(
     _ stamp: Int64, _ shared: inout SharedState, _ events: inout EventBatch
   ) {

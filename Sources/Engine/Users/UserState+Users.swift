@@ -154,7 +154,7 @@ extension UserState {
     return .done
   }
 
-  /// Stores checked credentials, and revokes the access that the old ones gave.
+  /// Stores validated credentials, and revokes the access obtained with the old ones.
   private mutating func store(
     _ new: SetCredentials.Change, of person: Person, at index: Int32, _ actor: Actor,
     _ stamp: Int64, _ funding: inout FundingState, _ shared: inout SharedState,
@@ -215,8 +215,8 @@ extension UserState {
       if state == .closed, table[index].state != .closed {
         person.closedOn = UInt16(clamping: stamp / Attempt.day)
       }
-      // Closing an unaccepted invitation frees the account: its keys keep working, and it can get
-      // another owner.
+      // Closing a user who never accepted the invitation frees the account: its keys keep working, and
+      // it can get another owner.
       if state == .closed, !person.hasPassword { person.account = .operator }
     case .roles(let roles):
       guard roles.isValid, !roles.isEmpty, person.isOperator else { throw .invalidDefinition }
@@ -288,7 +288,8 @@ extension UserState {
     _ events: inout EventBatch
   ) -> Bool {
     guard let index = table.index(of: id) else { return false }
-    // At every behaviour version: a restore replays no entry here, and all versions read the resulting rows.
+    // This is safe at every behaviour version: it is not part of replaying a log entry, and all
+    // versions can read the resulting rows.
     let hadKeys = eraseKeys(of: index, &shared, &events)
     guard table[index].state != .erased else { return hadKeys }
     erase(index, &funding, &shared, &events)

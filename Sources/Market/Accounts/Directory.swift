@@ -28,32 +28,32 @@ public final class Directory: Sendable {
 
   // MARK: Accounts and keys
 
-  /// The account with this id.
+  /// Returns the account with this id.
   public func account(_ id: AccountID) -> AccountInfo? {
     register.account(id)
   }
 
-  /// The account with this name.
+  /// Returns the account with this name.
   public func account(named name: String) -> AccountInfo? {
     register.account(named: name)
   }
 
-  /// The key with this number.
+  /// Returns the key with this id.
   public func key(_ id: KeyID) -> KeyInfo? { register.key(id) }
 
-  /// The key that a request names in `X-MBX-APIKEY`; revoked ones are returned too.
+  /// Returns the key with this `X-MBX-APIKEY` value, even if it is revoked.
   public func key(named apiKey: String) -> KeyInfo? {
     register.key(named: apiKey).flatMap {
       $0.id.value <= newestKey.load(ordering: .acquiring) ? $0 : nil
     }
   }
 
-  /// At most `limit` accounts in id order, beginning after the id `after`, or with the first one.
+  /// Returns up to `limit` accounts in id order, starting after `after` if it is given.
   public func accounts(after: AccountID?, limit: Int) -> [AccountInfo] {
     register.accounts(after: after, limit: limit)
   }
 
-  /// All keys of the account, revoked ones too, in id order. O(keys of the account).
+  /// Returns all keys of the account in id order, including revoked ones. O(keys of the account).
   public func keys(of account: AccountID) -> [KeyInfo] {
     register.keys(of: account)
   }

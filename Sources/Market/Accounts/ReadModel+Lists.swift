@@ -43,7 +43,7 @@ extension ReadModel {
     return try window.select(fromID: fromID?.value, start: start, end: end, limit: limit)
   }
 
-  /// A prevented match that the account took part in.
+  /// Returns a prevented match that the account took part in.
   public func preventedMatch(
     _ account: AccountID, _ symbol: SymbolID, id: PreventedMatchID
   ) throws -> AccountPreventedMatch? {

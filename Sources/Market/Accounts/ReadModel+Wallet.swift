@@ -88,7 +88,7 @@ extension ReadModel {
     }
   }
 
-  /// The open withdrawals of an account, the oldest first.
+  /// Returns an account's open withdrawals, oldest first.
   public func openWithdrawals(of account: AccountID) throws -> [Withdrawal] {
     try open(MarketRows.key(MarketRows.openWithdrawalPrefix, account).bytes).compactMap {
       try withdrawal($0.id)
@@ -103,7 +103,7 @@ extension ReadModel {
     }
   }
 
-  /// Deposits that wait for confirmations, the oldest first, at most `limit`.
+  /// Returns up to `limit` deposits that await confirmations, oldest first.
   public func pendingDeposits(limit: Int = 1_000) throws -> [Deposit] {
     let prefix = RowKey.start(MarketRows.pendingDepositPrefix).bytes
     return try rows.collect(prefix: prefix, limit: limit) { key, _ throws(WireError) in
@@ -172,8 +172,8 @@ public struct Reserve: Hashable, Sendable {
   public var owed: Int64
   /// The part of `owed` that belongs to the fee account.
   public var fees: Int64
-  /// The part of `owed` that may have left the wallets before their report: claimed and sent
-  /// withdrawals.
+  /// The part of `owed` in claimed and sent withdrawals, which may have left the wallets before the
+  /// latest wallet report.
   public var inFlight: Int64
 
   /// The part of `owed` that neither the wallets nor payments in flight cover.

@@ -37,7 +37,7 @@ struct UserList: ~Copyable {
   var auditHead: AuditLogHead?
   var auditCut: AuditLogHead?
 
-  // MARK: Look-ups
+  // MARK: Lookups
 
   private func index(of id: PersonID) -> Int? {
     id.value >= 1 && id.value <= UInt64(entries.count) ? Int(id.value - 1) : nil

@@ -18,7 +18,7 @@ struct CandleCache {
   /// The last closed candle with trades; `nil` if none has closed since startup.
   private(set) var latest: Candle?
 
-  /// The runs kept per symbol: every interval in UTC, ordered by raw value, followed by the
+  /// The caches kept per symbol: every interval in UTC, ordered by raw value, followed by the
   /// intervals whose boundaries differ in UTC+8.
   static let all =
     Interval.allCases.map { CandleCache(interval: $0, offset: 0) }

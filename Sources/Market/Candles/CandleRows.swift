@@ -1,13 +1,13 @@
 // CandleRows: reads stored candles, and provides helpers that scan and decode rows.
 //
-// Not here: writing candles (SymbolMarket), building coarser ones (ReadModel).
+// Not here: writing candles (SymbolMarket), building coarser ones (ReadModel+Candles).
 
 import Schema
 import Wire
 
 /// Reads candles of the stored intervals. Only periods with trades have a row.
 enum CandleRows {
-  /// Candles with `from <= openTime < upTo`, ascending, at most `limit`.
+  /// Returns up to `limit` candles with `from <= openTime < upTo`, oldest first.
   static func read(
     _ rows: any RowReader, _ symbol: SymbolID, _ interval: Interval, from: Int64, upTo: Int64,
     limit: Int = .max
@@ -66,7 +66,7 @@ extension RowReader {
     return values
   }
 
-  /// All rows whose key starts with `prefix`, decoded, in key order.
+  /// Decodes and returns all rows whose key starts with `prefix`, in key order.
   func collect<Value>(
     prefix: [UInt8], limit: Int = .max,
     _ decode: (_ key: [UInt8], _ value: [UInt8]) throws(WireError) -> Value

@@ -3,7 +3,7 @@
 // Invariants: an interval's periods cover time without gaps; each period is a whole number of
 // periods of its base interval. Calendar arithmetic uses integers (proleptic Gregorian, from Howard
 // Hinnant's "chrono-compatible low-level date algorithms").
-// Not here: candles (Candle), parsing time zones (Gateway).
+// Not here: candles (Candle), parsing time zones (BinanceAPI).
 
 /// A candle's duration. Raw values are stored, so never renumber them.
 public enum Interval: UInt8, Sendable, CaseIterable {
@@ -171,7 +171,7 @@ public enum Interval: UInt8, Sendable, CaseIterable {
     return (year, month, dayOfYear - (153 * shifted + 2) / 5 + 1)
   }
 
-  /// Days from 1970-01-01 to a date.
+  /// Returns the number of days from 1970-01-01 to a date.
   static func days(year: Int64, month: Int64, day: Int64) -> Int64 {
     let y = month <= 2 ? year - 1 : year
     let era = floor(y, 400)

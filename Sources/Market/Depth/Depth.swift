@@ -56,7 +56,7 @@ struct Depth: Equatable, Sendable {
     return at < side.count && side[at].price == name.price ? side[at].quantity : 0
   }
 
-  /// The best level of a side; price and quantity 0 if the side is empty.
+  /// Returns the best level of a side. Its price and quantity are 0 if the side is empty.
   func best(_ side: Side) -> PriceLevel {
     (side == .buy ? bids.last : asks.last) ?? PriceLevel(price: 0, quantity: 0)
   }

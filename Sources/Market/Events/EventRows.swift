@@ -42,7 +42,7 @@ struct EventRows {
 
   /// Days with entries, oldest first.
   private(set) var days: [Day] = []
-  /// The log index after the last entry that was folded.
+  /// The log index after the last applied entry.
   private(set) var next: UInt64 = 0
   /// The retention in whole days, not counting the current day. 0 disables the event log.
   var daysMax = 7
@@ -91,7 +91,7 @@ struct EventRows {
     return EntryEvents(index: index, stamp: stamp, try EventCodec.decode(&reader, at: stamp))
   }
 
-  // MARK: Folding
+  // MARK: Applying events
 
   mutating func begin(_ entry: EventBatch.Entry, into rows: inout RowBatch) {
     self.entry = (entry.index, entry.stamp)

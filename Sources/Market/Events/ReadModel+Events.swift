@@ -1,6 +1,6 @@
 // ReadModel+Events: reads the event log from any retained position.
 //
-// Not here: writing the rows (EventRows), formatting (Gateway, Admin).
+// Not here: writing the rows (EventRows), formatting (the API layer).
 
 import Schema
 import Wire

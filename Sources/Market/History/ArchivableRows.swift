@@ -1,7 +1,8 @@
 // ArchivableRows: finds order, trade and candle rows that are final and can leave the state store.
 //
-// Invariants: rows of these kinds are never deleted; leaving a row behind is harmless, as is moving
-// a client id row that is later reused, because the state store takes precedence.
+// Invariants: rows of these kinds are never deleted; leaving a row in the state store is harmless. So
+// is archiving the row of a client order id that is later reused, because the state store takes
+// precedence.
 // Not here: where rows are moved (Storage), the age threshold (Node).
 
 import Schema

@@ -2,7 +2,7 @@
 //
 // Rows are grouped by symbol and sorted by time within each group. Merging the groups therefore
 // needs no additional index.
-// Not here: Binance's per-symbol queries (HistoryWindow), formatting (Gateway).
+// Not here: Binance's per-symbol queries (HistoryWindow), formatting (the API layer).
 
 import Schema
 import Wire
@@ -28,7 +28,7 @@ public struct HistoryPosition: Hashable, Sendable, Comparable {
 
 /// Selects the rows of a history page.
 public struct HistoryFilter: Sendable {
-  /// `nil`: all markets.
+  /// The symbol, or `nil` for all symbols.
   public var symbol: SymbolID?
   public var side: Side?
   /// Microseconds since 1970, inclusive.
@@ -59,8 +59,8 @@ struct HistoryPages<Value> {
   let decode: (_ key: [UInt8], _ value: [UInt8]) throws(WireError) -> Value
   let time: (Value) -> Int64
 
-  /// - Complexity: O(limit) row reads, and O(log rows) seeks for each market in which the account
-  ///   has any.
+  /// - Complexity: O(limit) row reads, and O(log rows) seeks for each symbol on which the account
+  ///   has rows.
   func page(
     _ filter: HistoryFilter, where isWanted: (Value) -> Bool
   ) throws -> HistoryPage<Value> {

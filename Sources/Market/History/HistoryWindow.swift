@@ -4,7 +4,7 @@
 // With a start time, a query returns the oldest matching rows; without one, the newest. Bounds are
 // inclusive, and results are ascending.
 // Invariant: ids and timestamps increase together, so rows can be binary searched by time.
-// Not here: the parameter combinations that each route allows (Gateway).
+// Not here: the parameter combinations that each route allows (BinanceAPI).
 
 import Schema
 import Wire

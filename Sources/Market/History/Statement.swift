@@ -4,7 +4,7 @@
 // balances.
 // Invariants: each asset's amounts sum to zero over all pages, with the closing balance counted as
 // an outflow; lines with equal times share a page.
-// Not here: formatting (Gateway).
+// Not here: formatting (CustomerAPI, Admin).
 
 import Schema
 import Wire
@@ -31,7 +31,7 @@ public struct Statement: Sendable {
     public var transaction = ""
     /// The id of the deposit, withdrawal or transfer.
     public var reference = ""
-    /// Orders lines that have equal times.
+    /// The sort key for lines with equal times.
     fileprivate var rank = 0
   }
 

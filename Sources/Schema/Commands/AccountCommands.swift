@@ -1,6 +1,6 @@
 // AccountCommands: commands that create and configure accounts and API keys.
 //
-// Not here: kind numbers (Command), execution (Engine/Admin).
+// Not here: kind numbers (Command), execution (Engine/Accounts).
 
 import Wire
 
@@ -29,7 +29,7 @@ public struct CreateAccount: Hashable, Sendable {
 }
 
 extension CreateAccount: AdminCommand {
-  // The creator of a sub-account receives a key to an account that belongs to the parent's owner.
+  // A sub-account belongs to the parent's owner, so its creator receives a key to a customer's account.
   var privilege: Privilege { parent == .operator ? .createAccount : .createSubAccount }
   var behaviour: UInt32 { Behaviour.first }
   var layoutVersion: UInt16 { 2 }

@@ -1,4 +1,4 @@
-// AdminCommand: everything that the body of an admin command declares about itself.
+// AdminCommand: the protocol that the body of every admin command conforms to.
 //
 // The requirements have no defaults, so a new command does not compile until it has a privilege, a
 // behaviour version, a layout and audit fields.

@@ -48,7 +48,7 @@ public enum CommandCodec {
     let limit =
       switch kind {
       case .people: userBytesMax
-      // Holds another command plus the encrypted device details.
+      // A command with a proof contains another command and the encrypted device details.
       case .proven: frameBytesMax + AuditNote.sealedMax
       default: frameBytesMax
       }
@@ -152,7 +152,7 @@ public enum CommandCodec {
   /// Decodes a command nested in another value.
   package static func inner(_ r: inout ByteReader) throws(WireError) -> Command {
     // Allow only one level of nesting, to bound recursion. `setBehaviour` cannot be nested, because
-    // nodes check for a version raise without looking inside other commands.
+    // nodes do not look inside other commands when they check for a behaviour version change.
     guard let kind = CommandKind(rawValue: try r.u16()), kind != .proven, kind != .setBehaviour
     else {
       throw .invalid("command kind")

@@ -1,6 +1,6 @@
 // OrderCommands: commands that place, cancel, replace and amend orders and order lists.
 //
-// Not here: encoding (CommandCodec+Orders), execution (Exchange+Replace, +Amend, +Lists).
+// Not here: encoding (CommandCodec+Orders), execution (Engine/Orders, Engine/Lists).
 
 /// Places an order for the signing key's account.
 public struct PlaceOrder: Hashable, Sendable {
@@ -111,14 +111,14 @@ public struct EndListening: Hashable, Sendable {
   public init(until: Int64) { self.until = until }
 }
 
-/// How a cancel-replace handles the failure of one half (Binance's `cancelReplaceMode`).
+/// How a cancel-replace handles a failure of the cancel or the new order (Binance's `cancelReplaceMode`).
 public enum ReplaceMode: UInt8, Sendable, CaseIterable {
   /// The new order is placed only if the cancel succeeds.
   case stopOnFailure = 1
   /// The new order is placed even if the cancel fails.
   case allowFailure = 2
-  /// Both halves succeed, or the command is rejected and the old order is unchanged. Requires
-  /// `Behaviour.atomicReplace` and `ReplaceOverLimit.doNothing`.
+  /// Both the cancel and the new order succeed, or the command is rejected and the old order is
+  /// unchanged. Requires `Behaviour.atomicReplace` and `ReplaceOverLimit.doNothing`.
   case allOrNothing = 3
 }
 

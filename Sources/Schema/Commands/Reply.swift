@@ -1,7 +1,7 @@
 // Reply: the result of `apply`. It is stored with the request id, so that a retry receives the same
 // reply.
 //
-// Not here: encoding (ReplyCodec), JSON (Gateway).
+// Not here: encoding (ReplyCodec), JSON (the API layer).
 
 /// A trade reported in a reply.
 public struct Fill: Hashable, Sendable {

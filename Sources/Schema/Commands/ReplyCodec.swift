@@ -5,7 +5,7 @@
 // Order times are stored as offsets from the outcome's timestamp, which is recorded with the reply.
 // Invariants: decode(encode(x)) == x. Decoding never traps, and its allocations are bounded by the
 // input size.
-// Not here: JSON (Gateway).
+// Not here: JSON (the API layer).
 
 import Wire
 

@@ -3,7 +3,7 @@
 // Invariants: an event is identified by its log index and ordinal. An entry produces the same
 // events on every replica and on every replay. A rejected command produces none of its own, unless
 // an engine fault halts its symbol.
-// Not here: batching (EventBatch), aggregation (Market), text formats (Gateway).
+// Not here: batching (EventBatch), aggregation (Market), text formats (the API layer).
 
 /// A trade, with the state of both orders after it.
 public struct Trade: Hashable, Sendable {

@@ -1,7 +1,7 @@
 // DepositReversal: a credited deposit that a later report contradicts.
 //
-// Raw values are stored: never renumber, only add.
-// Not here: its effect on withdrawals (Engine/Funds/Exchange+Reversals).
+// Raw values are stored: add new ones, but never renumber.
+// Not here: its effect on withdrawals (FundingState+Reversals).
 
 import Wire
 

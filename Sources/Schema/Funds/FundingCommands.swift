@@ -59,7 +59,8 @@ public struct ReportDeposit: Hashable, Sendable {
     self.isGone = isGone
   }
 
-  /// The `Deposit.id` that this report creates. Later reports in another spelling refer to the first one's id.
+  /// The `Deposit.id` that this report creates. If a later report spells the transaction id
+  /// differently, the deposit keeps the id from the first report.
   public var id: String {
     Hex.encode(Self.hash(network: network, transaction: transaction, output: output).prefix(16))
   }

@@ -19,8 +19,8 @@ public enum MoneyCommand: Hashable, Sendable {
   /// Returns the account's deposit address as `Reply.address`. The first call assigns an unused
   /// one.
   case takeAddress(AccountID, network: String)
-  /// Returns `Reply.deposit`, or `Reply.done` if a credited deposit is reported as gone or with other contents, which
-  /// records a `DepositReversal`.
+  /// Reports an on-chain deposit. Returns `Reply.deposit`, unless a credited deposit is reported as
+  /// dropped or changed. That records a `DepositReversal` and returns `Reply.done`.
   case reportDeposit(ReportDeposit)
   /// Clears the `DepositReversal` of a deposit. Requires `Behaviour.custodyChecks`. `note` is the reason for the audit
   /// log: 0 to 128 printable ASCII characters.

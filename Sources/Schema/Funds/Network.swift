@@ -25,7 +25,7 @@ public struct Network: Hashable, Sendable {
   public var step: Int64 = 1
   /// Approval thresholds for the 24-hour withdrawal total. Up to `autoApprovalMax`, approval is automatic.
   /// Up to `singleApprovalMax`, one operator must approve. Above that, two must. At least one must approve
-  /// until the customer has completed a withdrawal, and while they are watched or have an open
+  /// until the customer has completed a withdrawal, and while they are flagged for review or have an open
   /// deposit reversal.
   public var autoApprovalMax: Int64 = 0
   public var singleApprovalMax: Int64 = 0

@@ -22,7 +22,7 @@ public struct AuditNote: Hashable, Sendable {
 
   public static let actionMax = 40
   public static let detailsMax = 300
-  /// Fits the complete description of any command, recorded from `Behaviour.strictApprovals` on.
+  /// Large enough for the complete description of any command, which is recorded from `Behaviour.strictApprovals` on.
   public static let recordedDetailsMax = 2_048
   public static let sealedMax = 512
 

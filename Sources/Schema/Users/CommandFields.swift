@@ -14,7 +14,7 @@ package struct CommandFields {
   private let assets: [AssetInfo]
   private let symbols: [SymbolInfo]
 
-  /// Renders `command`. `withdrawal` and `reversal` are those that it names by `withdrawalID` and `reversalID`.
+  /// Renders `command`. Pass the `withdrawal` and `reversal` that its `withdrawalID` and `reversalID` refer to, if any.
   package init(
     _ command: Command, assets: [AssetInfo], symbols: [SymbolInfo], withdrawal: Withdrawal? = nil,
     reversal: DepositReversal? = nil
@@ -43,7 +43,8 @@ package struct CommandFields {
     return (pairs + missing.map { "\($0.name)=\($0.value)" }).joined(separator: " ")
   }
 
-  /// Adds a field unless one has this name. Spaces and bytes outside printable ASCII are percent-encoded.
+  /// Adds a field unless one with this name already exists. Spaces and bytes outside printable ASCII
+  /// are percent-encoded.
   package mutating func add(_ name: String, _ value: String) {
     guard !all.contains(where: { $0.name == name }) else { return }
     let bytes = value.utf8.flatMap { byte -> [UInt8] in
@@ -124,7 +125,7 @@ package struct CommandFields {
     case .release(let id, let note), .clearReversal(let id, let note):
       add("id", id)
       add(optional: "note", note)
-    // The audit log does not record these.
+    // The audit log does not record these commands.
     case .takeAddress, .reportHolding: break
     }
   }
@@ -190,7 +191,7 @@ package struct CommandFields {
       add("ends", notice.ends)
       add("stops", notice.stops)
       add("text", notice.text)
-    // These hold only secrets, or fields that their audit record already has.
+    // These commands hold only secrets, or fields that their audit record already has.
     case .bookAttempt, .setCredentials, .openSession, .useSession, .endSessions, .setProfile, .note,
       .decide, .bookMail, .noteMailed, .setSecret, .reseal:
       break

@@ -6,15 +6,16 @@
 // Not here: the privileges of commands (AdminCommand, MoneyCommand, Engine's UserState+Privileges) and of routes
 // (Admin's AdminRoutes).
 
-/// Who holds a privilege, and what using it requires. Everything that is not granted is denied.
+/// The holders of a privilege and the conditions for using it. Everything that is not granted is denied.
 package struct Permit: Sendable {
   /// Operators and services with any of these roles.
   package var roles: Roles = []
-  /// The admin token once `PeoplePolicy.requiresPeople` is set. Until then the token holds every privilege.
+  /// Whether the admin token holds the privilege once `PeoplePolicy.requiresPeople` is set. Until then
+  /// the token holds every privilege.
   package var token = false
-  /// A node acting by itself.
+  /// Whether a node holds the privilege when it acts on its own behalf.
   package var edge = false
-  /// Customers, for their own accounts. The command checks the ownership.
+  /// Whether customers hold the privilege for their own accounts. The command checks ownership.
   package var customers = false
   /// Whether customers need a fresh authenticator code.
   package var customersProve = false
@@ -24,7 +25,7 @@ package struct Permit: Sendable {
   package var approvalFrom: UInt32?
 }
 
-/// An action that is granted as a whole.
+/// The permission to perform one kind of action.
 package enum Privilege: CaseIterable, Sendable {
   case viewStatus, viewCustomers, viewFunds, viewAudit, viewEvents, openProfile, endOwnSessions
 
@@ -114,7 +115,7 @@ package enum Privilege: CaseIterable, Sendable {
     }
   }
 
-  /// Returns a permit that has needed a code and approval since operators first had logins.
+  /// Returns a permit that requires an authenticator code and two-person approval from `Behaviour.people` on.
   private static func twoPerson(
     _ roles: Roles, customers: Bool = false, customersProve: Bool = false
   ) -> Permit {
@@ -125,11 +126,11 @@ package enum Privilege: CaseIterable, Sendable {
 }
 
 extension Roles {
-  /// The roles of programs.
+  /// The roles of automated services.
   package static let services: Roles = [.custody, .identity]
   /// The roles of human operators.
   package static let staff: Roles = [.support, .risk, .treasury, .admin, .auditor]
-  /// The roles that look after customers.
+  /// The roles that manage customers.
   package static let desk: Roles = [.support, .risk, .admin]
   /// The roles that may approve a proposal.
   package static let deciding: Roles = [.risk, .treasury, .admin]

@@ -7,12 +7,12 @@
 import Wire
 
 extension KeyID {
-  /// The id of a node acting by itself, for example to count attempts, open verified sessions or
-  /// register users.
+  /// The id that a node uses when it acts on its own behalf, for example to count attempts, open
+  /// verified sessions or register users.
   @inlinable public static var edge: KeyID { KeyID(UInt64(Int64.max)) }
   /// Whether the id identifies a session rather than an API key.
   @inlinable public var isSession: Bool { value >> 63 == 1 }
-  /// Creates the id of the session that was opened in the given audit record.
+  /// Creates a session id from the number of the audit record that opened the session.
   @inlinable public init(openedIn record: UInt64) { self.init(1 << 63 | record) }
   /// The number of the audit record that opened the session. That record holds the encrypted IP
   /// address and device details.

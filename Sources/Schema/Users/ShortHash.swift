@@ -35,7 +35,7 @@ public struct ShortHash: Hashable, Comparable, Sendable {
   /// an operator. Applying this twice returns the original hash.
   public var ofOperator: ShortHash { ShortHash(bits: ~bits) }
 
-  /// The attempt subject that records when this login name was released by a rename or erasure.
+  /// The key of the attempt table entry that records when this login name was released by a rename or erasure.
   public var released: ShortHash {
     ShortHash(SHA256.of("castle released \(high) \(low)".utf8))
   }

@@ -194,16 +194,17 @@ extension AddPerson.Owner: BinaryCodable {
   }
 }
 
-/// Adds a service together with its session, so that both can wait in one proposal.
+/// Adds a service together with its session, so that one proposal covers both.
 ///
-/// The session is numbered after the audit record of the request: the proposal's, if there is one. The requester can
-/// therefore receive the token at once, although it works only after the command has run.
+/// The session id is derived from the audit record of the request, or of the proposal if there is one.
+/// The requester can therefore receive the token at once, although it works only after the command has
+/// run.
 public struct AddService: Hashable, Sendable {
   /// An active user with one service role and no account.
   public var person: AddPerson
   /// `Session.token`.
   public var token: ShortHash
-  /// The ranges that the token is bound to, shown to approvers; empty if it works everywhere.
+  /// The IP ranges that the token is restricted to, shown to approvers. Empty if it is unrestricted.
   public var addresses: [AddressRange]
   /// The same ranges, encrypted like `OpenSession.device`.
   public var device: [UInt8]
@@ -249,8 +250,8 @@ public struct SetCredentials: Hashable, Sendable {
   /// The cluster secret that protects the values in `change`.
   public var secret: SecretName
   public var change: Change
-  /// The time step of the code that confirmed a new second factor, so that it cannot be used again; 0: none. Requires
-  /// `Behaviour.accountRecovery`.
+  /// The time step of the code that confirmed a new second factor, or 0. It prevents reuse of that
+  /// code. Requires `Behaviour.accountRecovery`.
   public var confirmedStep: Int64 = 0
 
   public init(

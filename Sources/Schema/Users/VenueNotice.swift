@@ -1,6 +1,6 @@
 // VenueNotice: a public announcement, such as planned maintenance or a market closure.
 //
-// Not here: who may set it (Privilege), displaying it (Gateway, the web page).
+// Not here: who may set it (Privilege), displaying it (the API layer, the web page).
 
 import Wire
 

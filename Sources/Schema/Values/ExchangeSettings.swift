@@ -93,7 +93,7 @@ public enum Behaviour {
   @inlinable public static var strictApprovals: UInt32 { 7 }
 
   /// A password change revokes withdrawal keys, account recovery also removes recent payees, erasure revokes all keys,
-  /// and the codes and links of a factor setup or sign-up work once.
+  /// and sign-up links and second-factor setup codes work only once.
   @inlinable public static var accountRecovery: UInt32 { 7 }
 
   /// Hexadecimal transaction ids are normalised, a reversed deposit stops the automatic approval of the account's
@@ -104,7 +104,7 @@ public enum Behaviour {
   /// reports a rejected new order.
   @inlinable public static var atomicReplace: UInt32 { 7 }
 
-  /// An order by quote quantity has its base quantity from the moment it is accepted.
+  /// An order by quote quantity reports its base quantity as soon as it is accepted.
   @inlinable public static var plannedQuantity: UInt32 { 7 }
 
   /// A symbol can be listed halted, and its tick and step sizes can change until its first order.

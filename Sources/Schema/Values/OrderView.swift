@@ -24,7 +24,7 @@ public struct OrderView: Hashable, Sendable {
   /// that the quote quantity could trade against the book; before `Behaviour.plannedQuantity`, it
   /// starts at 0 and grows with each fill.
   public var quantity: Int64
-  /// Ordered quantity in quote units, or 0.
+  /// The requested quantity in quote units, or 0 for an order by base quantity.
   public var quoteOrderQuantity: Int64
   /// Executed base quantity.
   public var executed: Int64

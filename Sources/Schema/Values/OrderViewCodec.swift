@@ -38,7 +38,7 @@ public enum OrderViewCodec {
     writer.raw(Packer.bytes(bytesMax) { pack(&view, isPlain: isPlain, at: stamp, into: &$0) })
   }
 
-  /// Decodes an order. Throws on another version, unknown enumeration values and invalid text.
+  /// Decodes an order. Throws on an unknown version, unknown enumeration values and invalid text.
   public static func decode(
     _ reader: inout ByteReader, at stamp: Int64 = 0
   ) throws(WireError) -> OrderView {

@@ -132,8 +132,8 @@ package struct JSONParser {
     return .object(fields)
   }
 
-  /// Moves from an object's brace, or from after a member's value, to the next member's name; `false` after the end
-  /// of the object.
+  /// Advances from an object's opening brace, or from the end of a value, to the next member's name.
+  /// Returns `false` at the end of the object.
   package mutating func member(first: Bool) throws(JSONValue.Failure) -> Bool {
     if first { offset += 1 }
     skipSpace()
@@ -150,7 +150,7 @@ package struct JSONParser {
     return true
   }
 
-  /// Moves from after a member's name to its value.
+  /// Skips the colon between a member's name and its value.
   package mutating func colon() throws(JSONValue.Failure) {
     skipSpace()
     guard next == UInt8(ascii: ":") else { throw failure("expected `:`") }

@@ -18,7 +18,7 @@ public struct JSONWriter: Sendable {
 
   // MARK: Structure
 
-  /// Writes `{`, what `body` writes, and `}`.
+  /// Writes an object whose members `body` writes.
   @inlinable
   @inline(__always)
   public mutating func object(_ body: (inout JSONWriter) -> Void) {
@@ -27,7 +27,7 @@ public struct JSONWriter: Sendable {
     close(UInt8(ascii: "}"))
   }
 
-  /// Writes `[`, what `body` writes, and `]`.
+  /// Writes an array whose elements `body` writes.
   @inlinable
   @inline(__always)
   public mutating func array(_ body: (inout JSONWriter) throws -> Void) rethrows {
@@ -36,7 +36,7 @@ public struct JSONWriter: Sendable {
     close(UInt8(ascii: "]"))
   }
 
-  /// The key of the next value.
+  /// Writes the key of the next value.
   public mutating func key(_ name: StaticString) {
     comma()
     bytes.append(UInt8(ascii: "\""))
@@ -46,7 +46,7 @@ public struct JSONWriter: Sendable {
     needsComma = false
   }
 
-  /// The key of the next value, when it is not known at compile time.
+  /// Writes a key that is not known at compile time.
   public mutating func key(dynamic name: String) {
     comma()
     quoted(name)
@@ -78,7 +78,7 @@ public struct JSONWriter: Sendable {
     needsComma = true
   }
 
-  /// A decimal string: `units` of 10^-scale, with `decimals` digits after the point (Binance prints 8).
+  /// Writes `units` of 10^-scale as a decimal string with `decimals` digits after the point (Binance prints 8).
   public mutating func decimal(_ units: Int64, scale: Int, decimals: Int = 8) {
     comma()
     bytes.append(UInt8(ascii: "\""))

@@ -4,10 +4,10 @@
 
 /// Calendar time in UTC.
 public enum CivilTime {
-  /// `YYYY-MM-DD hh:mm:ss` of a time in microseconds, for the years 1970 to 9999.
+  /// Formats a time in microseconds as `YYYY-MM-DD hh:mm:ss`, for the years 1970 to 9999.
   public static func text(_ microseconds: Int64) -> String {
     let seconds = max(0, microseconds / 1_000_000)
-    // Days to year, month and day of the Gregorian calendar, counted in eras of 400 years from 0000-03-01.
+    // Convert the day number to a Gregorian date, using 400-year eras that start on 0000-03-01.
     let day = seconds / 86_400 + 719_468
     let inEra = day % 146_097
     let year = (inEra - inEra / 1_460 + inEra / 36_524 - inEra / 146_096) / 365
@@ -46,7 +46,7 @@ public enum CivilTime {
     let date = numbers(words[0], "-", lengths: [4, 2, 2])
     let clock = words.count == 1 ? [24, 0, 0] : numbers(words[1], ":", lengths: [2, 2, 2])
     guard let date, let clock, date[0] >= 1970 else { return nil }
-    // Days since 1970-01-01, from years that begin in March.
+    // Compute the days since 1970-01-01, treating March as the first month of the year.
     let year = date[1] <= 2 ? date[0] - 1 : date[0]
     let inYear = (153 * (date[1] + (date[1] > 2 ? -3 : 9)) + 2) / 5 + date[2] - 1
     let day = year * 365 + year / 4 - year / 100 + year / 400 + inYear - 719_468
@@ -96,7 +96,7 @@ public enum CivilTime {
     return end(day + clock).map { $0 + fraction - ahead }
   }
 
-  /// `hh`, `h`, `hhmm` or `hh:mm` as microseconds, up to 14 hours.
+  /// Parses a time zone offset of up to 14 hours (`h`, `hh`, `hhmm` or `hh:mm`) into microseconds.
   private static func offset(_ text: some StringProtocol) -> Int64? {
     let parts = text.split(separator: ":", omittingEmptySubsequences: false)
     let digits = parts.count == 2 && parts[1].count == 2 ? parts.joined() : String(text)

@@ -3,13 +3,13 @@
 // Invariants: no floating point; text matches Binance's `[0-9]{1,20}(\.[0-9]{1,20})?`.
 // Not here: each parameter's precision (Parameters).
 
-/// Decimal text of integers in units of 10^-scale.
+/// Parses and formats decimal amounts, which are stored as integers in units of 10^-scale.
 public enum Decimal {
   /// The reason an amount could not be parsed.
   public enum Failure: Error, Equatable, Sendable {
-    /// Not `[0-9]{1,20}(\.[0-9]{1,20})?`.
+    /// The text does not match `[0-9]{1,20}(\.[0-9]{1,20})?`.
     case malformed
-    /// Digits other than zero beyond the scale.
+    /// The text has non-zero digits beyond the scale.
     case tooPrecise
     /// The value exceeds 63 bits.
     case overflow
@@ -51,7 +51,8 @@ public enum Decimal {
     return units
   }
 
-  /// Appends `units` of 10^-scale with exactly `decimals` digits after the point (no point for 0), cutting or padding.
+  /// Appends `units` of 10^-scale with exactly `decimals` digits after the point (and no point if
+  /// `decimals` is 0), truncating or padding with zeros as needed.
   public static func append(
     _ units: Int64, scale: Int, decimals: Int = 8, to bytes: inout [UInt8]
   ) {
@@ -60,7 +61,7 @@ public enum Decimal {
     withUnsafeTemporaryAllocation(of: UInt8.self, capacity: max(20, scale + 1)) { digits in
       var rest = units.magnitude
       var start = digits.count
-      // From the right, with zeros up to the digit before the point.
+      // Write the digits from right to left, padding with zeros so that at least one precedes the point.
       while rest > 0 || digits.count - start <= scale {
         let (quotient, digit) = rest.quotientAndRemainder(dividingBy: 10)
         start -= 1
@@ -76,7 +77,7 @@ public enum Decimal {
     for _ in 0..<max(0, decimals - shown) { bytes.append(UInt8(ascii: "0")) }
   }
 
-  /// `append` as a String.
+  /// Like `append`, but returns a string.
   public static func text(_ units: Int64, scale: Int, decimals: Int = 8) -> String {
     var bytes: [UInt8] = []
     append(units, scale: scale, decimals: decimals, to: &bytes)

@@ -7,7 +7,7 @@
 //   * A row is 4-byte aligned, starts with its capacity and length, and never spans pages.
 //   * When a row outgrows its space, that space is never reused. The waste is bounded: a row can
 //     move at most about a thousand times, and current layouts move only a few times.
-// Not here: row layouts (RowValues), and how definitions are numbered (AccountTable).
+// Not here: row layouts (EngineRows+Accounts), and how definitions are numbered (AccountTable).
 
 /// Encoded rows, addressed by number.
 public struct DefinitionRows: ~Copyable {

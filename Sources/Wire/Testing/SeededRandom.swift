@@ -2,7 +2,7 @@
 //
 // Invariant: a seed yields the same sequence on every machine and in every release, because saved
 // seeds reproduce past bugs.
-// Not here: cryptographic randomness (Gateway's Random), and how the numbers are used.
+// Not here: cryptographic randomness (Support's Random), and how the numbers are used.
 
 /// A small deterministic random number generator. Not suitable for secrets.
 public struct SeededRandom: RandomNumberGenerator, Sendable {
