@@ -375,7 +375,7 @@ tests:
         alertname: CastleLogUnderRepair
         exp_alerts:
           - exp_labels: {severity: ticket, job: "castle", instance: "n1"}
-            exp_annotations: {summary: "n1 is waiting for a peer to repair its damaged log."}
+            exp_annotations: {summary: "n1 is waiting for a peer to repair its corrupt log."}
 
   - name: CastleDiskFull
     interval: 15s

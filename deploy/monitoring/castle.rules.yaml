@@ -131,7 +131,7 @@ groups:
         for: 15m
         labels: {severity: ticket}
         annotations:
-          summary: "{{ $labels.instance }} is waiting for a peer to repair its damaged log."
+          summary: "{{ $labels.instance }} is waiting for a peer to repair its corrupt log."
 
   - name: castle-machines
     rules:
