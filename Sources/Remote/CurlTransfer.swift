@@ -181,7 +181,8 @@ final class CurlTransfer {
       castle_curl_get_long(handle, CURLINFO_OS_ERRNO, &number)
       return failure(number == 0 ? reason : String(cString: strerror(Int32(number))))
     case CURLE_COULDNT_CONNECT:
-      // The detail names the proxy, if any. Its duration would defeat the suppression of repeated errors.
+      // libcurl's message names the proxy, if any. Remove the elapsed time from it, so that repeated errors are
+      // identical and can be suppressed.
       return failure(String(reason.split(separator: " after ").first ?? ""))
     case CURLE_GOT_NOTHING, CURLE_PARTIAL_FILE, CURLE_ABORTED_BY_CALLBACK:
       return failure("the connection was closed before the response was complete")

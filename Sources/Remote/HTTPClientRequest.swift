@@ -1,4 +1,4 @@
-// HTTPClientRequest: one blocking HTTP request, with its timeouts, trust and proxy settings.
+// HTTPClientRequest: one blocking HTTP request, with its timeouts, TLS and proxy settings.
 //
 // Invariants: the response size is bounded; redirects are not followed; only GET and HEAD are ever sent twice.
 // Not here: the calls into libcurl (CurlTransfer), retries (RetryPolicy).

@@ -1,6 +1,6 @@
-// Submits mail to an SMTP server with libcurl.
+// SMTPClient: submits email to an SMTP server with libcurl.
 //
-// Not here: the text of a message (Gateway), retries (Node).
+// Not here: the text of a message (CustomerAPI), retries (CustomerAPI's Outbox).
 
 import Synchronization
 

@@ -1,4 +1,4 @@
-// One SMTP connection: libcurl's options and callbacks, and the interpretation of the server's replies.
+// SMTPTransfer: runs one SMTP connection with libcurl and interprets the server's replies.
 
 import CCurl
 

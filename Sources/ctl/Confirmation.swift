@@ -1,4 +1,4 @@
-// Asks the operator to confirm a change that is probably a mistake.
+// Confirmation: asks the operator to confirm a change that is probably a mistake.
 
 import Glibc
 

@@ -19,7 +19,7 @@ extension AdminContext {
   }
 
   /// Rejects the fee account's name for a new account while two-person approval is on. One admin
-  /// can create an account alone, and would then receive the transfers that colleagues address to
+  /// can create an account alone, which would then receive the transfers that colleagues address to
   /// `fees`.
   func checkNotFeeAccount(_ name: String) throws(AdminRequestError) {
     guard name == AccountInfo.fees.name, catalog.directory.policy.approvalsRequired > 0 else {

@@ -1,7 +1,7 @@
 // OrderHandlers: admin routes that list and cancel customers' open orders.
 //
 // Locking a customer leaves their orders in the book until they are cancelled.
-// Not here: permission to cancel (Engine), the customer API (Gateway).
+// Not here: permission to cancel (Engine), customers' own order routes (BinanceAPI).
 
 import Gateway
 import Market

@@ -2,7 +2,7 @@
 //
 // Every line has `sequence`, `time` (microseconds) and `type`, and is identical on every node and
 // on every read.
-// Not here: event storage (Market), customers' event streams (Gateway's UserData).
+// Not here: event storage (Market), customers' event streams (BinanceAPI's UserData).
 
 import Gateway
 import Market
@@ -184,7 +184,7 @@ struct EventHandlers: AdminHandlers {
       // Events are exported to other systems, and a full API key is enough to get a listen key.
       var shown = key
       shown.apiKey = String(key.apiKey.prefix(8)) + "..."
-      // Only erasure changes a key's terms, and past events must not reveal the erased label and
+      // Show the key's current terms, which only erasure changes. Past events must not reveal an erased label or
       // addresses.
       shown.terms = catalog.directory.key(key.id)?.terms ?? key.terms
       AccountHandlers.write(shown, to: &w)

@@ -1,4 +1,4 @@
-// NodeHandlers: admin routes for member health and the last 15 minutes of key metrics.
+// NodeHandlers: admin routes for member health and the last 15 minutes of the main metrics.
 //
 //   GET  status         this node's status
 //   GET  members        the members, as this node sees them

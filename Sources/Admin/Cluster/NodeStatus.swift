@@ -33,7 +33,7 @@ public struct NodeStatus: Sendable {
   public var genesisHash: [UInt8] = []
   /// The release version, for example "0.1.0".
   public var version = ""
-  /// The highest behaviour version that the node applies.
+  /// The highest behaviour version that the node supports.
   public var newestBehaviour = Behaviour.newest
   /// True if the node serves clients: it knows a leader and has caught up.
   public var ready = false

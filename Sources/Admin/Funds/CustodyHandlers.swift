@@ -191,7 +191,7 @@ struct CustodyHandlers: AdminHandlers {
       })
   }
 
-  /// Writes an audit record for a contradicted credit if the engine recorded no reversal, which
+  /// Writes an audit record for a report that contradicts a credited deposit, if the engine recorded no reversal, which
   /// happens below `Behaviour.custodyChecks`.
   private func noteVanished(_ report: ReportDeposit, _ rejection: Rejection) -> Action? {
     guard rejection == .depositCredited else { return nil }

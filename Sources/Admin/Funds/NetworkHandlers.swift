@@ -1,6 +1,6 @@
 // NetworkHandlers: admin routes for deposit and withdrawal networks and daily withdrawal limits.
 //
-// Not here: enforcement (Engine), the customer API (Gateway), wallets (CustodyHandlers).
+// Not here: enforcement (Engine), customers' routes (CustomerAPI, BinanceAPI), wallets (CustodyHandlers).
 
 import Gateway
 import Market

@@ -23,7 +23,7 @@ public enum Genesis {
   public static let bytesMax = 1 << 20
 
   /// The highest commission that needs no confirmation: 1 %, in units of 10^-8. A higher one is
-  /// usually a percentage without its sign, since 0.1 means 10 %.
+  /// usually a percentage without its percent sign, since 0.1 means 10 %.
   public static let usualFeeMax: Int64 = 1_000_000
 
   /// The field that confirms commissions above `usualFeeMax`.
@@ -175,15 +175,14 @@ public enum Genesis {
     }
     if let discount { commands.append(.setDiscount(discount)) }
     commands += offers
-    // A new cluster starts at the newest behaviour version. An upgraded one is raised separately.
+    // A new cluster starts at the newest behaviour version. An operator raises the version of an upgraded cluster.
     commands.append(.setBehaviour(SetBehaviour(version: Behaviour.newest)))
     var contents = Contents(clusterID: clusterID, hash: hash, text: text, commands: commands)
     if !allowsHighFees { contents.unconfirmedFee = highFee(in: commands) }
     return contents
   }
 
-  /// The confirmation is not part of the genesis hash, so adding it to a file does not name a
-  /// different cluster.
+  /// The confirmation is not part of the genesis hash, so adding it to a file does not change the cluster's identity.
   private static func withoutConfirmation(_ json: JSONValue) -> JSONValue {
     guard case .object(let fields) = json else { return json }
     return .object(fields.filter { $0.name != feeConfirmation })

@@ -1,6 +1,6 @@
 // MarketHandlers: admin routes for assets and symbols.
 //
-// Not here: parsing definitions (SymbolDefinition), exchangeInfo (REST).
+// Not here: parsing definitions (SymbolDefinition), exchangeInfo (BinanceAPI).
 
 import Gateway
 import Market

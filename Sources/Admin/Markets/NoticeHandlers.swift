@@ -1,6 +1,6 @@
 // NoticeHandlers: admin routes for the notice shown to all customers, such as planned maintenance.
 //
-// Not here: displaying it (Gateway, the web site).
+// Not here: displaying it (CustomerAPI, BinanceAPI, the web interface).
 
 import Gateway
 import Market

@@ -1,7 +1,7 @@
 // SymbolRulesDefinition: the JSON form of a symbol's optional trading rules, such as price bands
 // and order count limits. Every rule is off by default.
 //
-// Not here: price, quantity and notional filters (SymbolDefinition), exchangeInfo (Gateway).
+// Not here: price, quantity and notional filters (SymbolDefinition), exchangeInfo (BinanceAPI).
 
 import Schema
 import Support

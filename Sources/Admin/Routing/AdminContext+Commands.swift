@@ -129,7 +129,7 @@ extension AdminContext {
 extension Command {
   /// Whether the command is sent without a second-factor proof. Either the request sends several
   /// commands and the first would consume the code, or the command sets the behaviour version,
-  /// which nodes must see unwrapped.
+  /// which nodes recognise only without a proof around it.
   fileprivate var skipsProof: Bool {
     switch self {
     case .cancelAllOrders, .setBehaviour, .people(.note), .people(.setSecret), .people(.reseal):

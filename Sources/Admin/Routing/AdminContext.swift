@@ -12,7 +12,7 @@ import Support
 /// The reason why a request produced no action.
 enum AdminRequestError: Error {
   case failure(AdminFailure)
-  /// The name is unknown here, but may have just been added through another node.
+  /// The name is unknown to this node, but may have just been added through another node.
   case unknownName(AdminFailure)
   /// The path does not support the request's method.
   case wrongMethod(allowed: String)

@@ -116,6 +116,6 @@ public struct AuditCheck {
 }
 
 extension AuditRecord {
-  /// The previous hash of the first record.
+  /// The value that the first record uses as its previous hash.
   static let none = [UInt8](repeating: 0, count: hashBytes)
 }

@@ -1,6 +1,6 @@
 // LoginHandlers: the unauthenticated admin routes, for logging in and accepting a link.
 //
-// Not here: the login steps (Gateway's LoginFlow), issuing links (UserChangeHandlers).
+// Not here: the login steps (CustomerAPI's LoginFlow), issuing links (UserChangeHandlers).
 
 import CustomerAPI
 import Gateway

@@ -1,6 +1,6 @@
 // MailHandlers: the admin route that tests email delivery.
 //
-// Not here: email templates and the SMTP client (Gateway, Node).
+// Not here: email templates (CustomerAPI), the SMTP client (Remote).
 
 import Gateway
 import Schema

@@ -16,7 +16,7 @@ struct ProposalHandlers: AdminHandlers {
 
   /// `{"proposals": [{number, person, action, details, command, fields, agreed, ends}]}`, oldest
   /// first. `fields` holds `{name, value}`, and `current` where the command replaces a different
-  /// value. `details` is the same as one line.
+  /// value. `details` holds the same fields on one line.
   func listProposals() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       do {

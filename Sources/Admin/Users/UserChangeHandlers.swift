@@ -1,7 +1,7 @@
 // UserChangeHandlers: admin routes that invite, lock, unlock and change users and send them links.
 //
 // Operators never see or choose another user's password; they issue a link instead.
-// Not here: permissions (Engine), accepting a link (Gateway).
+// Not here: permissions (Engine), accepting a link (CustomerAPI).
 
 import CustomerAPI
 import Gateway
@@ -51,8 +51,8 @@ struct UserChangeHandlers: AdminHandlers {
     if (try? context.require(anyOf: [.viewCustomers])) != nil {
       try context.requireUnusedName(name, authenticator)
     } else if let holder = authenticator.vault.person(named: name, in: context.catalog.directory) {
-      // The token must not learn who is a customer. The engine checks the permission before the
-      // name.
+      // A holder of the admin token must not learn who is a customer. Leave the rejection to the engine, which checks
+      // the permission before the name.
       add.name = holder.name
     }
     return context.submit(.people(.addPerson(add))) { reply, _ in
@@ -256,9 +256,9 @@ struct UserChangeHandlers: AdminHandlers {
     return restrictToRequester(issue, of: person)
   }
 
-  /// With two-person approval on, gives a link that opens a login by itself only to the operator
-  /// who requested the invitation or the removal of the second factor. Otherwise any admin could
-  /// take over a colleague's pending invitation and approve their own proposals.
+  /// Restricts links that grant a login without a second factor. With two-person approval on, only the operator who
+  /// requested the invitation, or the removal of the second factor, may obtain one. Otherwise any admin could take over
+  /// a colleague's pending invitation and approve their own proposals.
   private func restrictToRequester(_ issue: Action, of person: Person) -> Action {
     guard context.catalog.directory.policy.approvalsRequired > 0,
       case .person(let login) = context.caller

@@ -83,7 +83,7 @@ public struct Operation: Sendable {
 
   public let endpoint: Endpoint
   let access: Access
-  /// Request weight; endpoints whose weight depends on parameters start from this one (see Weight).
+  /// The base request weight. `Weight` adjusts it for endpoints whose weight depends on the parameters.
   public let weight: Int
   /// Every parameter that Binance lists, without timestamp, recvWindow and signature.
   public let parameters: [StaticString]

@@ -22,7 +22,7 @@ enum Capital {
     }
     let tag = try parameters.text("addressTag") ?? ""
     let name = try parameters.text("withdrawOrderId")
-    // The fee is taken from the amount, and there is one wallet.
+    // Castle always deducts the fee from the amount and has only one wallet, so other choices are rejected.
     let isOther = try parameters.integer("walletType") ?? 0 != 0
     if try parameters.flag("transactionFeeFlag") == true || isOther { throw .notSupported }
     do throws(FundsRejection) { try network.check(address: address, tag: tag) } catch {

@@ -203,7 +203,7 @@ struct SymbolJSON {
     json.field("isMarginTradingAllowed", false)
   }
 
-  /// PRICE_FILTER, LOT_SIZE and NOTIONAL are always there: hummingbot skips a symbol that lacks one of them.
+  /// PRICE_FILTER, LOT_SIZE and NOTIONAL are always included, because hummingbot skips a symbol that lacks one of them.
   func filters(into json: inout JSONWriter) {
     let filters = symbol.filters
     json.array {

@@ -29,7 +29,7 @@ extension JSONWriter {
     levels(depth.asks, base: base, quote: quote)
   }
 
-  /// The fields of trades that one taker made at one price.
+  /// Writes the fields of an aggregate trade: one taker's trades at one price.
   mutating func aggregateTrade(
     _ trade: AggregateTrade, base: Int, quote: Int, _ unit: TimeUnit
   ) {

@@ -65,7 +65,7 @@ enum MarketTickers {
     return count * unit.length
   }
 
-  /// - Parameter end: the printed close time; `nil`: now.
+  /// - Parameter end: the close time to report, or `nil` for the current time.
   private static func span(
     _ parameters: Parameters, _ catalog: Catalog, since: Int64, end: Int64?
   ) throws(APIError) -> Action {
@@ -154,9 +154,9 @@ enum MarketTickers {
 extension TickerStatistics {
   /// The set of fields to write.
   fileprivate enum Fields {
-    /// FULL for the last 24 hours, including the best bid and ask.
+    /// The FULL format for the last 24 hours, including the best bid and ask.
     case full
-    /// FULL for other windows.
+    /// The FULL format for other windows.
     case span
     case mini
   }

@@ -127,7 +127,7 @@ struct CommissionAssets: Sendable {
 
   init(_ catalog: Catalog) { assets = catalog.assets }
 
-  /// O(1) while assets are listed by id, as the catalog does.
+  /// Takes O(1) time if the assets are in id order, as they are in the catalog.
   func find(_ id: AssetID) -> AssetInfo? {
     let index = Int(id.value) - 1
     if assets.indices.contains(index), assets[index].id == id { return assets[index] }

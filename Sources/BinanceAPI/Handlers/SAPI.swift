@@ -61,7 +61,7 @@ enum SAPI {
 
   // MARK: Discount asset
 
-  /// Whether the account pays in the discount asset where it can.
+  /// Returns whether the account pays commission in the discount asset when possible.
   static func discount(_: Parameters, _: Catalog, _ caller: Caller) -> HandlerResult {
     let account = caller.account
     return .read(linearizable: true) { model in

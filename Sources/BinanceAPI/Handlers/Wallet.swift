@@ -98,7 +98,8 @@ enum Wallet {
       })
   }
 
-  /// The asset that a parameter names in any case, `nil` if absent or blank. Unknown: -1130.
+  /// Returns the asset that a parameter names, ignoring case, or `nil` if it is absent or blank. Throws -1130 for an
+  /// unknown asset.
   private static func asset(
     _ name: StaticString, _ parameters: Parameters, _ catalog: Catalog
   ) throws(APIError) -> AssetInfo? {

@@ -110,7 +110,7 @@ enum SharedSchemas {
     "origQuoteOrderQty": .decimal, "selfTradePreventionMode": .text,
   ])
 
-  /// ACK ends with `transactTime`, RESULT before `fills`.
+  /// An ACK response ends with `transactTime`, and a RESULT response ends before `fills`.
   private static let placedOrder = JSONSchema.object([
     "symbol": .text, "orderId": .integer(), "orderListId": .integer(), "clientOrderId": .text,
     "transactTime": .integer(), "price?": .decimal, "origQty?": .decimal, "executedQty?": .decimal,

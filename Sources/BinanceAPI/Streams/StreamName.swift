@@ -26,7 +26,8 @@ public struct StreamName: Hashable, Sendable {
     /// Statistics of an hour, four hours or a day.
     case windowTicker(Interval)
     case averagePrice
-    /// `!miniTicker@arr`: the mini tickers of all symbols that traded. All speeds are served every second.
+    /// `!miniTicker@arr`: the mini tickers of all symbols that traded. It is sent once a second, whichever speed is
+    /// requested.
     case allMiniTickers
     /// `!ticker_1h@arr`: the rolling-window tickers of all symbols that traded.
     case allWindowTickers(Interval)
@@ -49,7 +50,7 @@ public struct StreamName: Hashable, Sendable {
     var isTimed: Bool {
       switch self {
       case .trade, .aggregateTrade, .bookTicker: false
-      // The last second must be published even if the book stops changing.
+      // The last second's changes must be published even if the book stops changing.
       case .depth(let pace), .partialDepth(_, let pace): pace == .everySecond
       case .candle, .miniTicker, .ticker, .windowTicker, .averagePrice, .allMiniTickers,
         .allWindowTickers:

@@ -1,6 +1,6 @@
 // StreamRenderer: renders each market update once for all subscribers of a stream.
 //
-// Invariants: closed candles are sent for every second that log time passes; tickers, averages and
+// Invariants: closed candles are sent for every second of log time that elapses; tickers, averages and
 // open candles are sent once per batch, because `model` reflects only the end of the batch.
 // Not here: field order (StreamPayload), delivery (Node), the `/stream` wrapper (StreamMessage).
 

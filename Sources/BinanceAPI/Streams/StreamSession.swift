@@ -38,7 +38,7 @@ public struct StreamSession: Sendable {
   private let phase: Int
   /// The last user data event that the client received; `nil` for new events only.
   public let after: EventMark?
-  /// Names of served streams as subscribed, oldest first.
+  /// The names of the subscribed streams that Castle supports, oldest first.
   public private(set) var streams: [String] = []
 
   private var known: Set<String> = []

@@ -103,7 +103,7 @@ struct ExecutionReport {
     }
   }
 
-  /// Binance names three reasons for a single order. The response to the request has the exact error.
+  /// Binance defines only three rejection reasons for a single order. The response to the request has the exact error.
   private var rejectReason: String {
     switch kind {
     case .rejected(.insufficientBalance): "INSUFFICIENT_BALANCES"
@@ -194,7 +194,7 @@ struct ExecutionReport {
 extension PreventedMatch {
   /// The quantity that would have traded without self-trade prevention.
   ///
-  /// The event does not record how much of an iceberg's slice was left, so a maker counts with a full slice.
+  /// The event does not record how much of an iceberg's slice was left, so a maker is assumed to have had a full slice.
   fileprivate var tradableQuantity: Int64 {
     if mode == .decrement || mode == .transfer { return makerQuantity }
     let makerLeft = maker.quantity - maker.executed - maker.extras.prevented + makerQuantity

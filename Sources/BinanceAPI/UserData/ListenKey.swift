@@ -9,7 +9,7 @@ import Schema
 import Wire
 
 extension StreamKey {
-  /// True if its name has the form of a listen key.
+  /// Whether the stream's name has the format of a listen key.
   public var isListenKey: Bool { ListenKey.isName(name) }
 }
 

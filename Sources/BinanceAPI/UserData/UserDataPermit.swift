@@ -47,10 +47,10 @@ public struct UserDataPermit: Equatable, Sendable {
   }
 }
 
-/// The end of an API key, of a session, or of some listen keys of an API key.
+/// The revocation of an API key, a session, or some of an API key's listen keys.
 public struct Revocation: Equatable, Sendable {
   let key: KeyID
-  /// If set, only listen keys issued up to this time have ended.
+  /// If set, only listen keys issued up to this time are revoked.
   let listenKeysUntil: Int64?
 
   init(session: KeyID) {

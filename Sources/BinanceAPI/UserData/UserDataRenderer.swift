@@ -37,12 +37,12 @@ public struct UserDataRenderer {
   var revoke: (Revocation) -> Void = { _ in }
 
   private var stamp: Int64 = 0
-  /// Balances that the running command changed.
+  /// Balances that the current command changed.
   private var positions: [Position] = []
   /// A funds event whose messages depend on the event that follows it.
   private var deferred: (event: Event, number: EventNumber)?
-  /// One element for each event of this entry that gave the account two messages. Each message needs a number of its
-  /// own, so the account's later numbers in the entry are raised by their count.
+  /// Lists an account once for each event in this entry that produced two messages for it. Every message needs a unique
+  /// number, so each occurrence adds one to the account's later message numbers in the entry.
   private var extraEvents: [AccountID] = []
 
   /// `units` returns the time units that an account's subscribers use.

@@ -50,7 +50,7 @@ public struct UserDataSubscription: Sendable {
       return true
     }
     isBehind = true
-    // The page begins after the number before this one.
+    // Step back by one event number, so that the next page begins with this event.
     last =
       number.ordinal > 0
       ? EventNumber(index: number.index, ordinal: number.ordinal - 1)

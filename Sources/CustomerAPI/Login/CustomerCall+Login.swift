@@ -66,7 +66,7 @@ extension CustomerCall {
   /// `{token, password, code?}`: sets the password from an invitation or reset link, and logs in.
   ///
   /// With a second factor, a code is required, so that the mailbox alone is not enough. That
-  /// consumes the code, so the response is `{}` and the user logs in with the next one.
+  /// consumes the code, so the response is `{}` and the user logs in with the next code.
   func choosePassword() throws(UserError) -> Action {
     let (token, password, code) = try CustomerFields.read(request.body) {
       fields throws(UserError) in

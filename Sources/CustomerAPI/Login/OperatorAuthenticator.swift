@@ -1,6 +1,6 @@
 // OperatorAuthenticator: authenticates operators on the admin port by bearer token and second-factor code.
 //
-// Not here: routes (Admin), role permissions (Engine's +Commands files).
+// Not here: routes (Admin), role permissions (Schema's Privilege).
 
 import Gateway
 import Market

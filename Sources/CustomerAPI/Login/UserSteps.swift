@@ -82,7 +82,7 @@ public struct UserSteps: Sendable {
     return readState { model in
       let count = try model.attempts(attempt.subject)?.count ?? 0
       guard count >= BookAttempt.triesPerWait else { return failure }
-      // The engine ends a session when an attempt beyond the limit is booked.
+      // The engine ends a session when an attempt beyond the limit is recorded.
       return submit(
         .people(.bookAttempt(attempt)), as: .edge, refused: { _ in failure },
         then: { _, _ in failure })

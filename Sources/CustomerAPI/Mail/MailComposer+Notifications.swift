@@ -81,7 +81,7 @@ extension MailComposer {
   /// Returns the notifications for operators whose roles require them to act.
   private func operatorNotifications(_ record: AuditRecord, _ model: ReadModel) throws -> [Mail] {
     guard let (roles, event, verb) = try Self.duty(record, model) else { return [] }
-    // The holder of the token may have locked the operators who would object to a delayed invitation.
+    // The holder of the admin token may have locked the operators who would object to a delayed invitation.
     let isDelayed = Self.details(of: record.note)["delayedUntil"] != nil
     let states: [PersonState] = isDelayed ? [.active, .locked] : [.active]
     return try model.catalog.directory.operators

@@ -117,7 +117,7 @@ extension CustomerCall {
       [self] proof, person, secrets throws(UserError) in
       steps.readState { [self] model in
         guard try model.settings().behaviour >= Behaviour.accountRecovery else {
-          // Older versions require the code in the command that stores the factor, and consume it there.
+          // At older behaviour versions, the command that stores the factor requires and consumes the code.
           return showNewFactor(user, proof)
         }
         let note = AuditNote(subject: person.id, action: "person.factorSetup", details: "")
@@ -150,7 +150,7 @@ extension CustomerCall {
     }
   }
 
-  /// `{setup, code}` -> `{recoveryCodes}`, which are shown this once.
+  /// `{setup, code}` -> `{recoveryCodes}`, which are shown only once.
   func confirmFactor(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (text, code) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (try fields.text("setup"), try fields.code())

@@ -13,7 +13,7 @@ extension CustomerCall {
 
   /// Returns `{networks: [{asset, network, default, deposits, withdrawals, fee, min, max, step,
   /// confirmations, depositMin, addressPattern, tagPattern, needsTag, allowance, left}]}`. A `max`
-  /// of 0 is unlimited. `allowance` and `left` are per asset and 24 hours, across all networks.
+  /// of 0 is unlimited. `allowance` and `left` apply per asset over 24 hours, across all networks.
   func listNetworks(_ user: AuthenticatedUser) -> Action {
     read(user) { [time] model, person in
       let allowances = WithdrawalLimits(of: person.account, model, at: time)

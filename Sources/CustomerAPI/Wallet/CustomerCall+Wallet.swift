@@ -9,7 +9,7 @@ import Support
 import Wire
 
 extension CustomerCall {
-  /// The parameters of a GET.
+  /// The query parameters of a GET request.
   func parameters() throws(UserError) -> Parameters {
     do throws(APIError) {
       var parameters = try Parameters(query: request.query, now: time)

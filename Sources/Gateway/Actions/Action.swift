@@ -63,7 +63,7 @@ public enum WriteOutcome: Sendable {
   case reply(Reply, index: UInt64, stamp: Int64)
   /// Definitely not executed: the deadline passed first.
   case expired
-  /// It may or may not have been executed.
+  /// The command may or may not have been executed.
   case unknown
   /// Not submitted: too many requests are in flight.
   case overloaded

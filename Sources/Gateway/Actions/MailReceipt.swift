@@ -1,10 +1,10 @@
-// The result of a mail that a request waits for.
+// MailReceipt: the result of sending an email, for a request that waits for it.
 
-/// Reports whether the mail server accepted a mail.
+/// Reports whether the mail server accepted an email.
 public struct MailReceipt: Sendable {
-  /// Why the mail was not accepted; `nil` if it was.
+  /// Why the email was not accepted; `nil` if it was.
   public var failure: String?
-  /// A configuration problem that did not prevent the mail from being accepted.
+  /// A configuration problem that did not prevent the email from being accepted.
   public var warning: String?
 
   public init(failure: String? = nil, warning: String? = nil) {
@@ -12,7 +12,7 @@ public struct MailReceipt: Sendable {
     self.warning = warning
   }
 
-  /// `failure` without e-mail addresses and link tokens. A server's reply may quote the recipient or the message.
+  /// `failure` without email addresses and link tokens. A server's reply may quote the recipient or the message.
   public var redactedFailure: String? {
     failure?.split(separator: " ")
       .map { $0.contains("@") ? "<address>" : $0.contains("/#") ? "<link>" : String($0) }

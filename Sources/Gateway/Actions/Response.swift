@@ -11,7 +11,7 @@ public struct Response: Sendable {
   public var status: Int
   /// The result or error, as JSON unless `type` specifies otherwise.
   public var body: [UInt8]
-  /// The media type of `body`. Errors are always typed as JSON: binance-sdk reads them only then.
+  /// The media type of `body`. Errors always have the JSON type, because binance-sdk does not parse them otherwise.
   public var type = "application/json;charset=UTF-8"
   /// The account's order counts, included in responses to new orders.
   public var counts: OrderCounts?

@@ -1,4 +1,4 @@
-// ClusterSecrets: the secrets shared by a cluster's nodes. One encrypts; all can decrypt.
+// ClusterSecrets: the secrets shared by a cluster's nodes. One is used to encrypt, and all to decrypt.
 //
 // During rotation each node has two. The replicated state selects the one that encrypts
 // (`PeopleCommand.setSecret`), so no node encrypts data that another cannot decrypt.
@@ -33,7 +33,7 @@ public struct ClusterSecrets: Sendable {
     self.activeName = activeName
     names = self.secrets.map { secret in
       let code = HMACKey(secret: secret).sign(Array("name".utf8)[...], genesisHash[...])
-      // 0 is reserved.
+      // The fingerprint 0 is reserved.
       return SecretName(max(1, code.prefix(4).reduce(0) { $0 << 8 | UInt32($1) }))
     }
     wanted = names[next.isEmpty ? 0 : secrets.count]

@@ -10,7 +10,7 @@ enum CommonWords {
   /// The lengths of the listed words.
   static let lengths = 4...20
 
-  /// Returns whether lower-case text is a listed word, also with digits or signs in place of similar letters.
+  /// Returns whether lower-case text is a listed word, also with digits or symbols in place of similar letters.
   static func contains(_ text: some Collection<UInt8>) -> Bool {
     lengths.contains(text.count)
       && fingerprints.contains(Array(SHA256.of(text.map(letter)).prefix(4)))
@@ -34,7 +34,7 @@ enum CommonWords {
     return Set(stride(from: 0, to: bytes.count, by: 4).map { Array(bytes[$0..<$0 + 4]) })
   }()
 
-  /// The first four bytes of the SHA-256 of each word, after `letter`.
+  /// The first four bytes of the SHA-256 of each word, after normalising it with `letter`.
   private static let digits = """
     000c28540013ed340033728f0035e3be003de16800451d9a004787cc0052c9f5007629340081e428008231aa00aa894200b8f9e200e51906
     01227d53013ac47d013b5902013b93c30160d9af018cc3e801993117019b168e01b3c12601d199ba02025dba02c855bc02d32f2802e6744e

@@ -29,7 +29,7 @@ public struct PasswordVerifier: Hashable, Sendable {
   /// A placeholder for a missing verifier. No password matches it.
   public static let nobody = PasswordVerifier(
     salt: [UInt8](repeating: 0, count: saltBytes),
-    // Resembles a value without a fingerprint, so decryption is attempted as usual.
+    // These bytes look like a value without a fingerprint, so decryption is attempted and takes the usual time.
     sealed: [UInt8](repeating: 1, count: sealedBytes))
 
   private init(salt: [UInt8], sealed: [UInt8]) {
@@ -120,7 +120,7 @@ public final class LoginConcurrencyLimit: Sendable {
   private static let mailsPerSecond: Int64 = 50
 
   private let inUse = Atomic<Int>(0)
-  /// The start of the current second in microseconds, plus the emails requested in it.
+  /// The start of the current second in microseconds, plus the number of emails requested in it.
   private let mails = Atomic<Int64>(0)
 
   public init() {}

@@ -12,7 +12,7 @@ public enum PasswordRules {
   public static let shortest = (customer: 12, operator: 15)
   public static let bytesMax = 256
   private static let distinctCharactersMin = 5
-  /// The fewest freely chosen digits and signs that make a common word acceptable.
+  /// The minimum number of unpredictable digits and symbols that must be added to a common word.
   private static let choicesMin = 8
 
   /// Returns an error message for the user, or `nil` if the password is acceptable.
@@ -37,14 +37,14 @@ public enum PasswordRules {
       "This password is a common word or pattern with few additions. Use several unrelated words."
   }
 
-  /// Returns whether the text is a common word or password, or nothing, between a few digits and signs.
+  /// Returns whether the text is only a few digits and symbols, alone or around a common word or password.
   private static func isPredictable(_ text: [UInt8]) -> Bool {
     let isAddition: (UInt8) -> Bool = { $0 < 0x80 && !(0x61...0x7A).contains($0) }
     let (leading, trailing) = (
       text.prefix(while: isAddition).count, text.reversed().prefix(while: isAddition).count
     )
     if leading == text.count { return choices(in: text[...]) < choicesMin }
-    // A digit or sign next to the word may also stand for one of its letters.
+    // A digit or symbol next to the word may also stand for one of its letters.
     for start in max(0, leading - 2)...leading {
       for end in (text.count - trailing)...min(text.count, text.count - trailing + 2)
       where choices(in: text[..<start]) + choices(in: text[end...]) < choicesMin {

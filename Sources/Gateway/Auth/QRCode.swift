@@ -4,7 +4,7 @@
 
 import CQR
 
-/// The squares of a QR code.
+/// A QR code as a grid of dark and light squares.
 public struct QRCode: Sendable {
   /// The rows, with `1` for a dark square. The caller adds a white border four squares wide.
   public let rows: [String]

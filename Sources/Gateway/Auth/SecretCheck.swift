@@ -1,7 +1,8 @@
-// Detects that the stored API keys and logins were encrypted with a cluster secret that this node does not have.
+// SecretCheck: detects that the stored API keys and logins were encrypted with a cluster secret that this node does not
+// have.
 //
-// The state names its secret only after the first `exctl key reseal`. Until then the only evidence is whether stored
-// values decrypt.
+// The replicated state records its secret's fingerprint only after the first `exctl key reseal`. Until then the only
+// evidence is whether stored values decrypt.
 
 import Market
 import Schema
@@ -86,7 +87,7 @@ public struct SecretCheck: Sendable {
 }
 
 extension ClusterSecrets {
-  /// Returns an error message if this node lacks `current`, the secret that the state names.
+  /// Returns an error message if this node lacks `current`, the secret selected by the replicated state.
   public func problem(withCurrent current: SecretName) -> String? {
     guard current != .first, !names.contains(current) else { return nil }
     return

@@ -1,7 +1,7 @@
 // SessionKey: treats a customer's session as an API key, so that the web page can trade through the
 // same routes as API clients.
 //
-// Not here: other session permissions (Engine's +Commands files), cookies (BrowserAuthentication).
+// Not here: other session permissions (Engine's UserState+Authorisation), cookies (BrowserAuthentication).
 
 import Market
 import Schema

@@ -1,7 +1,7 @@
 // FundsList: an account's deposits or withdrawals from all sources, newest first.
 //
-// A customer's entries appear as soon as they are detected or requested. Accounts without a user
-// list only booked movements. Internal transfers are excluded.
+// A customer's entries appear as soon as they are detected or requested. For an account that no user owns, only booked
+// entries are listed. Internal transfers are excluded.
 // Not here: response formats (FundsHistory, CustomerAPI), storage (Market).
 
 import Market

@@ -28,7 +28,7 @@ package struct WithdrawalPrecheck {
     let limits = WithdrawalLimits(of: pay.account, model, at: time)
     let directory = model.catalog.directory
     let mayWithdraw = directory.account(pay.account)?.permissions.contains(.withdraw) == true
-    // Only a main account can have a payee.
+    // Only main accounts have payees, so an account with a payee is a main account.
     let rules = WithdrawalRules(
       network: model.catalog.network(pay.asset, pay.network),
       owner: mayWithdraw ? directory.person(owning: pay.account) : nil, isMainAccount: true,

@@ -5,7 +5,7 @@
 
 /// An HTTP request received from the network layer.
 public struct HTTPRequest: Sendable {
-  /// The prefix of Castle's own routes. The customer API has most of them, the REST API a few.
+  /// The prefix of Castle's own routes. Most belong to the customer API, and a few to the REST API.
   public static let castlePrefix = "/castle/v1/"
 
   /// Upper case, for example "POST".
@@ -14,7 +14,7 @@ public struct HTTPRequest: Sendable {
   public var path: String
   /// The raw bytes after `?`, empty if there is none.
   public var query: [UInt8]
-  /// The raw body. Its Content-Type is ignored on purpose: hummingbot sends forms as JSON type.
+  /// The raw body. Its Content-Type is ignored, because hummingbot labels form data as JSON.
   public var body: [UInt8]
   /// Header `X-MBX-APIKEY`.
   public var apiKey: String?

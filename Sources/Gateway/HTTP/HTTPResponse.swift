@@ -17,7 +17,8 @@ public struct HTTPResponse: Sendable {
     self.body = body
   }
 
-  /// Wraps an API response. All of them forbid caching and type sniffing, so that no private route can be missed.
+  /// Wraps an API response. Every response forbids caching and MIME sniffing, so that no private route is left
+  /// unprotected.
   public init(_ response: Response) {
     status = response.status
     body = response.body

@@ -2,7 +2,7 @@
 //
 // Not here: account limits, which are replicated (Engine's OrderLimits).
 
-/// Settings of the client-facing edge of one node.
+/// The settings of one node's client API.
 public struct GatewaySettings: Sendable {
   /// Request weight an address may use per calendar minute (Binance: 6000).
   public var weightPerMinute: Int
@@ -16,7 +16,7 @@ public struct GatewaySettings: Sendable {
   public var addressesMax: Int
   /// The number of 429 responses in one minute that triggers a ban (418).
   public var strikesUntilBan: Int
-  /// Milliseconds of the first ban; doubled for each further one (Binance: 2 minutes to 3 days).
+  /// The duration of the first ban in milliseconds. It doubles with each further ban (Binance: 2 minutes to 3 days).
   public var firstBanMilliseconds: Int64
   public var longestBanMilliseconds: Int64
   /// Whether users may log in on this port.
@@ -41,7 +41,7 @@ public struct GatewaySettings: Sendable {
 }
 
 extension GatewaySettings {
-  /// The limits for attempts at passwords, codes and links: ten per minute and address. A higher
+  /// The limits for attempts at passwords, codes and links: ten per minute per address. A higher
   /// weight limit raises this too, since it suggests that many users share an address.
   public var loginAttempts: GatewaySettings {
     GatewaySettings(weightPerMinute: max(10, weightPerMinute / 600), strikesUntilBan: .max)

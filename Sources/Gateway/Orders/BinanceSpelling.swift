@@ -36,7 +36,7 @@ extension OrderType {
     self = type
   }
 
-  /// True if it enters the book with a limit.
+  /// Whether orders of this type have a limit price.
   package var hasLimitPrice: Bool {
     switch self {
     case .limit, .limitMaker, .stopLossLimit, .takeProfitLimit: true

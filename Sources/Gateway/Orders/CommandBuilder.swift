@@ -1,7 +1,7 @@
 // CommandBuilder: converts the parameters of each trading operation into a command.
 //
-// Invariant: it depends on no transport and writes no JSON, so every protocol validates orders in
-// the same way and in the same order.
+// Invariant: it depends on no transport and writes no JSON, so every protocol validates orders with the same checks in
+// the same sequence.
 // Not here: authentication and responses (BinanceAPI), errors for rejected commands (ErrorCode).
 
 import Market

@@ -8,13 +8,13 @@ import Support
 
 /// Writes orders outside the Binance API.
 public enum OperatorOrderJSON {
-  /// An order as `GET /api/v3/order` shows it. An unknown symbol has an empty object.
+  /// Writes an order in the format of `GET /api/v3/order`, or an empty object if its symbol is unknown.
   public static func write(_ order: OrderView, _ catalog: Catalog, into json: inout JSONWriter) {
     guard let symbol = catalog.symbol(order.symbol) else { return json.object { _ in } }
     OrderJSON(symbol, catalog, .microsecond).queried(order, into: &json)
   }
 
-  /// A list as `GET /api/v3/orderList` shows it.
+  /// Writes a list in the format of `GET /api/v3/orderList`.
   public static func write(_ list: OrderListView, _ catalog: Catalog, into json: inout JSONWriter) {
     guard let symbol = catalog.symbol(list.symbol) else { return json.object { _ in } }
     OrderListJSON(symbol, catalog, .microsecond).queried(list, into: &json)

@@ -22,7 +22,7 @@ package struct OrderJSON: Sendable {
 
   // MARK: Write responses
 
-  /// A placed order: ACK, RESULT or FULL.
+  /// Writes a new order in the ACK, RESULT or FULL format.
   package func placed(
     _ placed: Placed, _ response: ResponseType, group: TradeGroupID = .none,
     commissionAsset: (AssetID) -> AssetInfo?, into json: inout JSONWriter
@@ -53,7 +53,7 @@ package struct OrderJSON: Sendable {
     }
   }
 
-  /// A cancelled order.
+  /// Writes a cancelled order.
   package func cancelled(_ cancelled: Cancelled, into json: inout JSONWriter) {
     let order = cancelled.order
     json.object {
@@ -69,7 +69,7 @@ package struct OrderJSON: Sendable {
     }
   }
 
-  /// An order whose quantity was lowered.
+  /// Writes an order whose quantity was reduced.
   package func amended(_ amendment: Amendment, into json: inout JSONWriter) {
     let order = amendment.order
     json.object {
@@ -92,7 +92,7 @@ package struct OrderJSON: Sendable {
 
   // MARK: Query responses
 
-  /// An order as queries show it.
+  /// Writes an order for a query response.
   package func queried(_ order: OrderView, into json: inout JSONWriter) {
     json.object {
       head(order, into: &$0)
@@ -116,7 +116,7 @@ package struct OrderJSON: Sendable {
     }
   }
 
-  /// One of the account's trades.
+  /// Writes one of the account's trades.
   package func trade(
     _ trade: AccountTrade, commissionAsset: AssetInfo?, into json: inout JSONWriter
   ) {
@@ -184,7 +184,7 @@ package struct OrderJSON: Sendable {
     json.field("side", order.side.text)
   }
 
-  /// Writes the fields that write responses include only when they apply.
+  /// Writes the optional fields of an order response, each only if it applies to the order.
   private func conditional(_ order: OrderView, into json: inout JSONWriter) {
     let terms = order.extras.terms
     // The stop price is 0 for a trailing order without one.

@@ -17,7 +17,7 @@ package struct OrderListJSON: Sendable {
     orders = OrderJSON(symbol, catalog, unit)
   }
 
-  /// A placed list with its orders.
+  /// Writes a new list with its orders.
   package func placed(
     _ placed: ListPlaced, _ response: ResponseType, commissionAsset: (AssetID) -> AssetInfo?,
     into json: inout JSONWriter

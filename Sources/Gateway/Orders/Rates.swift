@@ -3,7 +3,7 @@
 import Schema
 import Support
 
-/// Commission rates in 10^-8.
+/// Commission rates in units of 10^-8.
 package struct Rates: Sendable {
   package var maker: Int64
   package var taker: Int64
@@ -28,7 +28,7 @@ package struct Rates: Sendable {
     self.init(maker: layer.maker + own, taker: layer.taker + own)
   }
 
-  /// `{"maker","taker"}`, with those of buyer and seller if `sides`.
+  /// Writes the maker and taker rates, plus the buyer and seller rates if `sides` is true.
   package func write(_ name: StaticString, sides: Bool = false, into json: inout JSONWriter) {
     json.key(name)
     json.object {

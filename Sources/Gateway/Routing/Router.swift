@@ -22,7 +22,7 @@ public struct Router<Row: RouteRow>: Sendable {
     case notFound
   }
 
-  /// The rows of each path that no placeholder matches.
+  /// The rows by literal path, excluding paths that a row with placeholders also matches.
   @usableFromInline let byPath: [String: [Row]]
   /// The remaining rows, in table order.
   private let patterns: [(row: Row, segments: [Substring])]

@@ -1,6 +1,6 @@
 // FrameReader: assembles a WebSocket client's frames into messages (RFC 6455, section 5).
 //
-// Invariants: a message over `messageBytesMax` is rejected from its length, before it is buffered;
+// Invariants: a message over `messageBytesMax` is rejected by its declared length, before it is buffered;
 // all input after a protocol error is ignored.
 // Not here: sockets (Node), outgoing frames (ServerFrame), handling messages (the sessions).
 

@@ -35,7 +35,8 @@ struct AWSProfiles {
     guard var path = named ?? home.map({ "\($0)/.aws/\(name)" }) else { return }
     if let home, path.hasPrefix("~/") { path = home + path.dropFirst() }
     paths.append(path)
-    // A service often has no access to its home directory, so only a named file must be readable.
+    // A service often has no access to its home directory, so an unreadable file is an error only if its path was set
+    // explicitly.
     guard let bytes = named == nil ? try? host.file(path) : try host.file(path) else { return }
     let text: PlainText
     do throws(PlainText.Failure) { text = try PlainText(bytes) } catch {

@@ -1,4 +1,4 @@
-// AWSSettings: region, endpoints, trust and retries, from the environment and the selected profile.
+// AWSSettings: region, endpoints, trusted certificates and retries, from the environment and the selected profile.
 //
 // Invariant: reading and validating them needs no network.
 // Not here: credentials (CredentialSource).
@@ -51,7 +51,7 @@ struct AWSSettings: Sendable {
         "no region is configured; set AWS_REGION for Amazon S3, or AWS_ENDPOINT_URL for another object store"
       )
     }
-    // Other stores choose their own region names. AWS's become part of a host name.
+    // Other stores choose their own region names. AWS's region names become part of a host name.
     let isValid =
       isAWS ? isHostLabel(text.lowercased()) : text.utf8.allSatisfy { $0 > 0x20 && $0 < 0x7F }
     guard isValid else {
@@ -81,7 +81,7 @@ struct AWSSettings: Sendable {
   /// The Security Token Service, which issues the credentials of roles.
   var stsURL: NodeURL { sts ?? regional("sts") }
 
-  /// Returns a request with the trust and proxy settings for S3 and STS.
+  /// Returns a request with the TLS and proxy settings for S3 and STS.
   func request(_ method: String, _ url: NodeURL, target: String, seconds: Double)
     -> HTTPClientRequest
   {

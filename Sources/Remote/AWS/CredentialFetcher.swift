@@ -80,7 +80,7 @@ struct CredentialFetcher: Sendable {
     ) throws(BucketFailure) -> [UInt8] {
       var request = HTTPClientRequest(method, url, target: path, seconds: Self.metadataSeconds)
       request.headers = [header]
-      // Outside EC2 each attempt runs into the timeout.
+      // Outside EC2, every attempt times out.
       return try send(request, to: "read \(path)", attemptsMax: 2)
     }
     let token = try metadata(

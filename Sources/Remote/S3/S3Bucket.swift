@@ -112,7 +112,7 @@ public struct S3Bucket: Sendable {
         mayBeRepeat = mayBeRepeat || error.wasSent
         return .failure(error)
       case .success(var response):
-        // S3 can send status 200 before it has finished, and then report an error in the body or break off.
+        // S3 can send status 200 before it has finished, and then report an error in the body or close the connection.
         if response.status == 200, let element = request.resultElement,
           response.errorCode != nil || XMLText.values(element, in: response.body).isEmpty
         {

@@ -53,7 +53,8 @@ struct BackupScheduler {
     do throws(CtlFailure) {
       if time(nil) >= nextScan { saved = try scan(isNeeded: false) }
     } catch {
-      // The log still extends the previous snapshot. A failure here recurs, and is reported, in a later call.
+      // Archive the log anyway, because it extends the previous snapshot. If that fails too, a later call retries it
+      // and reports the error.
       if newest != nil { _ = try? archiveLog() }
       throw error
     }

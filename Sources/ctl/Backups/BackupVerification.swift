@@ -25,7 +25,7 @@ struct BackupVerification {
   /// Identifies the snapshots that share one archived log.
   private struct Series: Hashable {
     var exchange: String
-    /// The backup destination, or `nil` for snapshots outside of one.
+    /// The backup destination, or `nil` for snapshots outside any destination.
     var destination: String?
   }
 
@@ -50,7 +50,7 @@ struct BackupVerification {
       problems += checked.finding.corruptions
       var series = Series(
         exchange: BackupSnapshot(of: item.manifest.contents, node: 0, time: "").exchange)
-      // The caller asked for one snapshot only if the address names it.
+      // Check the archived log too, unless the address names this single snapshot.
       if item.name != address, let (destination, snapshot) = Self.locate(item),
         snapshot.exchange == series.exchange
       {

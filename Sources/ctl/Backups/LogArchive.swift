@@ -232,7 +232,7 @@ struct LogArchive {
       do throws(CtlFailure) {
         page = try self.page(of: file, after: last)
       } catch {
-        // The file is not needed if the next one also reaches back far enough.
+        // Skip an unreadable file if the next file starts early enough to leave no gap.
         if !error.isTransient, let other = rest.first, other.first <= last.index.value + 1 {
           continue
         }

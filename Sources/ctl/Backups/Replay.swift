@@ -1,6 +1,6 @@
 // Replay: applies log entries to a stored state, as a node would.
 //
-// Invariants: it uses the same state machine and market data folds as a node
+// Invariants: it uses the same state machine and market data aggregation as a node
 // (Node/Threads/PublisherThread), so it reproduces the exchange's rows and state hash. State hashes
 // that voters recorded in the log are checked.
 // Not here: reading the entries (LogArchive).

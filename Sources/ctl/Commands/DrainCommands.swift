@@ -1,4 +1,4 @@
-// DrainCommands: takes a node out of service, for example for an upgrade, and returns it.
+// DrainCommands: takes a node out of service, for example for an upgrade, and returns it to service.
 //
 // Not here: the behaviour of a drained node (Node, Replica).
 
@@ -96,8 +96,8 @@ struct NodeDrain: ParsableCommand {
       let overview = try client.send(.get("nodes"))
       let since = start ?? overview["time"]?.integer ?? 0
       start = since
-      // Members without an admin URL are known by their reports. Only new ones count: an older
-      // report may predate a drain that has just returned.
+      // Members without an admin URL are known only from their status reports. Only new reports count, because an older
+      // one may predate a drain that has just completed.
       let unlisted = (overview["nodes"]?.elements ?? []).filter { member in
         member["connected"] == .bool(true) && !statuses.contains { $0["id"] == member["id"] }
       }

@@ -1,5 +1,5 @@
 // MailCommand: sends a test email.
-// Not here: the email templates (Gateway).
+// Not here: the email templates (CustomerAPI).
 
 import ArgumentParser
 

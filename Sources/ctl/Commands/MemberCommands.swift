@@ -76,7 +76,7 @@ struct MemberOptions: ParsableArguments {
   ) throws {
     let client = try cluster.client()
     let end = HTTPClientRequest.now() + wait
-    // Most rejections pass within an election. After that the operator needs to know the reason for the wait.
+    // Most rejections clear once an election finishes. After that the operator needs to know the reason for the wait.
     let quietUntil = HTTPClientRequest.now() + 2
     var reported: String?
     var response: JSONValue

@@ -28,7 +28,7 @@ final class EventBucket: EventSink {
     let name = "\(folder)/\(Self.objectName(after: last))"
     var stored = lines
     if try !reporting(bucket.put(name, lines, isNew: true)) {
-      // A concurrent or interrupted run already wrote this page. Continue after its version.
+      // A concurrent or interrupted run already wrote this page. Continue after the last event that it stored.
       stored = try reporting(bucket.get(name)) ?? []
     }
     guard let newest = eventNumber(stored),
