@@ -134,6 +134,21 @@ import Wire
     }
   }
 
+  @Test func `a snapshot that resets the table's totals does not change the rate`() {
+    var settings = ReplicaSettings()
+    settings.duplicatesMax = 20_000_000
+    settings.duplicateBytesMax = settings.duplicatesMax * 350
+    var throttle = WriteThrottle(settings)
+    let empty = WriteThrottle.Usage()
+    let old = WriteThrottle.Usage(count: 5_000_000_000, replyBytes: 1_000_000_000_000)
+    for (now, recorded) in [(0, old), (WriteThrottle.interval, empty)] {
+      throttle.update(
+        now, table: empty, recorded: recorded, nodes: 2, publisherDebt: WriteThrottle.debtMax,
+        expiring: { _ in empty })
+      #expect(throttle.admissionRate == 250)
+    }
+  }
+
   @Test func `low disk space admits only operators and a limited number of cancels`() {
     var model = ThrottleModel(slots: Self.slots)
     model.lacksSpace = true

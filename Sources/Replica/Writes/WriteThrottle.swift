@@ -12,7 +12,8 @@
 //      the very last part to all customers.
 //
 // Table space is measured in slots. An outcome takes one slot, or more if its reply is larger than
-// the table's bytes per slot.
+// the table's bytes per slot. A flow is the writes of one account in one class. Debt measures how
+// far storage has fallen behind.
 //
 // Invariant: decisions depend only on the arguments of the calls so far.
 // Not here: duplicates of recorded or pending writes, which need no slot (Coordinator+Writes).
@@ -70,6 +71,7 @@ struct WriteThrottle {
   private static let fullDebtRate = 500
   /// Rates and credit are kept in thousandths of a slot.
   private static let unit = 1000
+  /// The time constants, in intervals, of recent use and of the cancel allowances.
   private static let memory = 16
   private static let reserveMemory = 1024
   /// A flow with less recent use than this (ten writes per second) may overdraw the bucket.
@@ -98,9 +100,11 @@ struct WriteThrottle {
   private var tableRate: Int
   /// This node's rate, or `nil` while writes are not paced.
   private var rate: Int?
+  /// The content of the token bucket, from `-depth` to `depth`.
   private var credit = 0
   /// The cost of entitled cancels that refills have not repaid yet.
   private var owed = 0
+  /// At most one entry per account and class. Cleared some time after pacing ends.
   private var flows: [FlowKey: Flow] = [:]
   /// The sum of `reserved` over all flows.
   private var reserved = 0
@@ -161,7 +165,7 @@ struct WriteThrottle {
   ///   - table: The usage of the whole duplicate table.
   ///   - own: The account's usage of the table. It is evaluated only while writes are paced.
   ///   - pending: The number of pending writes on this node. Each will need a slot.
-  ///   - lacksSpace: Whether disk space is low. Customers may then only use their cancel allowance.
+  ///   - lacksSpace: Whether disk space is low. Customers may then only cancel.
   mutating func admit(
     _ write: Write, table: Usage, own: @autoclosure () -> Usage, pending: Int, lacksSpace: Bool
   ) -> Bool {
@@ -283,9 +287,11 @@ struct WriteThrottle {
   ) {
     let milliseconds = max(1, Int(now - (updatedAt ?? now - Self.interval)) / 1000)
     let before = self.recorded ?? recorded
+    // Installing a snapshot replaces the table, so its totals can decrease.
     let added = slots(
       Usage(
-        count: recorded.count - before.count, replyBytes: recorded.replyBytes - before.replyBytes))
+        count: max(0, recorded.count - before.count),
+        replyBytes: max(0, recorded.replyBytes - before.replyBytes)))
     localRate += (admitted * 1000 / milliseconds - localRate) / Self.memory
     clusterRate += (added * Self.unit * 1000 / milliseconds - clusterRate) / Self.memory
     (updatedAt, self.recorded, self.nodes, admitted) = (now, recorded, max(1, nodes), 0)
