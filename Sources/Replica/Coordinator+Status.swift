@@ -109,9 +109,9 @@ extension Coordinator {
           + " states are not sent")
     }
     if health.isSpaceLow {
-      faults.append("low disk space: new writes are rejected until space is freed")
+      faults.append("low disk space: new orders are rejected until space is freed")
     } else if lacksSpace {
-      faults.append("low disk space on the leader: new writes are rejected until space is freed")
+      faults.append("low disk space on the leader: new orders are rejected until space is freed")
     }
     add(.damagedLog)
     if client.isActive {

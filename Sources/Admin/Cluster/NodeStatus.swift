@@ -54,7 +54,7 @@ public struct NodeStatus: Sendable {
   public var zone = ""
   /// Free space on the data directory's disk.
   public var freeBytes: UInt64 = 0
-  /// Whether writes are rejected because disk space is low.
+  /// Whether new orders are rejected because disk space is low.
   public var spaceIsLow = false
   /// The last known peer address (host and port) of each node, including this one.
   public var addresses: [NodeID: String] = [:]

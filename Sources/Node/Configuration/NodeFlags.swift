@@ -93,7 +93,7 @@ struct NodeFlags: ParsableArguments {
   var zone: String?
   @Option(
     help: """
-      Reject writes while free disk space is below this many MiB; 0 disables the check (default: \
+      Reject orders while free disk space is below this many MiB; 0 disables the check (default: \
       256).
       """)
   var lowSpaceMib: String?

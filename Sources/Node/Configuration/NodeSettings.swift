@@ -43,7 +43,7 @@ struct NodeSettings {
   var priority: UInt8
   /// The node's failure domain; empty if not set.
   var zone: String
-  /// Free disk space in MiB below which writes are rejected; 0 disables the check.
+  /// Free disk space in MiB below which orders are rejected; 0 disables the check.
   var lowSpaceMiB: Int
   /// The total rate limit for sending snapshots. A lower rate slows a joining node but disturbs
   /// clients less.

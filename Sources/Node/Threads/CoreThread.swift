@@ -305,7 +305,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     let free = shared.freeBytes.load(ordering: .relaxed) >> 20
     if isLow {
       shared.log.error(
-        "low disk space: \(free) MiB are free; rejecting writes until space is freed")
+        "low disk space: \(free) MiB are free; rejecting new orders until space is freed")
     } else {
       shared.log.notice("disk space: \(free) MiB are free again; accepting writes")
     }

@@ -43,7 +43,7 @@ enum ServiceReply {
   static let lowSpace = Response.error(
     APIError(
       503, -1008,
-      "Server is low on disk space: write requests are rejected until space is freed. Queries are still served."
+      "Server is low on disk space: new orders and most other writes are rejected until space is freed. Queries are still served."
     ))
 
   /// The query needs recent data that this node could not store because its disk is full.
