@@ -133,7 +133,7 @@ def test_a_key_that_older_programs_cannot_read_waits_for_its_level(fleet):
     for node in range(3):
         url = f"http://127.0.0.1:{cluster.admin_ports[node]}"
         said = refused(cluster, "key", "create", "anna", "--label", "bot", urls=url)
-        assert "this needs behaviour version 5: 'exctl settings behaviour 5'" in said, node
+        assert "this request needs behaviour version 5; run 'exctl settings behaviour 5'" in said, node
     assert len(ok(cluster, "key", "create", "anna")["secretKey"]) == 64
     assert ok(cluster, "settings", "behaviour", "5")["level"] == 5
     assert ok(cluster, "key", "create", "anna", "--label", "bot")["label"] == "bot"

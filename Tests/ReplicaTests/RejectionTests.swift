@@ -83,7 +83,8 @@ import Testing
         terms: KeyTerms(label: "x")))
     node.submit([early], HandshakeTests.now, &effects)
     let needed = Behaviour.publicKeys
-    let reason = "this needs behaviour version \(needed): 'exctl settings behaviour \(needed)'"
+    let reason =
+      "this request needs behaviour version \(needed); run 'exctl settings behaviour \(needed)'"
     #expect(effects.answers.map(\.outcome) == [.refused(reason)])
   }
 

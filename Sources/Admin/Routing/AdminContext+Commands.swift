@@ -117,7 +117,8 @@ extension AdminContext {
     case (.roleMissing, .token): Self.operatorRequired
     case (.levelRefused, _)
     where !request.path.hasSuffix("/level") && !request.path.hasSuffix("/behaviour"):
-      AdminFailure(409, "this needs a newer behaviour version: 'exctl settings behaviour'")
+      AdminFailure(
+        409, "this request needs a newer behaviour version; run 'exctl settings behaviour'")
     default: nil
     }
   }

@@ -271,7 +271,7 @@ struct UserChangeHandlers: AdminHandlers {
         try Self.lastActor(of: action, on: person.id, model) != login.person.id
       else { return issue }
       let reason =
-        "only the operator who invited this user, or proposed ending their second factor, can print"
+        "only the operator who invited this user, or proposed the second-factor reset, can print"
         + " this link; for a customer, use --mail"
       return .respond(AdminResponse.error(AdminFailure(403, reason, code: "role")))
     }

@@ -31,7 +31,7 @@ final class SpawnedCluster {
   /// The limits raised above their defaults, for the report.
   static let raised = """
     request weight 1000000000/min, raw requests 1000000000/5 min, stream messages 100000/s, \
-    WebSockets of an address 1000000, kept outcomes 4000000
+    WebSockets per address 1000000, stored outcomes 4000000
     """
 
   /// Writes the secrets and starts the nodes. `addedSyncMicroseconds` delays every log sync.

@@ -8,7 +8,7 @@ import ArgumentParser
 struct RaftCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "raft",
-    abstract: "Run three replicas of consensus on one thread; print commands per CPU second.")
+    abstract: "Run three Raft replicas on one thread; print commands per CPU second.")
 
   @Option(help: "Number of log entries.")
   var entries = 50_000

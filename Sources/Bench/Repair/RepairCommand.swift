@@ -12,7 +12,7 @@ import Glibc
 struct RepairCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "repair",
-    abstract: "Fill the state, then measure checkpoints and the replacement of a wiped node.")
+    abstract: "Build a large state, then time snapshots and the replacement of a wiped node.")
 
   @OptionGroup var cluster: TargetOptions
 

@@ -47,7 +47,7 @@ extension CustomerCall {
 
   private func mailAddress(_ typed: String) throws(UserError) -> LoginName {
     guard let name = LoginName(typed), name.isMailAddress else {
-      throw .input("name must be an e-mail address.")
+      throw .input("name must be an email address.")
     }
     return name
   }

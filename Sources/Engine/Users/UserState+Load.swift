@@ -60,7 +60,7 @@ extension UserState {
 
   private func rowOwner(of key: [UInt8], _ kind: UInt8) throws(WireError) -> Int {
     guard let index = table.index(of: PersonID(try RowKeys.id64(key, kind))) else {
-      throw .invalid("row of no person")
+      throw .invalid("row of an unknown user")
     }
     return Int(index)
   }

@@ -106,7 +106,7 @@ struct UserList: ~Copyable {
 
   private mutating func put(_ person: Person) {
     guard let at = index(of: person.id) else {
-      precondition(person.id.value == UInt64(entries.count) + 1, "persons are numbered in order")
+      precondition(person.id.value == UInt64(entries.count) + 1, "user ids must be consecutive")
       let at = Int32(entries.count)
       entries.append(Entry(person: person))
       if person.isOperator { staff.append(at) }

@@ -58,7 +58,7 @@ extension Coordinator {
     guard request.command.behaviour <= machine.behaviourVersion else {
       let needed = request.command.behaviour
       return .refused(
-        "this needs behaviour version \(needed): 'exctl settings behaviour \(needed)'")
+        "this request needs behaviour version \(needed); run 'exctl settings behaviour \(needed)'")
     }
     // A duplicate of an in-flight request joins it. It must never be rejected as overloaded, which
     // would promise that it was not executed.

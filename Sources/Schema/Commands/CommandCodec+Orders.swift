@@ -95,7 +95,7 @@ extension CommandCodec {
     guard let peg = PegPrice(rawValue: try r.u8()) else { throw .invalid("peg") }
     let isGiven = try r.bool()
     let levels = try r.u8()
-    guard isGiven || levels == 0 else { throw .invalid("peg levels that are not given") }
+    guard isGiven || levels == 0 else { throw .invalid("peg offset without its flag") }
     let terms = ConditionalTerms(
       stopPrice: stopPrice, trailingDelta: delta, icebergQuantity: iceberg, peg: peg,
       pegLevels: isGiven ? levels : nil)
@@ -121,7 +121,7 @@ extension CommandCodec {
     let start = try r.take(12)
     let isNamed = try r.bool()
     let id = try r.i64()
-    guard isNamed || id == 0 else { throw .invalid("id that is not given") }
+    guard isNamed || id == 0 else { throw .invalid("id without its flag") }
     let original = try ShortText.decode(&r)
     let own = try ShortText.decode(&r)
     guard let restriction = CancelRestriction(rawValue: try r.u8()) else {
@@ -240,7 +240,7 @@ extension ByteReader {
   package mutating func optionalID() throws(WireError) -> Int64? {
     let given = try bool()
     let id = try i64()
-    guard given || id == 0 else { throw .invalid("id that is not given") }
+    guard given || id == 0 else { throw .invalid("id without its flag") }
     return given ? id : nil
   }
 }

@@ -153,7 +153,7 @@ public enum OrderViewCodec {
     _ r: inout RawReader, _ view: inout OrderView
   ) throws(WireError) {
     let lengths = try r.u64()
-    guard lengths != 0 else { throw .invalid("order rarities") }
+    guard lengths != 0 else { throw .invalid("flags of the optional order fields") }
     var numbers = NumberLengths(lengths)
     view.quoteOrderQuantity = try numbers.signed(&r)
     view.workingAt = view.createdAt &+ (try numbers.signed(&r))
@@ -170,7 +170,7 @@ public enum OrderViewCodec {
     switch peg >> 2 & 63 {
     case 0 where peg < 1 << 8: break
     case 1: view.extras.terms.pegLevels = UInt8(peg >> 8)
-    default: throw .invalid("peg levels that are not given")
+    default: throw .invalid("peg offset without its flag")
     }
     view.extras.sentPrice = try numbers.signed(&r)
     view.extras.trailingSince = try numbers.signed(&r) &- 1

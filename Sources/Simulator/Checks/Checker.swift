@@ -107,7 +107,9 @@ package final class Checker {
     }
     let applied = boot.coordinator.appliedIndex
     if applied != boot.applied {
-      if applied < boot.applied { fail("order", "node \(node.id) applied less than before") }
+      if applied < boot.applied {
+        fail("order", "node \(node.id) moved its applied index backwards")
+      }
       if applied > commit {
         fail("order", "node \(node.id) applied \(applied), committed \(commit)")
       }

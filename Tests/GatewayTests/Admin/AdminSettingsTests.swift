@@ -279,7 +279,10 @@ import Testing
   @Test(arguments: [
     (Rejection.withdrawalUnknown, 404, "no such withdrawal"),
     (.withdrawalStateRefused, 409, "the withdrawal's current state does not allow this change"),
-    (.levelRefused, 409, "this needs a newer behaviour version: 'exctl settings behaviour'"),
+    (
+      .levelRefused, 409,
+      "this request needs a newer behaviour version; run 'exctl settings behaviour'"
+    ),
     (.featureRefused, 409, "this feature is disabled"),
   ])
   func `a rejection returns a one-sentence error`(reason: Rejection, status: Int, message: String)
