@@ -81,7 +81,7 @@ def test_any_node_takes_what_only_the_leader_does(cluster):
     assert refusal.value.status == 409 and refusal.value.body["code"] == "notMember"
     cluster.admin("POST", "/admin/v1/leader/transfer", {"to": other + 1}, node=other)
     until(30, "nobody handed over", lambda: cluster.leader() == other)
-    assert "leads already" in refused(cluster, "leader", "transfer", "--to", str(other + 1))
+    assert "is already the leader" in refused(cluster, "leader", "transfer", "--to", str(other + 1))
 
 
 def test_all_nodes_are_compared_at_one_index(cluster):

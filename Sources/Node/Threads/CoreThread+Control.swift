@@ -63,7 +63,7 @@ extension CoreThread {
       coordinator.transferLeadership(now, &effects)
       return .accepted
     }
-    guard to != coordinator.leader else { return .refused("node \(to) leads already") }
+    guard to != coordinator.leader else { return .refused("node \(to) is already the leader") }
     return coordinator.transferLeadership(to: to, now, &effects)
       ? .accepted : .refused("node \(to) cannot take over: it is not a reachable voter")
   }

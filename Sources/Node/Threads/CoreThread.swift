@@ -259,7 +259,8 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
       })
     if effects.readsReady.contains(where: { $0.ticket == CatchUp.ticket }) { finishCatchUp() }
     for fetch in effects.fetches where !queues.helper.offer(.fetch(fetch)) {
-      shared.log.warning("the helper thread is busy; node \(fetch.follower) has to ask again")
+      shared.log.warning(
+        "the helper thread is busy; node \(fetch.follower) must repeat its request")
     }
     if let change = effects.roleChange { note(change) }
     for (index, loop) in loops.enumerated() where !deliveries[index].isEmpty {
