@@ -66,7 +66,7 @@ public struct Answer: Sendable {
 /// `lastIndex`.
 public struct AppliedBatch: Sendable {
   public var events: EventBatch
-  /// The changed rows of the exchange, the duplicate table and the applied marker. Store them
+  /// The changed rows of the exchange, the outcome table and the applied marker. Store them
   /// atomically.
   public var rows: RowBatch
   public var lastIndex: UInt64

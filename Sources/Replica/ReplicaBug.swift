@@ -17,7 +17,7 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
   case ignoreDeadline
   /// Emits rows before the local log is durable.
   case rowsBeforeDurable
-  /// Omits the duplicate table from the stored rows, and therefore from snapshots.
+  /// Omits the outcome table from the stored rows, and therefore from snapshots.
   case rowsWithoutDuplicates
   /// Checks the deadline before looking for a recorded outcome.
   case deadlineBeforeDuplicates
@@ -49,7 +49,7 @@ package enum ReplicaBug: String, CaseIterable, Sendable {
   case raisesLate
   /// Accepts a node whose data directory was rolled back.
   case takesOldDisks
-  /// Admits writes at full speed until the duplicate table is full.
+  /// Admits writes at full speed until the outcome table is full.
   case admitsUnpaced
   /// Makes all accounts share one rate limit for cancels.
   case sharesCancelReserve

@@ -28,7 +28,7 @@ public struct ReplicaSettings: Sendable {
   /// The maximum number of row changes and events in unstored batches. It limits their memory to
   /// about 100 MB.
   public var changesOutstandingMax = 500_000
-  /// The capacity of the duplicate table, in outcomes and reply bytes. Writes are paced so that it
+  /// The capacity of the outcome table, in outcomes and reply bytes. Writes are paced so that it
   /// does not fill.
   public var duplicatesMax = 400_000
   public var duplicateBytesMax = 128 << 20

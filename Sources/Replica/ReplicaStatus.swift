@@ -70,7 +70,7 @@ public struct ReplicaStatus: Sendable {
     public var pendingReads = 0
     /// The commands that the leader has queued because Raft is not accepting entries.
     public var queuedCommands = 0
-    /// The number of outcomes in the duplicate table.
+    /// The number of outcomes in the outcome table.
     public var duplicates = 0
     /// The writes per second that this node admits, or `nil` while writes are not paced.
     public var admissionRate: Int?

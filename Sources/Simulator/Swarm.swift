@@ -44,7 +44,7 @@ struct Swarm {
     var commandsPerEntry = 512
     /// The maximum number of applied batches waiting for a node's store.
     var batchesOutstanding = 1024
-    /// The capacity of the duplicate table.
+    /// The capacity of the outcome table.
     var outcomesMax = ReplicaSettings().duplicatesMax
   }
 

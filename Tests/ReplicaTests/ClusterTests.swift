@@ -1,6 +1,6 @@
 // ClusterTests: scripted tests of a three-node cluster.
 // Not here: random histories and invariants (Simulator), injected bugs (MutantTests) and unit tests
-// (ClusterClockTests, EntryPayloadTests, DuplicateTableTests, HandshakeTests).
+// (ClusterClockTests, EntryPayloadTests, OutcomeTableTests, HandshakeTests).
 
 import Raft
 import Schema

@@ -94,7 +94,7 @@ private final class SingleNode {
     [Command](repeating: .revokeKey(RevokeKey(apiKey: "unknown")), count: count)
   }
 
-  @Test func `an account that floods the duplicate table is shed, and only that account`() throws {
+  @Test func `an account that floods the outcome table is shed, and only that account`() throws {
     var settings = ReplicaSettings()
     settings.duplicatesMax = 400
     let node = try SingleNode(settings)

@@ -1,4 +1,4 @@
-// ThrottleModel: the throttles of a cluster around one model of the duplicate table, without Raft.
+// ThrottleModel: the throttles of a cluster around one model of the outcome table, without Raft.
 //
 // An admitted write is recorded at once and expires after `lifetime` seconds.
 
@@ -7,7 +7,7 @@ import Schema
 @testable import Replica
 
 struct ThrottleModel {
-  typealias Usage = DuplicateTable.Usage
+  typealias Usage = OutcomeTable.Usage
 
   var throttles: [WriteThrottle]
   var lifetime = WriteThrottle.lifetime
@@ -77,7 +77,7 @@ struct ThrottleModel {
   }
 }
 
-extension DuplicateTable.Usage {
+extension OutcomeTable.Usage {
   fileprivate mutating func add(_ outcomes: Int, _ bytes: Int) {
     count += outcomes
     replyBytes += bytes

@@ -85,7 +85,7 @@ extension AdminService {
         "duplicates_answered", "Duplicate requests answered since start.",
         "\(status.load.duplicatesAnswered)"
       ),
-      ("duplicates", "Outcomes in the duplicate table.", "\(status.load.duplicates)"),
+      ("duplicates", "Outcomes in the outcome table.", "\(status.load.duplicates)"),
       (
         "admission_rate", "Writes per second that this node admits; 0 while writes are not paced.",
         "\(status.load.admissionRate ?? 0)"

@@ -1,4 +1,4 @@
-// StateMachine: the replicated state, which consists of the exchange, the duplicate table and the
+// StateMachine: the replicated state, which consists of the exchange, the outcome table and the
 // applied marker.
 //
 // Invariants:
@@ -36,7 +36,7 @@ public struct StateMachine: ~Copyable {
   static let windowLength: Int64 = 100_000
 
   private(set) var exchange: Exchange
-  private var duplicates: DuplicateTable
+  private var duplicates: OutcomeTable
   /// The decoded requests of the entry being applied.
   private var requests = RequestBatch()
   /// The tally of the voters' hash reports.
@@ -74,7 +74,7 @@ public struct StateMachine: ~Copyable {
     self.hashInterval = hashInterval
     exchange = Exchange(accounts: accounts)
     exchange.newestBehaviour = newestBehaviour
-    duplicates = DuplicateTable()
+    duplicates = OutcomeTable()
     marker = .initial
   }
 
@@ -96,7 +96,7 @@ public struct StateMachine: ~Copyable {
     }
     var exchange = try Exchange(loading: rows, accounts: accounts)
     exchange.newestBehaviour = newestBehaviour
-    let duplicates = try DuplicateTable(
+    let duplicates = try OutcomeTable(
       loading: rows, stamp: marker.stamp, accounts: exchange.nextAccount)
     let (agreement, agreementHash, record) = try Self.agreement(rows)
     let hash = exchange.stateHash &+ duplicates.hash &+ agreementHash &+ marker.logicalHash
@@ -348,7 +348,7 @@ public struct StateMachine: ~Copyable {
     guard !duplicates.holds(id) else { return }
     duplicates.put(
       id,
-      DuplicateTable.Record(
+      OutcomeTable.Record(
         index: marker.applied.index.value, stamp: marker.stamp,
         deadline: marker.stamp + (lasting ? Self.corruptionLength : 0), account: .operator,
         reply: ReplyCodec.encode(.done, at: marker.stamp)))
@@ -358,19 +358,19 @@ public struct StateMachine: ~Copyable {
   /// That is safe because the gateway rejects unknown keys.
   func account(of key: KeyID) -> AccountID { exchange.account(of: key) ?? .operator }
 
-  /// Returns the account's usage of the duplicate table.
-  func duplicates(of account: AccountID) -> DuplicateTable.Usage { duplicates.usage(of: account) }
+  /// Returns the account's usage of the outcome table.
+  func duplicates(of account: AccountID) -> OutcomeTable.Usage { duplicates.usage(of: account) }
 
-  /// The usage of the whole duplicate table.
-  var duplicatesUsage: DuplicateTable.Usage {
-    DuplicateTable.Usage(count: duplicates.count, replyBytes: duplicates.replyBytes)
+  /// The usage of the whole outcome table.
+  var duplicatesUsage: OutcomeTable.Usage {
+    OutcomeTable.Usage(count: duplicates.count, replyBytes: duplicates.replyBytes)
   }
 
   /// The totals of all outcomes recorded since startup.
-  var duplicatesRecorded: DuplicateTable.Usage { duplicates.recorded }
+  var duplicatesRecorded: OutcomeTable.Usage { duplicates.recorded }
 
   /// Returns the outcomes that expire in the given second after the last entry's timestamp.
-  func duplicates(expiringIn seconds: Int) -> DuplicateTable.Usage {
+  func duplicates(expiringIn seconds: Int) -> OutcomeTable.Usage {
     duplicates.usage(expiringIn: seconds)
   }
 

@@ -90,7 +90,7 @@ extension Coordinator {
     !health.rejectsWrites && mayServe && machine.agreement.divided == nil
   }
 
-  /// Returns whether the throttle admits a write. A repetition needs no slot in the duplicate table.
+  /// Returns whether the throttle admits a write. A repetition needs no slot in the outcome table.
   ///
   /// Each node throttles only its own clients. The leader does not throttle forwarded writes,
   /// because rejecting one would block all writes queued behind it.
@@ -281,7 +281,7 @@ extension Coordinator {
     }
   }
 
-  /// Whether the duplicate table is far beyond its limits. Followers stop admitting writes at the
+  /// Whether the outcome table is far beyond its limits. Followers stop admitting writes at the
   /// limits, so this happens only if one of them is configured with much higher ones.
   private var isTableOverrun: Bool {
     machine.duplicatesCount + queue.inFlightCount >= settings.duplicatesMax + settings.queueMax

@@ -1,4 +1,4 @@
-// OutcomeMemory: the in-memory storage of the duplicate table.
+// OutcomeMemory: the in-memory storage of the outcome table.
 //
 // A group holds the encoded outcomes of one row. A fixed-size record locates each outcome within
 // its group, and an open-addressing index maps request ids to records.
@@ -7,7 +7,7 @@
 //   * A group's bytes are kept until its last record is removed.
 //   * At most one group is open, and outcomes are added only to that group.
 //   * Access involves no copying or reference counting, and freed memory is reused.
-// Not here: retention (DuplicateTable), and the encoding (OutcomeRows).
+// Not here: retention (OutcomeTable), and the encoding (OutcomeRows).
 
 import Schema
 import Wire
@@ -305,7 +305,7 @@ extension OutcomeMemory {
   }
 
   private mutating func growIndex() {
-    precondition(bits < 31, "duplicate table full")
+    precondition(bits < 31, "outcome table full")
     let old = buckets
     let oldCount = 1 << Int(bits)
     bits += 1

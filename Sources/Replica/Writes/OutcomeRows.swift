@@ -6,7 +6,7 @@
 // with the lengths of three packed numbers (NumberPacker), those numbers (deadline relative to the
 // timestamp, account, reply size), and the reply.
 // Invariants: decoding is bounded and never traps. Outcomes are read in place, without copying.
-// Not here: grouping outcomes into rows, and deleting rows (DuplicateTable).
+// Not here: grouping outcomes into rows, and deleting rows (OutcomeTable).
 
 import Schema
 import Wire

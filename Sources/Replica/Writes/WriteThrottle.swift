@@ -1,6 +1,6 @@
 // WriteThrottle: decides which writes a node admits under overload.
 //
-// The throttle is local policy. It reads the duplicate table, which is the same on every node, so
+// The throttle is local policy. It reads the outcome table, which is the same on every node, so
 // nodes need no messages to share the table's capacity. It works in three steps:
 //   1. Rate. Writes are not paced until the table is half full or storage falls behind. The cluster
 //      may then admit the highest constant rate that the table and storage can sustain.
@@ -23,7 +23,7 @@ import Wire
 
 /// The admission policy for the writes of one node's clients.
 struct WriteThrottle {
-  typealias Usage = DuplicateTable.Usage
+  typealias Usage = OutcomeTable.Usage
 
   /// A write that asks for admission.
   struct Write {
@@ -162,7 +162,7 @@ struct WriteThrottle {
   /// Returns whether to admit a new write, and charges it to its account if so.
   ///
   /// - Parameters:
-  ///   - table: The usage of the whole duplicate table.
+  ///   - table: The usage of the whole outcome table.
   ///   - own: The account's usage of the table. It is evaluated only while writes are paced.
   ///   - pending: The number of pending writes on this node. Each will need a slot.
   ///   - lacksSpace: Whether disk space is low. Customers may then only cancel.

@@ -1,4 +1,4 @@
-// DuplicateTable: records the outcome of every recent request, so that a retry gets the original
+// OutcomeTable: records the outcome of every recent request, so that a retry gets the original
 // reply instead of executing again.
 //
 // Invariants:
@@ -18,7 +18,7 @@ import Schema
 import Wire
 
 /// Maps request ids to outcomes. Part of the replicated state.
-struct DuplicateTable: ~Copyable {
+struct OutcomeTable: ~Copyable {
   /// The retention of an outcome past its deadline, in microseconds.
   static let keep: Int64 = 60_000_000
   /// A request without a deadline (`.max`) expires this many microseconds after its entry's
@@ -91,7 +91,7 @@ struct DuplicateTable: ~Copyable {
         return false
       }
     }
-    if let fault { throw ReplicaError("a row of the duplicate table cannot be read: \(fault)") }
+    if let fault { throw ReplicaError("a row of the outcome table cannot be read: \(fault)") }
   }
 
   private mutating func load(

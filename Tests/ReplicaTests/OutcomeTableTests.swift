@@ -1,4 +1,4 @@
-// DuplicateTableTests: recording outcomes, expiring them and rebuilding the table from rows.
+// OutcomeTableTests: recording outcomes, expiring them and rebuilding the table from rows.
 
 import Schema
 import Storage
@@ -8,7 +8,7 @@ import Wire
 @testable import Replica
 @testable import Simulator
 
-@Suite struct DuplicateTableTests {
+@Suite struct OutcomeTableTests {
   static let second: Int64 = 1_000_000
   /// An upper bound on account ids.
   static let accounts = AccountID(2_000)
@@ -16,21 +16,21 @@ import Wire
 
   static func record(
     _ stamp: Int64, deadline: Int64, reply: [UInt8] = [1, 2, 3], account: UInt64 = 1001
-  ) -> DuplicateTable.Record {
-    DuplicateTable.Record(
+  ) -> OutcomeTable.Record {
+    OutcomeTable.Record(
       index: 5, stamp: stamp, deadline: deadline, account: AccountID(account), reply: reply)
   }
 
   @Test func `an outcome is kept until a minute past its deadline`() {
-    var table = DuplicateTable()
+    var table = OutcomeTable()
     let id = RequestID(0, 0, 0, 1)
     let deadline = Self.start + 5 * Self.second + 123
     table.advance(to: Self.start)
     table.put(id, Self.record(Self.start, deadline: deadline))
     #expect(table.hash != 0)
-    table.advance(to: deadline + DuplicateTable.keep)
+    table.advance(to: deadline + OutcomeTable.keep)
     #expect(table.record(id) != nil)
-    table.advance(to: deadline + DuplicateTable.keep + Self.second)
+    table.advance(to: deadline + OutcomeTable.keep + Self.second)
     #expect(table.record(id) == nil)
     #expect(table.hash == 0)
     #expect(table.replyBytes == 0)
@@ -41,7 +41,7 @@ import Wire
   {
     let settings = ReplicaSettings()
     let store = MemoryStore()
-    var table = DuplicateTable()
+    var table = OutcomeTable()
     table.advance(to: Self.start)
     for number in 0..<UInt64(settings.duplicatesMax) {
       let record = Self.record(
@@ -53,8 +53,8 @@ import Wire
     table.collectRows(into: &rows)
     store.write(rows)
     let quarter = settings.duplicatesMax / 4
-    let usage = DuplicateTable.Usage(count: quarter, replyBytes: 4 * quarter)
-    var loaded = try DuplicateTable(loading: store, stamp: Self.start, accounts: Self.accounts)
+    let usage = OutcomeTable.Usage(count: quarter, replyBytes: 4 * quarter)
+    var loaded = try OutcomeTable(loading: store, stamp: Self.start, accounts: Self.accounts)
     for account in 1001...1004 as ClosedRange<UInt64> {
       #expect(table.usage(of: AccountID(account)) == usage)
       #expect(loaded.usage(of: AccountID(account)) == usage)
@@ -64,11 +64,11 @@ import Wire
     #expect(loaded.count == 0)
     #expect(loaded.replyBytes == 0)
     #expect(loaded.hash == 0)
-    #expect(loaded.usage(of: AccountID(1001)) == DuplicateTable.Usage())
+    #expect(loaded.usage(of: AccountID(1001)) == OutcomeTable.Usage())
   }
 
   @Test func `an outcome that has already expired is not recorded`() {
-    var table = DuplicateTable()
+    var table = OutcomeTable()
     table.advance(to: Self.start)
     table.put(
       RequestID(0, 0, 0, 1), Self.record(Self.start, deadline: Self.start - 3600 * Self.second))
@@ -76,7 +76,7 @@ import Wire
   }
 
   @Test func `an outcome is retained until its deadline, however far log time lags`() {
-    var table = DuplicateTable()
+    var table = OutcomeTable()
     let id = RequestID(0, 0, 0, 1)
     let deadline = Self.start + 7300 * Self.second
     table.advance(to: Self.start)
@@ -85,17 +85,17 @@ import Wire
       table.advance(to: Self.start + Int64(hour) * 3600 * Self.second)
       #expect(table.record(id) != nil)
     }
-    table.advance(to: deadline + DuplicateTable.keep + Self.second)
+    table.advance(to: deadline + OutcomeTable.keep + Self.second)
     #expect(table.count == 0)
   }
 
   @Test func `an outcome without a deadline is retained for a bounded time`() {
-    var table = DuplicateTable()
+    var table = OutcomeTable()
     table.advance(to: Self.start)
     table.put(RequestID(0, 0, 0, 1), Self.record(Self.start, deadline: Int64.max))
-    table.advance(to: Self.start + DuplicateTable.horizon)
+    table.advance(to: Self.start + OutcomeTable.horizon)
     #expect(table.count == 1)
-    table.advance(to: Self.start + DuplicateTable.horizon + 62 * Self.second)
+    table.advance(to: Self.start + OutcomeTable.horizon + 62 * Self.second)
     #expect(table.count == 0)
   }
 
@@ -103,7 +103,7 @@ import Wire
   {
     var random = SeededRandom(8)
     let store = MemoryStore()
-    var table = DuplicateTable()
+    var table = OutcomeTable()
     var stamp = Self.start
     for step in 0..<500 as Range<UInt64> {
       stamp += random.among(0..<2 * Self.second)
@@ -116,12 +116,12 @@ import Wire
       var rows = RowBatch()
       table.collectRows(into: &rows)
       store.write(rows)
-      var loaded = try DuplicateTable(loading: store, stamp: stamp, accounts: Self.accounts)
+      var loaded = try OutcomeTable(loading: store, stamp: stamp, accounts: Self.accounts)
       #expect(loaded.hash == table.hash)
       #expect(loaded.count == table.count)
       #expect(loaded.replyBytes == table.replyBytes)
       loaded.advance(to: stamp + 90 * Self.second)
-      var other = try DuplicateTable(loading: store, stamp: stamp, accounts: Self.accounts)
+      var other = try OutcomeTable(loading: store, stamp: stamp, accounts: Self.accounts)
       other.advance(to: stamp + 45 * Self.second)
       other.advance(to: stamp + 90 * Self.second)
       #expect(loaded.hash == other.hash)
@@ -130,7 +130,7 @@ import Wire
 
   @Test func `expired outcomes leave no rows`() throws {
     let store = MemoryStore()
-    var table = DuplicateTable()
+    var table = OutcomeTable()
     table.advance(to: Self.start)
     table.put(RequestID(9, 9, 9, 9), Self.record(Self.start, deadline: Self.start))
     var rows = RowBatch()
@@ -145,7 +145,7 @@ import Wire
   }
 
   /// Records `count` outcomes for one entry, with expiry times one second apart.
-  static func entry(_ table: inout DuplicateTable, index: UInt64, _ count: Int, reply: Int) {
+  static func entry(_ table: inout OutcomeTable, index: UInt64, _ count: Int, reply: Int) {
     for number in 0..<UInt64(count) {
       let reply = [UInt8](repeating: UInt8(truncatingIfNeeded: number), count: reply)
       reply.withUnsafeBytes { bytes in
@@ -160,7 +160,7 @@ import Wire
 
   @Test func `an entry's outcomes share a row, which is deleted with the last of them`() throws {
     let store = MemoryStore()
-    var table = DuplicateTable()
+    var table = OutcomeTable()
     table.advance(to: Self.start)
     Self.entry(&table, index: 5, 10, reply: 20)
     let first = table.hash
@@ -170,13 +170,13 @@ import Wire
     store.write(rows)
     #expect(store.count == 2)
     for seconds in 0..<10 as Range<Int64> {
-      let stamp = Self.start + DuplicateTable.keep + seconds * Self.second + Self.second
+      let stamp = Self.start + OutcomeTable.keep + seconds * Self.second + Self.second
       table.advance(to: stamp)
       var later = RowBatch()
       table.collectRows(into: &later)
       store.write(later)
       #expect(store.count == (seconds < 9 ? 1 : 0))
-      let loaded = try DuplicateTable(loading: store, stamp: stamp, accounts: Self.accounts)
+      let loaded = try OutcomeTable(loading: store, stamp: stamp, accounts: Self.accounts)
       for one in [table.count, loaded.count] { #expect(one == 9 - Int(seconds)) }
       for one in [table.hash, loaded.hash] where seconds < 9 { #expect(one == first) }
       for number in 0..<10 as Range<UInt64> {
@@ -193,7 +193,7 @@ import Wire
 
   @Test func `an outcome is found within its own entry, and long rows are split`() throws {
     let store = MemoryStore()
-    var table = DuplicateTable()
+    var table = OutcomeTable()
     table.advance(to: Self.start)
     for (index, reply) in [1000, OutcomeRows.rowBytesMax, 3 * OutcomeRows.rowBytesMax].enumerated()
     {
@@ -215,7 +215,7 @@ import Wire
     table.collectRows(into: &rows)
     store.write(rows)
     #expect(store.count == 3 + 9 + 9)
-    let loaded = try DuplicateTable(loading: store, stamp: Self.start, accounts: Self.accounts)
+    let loaded = try OutcomeTable(loading: store, stamp: Self.start, accounts: Self.accounts)
     #expect(loaded.hash == table.hash && loaded.count == 27)
     #expect(loaded.record(RequestID(1, 2, 2, 8)) == table.record(RequestID(1, 2, 2, 8)))
   }
@@ -223,7 +223,7 @@ import Wire
   @Test func `loading a truncated or corrupt outcome row never traps`()
     throws
   {
-    var table = DuplicateTable()
+    var table = OutcomeTable()
     table.advance(to: Self.start)
     Self.entry(&table, index: 5, 3, reply: 4)
     var rows = RowBatch()
@@ -235,7 +235,7 @@ import Wire
       var batch = RowBatch()
       batch.put(row.key, value)
       store.write(batch)
-      _ = try DuplicateTable(loading: store, stamp: Self.start, accounts: Self.accounts)
+      _ = try OutcomeTable(loading: store, stamp: Self.start, accounts: Self.accounts)
     }
     var whole = 0
     for count in 0..<value.count {
@@ -266,7 +266,7 @@ import Wire
     let store = MemoryStore()
     store.write(rows)
     #expect(throws: ReplicaError.self) {
-      _ = try DuplicateTable(
+      _ = try OutcomeTable(
         loading: store, stamp: Self.start + 600 * Self.second, accounts: Self.accounts)
     }
   }
