@@ -14,7 +14,7 @@ import Wire
 
 /// The genesis of the node's cluster, as far as the node knows it.
 struct ClusterGenesis {
-  /// Holds only the genesis mark if this node cannot bootstrap a cluster.
+  /// The genesis commands. If this node cannot bootstrap a cluster, only the command that records the genesis hash.
   var contents: Genesis.Contents
   /// Whether the genesis commands are known, which bootstrapping requires.
   var mayBootstrap: Bool
@@ -161,8 +161,8 @@ struct ClusterGenesis {
     return payload.requests.map(\.command)
   }
 
-  /// Strips the hash and the behaviour version, which depend on the binary that bootstrapped the
-  /// cluster.
+  /// Prepares genesis commands for comparison by removing the hash and the behaviour version, which depend on the
+  /// binary that bootstrapped the cluster.
   private static func comparable(_ commands: [Command]) -> [Command] {
     commands.compactMap { command in
       switch command {

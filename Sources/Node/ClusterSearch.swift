@@ -15,7 +15,7 @@ import Replica
 import Storage
 import Synchronization
 
-/// Inspects handshake rejections for the cluster to join.
+/// Finds the cluster to join by inspecting the handshake rejections that peers send.
 final class ClusterSearch: Sendable {
   private let directory: DataDirectory
   private let file: (contents: Genesis.Contents, hash: [UInt8])?

@@ -24,7 +24,7 @@ struct NodePorts {
   let peers: PeerNetwork
   private let client: ClientService
   private let addresses: AddressConnections
-  /// `nil` without a mail server.
+  /// Composes the emails; `nil` without a mail server.
   let composer: MailComposer?
   let secretCheck: SecretCheck
 
@@ -128,7 +128,8 @@ struct NodePorts {
     }
   }
 
-  /// TLS becomes mandatory at `Behaviour.people`, when no member can be too old to support it.
+  /// Returns the TLS configuration for peer connections. TLS becomes mandatory at `Behaviour.people`, when no member
+  /// can be too old to support it.
   private static func peerTLS(_ settings: NodeSettings, _ shared: NodeShared) throws -> PeerTLS? {
     guard !settings.clusterSecrets.isEmpty else { return nil }
     return PeerTLS(certificate: try PeerCertificate()) {
@@ -202,7 +203,7 @@ struct NodePorts {
     return OperatorAuthenticator(flow, venue: venue, site: settings.publicURL?.origin ?? own)
   }
 
-  /// `nil` without a mail server.
+  /// Creates the email composer. Returns `nil` without a mail server.
   private static func mailComposer(_ settings: NodeSettings, _ vault: Vault) -> MailComposer? {
     guard settings.mail != nil, let site = settings.publicURL else { return nil }
     return MailComposer(venue: settings.web.name, site: site, vault: vault)

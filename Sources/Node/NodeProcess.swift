@@ -20,7 +20,7 @@ import Wire
 
 /// A running node.
 final class NodeProcess: Sendable {
-  /// One event loop per core, within limits. Client connections are spread across them.
+  /// The number of event loops: one per CPU core, within limits. Client connections are spread across them.
   private static let loopCount = min(max(2, System.coreCount), LoopState.loopsMax)
   /// The timeout for the leadership transfer, in microseconds.
   private static let transferTimeout: Int64 = 2_000_000

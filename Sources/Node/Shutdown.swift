@@ -25,7 +25,7 @@ enum Shutdown {
 
   private static let intent = Atomic(Intent.nothing.rawValue)
 
-  /// The strongest request so far. Thread-safe.
+  /// The shutdown request with the highest precedence so far. Thread-safe.
   static var wanted: Intent { Intent(rawValue: intent.load(ordering: .relaxed)) ?? .nothing }
 
   /// Records a request. Thread-safe.

@@ -15,7 +15,7 @@ final class CurlTransfer {
   private static let headerBytesMax = 65_536
   private static let idleHandlesMax = 8
   private static let isInitialised = curl_global_init(Int(CURL_GLOBAL_SSL)) == CURLE_OK
-  /// Handles are stored as addresses because pointers are not Sendable.
+  /// The pool of idle libcurl handles. They are stored as addresses because pointers are not Sendable.
   private static let idleHandles = Mutex<[UInt]>([])
 
   private let request: HTTPClientRequest
@@ -71,7 +71,7 @@ final class CurlTransfer {
 
   // MARK: Options
 
-  /// A header without a value suppresses libcurl's default for it.
+  /// The request's header lines. A header without a value suppresses libcurl's default for it.
   private var headerLines: [String] {
     let suppressed = ["Accept", "Content-Type", "Expect"].filter { name in
       !request.headers.contains { $0.name.lowercased() == name.lowercased() }
@@ -143,7 +143,8 @@ final class CurlTransfer {
     }
   }
 
-  /// libcurl repeats a request when a reused connection dies. For a write, the caller must make that decision.
+  /// Returns whether libcurl may send the request. libcurl repeats a request when a reused connection dies. For a
+  /// write, the caller must make that decision.
   private func beginSending() -> Bool {
     defer { wasSent = true }
     return !wasSent || request.method == "GET" || request.method == "HEAD"

@@ -10,7 +10,7 @@ import Wire
 /// An HTTP response.
 public struct HTTPClientResponse: Sendable {
   public var status: Int
-  /// Header names are in lower case.
+  /// The response headers, with names in lower case.
   public var headers: [String: String] = [:]
   public var body: [UInt8]
 }
@@ -41,7 +41,7 @@ public struct HTTPClientRequest: Sendable {
   public var connectSeconds = connectSecondsMax
   /// A PEM file of trusted certificate authorities, which replaces the system's.
   public var caFile: String?
-  /// The setting that errors recommend for `caFile`.
+  /// The name of the flag or variable that sets `caFile`, for use in error messages.
   var caSetting = "--ca"
   /// Whether `https_proxy`, `http_proxy` and `no_proxy` apply. Loopback addresses never use a proxy.
   var allowsProxy = false

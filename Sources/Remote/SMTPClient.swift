@@ -32,7 +32,7 @@ public struct SMTPServer: Sendable {
 
 /// The result of submitting one message.
 public enum SMTPResult: Sendable {
-  /// `warning` is set if the configured login was not used.
+  /// The server accepted the message. `warning` is set if the configured login was not used.
   case accepted(warning: String?)
   /// The server rejected this message, and may accept others.
   case rejected(String)

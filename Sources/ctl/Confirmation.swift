@@ -2,7 +2,7 @@
 
 import Glibc
 
-/// Shows `warning` and waits for "yes" on a terminal. Without a terminal it fails, and the caller needs `--yes`.
+/// Shows `warning` and waits for "yes" on a terminal. Without a terminal it fails, and the operator must pass `--yes`.
 func confirmOrFail(_ warning: String) throws(CtlFailure) {
   guard Terminal.isInteractive else {
     throw CtlFailure("\(warning), so nothing was changed; pass --yes to confirm")

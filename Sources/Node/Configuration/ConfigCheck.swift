@@ -59,7 +59,7 @@ struct ConfigCheck: ParsableCommand {
     var sources = all
     var removed: [SettingName] = []
     func report(_ error: SettingError, at value: SettingValue?) {
-      // An error that only follows from a removal is not a mistake in the file.
+      // Do not report an error that arises only because an invalid setting was removed above.
       guard !removed.contains(where: { error.description.contains("--\($0.rawValue)") }) else {
         return
       }

@@ -10,7 +10,7 @@ struct LogSettings {
   /// The path of the access log; `-` is standard output.
   var accessLog: String?
   var isJSON: Bool
-  /// Orders slower than this are logged; 0 disables the slow order log.
+  /// Orders that take longer than this many milliseconds are logged; 0 disables the slow order log.
   var slowMilliseconds: Int
 
   init(_ sources: SettingSources) throws(SettingError) {

@@ -15,7 +15,7 @@ struct MailSettings {
   /// The sender's email address.
   var sender: String
 
-  /// `nil` without `--mail-url`.
+  /// Parses the mail settings. Returns `nil` if `--mail-url` is not set.
   init?(_ sources: SettingSources, _ publicURL: PublicURL?) throws(SettingError) {
     guard let value = sources[.mailURL] else {
       for name in [SettingName.mailFrom, .mailUser, .mailPasswordFile, .mailCAFile, .mailHeloName] {

@@ -39,7 +39,7 @@ struct NodeSettings {
   var outcomesMax: Int
   /// A delay after each log sync, to simulate a slower disk in benchmarks.
   var addedSyncMicroseconds: Int
-  /// The healthy node with the highest priority becomes leader.
+  /// The leader election priority. The healthy node with the highest priority becomes leader.
   var priority: UInt8
   /// The node's failure domain; empty if not set.
   var zone: String
@@ -62,9 +62,9 @@ struct NodeSettings {
   var tls: TLSFiles?
   /// The URL at which customers reach the exchange.
   var publicURL: PublicURL?
-  /// `nil` disables email.
+  /// The mail server settings; `nil` disables email.
   var mail: MailSettings?
-  /// `nil` disables tracing.
+  /// The trace export settings; `nil` disables tracing.
   var tracing: TraceSettings?
 
   init(_ sources: SettingSources) throws(SettingError) {
@@ -177,7 +177,7 @@ struct NodeSettings {
   }
 
   private static func nodeID(_ sources: SettingSources) throws(SettingError) -> NodeID {
-    // A partial file is checked as its first peer.
+    // If a partial file gives no id, check it as if this node were the first in its peer list.
     let first = sources[.peers]?.text.prefix { $0 != "=" }
     let value = try required(.id, sources, orElse: first.map { String($0) } ?? "1")
     guard let number = UInt64(value.text), number > 0 else {

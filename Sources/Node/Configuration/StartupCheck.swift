@@ -60,7 +60,7 @@ struct StartupCheck {
     return all.compactMap { setting, address in address.map { Listener(setting, $0) } }
   }
 
-  /// Returns whether the directory is new.
+  /// Checks that this node can use the data directory, and returns whether the directory is new.
   private func checkDataDirectory() throws -> Bool {
     let path = settings.dataDirectory
     var existing = path
@@ -125,7 +125,7 @@ private struct Listener {
 
   private var ip: String { resolved?.ipAddress ?? address.host }
 
-  /// Returns whether binding one would prevent binding the other. Port 0 lets the system choose.
+  /// Returns whether this address and `other` cannot both be bound. Port 0 lets the system choose.
   func overlaps(_ other: Listener) -> Bool {
     func covers(_ wide: String, _ narrow: String) -> Bool {
       wide == narrow || wide == "::" || (wide == "0.0.0.0" && !narrow.contains(":"))

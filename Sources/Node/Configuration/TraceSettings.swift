@@ -20,7 +20,7 @@ struct TraceSettings: Sendable {
   let headers: [(name: String, value: String)]
   let caFile: String?
 
-  /// `nil` without `--trace-url`.
+  /// Parses the trace settings. Returns `nil` if `--trace-url` is not set.
   init?(_ sources: SettingSources) throws(SettingError) {
     guard let value = sources[.traceURL] else {
       for name in [SettingName.traceRatio, .traceHeadersFile, .traceCAFile] {

@@ -1,4 +1,4 @@
-// Formats log lines as text or JSON, and keeps the most recent ones for the admin API.
+// Formats log lines as text or as JSON (structured logging), and keeps the most recent ones for the admin API.
 //
 // Invariant: control characters are escaped, so input cannot forge a line.
 // Not here: writing lines (StderrLog, LogThread).

@@ -11,11 +11,11 @@ struct OrderStages: Sendable {
   var request: RequestID
   /// The log index; 0 if the order is not known to have reached the log.
   var index: UInt64 = 0
-  /// Received by the core thread.
+  /// When the core thread received the order.
   var received: Int64
-  /// Appended to the local log. On a follower this includes the round trip to the leader.
+  /// When the order was appended to the local log. On a follower this includes the round trip to the leader.
   var logged: Int64
-  /// Durable locally, or committed if that happened first.
+  /// When the order became durable on this node, or was committed if that happened first.
   var synced: Int64
   var committed: Int64
   var applied: Int64
@@ -42,7 +42,7 @@ struct StageClock {
 
   private static let iterationsMax = 16_384
   private var iterations: [Iteration] = []
-  /// Bounded by the limit on pending writes.
+  /// The id and arrival time of each pending write. The limit on pending writes bounds its size.
   private var received: [UInt64: (request: RequestID, at: Int64, isLeader: Bool)] = [:]
 
   mutating func begin(_ submission: Submission, at now: Int64, isLeader: Bool) {

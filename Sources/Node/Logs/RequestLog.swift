@@ -18,7 +18,7 @@ final class AccessRecord: @unchecked Sendable {  // never modified after it is q
   /// The key that the client claims; its signature may be invalid.
   let apiKey: String?
   let start = SystemClock.monotonic()
-  /// Set for writes.
+  /// The request id of a write; `nil` for other requests.
   var request: RequestID?
   var status = 0
   var end: Int64 = 0
@@ -35,7 +35,7 @@ final class AccessRecord: @unchecked Sendable {  // never modified after it is q
 /// An order that exceeded `--slow-ms`.
 struct SlowOrder: Sendable {
   var stages: OrderStages
-  /// `nil` if the request placed no order.
+  /// The id of the order that the request placed, if any.
   var order: OrderID?
   /// When the request was fully received, in monotonic microseconds.
   var start: Int64
@@ -61,7 +61,7 @@ final class RequestLog: Sendable {
 
   /// Whether the access log is enabled.
   var isOn: Bool { isEnabled.load(ordering: .relaxed) }
-  /// The slow order threshold; 0 disables it.
+  /// The duration above which an order is logged as slow; 0 disables it.
   var slowMicroseconds: Int64 { slowThreshold.load(ordering: .relaxed) }
 
   /// Sets the access log and the slow order threshold.

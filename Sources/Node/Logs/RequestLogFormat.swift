@@ -54,6 +54,6 @@ extension SlowOrder {
 private func milliseconds(_ time: Int64) -> String { "\(Double(max(0, time)) / 1000)" }
 
 extension RequestID {
-  /// A prefix long enough to distinguish requests.
+  /// The start of the request id in hex, which is long enough to distinguish requests.
   var short: String { Hex.encode(words.0) }
 }

@@ -10,7 +10,7 @@ import Synchronization
 struct StderrLog: LogHandler {
   private static let shownLevel = Mutex(Logger.Level.info)
 
-  /// Process-wide, because each component holds its own copy of the logger.
+  /// The minimum level that is logged. It is process-wide, because each component holds its own copy of the logger.
   var logLevel: Logger.Level {
     get { Self.shownLevel.withLock { $0 } }
     set { Self.shownLevel.withLock { $0 = newValue } }

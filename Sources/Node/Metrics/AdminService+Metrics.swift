@@ -148,7 +148,7 @@ extension AdminService {
     ]
   }
 
-  /// Empty without a certificate, so that the expiry alert does not fire.
+  /// The gauges for the TLS certificate. Empty without a certificate, so that the expiry alert does not fire.
   private var certificateGauges: [(name: String, help: String, value: String)] {
     guard let certificate else { return [] }
     return [

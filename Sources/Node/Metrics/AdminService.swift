@@ -1,4 +1,5 @@
-// Handles requests on the admin port, and serves metrics and health checks.
+// AdminService: handles requests on the admin port, and serves Prometheus metrics and the health checks: the
+// liveness probe (`/health/live`) and the readiness probe (`/health/ready`).
 //
 // Not here: admin commands and their JSON (Admin).
 

@@ -84,9 +84,9 @@ final class Metrics: Sendable {
   let logEntries = Counter()
   /// How long a group of log writes took to become durable.
   let syncTimes = Histogram.ofTimes()
-  /// Entries that shared one sync.
+  /// The number of log entries written per disk sync.
   let groupEntries = Histogram(bounds: Histogram.sizes)
-  /// From an entry's proposal at this leader to its commit.
+  /// Time from an entry's proposal at this leader to its commit.
   let commitTimes = Histogram.ofTimes()
   /// Duration of core thread iterations that applied entries.
   let applyTimes = Histogram.ofTimes()

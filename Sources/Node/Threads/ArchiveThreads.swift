@@ -13,14 +13,15 @@ import Synchronization
 final class ArchiveThreads: Sendable {
   /// How many blocks are fetched at once.
   private static let fetchers = 4
-  /// The limit per query. Smaller than the cache, so that a query cannot evict its own blocks.
+  /// The maximum number of blocks that one query may fetch. It is smaller than the cache, so that a query cannot evict
+  /// its own blocks.
   private static let blocksMax = 100
   /// The timeout per block in seconds. Two attempts fit within the request timeout.
   private static let fetchTimeout = 4.0
   /// The minimum interval between logged failures, in microseconds.
   private static let logInterval: Int64 = 10_000_000
 
-  /// `nil` if no archive is configured.
+  /// The archive's bucket and key prefix; `nil` if no archive is configured.
   private let destination: (bucket: S3Bucket, prefix: String)?
   private let cache: ArchiveCache
   private let queues: NodeQueues

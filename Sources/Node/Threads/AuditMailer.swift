@@ -24,9 +24,10 @@ struct AuditMailPage: Sendable {
 struct AuditMailer {
   private static let progressInterval: UInt64 = 20
   private static let pageLength = 50
-  /// Older records are skipped, for example after a long mail server outage.
+  /// The maximum age of a record in microseconds. Older records are skipped, for example after a long mail server
+  /// outage.
   private static let ageMax: Int64 = 72 * 3_600_000_000
-  /// The age limit when email is first enabled.
+  /// The maximum age of a record when email is first enabled, in microseconds.
   private static let ageMaxAtFirst: Int64 = 60_000_000
   private static let writeTimeout: Int64 = 10_000_000
   private static let retryInterval: Int64 = 1_000_000

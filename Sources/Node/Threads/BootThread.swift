@@ -10,7 +10,7 @@ import Storage
 /// Work for the boot thread.
 enum BootEvent: Sendable {
   case keep([DirectoryBoot])
-  /// Runs once all earlier events are durable.
+  /// A callback that runs once all earlier events are durable.
   case then(@Sendable () -> Void)
   case stop
 }

@@ -46,9 +46,9 @@ struct Query: Sendable {
 struct Arrival: Sendable {
   var handshake: HandshakeMessage
   var peer: PeerAddress
-  /// `nil` on an outbound connection.
+  /// The id of the inbound connection; `nil` on an outbound connection.
   var connection: UInt64?
-  /// Whether the peer's boot is durable on this node.
+  /// Whether this node has durably recorded the peer's current boot.
   var isRemembered = false
   /// Called with the reason for rejection, or `nil` to accept the peer.
   var verdict: @Sendable (String?) -> Void
@@ -163,19 +163,20 @@ enum MailEvent: Sendable {
 
 /// All queues of a node.
 final class NodeQueues: Sendable {
-  /// The capacity limits clients and peers. Other threads only reply to the core's own requests.
+  /// The core thread's inbox. Its capacity applies to clients and peers; other threads only reply to its requests.
   let core = Inbox<CoreEvent>(capacity: 65_536)
   let disk = Inbox<DiskEvent>(capacity: 65_536)
-  /// The capacity limits public queries.
+  /// The publisher's inbox. Its capacity applies to public queries.
   let publisher = Inbox<PublisherEvent>(capacity: 16_384)
   let helper = Inbox<HelperEvent>(capacity: 1024)
   let snapshots = Inbox<SnapshotEvent>(capacity: 1024)
   let watch = Inbox<WatchEvent>(capacity: 1)
-  /// Bounded by the number of pending handshakes.
+  /// The boot thread's inbox. The number of pending handshakes bounds its size.
   let boots = Inbox<BootEvent>(capacity: 1)
-  /// The capacity is about half a second of work.
+  /// The signature thread's inbox. Its capacity is about half a second of work.
   let signatures = Inbox<SignatureEvent>(capacity: 4096)
-  /// Bounded by the login concurrency limit (Gateway's LoginConcurrencyLimit).
+  /// The password hashing thread's inbox. Its size is bounded by the login concurrency limit (Gateway's
+  /// LoginConcurrencyLimit).
   let vault = Inbox<PasswordHashEvent>(capacity: 1)
   let mail = Inbox<MailEvent>(capacity: Outbox.countMax)
 }

@@ -29,8 +29,8 @@ extension CoreThread {
     coordinator.read(CatchUp.ticket, now, &effects)
   }
 
-  /// Called when that read index is applied. If the publisher has fallen behind again, as after a
-  /// long replay, the check is repeated.
+  /// Completes the catch-up once the read index from `requestCatchUp` is applied. If the publisher has fallen behind
+  /// again, as after a long replay, the check is repeated.
   func finishCatchUp() {
     let isDone = isPublished && coordinator.mayServe
     catchUp = isDone ? .isDone : .isBehind

@@ -19,9 +19,9 @@ struct ForwardedRequests {
 
   /// Identifies this process in the requests that it forwards.
   let boot = UInt64.random(in: .min ... .max)
-  /// Starts above any ticket that an event loop issues.
+  /// The next ticket for a forwarded request. It starts above any ticket that an event loop issues.
   private var nextTicket: UInt64 = 1 << 63
-  /// Bounded by the uncommitted membership changes; other requests complete immediately.
+  /// The origin of each pending request, by ticket. Only uncommitted membership changes stay pending.
   private var origins: [UInt64: Origin] = [:]
 
   /// Registers a forwarded request and returns its local ticket.

@@ -44,7 +44,7 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
   private var commits = CommitTimer()
   /// When committed entries started waiting to be applied.
   private var applyWaits: Int64?
-  /// Set only while the slow order log or tracing is enabled.
+  /// Measures the stages of orders. Set only while the slow order log or tracing is enabled.
   private var stages: StageClock?
   var catchUp = CatchUp.isBehind
   private let stateCorrupter = Drills.stateCorrupter()
@@ -180,13 +180,13 @@ final class CoreThread: @unchecked Sendable {  // used by its own thread only, a
     }
   }
 
-  /// Admits a peer once its boot is durable. The handshake is evaluated a second time at that
-  /// point, so that messages for the peer find the connection open.
+  /// Admits a peer once this node has durably recorded the peer's boot. The handshake is evaluated a second time at
+  /// that point, so that messages for the peer find the connection open.
   private func greet(_ arrival: Arrival, _ now: Moment) {
     let (handshake, peer) = (arrival.handshake, arrival.peer)
     guard handshake.node == peer.id else {
       return arrival.verdict(
-        "it connects as node \(peer.id) and says that it is node \(handshake.node)")
+        "it connected as node \(peer.id), but its handshake names node \(handshake.node)")
     }
     lastHandshakes[peer.id] = LastHandshake(
       handshake: handshake, address: peer.address, at: now.monotonic)

@@ -90,7 +90,8 @@ struct DiskThread: Sendable {
     }
   }
 
-  /// Returns `false` if the disk is full. Nothing was written then, so the writes can be retried.
+  /// Writes and syncs one group. Returns `false` if the disk is full. Nothing was written then, so the writes can be
+  /// retried.
   private func persist(_ writes: [LogWrite]) -> Bool {
     let start = SystemClock.monotonic()
     hang?.wait()
@@ -135,7 +136,8 @@ struct DiskThread: Sendable {
     }
   }
 
-  /// Returns `false` if the disk is full. The marker then stays until a retry or the next start.
+  /// Clears the log's suspect marker. Returns `false` if the disk is full. The marker then stays until a retry or the
+  /// next start.
   private func clearSuspect() -> Bool {
     do throws(StorageError) {
       try store.clearSuspect()
@@ -158,7 +160,7 @@ struct HelperThread: Sendable {
   let queues: NodeQueues
   let shared: NodeShared
   let loops: [LoopState]
-  /// The interval in microseconds.
+  /// The interval between attempts to allocate the next segment, in microseconds.
   private static let spareRetry: Int64 = 1_000_000
 
   /// Runs until `.stop`.
@@ -197,7 +199,7 @@ struct HelperThread: Sendable {
     }
   }
 
-  /// Returns whether the next segment is ready. Logs once when the disk fills and once when it
+  /// Allocates the next log segment and returns whether it is ready. Logs once when the disk fills and once when it
   /// recovers.
   private func prepareSpare(isRetry: Bool) -> Bool {
     do throws(StorageError) {

@@ -10,7 +10,7 @@ import Market
 import Schema
 import Storage
 
-/// Runs in steps on the snapshot thread, interleaved with snapshot work.
+/// Moves old history out of the state store. Runs in steps on the snapshot thread, interleaved with snapshot work.
 struct HistoryMover {
   /// Rows deleted per batch.
   private static let rowsMax = 256
@@ -40,7 +40,7 @@ struct HistoryMover {
   private let periods: Int64
   /// The length of a period in microseconds. Rows move at the end of each.
   private let period: Int64
-  /// `nil` until the first check after start-up.
+  /// The period seen by the last check; `nil` until the first check after start-up.
   private var lastPeriod: Int64?
   private var archivable = ArchivableRows(before: 0)
   private var work: Work?

@@ -18,7 +18,7 @@ final class MailThread: Sendable {
   private let smtp: (client: SMTPClient, sender: String)?
   /// Whether the previous accepted mail had a warning. Repeated warnings are not logged.
   private let hasWarned = Atomic(false)
-  /// `nil` if email or user logins are disabled.
+  /// Composes the emails; `nil` if email or user logins are disabled.
   private let composer: MailComposer?
   private let queues: NodeQueues
   private let shared: NodeShared

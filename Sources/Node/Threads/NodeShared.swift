@@ -16,7 +16,7 @@ import Synchronization
 final class NodeShared: Sendable {
   /// Names and ids, replaced by the publisher when an applied batch changed them.
   let catalog: Mutex<Catalog>
-  /// Replaced by the core every tick.
+  /// The replica's status, which the core thread replaces every tick.
   let status: Mutex<ReplicaStatus>
   /// This node's encoded `HandshakeMessage`, replaced by the core.
   let handshake = Mutex<[UInt8]>([])
@@ -48,11 +48,11 @@ final class NodeShared: Sendable {
   let metrics = Metrics()
   /// The access log and slow order log.
   let requests = RequestLog()
-  /// `nil` if tracing is off.
+  /// Samples writes for tracing; `nil` if tracing is off.
   let tracer: Tracer?
   /// The members' status reports.
   let watch = ClusterStatistics()
-  /// Replaced by the publisher every few seconds.
+  /// The reserve and withdrawal metrics, which the publisher replaces every few seconds.
   let money = Mutex(FundsMetrics())
   let log: Logger
   private let clusterOffset: Atomic<Int64>

@@ -144,7 +144,8 @@ final class PublisherThread: @unchecked Sendable {  // used by its own thread on
     if !isShown { for loop in loops { loop.endStreams() } }
   }
 
-  /// Runs only once the node has caught up, because earlier entries may use a secret that has since been replaced.
+  /// Checks that this node has the cluster secret that the state needs. Runs only once the node has caught up, because
+  /// earlier entries may use a secret that has since been replaced.
   private func checkSecret() {
     let fault: SecretCheck.Fault?
     do {

@@ -61,7 +61,7 @@ final class SnapshotThread: @unchecked Sendable {  // used by its own thread onl
   /// The latest operator snapshot, kept because copying it elsewhere takes time.
   private var saved: [EntryID] = []
   private var copies = SnapshotCopies()
-  /// `nil` once the state store has been replaced.
+  /// Moves old history out of the state store; `nil` once the store has been replaced.
   private var history: HistoryMover?
 
   /// A pending request for a snapshot.

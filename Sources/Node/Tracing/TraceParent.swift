@@ -7,13 +7,13 @@ import Wire
 
 /// The client's span, which becomes the parent of the node's server span.
 struct TraceParent: Equatable, Sendable {
-  /// 32 hex digits.
+  /// The trace id, as 32 hex digits.
   let traceID: String
-  /// 16 hex digits.
+  /// The id of the client's span, as 16 hex digits.
   let spanID: String
   let isSampled: Bool
 
-  /// Returns `nil` if the header is missing, repeated or malformed.
+  /// Parses the `traceparent` header. Returns `nil` if it is missing, repeated or malformed.
   init?(_ headers: HTTPHeaders) {
     let values = headers["traceparent"]
     guard values.count == 1 else { return nil }

@@ -66,7 +66,7 @@ struct TraceThread {
     }
     switch request.run() {
     case .failure(let error):
-      // The HTTP client's remedy names exctl's flag.
+      // The HTTP client's error recommends exctl's `--ca` flag, so substitute the node's setting.
       return error.description.replacing("set --ca ", with: "set --trace-ca-file ")
     case .success(let response) where !(200..<300).contains(response.status):
       return "\(settings.collector)\(settings.path) returned status \(response.status)"

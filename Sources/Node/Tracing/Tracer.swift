@@ -1,4 +1,4 @@
-// Samples completed writes on the event loops and queues them for export.
+// OpenTelemetry distributed tracing: samples completed writes on the event loops and queues them for export.
 //
 // Invariants: event loops never wait for the collector; if the queue is full, spans are dropped and
 // counted. A trace contains no query string, body, API key or client address.
@@ -12,7 +12,7 @@ import Synchronization
 final class TraceSource: Sendable {
   /// An HTTP method, or a WebSocket API method such as `order.place`.
   let method: String
-  /// `nil` for the WebSocket API.
+  /// The HTTP request's path; `nil` for the WebSocket API.
   private let path: String?
   let parent: TraceParent?
 
@@ -35,9 +35,9 @@ final class TraceSource: Sendable {
 struct WriteTrace: Sendable {
   var source: TraceSource
   var status: Int
-  /// `nil` if the core thread did not answer the write.
+  /// The time of each stage of the write; `nil` if the core thread returned no result.
   var stages: OrderStages?
-  /// `nil` if the request placed no order.
+  /// The id of the order that the request placed, if any.
   var order: OrderID?
   var start: Int64
   var end: Int64

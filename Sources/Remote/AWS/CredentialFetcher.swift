@@ -131,7 +131,8 @@ struct CredentialFetcher: Sendable {
     from origin: String, _ field: (String) -> String?
   ) throws(BucketFailure) -> AWSCredentials {
     guard let id = field("AccessKeyId"), let secret = field("SecretAccessKey") else {
-      throw BucketFailure("\(origin) returned no AccessKeyId and SecretAccessKey")
+      throw BucketFailure(
+        "\(origin) did not return both of the fields 'AccessKeyId' and 'SecretAccessKey'")
     }
     let token = field("SessionToken") ?? field("Token")
     var credentials = AWSCredentials(

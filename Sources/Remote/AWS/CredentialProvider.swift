@@ -7,7 +7,8 @@ import Synchronization
 
 /// The cache of temporary credentials. Safe to use from several threads.
 final class CredentialProvider: Sendable {
-  /// EC2 offers new credentials at least five minutes before the old ones expire.
+  /// How long before expiry credentials are refreshed. EC2 offers new credentials at least five minutes before the old
+  /// ones expire.
   private static let refreshMarginSeconds = 300
   private static let failedRefreshPauseSeconds = 10
 

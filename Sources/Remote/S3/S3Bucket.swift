@@ -21,7 +21,7 @@ public struct BucketFailure: Error, CustomStringConvertible {
 public struct S3Bucket: Sendable {
   /// The timeout of one attempt, in seconds.
   public var timeoutSeconds = 60.0
-  /// Applies to every request.
+  /// The retry policy for all requests.
   public var retry: RetryPolicy
 
   private let host: any AWSHost
@@ -67,7 +67,7 @@ public struct S3Bucket: Sendable {
   /// A request for the bucket or one of its objects.
   struct Request {
     let method: String
-    /// Empty for the bucket itself.
+    /// The object's key; empty for a request on the bucket itself.
     var key = ""
     var query: [(name: String, value: String)] = []
     var headers: [(name: String, value: String)] = []

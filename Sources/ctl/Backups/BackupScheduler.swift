@@ -112,7 +112,7 @@ struct BackupScheduler {
     return saved
   }
 
-  /// Archives the log during a snapshot copy, which can outlast the nodes' log retention.
+  /// Archives the log while a snapshot is being copied, because the nodes may discard entries before the copy ends.
   private mutating func archiveDuringCopy(after snapshot: UInt64) {
     guard var archive else { return }
     // A failure here is retried, and reported, after the snapshot.

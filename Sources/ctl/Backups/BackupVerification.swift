@@ -18,7 +18,7 @@ struct BackupVerification {
     /// The snapshot that the restore starts from.
     var snapshot: String
     var index: UInt64
-    /// Microseconds since 1970.
+    /// The time of the restored state, in microseconds since 1970.
     var time: Int64
   }
 

@@ -30,7 +30,7 @@ struct LogArchive {
   struct File {
     var name: String
     var first: UInt64
-    /// Set only for a merged file.
+    /// The last index in a merged file; `nil` for a file with a single page.
     var last: UInt64?
   }
 

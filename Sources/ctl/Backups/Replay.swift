@@ -40,7 +40,7 @@ struct Replay: ~Copyable {
 
   /// The last entry that was applied.
   var applied: EntryID { machine.marker.applied }
-  /// Microseconds since 1970.
+  /// The timestamp of the applied state, in microseconds since 1970.
   var stamp: Int64 { machine.marker.stamp }
 
   mutating func apply(_ entry: Entry) throws {

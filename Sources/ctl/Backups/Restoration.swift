@@ -147,7 +147,8 @@ struct Restoration {
     return erasedAgain.isEmpty ? contents : try replay.finish()
   }
 
-  /// Reads the users to erase from a file of audit records or user numbers.
+  /// Reads the users whose personal data must be erased again (GDPR erasure) from a file of audit records or user
+  /// numbers.
   static func users(in file: String) throws -> [PersonID] {
     var users: [PersonID] = []
     try Lines.each(of: file) { line, lineNumber in

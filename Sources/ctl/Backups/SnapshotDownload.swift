@@ -40,7 +40,7 @@ struct SnapshotDownload {
 
   /// Takes a snapshot on the first node that responds, and copies it to `destination`.
   ///
-  /// - Parameter meanwhile: called with the snapshot's index every few seconds during the copy.
+  /// - Parameter onProgress: called with the snapshot's index every few seconds during the copy.
   static func save(
     _ client: AdminClient, to destination: any BackupDestination, mibPerSecond: Int,
     onProgress: (UInt64) -> Void = { _ in }

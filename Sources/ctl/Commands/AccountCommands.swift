@@ -70,7 +70,7 @@ struct AccountCommand: ParsableCommand {
         after = "?after=\(last)"
       }
       cluster.printing.show(.object([.init("accounts", .array(accounts))])) {
-        var table = Table("ID", "NAME", "PERMISSIONS", "PER 10 S", "PER DAY")
+        var table = Table("ID", "NAME", "PERMISSIONS", "ORDERS PER 10 S", "ORDERS PER DAY")
         for account in accounts {
           let limits = account["limits"] ?? .null
           table.add(

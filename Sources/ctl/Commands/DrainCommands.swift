@@ -43,7 +43,7 @@ struct NodeDrain: ParsableCommand {
       requires confirmation.
       """)
   private static let transferTimeout = 5.0
-  /// Members send a status report every second.
+  /// How long to wait for new status reports, in seconds. Members send one every second.
   private static let reportTimeout = 3.0
   /// The `reason` in the status of a drained node.
   private static let drainedReason = "drained by an operator"

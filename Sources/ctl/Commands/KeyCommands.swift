@@ -1,5 +1,5 @@
 // KeyCommands: creates and revokes API keys, with their permissions and IP allowlists, and
-// re-encrypts them for a rotation of the cluster secret.
+// re-encrypts them for a rotation of the cluster secret (encryption key rotation).
 
 import ArgumentParser
 import Gateway
@@ -123,7 +123,8 @@ struct KeyCommand: ParsableCommand {
       }
     }
 
-    /// Members report their secrets once a second, so the reports are missing or outdated just after a restart.
+    /// Sends the re-encryption request, with retries. Members report which secrets they hold once a second, so the
+    /// reports are missing or outdated just after a restart.
     private static func send(_ client: AdminClient, _ call: AdminClient.Call) throws -> JSONValue {
       let deadline = HTTPClientRequest.now() + 5
       while true {

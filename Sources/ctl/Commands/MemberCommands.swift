@@ -27,7 +27,7 @@ struct MemberList: ParsableCommand {
   func run() throws {
     let members = try Self.members(try cluster.client())
     cluster.printing.show(members) {
-      var table = Table("ID", "TYPE", "ADDRESS", "PRIORITY", "MATCH", "STATE")
+      var table = Table("ID", "TYPE", "ADDRESS", "PRIORITY", "MATCH INDEX", "STATE")
       for member in members.elements ?? [] {
         table.add(
           member.cell("id"), member.cell("standing"), member.cell("address"),

@@ -169,7 +169,7 @@ struct AddressCommand: ParsableCommand {
 
     func run() throws {
       try cluster.show(.get("custody/addresses")) { response in
-        var table = Table("NETWORK", "UNUSED")
+        var table = Table("NETWORK", "UNUSED ADDRESSES")
         for item in response["stock"]?.elements ?? [] {
           table.add(item.cell("network"), item.cell("unused"))
         }

@@ -23,8 +23,12 @@ struct NoticeCommand: ParsableCommand {
   @OptionGroup var cluster: ClusterOptions
 
   func validate() throws {
-    if none, text != nil { throw ValidationError("--none cannot be combined with a text") }
-    if text != nil, until == nil { throw ValidationError("--until is required with a text") }
+    if none, text != nil {
+      throw ValidationError("--none cannot be combined with the text of a notice")
+    }
+    if text != nil, until == nil {
+      throw ValidationError("--until is required when setting a notice")
+    }
     if text == nil, from != nil || until != nil || stop {
       throw ValidationError("--from, --until and --stop require the text of the notice")
     }

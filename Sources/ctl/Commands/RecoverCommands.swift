@@ -1,4 +1,4 @@
-// RecoverCommands: recovers from the permanent loss of a quorum, using the data directories of
+// RecoverCommands: disaster recovery after the permanent loss of a quorum, using the data directories of
 // stopped nodes.
 //
 // Not here: rewriting the data directory (Storage/ClusterRecovery).

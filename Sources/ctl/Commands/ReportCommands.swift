@@ -16,7 +16,7 @@ struct ReportCommand: ParsableCommand {
 
     func run() throws {
       try cluster.show(.get("reports/fees?days=\(days)")) { response in
-        var table = Table("DAY", "ASSET", "TRADES", "WITHDRAWALS")
+        var table = Table("DAY", "ASSET", "TRADING FEES", "WITHDRAWAL FEES")
         for item in response["fees"]?.elements ?? [] {
           table.add(
             item.cell("day"), item.cell("asset"), item.cell("trades"), item.cell("withdrawals"))

@@ -13,7 +13,7 @@ extension ClusterOptions {
   ///   value.
   func read(_ member: String, of path: String) throws -> JSONValue {
     guard let value = try client().send(.get(path))[member] else {
-      throw CtlFailure("the node did not report \(member), so nothing was changed")
+      throw CtlFailure("the response lacks the field '\(member)', so nothing was changed")
     }
     return value
   }
@@ -30,7 +30,7 @@ extension JSONValue {
     .object(names.map { Field($0.key, self[$0.value] ?? .null) })
   }
 
-  /// Writes each count as a field, using this object's value for a count that is `nil`.
+  /// Writes each of `counts` as a JSON field. A count that is `nil` keeps the value that this object has for it.
   func write(with counts: [(name: String, count: UInt32?)], to w: inout JSONWriter) {
     for (name, count) in counts {
       guard let count = count.map(Int64.init) ?? self[name]?.integer else { continue }

@@ -1,4 +1,5 @@
 // UserCommands: invites, inspects and manages customers and operators, and assigns their roles.
+// Also erases a user's personal data (GDPR erasure, the right to be forgotten).
 //
 // Not here: logging in (LoginCommands), the policies for all users (PolicyCommands).
 

@@ -1,4 +1,4 @@
-// EventsCommand: prints the exchange's stored events, or exports them to another system.
+// EventsCommand: prints the exchange's stored events, or exports them to another system (change data capture, CDC).
 //
 // Invariants: a reader that resumes after its last event receives each event once, from any node.
 // If the exchange was restored to an older state and reuses sequence numbers, the node rejects the

@@ -10,7 +10,7 @@ struct UnreachableMember {
   /// The member's entry from `GET nodes`, with an added `error` field.
   let json: JSONValue
 
-  /// Members send each other a status report every second.
+  /// A member counts as silent after this many seconds without a status report. One is sent every second.
   private static let silentSecondsMax: Int64 = 5
 
   /// Queries a reachable node about the members that did not respond.

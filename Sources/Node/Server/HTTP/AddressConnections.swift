@@ -50,7 +50,7 @@ final class AddressConnections: Sendable {
   }
 }
 
-/// A connection's share of its address's limit. Thread-safe.
+/// Represents one open connection, which counts towards its address's limit until it is released. Thread-safe.
 final class ConnectionPermit: Sendable {
   private enum Kind {
     case uncounted, http, stream, released
@@ -85,7 +85,7 @@ final class ConnectionPermit: Sendable {
     all.proxies.sender(behind: client, forwarded: forwarded)
   }
 
-  /// Attributes an uncounted connection to `address`. Returns `false` if that is at the limit.
+  /// Attributes an uncounted connection to `address`. Returns `false` if that address is at its connection limit.
   func attribute(to address: ClientAddress) -> Bool {
     state.withLock { state in
       guard state.kind == .uncounted else { return true }

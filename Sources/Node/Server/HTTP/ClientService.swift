@@ -31,7 +31,7 @@ final class ClientService: HTTPService {
   private let limiters: LimiterShards
   private let shared: NodeShared
   private let runner: ActionRunner
-  /// `nil` if login is disabled.
+  /// The customer API; `nil` if login is disabled.
   private let customers: CustomerService?
   /// Limits attempts to guess passwords and codes.
   private let loginAttempts: LimiterShards

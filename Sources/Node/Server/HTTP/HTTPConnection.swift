@@ -46,7 +46,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     /// The client's address.
     var sender: ClientAddress
     var response: HTTPResponse?
-    /// Set if the access log is enabled.
+    /// The request's access log record; `nil` if the access log is off.
     var record: AccessRecord?
   }
 
@@ -68,7 +68,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
   private var slots = CircularBuffer<Slot>()
   private var firstSlot: UInt64 = 0
   private var parked = CircularBuffer<Input>()
-  /// Set on the client port only.
+  /// Counts this connection towards its address's limit; `nil` on the admin port.
   private let permit: ConnectionPermit?
   /// The client's address.
   var address = ClientAddress("")

@@ -13,7 +13,7 @@ enum HTTPLimits {
   static let headerBlockBytes = 32 << 10
   static let headerFields = 100
   static let bodyBytes = 64 << 10
-  /// Pending requests per connection, at which reading pauses.
+  /// The number of pending requests at which a connection stops reading.
   static let pipelined = 64
   static let connections = 20_000
   /// Additional connections reserved for the admin port.

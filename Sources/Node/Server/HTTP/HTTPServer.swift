@@ -23,7 +23,7 @@ struct HTTPServer {
   struct Options: Sendable {
     var service: any HTTPService
     var site: WebSite?
-    /// `nil` disables TLS.
+    /// The source of the port's TLS certificate; `nil` disables TLS.
     var certificate: CertificateReloader?
     /// Returns the load balancers that may send a PROXY header. A reload can change them.
     var proxies: @Sendable () -> TrustedProxies
@@ -50,7 +50,7 @@ struct HTTPServer {
   ///
   /// - Parameters:
   ///   - connectionsMax: the file descriptors available for clients, including WebSockets.
-  ///   - open: `nil` for the admin port.
+  ///   - features: the features of the client port; `nil` for the admin port.
   ///   - isShared: whether other processes listen on the same port.
   static func bind(
     _ address: NodeAddress, group: any EventLoopGroup, loops: [LoopState], connectionsMax: Int,

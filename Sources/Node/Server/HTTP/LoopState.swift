@@ -14,7 +14,7 @@ import Synchronization
 /// A result for the event loop that issued its ticket.
 enum Delivery: Sendable {
   case outcome(UInt64, WriteOutcome)
-  /// Delivered just before the outcome with the same ticket.
+  /// The stage timings of a write, delivered just before the outcome with the same ticket.
   case stages(UInt64, OrderStages)
   case response(UInt64, Response)
   /// The publisher has reached the read index, so the request can be retried.
@@ -56,7 +56,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   /// The number of additional tickets that only cancels and operators' requests may use.
   private static let ticketsReserved = 4096
 
-  /// The continuation of a pending request.
+  /// Describes how a pending request continues when its result arrives.
   enum Waiting {
     case write(ReplySlot, @Sendable (WriteOutcome) -> Response)
     case read(ReplySlot)
@@ -76,7 +76,7 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   let loop: any EventLoop
   let metrics: Metrics
   let requests: RequestLog
-  /// `nil` if tracing is off.
+  /// Samples writes for tracing; `nil` if tracing is off.
   let tracer: Tracer?
   /// The stages of the write whose outcome is delivered next, if the slow order log or tracing is on.
   private var stages: OrderStages?

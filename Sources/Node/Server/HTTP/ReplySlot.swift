@@ -11,7 +11,7 @@ protocol ResponseSink: AnyObject {
   func respond(_ number: UInt64, _ answer: Response)
   /// Sends what was written since the last flush.
   func flushIfNeeded()
-  /// Records the id of the write that request `number` became, for the access log.
+  /// Records the id of the write submitted for request `number`, for the access log.
   func setRequestID(_ number: UInt64, _ request: RequestID)
 }
 
@@ -19,13 +19,13 @@ extension ResponseSink {
   func setRequestID(_ number: UInt64, _ request: RequestID) {}
 }
 
-/// A pending request.
+/// A handle through which the response to one pending request is sent.
 struct ReplySlot {
   let connection: any ResponseSink
   let number: UInt64
   /// The histogram that records the request's latency, if any.
   var times: Histogram?
-  /// Set if tracing is on and the request may be a write.
+  /// The request's trace context. Set only if tracing is on and the request may be a write.
   var trace: TraceSource?
   let start = SystemClock.monotonic()
 

@@ -38,7 +38,7 @@ struct PeerHooks: Sendable {
 /// Values that all peer connections share.
 struct PeerContext: Sendable {
   let id: NodeID
-  /// A peer must know one of these. Outbound connections try the first one first.
+  /// The accepted cluster secrets; a peer must know one of them. Outbound connections try them in order.
   let secrets: [PeerSecret]
   let tls: PeerTLS?
   let hooks: PeerHooks

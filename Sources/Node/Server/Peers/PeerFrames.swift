@@ -15,7 +15,7 @@ struct PeerError: Error, CustomStringConvertible {
 /// The frame format.
 enum PeerFrame {
   static let payloadBytesMax = 4 << 20
-  /// The limit before the peer is authenticated.
+  /// The maximum frame size before the peer is authenticated.
   static let handshakeBytesMax = 72 << 10
   static let headerBytes = 8
 

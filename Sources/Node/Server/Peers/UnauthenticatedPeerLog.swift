@@ -7,7 +7,7 @@
 /// The addresses logged recently.
 struct UnauthenticatedPeerLog {
   private static let addressesMax = 64
-  /// The interval in microseconds.
+  /// The length of the rate limit window, in microseconds.
   private static let interval: Int64 = 60_000_000
   private var lastLogged: [String: Int64] = [:]
 

@@ -1,4 +1,5 @@
-// Holds the current TLS certificate and hot reloads it when its files change.
+// Holds the current TLS certificate and hot reloads it when its files change, for certificate rotation without a
+// restart.
 //
 // Invariants: new connections use the latest valid certificate and open ones keep theirs. An
 // unusable certificate or key only produces a log line and a metric.
@@ -69,7 +70,7 @@ final class CertificateReloader: Sendable {
 
   private static var now: Int64 { SystemClock.wall() / 1_000_000 }
 
-  /// Runs until `stop`.
+  /// Watches the files and reloads them when they change, until `stop` is called.
   func run() {
     var events: [Event] = []
     var (loaded, last) = (first, first)

@@ -10,9 +10,9 @@ import Wire
 
 /// The server and client TLS contexts for peer connections.
 struct PeerCertificate: Sendable {
-  /// For connections that this node accepts.
+  /// The TLS context for connections that this node accepts.
   let accepting: NIOSSLContext
-  /// For connections that this node dials.
+  /// The TLS context for connections that this node dials.
   let dialling: NIOSSLContext
   /// SHA-256 of this node's certificate.
   let fingerprint: [UInt8]

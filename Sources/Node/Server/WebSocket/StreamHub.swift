@@ -70,7 +70,7 @@ final class StreamFeed: Sendable {
   }
 }
 
-/// The connections of one loop.
+/// The WebSocket connections of one event loop and their subscriptions.
 final class StreamHub {
   let feed: StreamFeed
   private let metrics: Metrics

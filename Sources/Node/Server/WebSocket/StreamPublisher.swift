@@ -9,11 +9,11 @@ import Schema
 /// The user data of an applied batch.
 struct UserDataBatch: Sendable {
   var messages: [StreamMessage] = []
-  /// In log order, each with the number of messages that precede it.
+  /// The revocations in log order, each with the number of messages that precede it.
   var revocations: [(position: Int, revocation: Revocation)] = []
 }
 
-/// The publisher thread's end of the streams.
+/// Renders stream messages on the publisher thread and passes them to the event loops.
 struct StreamPublisher {
   private let feed: StreamFeed
   private let loops: [LoopState]

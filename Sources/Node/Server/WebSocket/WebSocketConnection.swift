@@ -33,8 +33,8 @@ enum CloseCode {
 
 /// The only handler of a WebSocket pipeline.
 final class WebSocketConnection: ChannelDuplexHandler, ResponseSink {
-  /// Normally bytes. `Any` avoids a trap if the HTTP decoder did not recognise the upgrade and
-  /// still emits request parts.
+  /// The input is normally bytes. Declaring it as `Any` avoids a trap if the HTTP decoder did not recognise the upgrade
+  /// and still emits request parts.
   typealias InboundIn = Any
   typealias OutboundIn = ByteBuffer
   typealias OutboundOut = ByteBuffer

@@ -26,7 +26,7 @@ protocol WebSocketSession: AnyObject {
   func receivedControlFrame(on connection: WebSocketConnection)
   /// Accepts the response to request `number`.
   func respond(_ number: UInt64, _ answer: Response, on connection: WebSocketConnection)
-  /// Records the id of the write that request `number` became, for the access log.
+  /// Records the id of the write submitted for request `number`, for the access log.
   func setRequestID(_ number: UInt64, _ request: RequestID)
   /// Returns the frame to send for a stream message, or `nil` to skip it.
   func frame(of message: StreamFrames, on connection: WebSocketConnection) -> ByteBuffer?
