@@ -325,7 +325,7 @@ def test_a_state_that_the_voters_call_wrong_is_not_copied():
         with pytest.raises(Refused, match="must not be used"):
             cluster.admin("POST", "/admin/v1/snapshots", {}, node=wrong)
         assert list((disks.paths[wrong] / "snapshots").glob("*")) == []
-        with pytest.raises(Refused, match="has not caught up"):
+        with pytest.raises(Refused, match="still catching up"):
             cluster.public("/api/v3/depth?symbol=BTCUSDT", wrong)
 
 
