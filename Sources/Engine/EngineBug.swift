@@ -12,7 +12,7 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   case faultUnhalted
   /// A fee is charged but not credited to the fee account.
   case feeLost
-  /// A partial fill of a resting BUY order releases one unit less than it should.
+  /// A partial fill of a resting BUY order unlocks one unit less than it should.
   case holdKept
   /// A cancelled order's hold is not released.
   case cancelKeepsHold
@@ -99,7 +99,7 @@ package enum EngineBug: UInt8, Sendable, CaseIterable {
   case sessionSurvives
   /// An authenticator code can be reused.
   case stepReused
-  /// A command's proof is not consumed.
+  /// The code that authenticated a command is not marked as used.
   case proofKept
   /// Audit record numbers advance by two.
   case recordSkips

@@ -93,7 +93,7 @@ extension Exchange {
 
   // MARK: Cancels
 
-  /// Returns the index of the account whose orders a session or the admin token cancels.
+  /// Authorises a cancel sent with a session or the admin token, and returns the index of the orders' account.
   func canceller(
     person key: KeyID, for account: AccountID, at stamp: Int64
   ) throws(Rejection) -> Int32 {

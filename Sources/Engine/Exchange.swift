@@ -1,4 +1,4 @@
-// Exchange: the replicated state machine. It applies commands in log order and produces replies,
+// Exchange: the matching engine, as a replicated state machine. It applies commands in log order and produces replies,
 // events and changed rows.
 //
 // Invariants: `apply` returns a reply for every decodable command and never traps. Its result
@@ -47,9 +47,10 @@ public struct Exchange: ~Copyable {
   public var policy: PeoplePolicy { users.policy }
   /// The current public notice, if any.
   public var notice: VenueNotice? { users.notice }
-  /// Only tests lower this limit.
+  /// The maximum number of orders that expired countdowns cancel in one log entry. Only tests lower it.
   package var countdownCancelsMax = Exchange.countdownCancelsPerEntryMax
-  /// The number of activations run by the current command, and the limit, which only tests lower.
+  /// The number of triggered or pending orders that the current command has activated, and the limit on that
+  /// number. Only tests lower the limit.
   var activationsRun = 0
   package var activationsMax = Exchange.activationsPerCommandMax
   /// The bugs injected by a test. Empty in production.
@@ -239,7 +240,8 @@ public struct Exchange: ~Copyable {
     return state.account
   }
 
-  /// Like `trader`, but also rejects a locked account, which may only cancel.
+  /// Checks that the key may place orders for the account, and returns the account's index. Unlike `trader`,
+  /// it rejects a locked account, which may only cancel.
   @inline(__always)
   func unlockedTrader(
     _ key: KeyID, for account: AccountID, at stamp: Int64
@@ -251,7 +253,8 @@ public struct Exchange: ~Copyable {
     return index
   }
 
-  /// Like `trader`, but also lets operators cancel for any account.
+  /// Checks that the key may cancel the account's orders, and returns the account's index. Unlike `trader`,
+  /// it lets operators act for any account.
   @inline(__always)
   func canceller(
     _ key: KeyID, for account: AccountID, at stamp: Int64

@@ -10,7 +10,7 @@ enum EventKind: UInt8 {
 }
 
 struct SimEvent {
-  /// Microseconds of virtual time.
+  /// The virtual time at which the event is due, in microseconds.
   var at: Int64
   var order: UInt64
   var kind: EventKind

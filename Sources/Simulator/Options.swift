@@ -9,7 +9,7 @@ import Storage
 
 /// Options for running a seed.
 package struct SimOptions {
-  /// If set, replaces the seed's fault mix.
+  /// The kinds of fault to inject instead of the seed's own mix, or `nil` to keep that mix.
   package var faults: [FaultKind]?
   /// Faults to add to the seed's mix.
   package var focus: [FaultKind] = []
@@ -68,7 +68,7 @@ package struct Tally: Sendable {
 /// The result of running one seed.
 package struct SeedReport: Sendable {
   package var seed: UInt64
-  /// `nil` if the seed passed.
+  /// The first violation, or `nil` if the seed passed.
   package var failure: Failure?
   package var simulated: Int64
   package var events: UInt64
@@ -90,7 +90,8 @@ extension SeedReport {
   package static func trap(seed: UInt64, _ text: String) -> SeedReport {
     SeedReport(
       seed: seed,
-      failure: Failure(check: "trap", text: text, at: "a debug build names the precondition"),
+      failure: Failure(
+        check: "trap", text: text, at: "use a debug build to see which precondition failed"),
       simulated: 0, events: 0, digest: 0, tally: Tally(), world: "")
   }
 }

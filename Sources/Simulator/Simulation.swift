@@ -1,16 +1,17 @@
-// Simulation: runs one seed from startup to its verdict.
+// Simulation: deterministic simulation testing. Runs a whole cluster in virtual time for one random seed, and
+// reports whether every check passed.
 //
 // The active phase injects faults until enough time has passed and enough writes are acknowledged.
 // Then all faults are healed, and the cluster must converge.
 // Not here: running many seeds (exsim/Workers).
 
 package enum Simulation {
-  /// The minimum duration, acknowledged writes and fault kinds. A run with less proves too little
-  /// and fails.
+  /// The minimum simulated time (in microseconds), number of acknowledged writes and number of fault kinds. A
+  /// run that falls short of any of them proves too little and fails.
   package static let simulatedMin: Int64 = 60_000_000
   package static let acknowledgedMin = 500
   package static let kindsMin = 3
-  /// The time allowed for healing, in addition to replicating the entire log to a new member.
+  /// The microseconds allowed for healing, on top of the time needed to replicate the entire log to a new member.
   static let healingMax: Int64 = 40_000_000
 
   /// One in this many seeds also runs the overload scenario.
@@ -99,7 +100,7 @@ package enum Simulation {
     {
       world.checker.fail(
         "evidence",
-        "only \(world.time / 1_000_000) s, \(world.tally.acknowledged) acknowledged,"
+        "the run covered only \(world.time / 1_000_000) s, \(world.tally.acknowledged) acknowledged writes and"
           + " \(world.tally.kinds) kinds of fault")
     }
   }

@@ -84,7 +84,7 @@ struct Swarm {
   var heartbeatTicks = 5
   var electionTicks = 40
   var trailingBytes: UInt64 = 32 << 10
-  /// A live follower that lags by more than this receives a snapshot instead.
+  /// The bytes of log retained for a responsive follower. A follower that lags further receives a snapshot.
   var retainedBytes: UInt64 = 1 << 30
   /// How long the log is retained for an unresponsive member, in microseconds.
   var floor: Int64 = 600_000_000

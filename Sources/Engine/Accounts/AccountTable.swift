@@ -8,7 +8,7 @@
 import Schema
 import Wire
 
-/// The account state used on the order path.
+/// The fields of an account that are needed to place and cancel orders.
 struct AccountState {
   var limits: OrderLimits
   var tradeGroup = TradeGroupID.none
@@ -16,7 +16,7 @@ struct AccountState {
   // Placed here to fill the padding after `windows`.
   var permissions: Permissions = []
   var windowsTag = RowTag()
-  // Placed here to fill the padding after the tag. The space matters because there can be a million accounts.
+  // Placed here to fill the padding after `windowsTag`. Space matters because there can be a million accounts.
   var usesDiscount = false
   /// Whether the owner is currently barred from trading.
   var isLocked = false
@@ -28,7 +28,7 @@ struct AccountState {
   var openAlgorithmic: Int32 = 0
   var openIcebergs: Int32 = 0
   var openLists: Int32 = 0
-  /// Open orders per symbol.
+  /// The location of the account's per-symbol lists of open orders in `AccountTable.openOrderLists`.
   var openOrderLists = Block()
   /// The oldest and newest of the account's retained client order ids (see ClientIDs).
   var oldestClosed: Int32 = -1
@@ -40,7 +40,7 @@ struct AccountState {
 struct AccountLinks {
   var parent: Int32 = -1
   var newestChild: Int32 = -1
-  /// The parent's next older sub-account.
+  /// The sub-account of the same parent that was created just before this one.
   var sibling: Int32 = -1
   /// The user who owns the account.
   var owner: Int32 = -1
@@ -59,7 +59,7 @@ struct OpenOrderList {
   var lists: Int32 = 0
 }
 
-/// The key state used on the order path.
+/// The fields of an API key that are needed to authorise an order.
 struct KeyState {
   var account: Int32
   var permissions: Permissions
@@ -79,7 +79,7 @@ struct KeyState {
   }
 }
 
-/// Accounts and keys.
+/// The table of all accounts and API keys.
 struct AccountTable: ~Copyable {
   /// The indexes of the system accounts.
   static let custody: Int32 = 1
@@ -97,7 +97,7 @@ struct AccountTable: ~Copyable {
   /// The account and key definitions.
   private let register: AccountRegister
 
-  /// `register` must be empty and have no other writer.
+  /// Creates a table that stores its definitions in `register`, which must be empty and have no other writer.
   init(_ register: AccountRegister) {
     self.register = register
     for _ in 0..<Self.firstCustomer {
@@ -138,7 +138,7 @@ struct AccountTable: ~Copyable {
     return info
   }
 
-  /// Returns the account's row value.
+  /// Returns the account's definition, encoded as it is stored.
   func row(_ index: Int32) -> [UInt8] {
     guard let row = register.row(of: id(index)) else { preconditionFailure("no such account") }
     return row
@@ -167,7 +167,7 @@ struct AccountTable: ~Copyable {
     return keys
   }
 
-  /// Returns the key's row value.
+  /// Returns the key's definition, encoded as it is stored.
   func keyRow(_ id: KeyID) -> [UInt8] {
     guard let row = register.row(of: id) else { preconditionFailure("no such key") }
     return row
@@ -235,13 +235,13 @@ struct AccountTable: ~Copyable {
     register.put(info, row: EngineRows.row(info))
   }
 
-  /// Counts a new order at `stamp`.
+  /// Counts an order placed at `stamp` towards the account's order rate limits.
   mutating func countOrder(_ index: Int32, at stamp: Int64) {
     states[index].windows = states[index].windows.counting(at: stamp)
     markWindows(index)
   }
 
-  /// Reduces the unfilled order counts after an order's first fill, but not below zero.
+  /// Lowers the account's rate limit counts of unfilled orders after an order's first fill, but not below zero.
   mutating func countFirstFill(_ index: Int32, isMaker: Bool, at stamp: Int64) {
     let counts = states[index].windows.counts(at: stamp)
     guard counts.in10Seconds > 0 || counts.inDay > 0 else { return }
@@ -256,7 +256,7 @@ struct AccountTable: ~Copyable {
     }
   }
 
-  /// Prefetches a key.
+  /// Prefetches an API key's state into the CPU cache.
   @inline(__always)
   func prefetch(key id: KeyID) { keyStates.prefetch(Int32(truncatingIfNeeded: id.value) &- 1) }
 

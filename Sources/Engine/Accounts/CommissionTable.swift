@@ -1,4 +1,5 @@
-// CommissionTable: commission rates that override a symbol's own, for one account or for all.
+// CommissionTable: commission rates that override a symbol's own, for one account or for all. There are no
+// volume-based fee tiers; an operator sets an account's maker and taker fees instead.
 //
 // Invariant: dictionaries are never iterated.
 // Not here: rows (State), the symbol's own rates (SymbolTable).
@@ -44,7 +45,7 @@ extension Exchange {
       standard: CommissionRates(maker: state.makerRate, taker: state.takerRate))
   }
 
-  /// Returns the rates that a new order keeps for its lifetime.
+  /// Returns the commission rates for a new order. The order keeps them even if the rates change later.
   @inline(__always)
   func frozenRates(
     _ account: AccountID, _ side: Side, _ symbol: Int32
@@ -81,7 +82,7 @@ extension Exchange {
     return .done
   }
 
-  /// Removes an override and its row, whose hash is `hash`.
+  /// Removes a commission override and its row, whose hash is `hash`.
   private mutating func end(
     _ entry: AccountCommission, hash: UInt128, _ events: inout EventBatch
   ) {

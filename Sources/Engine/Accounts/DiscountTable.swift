@@ -1,4 +1,5 @@
-// DiscountTable: the discount asset, the markets that price it, and the commands that enable it.
+// DiscountTable: the discount asset (in which customers can pay commission at a reduced rate), the markets
+// that price it, and the commands that enable it.
 //
 // The table is derived from the settings and symbols, so it has no rows. While the discount is off,
 // the order path checks only one flag.
@@ -25,7 +26,7 @@ struct DiscountTable {
   /// The most that the current taker may pay in the discount asset; see `Exchange.openBudget`.
   var budget: Int64 = .max
 
-  /// No discount.
+  /// Creates a table with the discount turned off.
   init() {}
 
   init(_ settings: DiscountSettings, unit: Int64, _ symbols: borrowing SymbolTable) {
@@ -120,7 +121,8 @@ extension Exchange {
     return .done
   }
 
-  /// Returns the discounted rates that a new order keeps for its lifetime.
+  /// Returns the rates at which a new order pays commission in the discount asset, or `.none` if it gets no
+  /// discount. The order keeps them even if the rates change later.
   @inline(__always)
   func frozenDiscount(_ account: AccountID, _ side: Side, _ symbol: Int32) -> DiscountTerms {
     guard discount.isOn, symbols.states[symbol].offersDiscount,

@@ -25,7 +25,7 @@ struct BalanceName: Equatable {
   var asset: AssetID
 }
 
-/// All balances.
+/// The balances of all accounts in all assets.
 struct Ledger: ~Copyable {
   private var balances = Blocks<Balance>(blank: Balance())
   /// The location of each account's balances.
@@ -64,7 +64,7 @@ struct Ledger: ~Copyable {
   @inline(__always)
   func prefetch(_ account: Int32) { blocks.prefetch(account) }
 
-  /// Prefetches a balance.
+  /// Prefetches an account's balance of `asset` into the CPU cache.
   @inline(__always)
   func prefetch(_ account: Int32, _ asset: AssetID) {
     balances.prefetch(blocks[account], Int32(truncatingIfNeeded: asset.value))
@@ -137,7 +137,7 @@ struct Ledger: ~Copyable {
     return additions
   }
 
-  /// Returns the changed balance at `position` and clears its `touched` flag.
+  /// Returns the balance at `position` in the list of changed balances, and clears its `touched` flag.
   @inline(__always)
   mutating func untouch(
     _ position: Int

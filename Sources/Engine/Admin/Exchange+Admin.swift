@@ -1,4 +1,5 @@
-// Exchange+Admin: commands for assets, symbols, genesis and listen keys.
+// Exchange+Admin: commands for assets, symbols, genesis and listen keys. An operator starts or ends a trading
+// halt by setting a symbol's status.
 //
 // Invariants: names are unique. Definitions are fully validated before anything is added. An
 // unchanged definition writes no row.

@@ -1,5 +1,5 @@
-// Exchange+Settings: operator changes to filters, limits, feature switches and the behaviour
-// version.
+// Exchange+Settings: operator changes to filters, limits, feature switches and the behaviour version. A
+// feature switch is an exchange-wide kill switch for one feature, such as market orders or withdrawals.
 //
 // Invariants: a setting is fully validated before it is applied. An unchanged setting writes no row
 // and emits no event. Resting orders are unaffected.
@@ -86,7 +86,7 @@ extension Exchange {
     events.append(.symbolChanged(info))
   }
 
-  /// True if the behaviour version is at least `version`.
+  /// Returns whether the behaviour version is at least `version`.
   @inline(__always)
   func isAt(_ version: UInt32) -> Bool { shared.settings.behaviour >= version }
 

@@ -30,7 +30,7 @@ struct AuditLog: ~Copyable {
   /// The number of the newest record, or 0 if there is none.
   private(set) var number: UInt64 = 0
   private(set) var hash = [UInt8](repeating: 0, count: AuditRecord.hashBytes)
-  /// Notification emails are sent or unnecessary for all records up to this number.
+  /// The record number up to which all notification emails have been sent or were not needed.
   private var mailed: UInt64 = 0
   /// The last record removed by retention.
   private var cut = AuditLogHead(
@@ -40,7 +40,7 @@ struct AuditLog: ~Copyable {
 
   var injector = BugInjector<EngineBug>()
 
-  /// Appends a record.
+  /// Appends a record to the audit log, giving it the next number and chaining its hash to the previous one.
   mutating func record(
     _ note: AuditNote, _ actor: Actor, _ stamp: Int64, _ writer: inout RowWriter,
     _ events: inout EventBatch
@@ -60,7 +60,8 @@ struct AuditLog: ~Copyable {
     events.append(.people(.recorded(record)))
   }
 
-  /// Advances the email position. A late report from a slow leader never moves it back.
+  /// Records that notification emails have been handled for all records up to `position`. A late report from
+  /// a slow leader never lowers the position.
   mutating func markMailed(_ position: UInt64, _ writer: inout RowWriter) throws(Rejection) {
     guard position <= number else { throw .invalidDefinition }
     guard position > mailed else { return }

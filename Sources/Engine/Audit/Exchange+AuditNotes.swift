@@ -58,7 +58,7 @@ extension Exchange {
 }
 
 extension AuditNote {
-  /// Formats an optional reason for the details.
+  /// Returns ` note=...` to append to an audit record's details, or an empty string if `note` is empty.
   static func reason(_ note: String) -> String { note.isEmpty ? "" : " note=\(note)" }
 }
 

@@ -94,7 +94,7 @@ public struct BareBook: ~Copyable {
     return level < 0 ? nil : book.levels[level].price + Self.priceMin - 1
   }
 
-  /// Returns the total remaining quantity at a price.
+  /// Returns the total remaining quantity of one side's orders at `price`.
   public func depth(isBuy: Bool, at price: Int64) -> Int64 {
     guard price >= Self.priceMin else { return 0 }
     let level = book.levels.find(

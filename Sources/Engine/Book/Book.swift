@@ -1,4 +1,4 @@
-// Book: adds orders to price level queues and removes them.
+// Book: the limit order book. Adds orders to the queues of their price levels and removes them.
 //
 // Invariants: a level's quantity and count are the totals of its queue. An empty level is removed
 // immediately. Each level that a command changes is recorded once, with its final quantity. A level
@@ -106,7 +106,7 @@ struct Book: ~Copyable {
         quantity: levels[level].quantity, slot: level, live: true))
   }
 
-  /// Returns the changed level at `position` and clears its `touched` index.
+  /// Returns the level at `position` in the list of changed levels, and clears its `touched` index.
   @inline(__always)
   mutating func untouch(_ position: Int) -> TouchedLevel {
     let change = touched[position]

@@ -37,7 +37,7 @@ extension Exchange {
     return views
   }
 
-  /// Returns the next visit, or `nil` at the end of the book.
+  /// Advances the walk and returns the next order or iceberg slice, or `nil` at the end of the book.
   func next(_ walk: inout BookWalk) -> BookVisit? {
     guard walk.level >= 0 else { return nil }
     let price = book.levels[walk.level].price

@@ -1,4 +1,5 @@
-// Exchange+Matching: matches a taker against the opposite side of the book in price-time priority.
+// Exchange+Matching: matches a taker against the opposite side of the book in price-time priority. Settlement
+// is immediate: each trade is posted to the ledger as it is matched.
 //
 // Invariants: trades execute at the maker's price and are rounded by `Amounts`. A fill never
 // exceeds either order's remaining quantity. Matching cannot fail, because the taker's funds were

@@ -1,4 +1,5 @@
-// Exchange+Plan: read-only checks of how an order would execute and what it would cost.
+// Exchange+Plan: read-only checks of how an order would execute and what it would cost. They cover post-only
+// (LIMIT_MAKER), fill-or-kill (FOK) and MARKET orders.
 //
 // Not here: execution (Exchange+Matching), filters (SymbolFilters+Checks).
 
@@ -29,7 +30,7 @@ extension Exchange {
   }
 
   /// Checks a LIMIT or LIMIT_MAKER order: funds at the limit price, overflow of the level's total,
-  /// and whether it would take liquidity.
+  /// and whether a post-only (LIMIT_MAKER) order would take liquidity.
   func plan(limit order: PlaceOrder, _ admission: inout OrderAdmission) throws(Rejection) {
     let symbol = admission.symbol
     let price = admission.price

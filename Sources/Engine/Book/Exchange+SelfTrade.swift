@@ -1,4 +1,4 @@
-// Exchange+SelfTrade: self-trade prevention between orders of one account or trade group.
+// Exchange+SelfTrade: self-trade prevention (STP) between orders of one account or trade group.
 //
 // The taker's mode applies.
 // Invariants: such orders trade only in mode NONE. An order's quantity is always the sum of its

@@ -22,7 +22,7 @@ struct Ladder {
   /// nearby prices.
   fileprivate var leaf: Int32 = -1
   fileprivate var leafPrefix: UInt64 = 0
-  /// The same cache for the leaf's parent.
+  /// The most recently used parent of a leaf (or -1) and its tick prefix, cached like `leaf`.
   fileprivate var branch: Int32 = -1
   fileprivate var branchPrefix: UInt64 = 0
 }
@@ -35,7 +35,7 @@ struct Level {
   var quantity: Int64 = 0
   /// The total hidden iceberg quantity.
   var hidden: Int64 = 0
-  /// The oldest and the newest order.
+  /// The slots of the oldest and the newest order in the level's queue.
   var head: Int32 = -1
   var tail: Int32 = -1
   var count: Int32 = 0
@@ -52,13 +52,13 @@ struct Levels: ~Copyable {
   private struct Node {
     var bits: UInt64 = 0
     var parent: Int32 = -1
-    /// The node's digit in its parent.
+    /// The node's position (0 to 63) among its parent's children.
     var digit: UInt32 = 0
   }
 
   private var records = Slab<Level>(capacity: 256)
   private var nodes = Slab<Node>(capacity: 64)
-  /// 64 entries per node.
+  /// The child slots of all trie nodes, 64 per node.
   private var children: UnsafeMutablePointer<Int32>
   private var childrenNodes: Int
 

@@ -24,7 +24,7 @@ private struct TradeSide {
   var received: AssetID
   var amount: Int64
   var rate: Int64
-  /// The rate in the discount asset, or `nil`.
+  /// The commission rate when paying in the discount asset, or `nil` if the side has no discount.
   var discounted: Int64?
   /// The most that the side may pay in the discount asset, regardless of its free balance.
   var budget: Int64 = .max
@@ -178,7 +178,8 @@ extension Exchange {
     return nil
   }
 
-  /// Returns the reference price, or `nil` if there is none. From `Behaviour.bridgedDiscount` on,
+  /// Returns the market's reference price for converting commission, or `nil` if there is none. From
+  /// `Behaviour.bridgedDiscount` on,
   /// also returns `nil` if the last trade is known to be more than a day old.
   private func freshPrice(_ market: Int32, _ stamp: Int64) -> Int64? {
     guard let price = symbols.referencePrice(market, at: stamp), price > 0 else { return nil }

@@ -8,7 +8,7 @@ import Schema
 import Wire
 
 struct AddressTable: ~Copyable {
-  /// Each entry starts with a fixed-width owner id, so changing the owner does not change its size.
+  /// The encoded addresses. Each starts with a fixed-width owner id, so changing the owner does not change its size.
   private var rows = DefinitionRows()
   private var byAddress = SlotMap()
   private var byOwner = SlotMap()
@@ -59,7 +59,8 @@ struct AddressTable: ~Copyable {
     }
   }
 
-  /// Keeps the addresses in descending order. Rows do not preserve insertion order, and a reloaded
+  /// Adds an unused address to the network's stock, which is kept in descending order. Rows do not preserve
+  /// insertion order, and a reloaded
   /// table must assign the same addresses.
   private mutating func insert(_ address: String, unused network: String) {
     let index = stock[network, default: []].partitionPoint { $0 > address }

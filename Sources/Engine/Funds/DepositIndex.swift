@@ -21,7 +21,7 @@ struct DepositIndex: ~Copyable {
     var needed: UInt16
     var isCredited: Bool
 
-    /// `Deposit.id`.
+    /// The deposit's id, in the same form as `Deposit.id`.
     var id: String {
       Hex.encode((0..<16).map { UInt8(truncatingIfNeeded: hash.bits >> (120 - 8 * $0)) })
     }

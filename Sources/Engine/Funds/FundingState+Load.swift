@@ -7,7 +7,7 @@ import Schema
 import Wire
 
 extension FundingState {
-  /// Must run after accounts and users are loaded.
+  /// Loads the funding state from `rows`. Accounts and users must already be loaded.
   mutating func load(
     _ rows: any RowReader, _ symbols: borrowing SymbolTable, _ shared: inout SharedState
   ) throws {

@@ -27,7 +27,8 @@ struct ReversalTable {
 }
 
 extension FundingState {
-  /// Returns whether the account's main account, or any of its sub-accounts, has an open reversal.
+  /// Returns whether a deposit reversal is open anywhere in the account's family: the main account and its
+  /// sub-accounts.
   func hasOpenReversal(_ account: AccountID, _ shared: borrowing SharedState) -> Bool {
     reversals.isOpen(forMain: mainAccount(of: account, shared))
   }
@@ -97,7 +98,7 @@ extension FundingState {
 }
 
 extension Withdrawal {
-  /// Discards all approvals, including an automatic one.
+  /// Sends the withdrawal back for review by discarding all its approvals, including an automatic one.
   mutating func returnToReview() {
     (state, approvers, needed) = (.requested, [], max(1, needed))
   }

@@ -53,7 +53,7 @@ struct MovementIDs: ~Copyable {
     contents.set(Self.fingerprint(kind, id), Self.fingerprint(of: record))
   }
 
-  /// Adds a record that was decoded from `row`.
+  /// Restores the fingerprints of a funds movement whose `record` was decoded from `row`.
   mutating func load(_ kind: FundsKind, _ id: String, _ record: FundsRecord, row: [UInt8]) {
     // Re-encode older row versions, so that equal records have equal fingerprints.
     let row = row.first == FundsRecord.version ? row : record.row
@@ -69,7 +69,7 @@ struct MovementIDs: ~Copyable {
 
 /// The open withdrawals.
 struct OpenWithdrawals {
-  /// Unordered; withdrawals are looked up by id.
+  /// All open withdrawals, in no particular order.
   private(set) var all: [Withdrawal] = []
   private(set) var hashes: [UInt128] = []
   private var indexes: [String: Int] = [:]

@@ -26,7 +26,7 @@ struct NetworkTable {
     }
   }
 
-  /// Returns the daily withdrawal limit. 0 allows no withdrawals.
+  /// Returns the daily withdrawal limit for an asset at a verification level. A limit of 0 allows no withdrawals.
   func allowance(_ asset: AssetID, level: UInt8) -> Int64 {
     allowances.first { $0.asset == asset && $0.level == level }?.amount ?? 0
   }

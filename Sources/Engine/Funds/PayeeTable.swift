@@ -30,19 +30,19 @@ struct PayeeTable {
     books[account]?.first { $0.fingerprint == fingerprint }
   }
 
-  /// Returns an account's entries, oldest first.
+  /// Returns an account's payees, oldest first.
   func entries(_ account: AccountID) -> [PayeeEntry] { books[account] ?? [] }
 
   mutating func add(_ entry: PayeeEntry, to account: AccountID) {
     books[account, default: []].append(entry)
   }
 
-  /// Removes and returns the oldest entry.
+  /// Removes and returns the account's oldest payee, or returns `nil` if it has none.
   mutating func removeFirst(of account: AccountID) -> PayeeEntry? {
     books[account]?.first.flatMap { remove($0.number, from: account) }
   }
 
-  /// Removes and returns an entry, or returns `nil` if it does not exist.
+  /// Removes and returns the account's payee with this number, or returns `nil` if it does not exist.
   mutating func remove(_ number: UInt64, from account: AccountID) -> PayeeEntry? {
     guard let index = books[account]?.firstIndex(where: { $0.number == number }) else { return nil }
     let entry = books[account]?.remove(at: index)

@@ -23,7 +23,7 @@ struct WithdrawnTable {
     static func < (a: Self, b: Self) -> Bool { (a.hour, a.name) < (b.hour, b.name) }
   }
 
-  /// The maximum number of expired hours evicted per withdrawal.
+  /// The maximum number of expired hourly totals evicted per withdrawal.
   static let evictionsPerWithdrawal = 16
 
   private var sums: [Name: Withdrawn] = [:]
@@ -44,8 +44,8 @@ struct WithdrawnTable {
     sums[name] = withdrawn.hours.isEmpty ? nil : withdrawn
   }
 
-  /// Returns the distinct owners of the oldest expired hours, examining at most
-  /// `evictionsPerWithdrawal` hours.
+  /// Returns the distinct account and asset pairs that have an expired hourly total. Examines only the oldest
+  /// `evictionsPerWithdrawal` totals.
   func expired(at stamp: Int64) -> [Name] {
     let first = Withdrawn.hour(of: stamp) - Withdrawn.span + 1
     var names: [Name] = []

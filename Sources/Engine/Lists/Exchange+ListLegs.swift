@@ -49,7 +49,7 @@ extension Exchange {
     return most
   }
 
-  /// Advances a list after one of its legs has closed.
+  /// Updates an order list and its other legs after one leg has closed.
   mutating func legEnded(
     _ list: Int32, _ leg: Int, _ status: OrderStatus, _ stamp: Int64, _ events: inout EventBatch
   ) {

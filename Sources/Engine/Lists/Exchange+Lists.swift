@@ -1,4 +1,5 @@
-// Exchange+Lists: places order lists and cancels them by list id.
+// Exchange+Lists: places order lists and cancels them by list id. The lists include one-cancels-the-other
+// (OCO), one-triggers-the-other (OTO) and their combination, the bracket order (OTOCO).
 //
 // Invariants: a list is fully validated before anything changes. One command adds all legs, in
 // command order and with consecutive order ids.

@@ -6,7 +6,7 @@
 import Schema
 import Wire
 
-/// An open list as stored.
+/// An open order list, as decoded from its row.
 struct StoredList {
   struct Leg {
     var order: OrderID

@@ -19,7 +19,7 @@ enum ListPhase: UInt8 {
   case single = 4
 }
 
-/// An open list.
+/// The in-memory state of an open order list.
 struct OrderListState {
   var id: OrderListID
   var account: Int32
@@ -31,7 +31,7 @@ struct OrderListState {
   var updatedAt: Int64
   /// The base quantity that the first leg bought for the pending legs to sell.
   var proceeds: Int64 = 0
-  /// The list's activation number while it is `placing`.
+  /// The list's sequence number in the symbol's activation queue, while its phase is `placing`.
   var activation: UInt64 = 0
   /// The legs' order slots, or -1 for a closed leg.
   var slots: InlineArray<3, Int32> = [-1, -1, -1]
@@ -59,7 +59,7 @@ struct OrderListState {
   }
 }
 
-/// All open lists.
+/// The table of all open order lists.
 struct OrderListTable: ~Copyable {
   private var records = Slab<OrderListState>(capacity: 16)
   private var byID = SlotMap()

@@ -49,7 +49,7 @@ struct ClosedID {
   var stored = false
 }
 
-/// The table of closed ids.
+/// The retained client order ids of closed orders.
 struct ClientIDs: ~Copyable {
   let horizon: ClientIDHorizon
   private var entries = Slab<ClosedID>(capacity: 64)

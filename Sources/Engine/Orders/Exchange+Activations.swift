@@ -63,7 +63,8 @@ extension Exchange {
     enter(slot, type: book.orders[view: slot].type.working, stamp, &events)
   }
 
-  /// Activates an order as `type`. The order must have no hold.
+  /// Validates a triggered or pending order and enters it into the market as an order of `type`. The order
+  /// must have no funds locked.
   mutating func enter(
     _ slot: Int32, type: OrderType, _ stamp: Int64, _ events: inout EventBatch
   ) {

@@ -28,7 +28,7 @@ extension Exchange {
     assumeHoldsReleased(slots, sign: 1)
   }
 
-  /// Reverses `hide`.
+  /// Puts back the orders that `hide` removed, with their order counts and holds.
   mutating func restore(_ slots: [Int32]) {
     assumeHoldsReleased(slots, sign: -1)
     for slot in slots.reversed() {
@@ -73,7 +73,8 @@ extension Exchange {
 }
 
 extension Book {
-  /// `left` includes the hidden quantity of an iceberg.
+  /// Temporarily removes an order from its price level. `left` is its remaining quantity, including the
+  /// hidden part of an iceberg.
   fileprivate mutating func hide(_ slot: Int32, left: Int64, _ state: inout SymbolState) {
     let record = orders[slot]
     unlink(record)

@@ -1,4 +1,5 @@
-// Exchange+ConditionalAdmission: validates stop-loss, take-profit, iceberg and pegged orders.
+// Exchange+ConditionalAdmission: validates stop-loss and take-profit orders (stop-market, stop-limit and
+// trailing stop), iceberg orders and pegged orders.
 //
 // All checks are read-only.
 // Not here: unconditional orders and order count filters (Exchange+Orders).
@@ -12,7 +13,8 @@ extension Exchange {
   /// The maximum trailing delta, in basis points.
   static let trailingDeltaMax: UInt32 = 9_999
 
-  /// Validates a leg that sells proceeds. Its quantity is not known yet, so size and notional
+  /// Validates a pending list leg that will sell the base bought by the first leg. Its quantity is not known
+  /// yet, so size and notional
   /// checks are skipped.
   func checkWithoutQuantity(_ order: PlaceOrder, _ symbol: Int32) throws(Rejection) {
     try checkCombination(order)

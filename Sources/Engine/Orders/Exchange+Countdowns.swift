@@ -1,5 +1,5 @@
-// Exchange+Countdowns: a dead man's switch that cancels an account's open orders unless it is
-// renewed in time.
+// Exchange+Countdowns: a dead man's switch that cancels an account's open orders unless it is renewed in
+// time. Clients use it for cancel-on-disconnect: a client that loses its connection stops renewing.
 //
 // An expired countdown cancels the orders placed before its deadline. The first entry whose
 // timestamp reaches the deadline does this before applying its requests. If there is too much work
@@ -27,9 +27,9 @@ struct Countdown: Comparable {
 
 /// The countdowns that are running, or have expired with orders still to cancel.
 struct Countdowns {
-  /// Bounded because each change shifts the later elements of `sorted`.
+  /// The maximum number of countdowns. There is a limit because each change shifts the later elements of `sorted`.
   static let countMax = 100_000
-  /// Prevents one account from using up the shared capacity.
+  /// The maximum number of countdowns per account, so that one account cannot use up `countMax`.
   static let perAccountMax: Int32 = 100
 
   private var sorted: [Countdown] = []
@@ -163,7 +163,7 @@ extension Exchange {
 
   // MARK: Rows
 
-  /// The value is only a version byte, because the key holds all the data.
+  /// The value of every countdown's row. It is only a version byte, because the key holds all the data.
   private static let countdownRow: [UInt8] = [1]
 
   private func row(_ countdown: Countdown) -> [UInt8] {

@@ -37,7 +37,7 @@ struct OrderAdmission {
   var exhaustedBook = false
   /// The order's initial phase.
   var phase = OrderPhase.working
-  /// Set for conditional orders; see `ConditionalState`.
+  /// A conditional order's initial `ConditionalState.holdPrice` and `ConditionalState.extreme`.
   var holdPrice: Int64 = 0
   var extreme: Int64 = 0
 }

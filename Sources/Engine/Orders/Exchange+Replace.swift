@@ -113,7 +113,7 @@ extension Exchange {
     return .replaced(Replaced(cancel: cancelled, order: placed))
   }
 
-  /// Describes a rejected order, which uses no order id.
+  /// Returns the view that reports a rejected order. Such an order is not assigned an order id.
   private func rejectedView(_ order: PlaceOrder, _ symbol: Int32, _ stamp: Int64) -> OrderView {
     let isPegged = order.conditional.peg != .none
     var view = OrderView(

@@ -80,7 +80,7 @@ struct OrderSlab: ~Copyable {
     }
   }
 
-  /// True if the order is conditional.
+  /// Returns whether the order in `slot` was placed with conditional terms, such as a stop price.
   @inline(__always)
   func hasTerms(_ slot: Int32) -> Bool {
     let index = details[slot].rareFields
@@ -120,7 +120,7 @@ struct OrderSlab: ~Copyable {
   @inline(__always)
   func detail(_ slot: Int32) -> OrderDetail { details[slot] }
 
-  /// Returns the full order.
+  /// Returns the order in `slot`, assembled from its record, detail and rare fields.
   @inline(__always)
   func view(_ slot: Int32) -> OrderView {
     var view = details[slot].view(records[slot])
@@ -190,14 +190,15 @@ struct OrderSlab: ~Copyable {
     return old
   }
 
-  /// Adds a bare order, which has only a record. A slab must not mix bare and full orders.
+  /// Adds a bare order for `BareBook`: an `OrderRecord` without an `OrderDetail`. A slab must not mix bare
+  /// and full orders.
   mutating func add(bare record: OrderRecord) -> Int32 {
     let slot = records.allocate(record)
     byID.insert(Self.hash(record.symbol, record.id), slot)
     return slot
   }
 
-  /// Removes a bare order.
+  /// Removes a bare order (see `BareBook`) and frees its slot.
   mutating func remove(bare slot: Int32) {
     precondition(records[slot].live && details.count == 0, "the slot does not hold a bare order")
     byID.remove(Self.hash(records[slot].symbol, records[slot].id), slot)
@@ -254,7 +255,7 @@ struct OrderSlab: ~Copyable {
   @inline(__always)
   func prefetch(_ symbol: Int32, _ id: OrderID) { byID.prefetch(Self.hash(symbol, id)) }
 
-  /// Returns the probable slot of the order with this id, or -1.
+  /// Returns the probable slot of the order with this id, or -1. The result is unverified, so use it only to prefetch.
   @inline(__always)
   func guess(_ symbol: Int32, _ id: OrderID) -> Int32 { byID.guess(Self.hash(symbol, id)) }
 

@@ -22,7 +22,7 @@ extension Exchange {
         let price = view.extras.terms.stopPrice
         let level = book.orders[slot].level
         if level < 0 || book.levels[level].price != price {
-          broken.append("\(name): waits at the wrong price")
+          broken.append("\(name): is queued at the wrong stop price")
         }
         let last = symbols.states[Int32(symbol)].counters.lastPrice
         let isMet = Self.triggersAbove(view.side, view.type) ? last >= price : last <= price
@@ -50,7 +50,7 @@ extension Exchange {
     checkLists(&broken, &watching)
     for symbol in watching.indices {
       if symbols.states[Int32(symbol)].waitingOrders != watching[symbol] {
-        broken.append("\(symbols.infos[symbol].name): watchers are miscounted")
+        broken.append("\(symbols.infos[symbol].name): the count of waiting orders is wrong")
       }
       if symbol < triggers.count, !triggers[symbol].prices.isEmpty {
         broken.append("\(symbols.infos[symbol].name): trade prices were not checked for triggers")
@@ -92,7 +92,7 @@ extension Exchange {
           lists: openOrderList.lists)
         if told != openOrderLists[name(account, symbol)] ?? Counts() {
           broken.append(
-            "account \(shared.accounts.id(account).value): wrong per-symbol counts \(told)")
+            "account \(shared.accounts.id(account).value): wrong per-symbol order counts \(told)")
         }
         all.orders += told.orders
         all.algorithmic += told.algorithmic
@@ -104,14 +104,14 @@ extension Exchange {
         orders: state.openOrders, algorithmic: state.openAlgorithmic,
         icebergs: state.openIcebergs, lists: state.openLists)
       if told != all {
-        broken.append("account \(shared.accounts.id(account).value): wrong counts \(told)")
+        broken.append("account \(shared.accounts.id(account).value): wrong order counts \(told)")
       }
     }
   }
 
   private func checkLists(_ broken: inout [String], _ watching: inout [Int32]) {
     let open = lists.open
-    if open.count != lists.used { broken.append("lists are miscounted") }
+    if open.count != lists.used { broken.append("the count of open order lists is wrong") }
     for list in open {
       let state = lists[list]
       let live = (0..<3).filter { state.slots[$0] >= 0 }

@@ -23,7 +23,7 @@ extension Exchange {
         let level = book.levels[book.orders[slot].level]
         let (sum, overflow) = level.quantity.addingReportingOverflow(level.hidden)
         guard !overflow, sum <= Amounts.amountMax else {
-          throw WireError.invalid("open orders beyond the supply")
+          throw WireError.invalid("open order rows: a price level is too large")
         }
       case .waiting, .following: park(slot, phase(slot))
       case .fired:
@@ -111,7 +111,7 @@ extension Exchange {
     for slot in 0..<book.orders.slotBound where book.orders[slot].live {
       let belongs = book.orders[view: slot].extras.list != .none
       // A pending order must belong to a list.
-      if !belongs, phase(slot) == .pending { throw WireError.invalid("pending order of no list") }
+      if !belongs, phase(slot) == .pending { throw WireError.invalid("pending order with no list") }
     }
   }
 
@@ -132,7 +132,7 @@ extension Exchange {
       guard leg.isOpen else { continue }
       guard let slot = book.orders.find(symbol, leg.order), book.orders[slot].conditional >= 0,
         book.orders[slot].account == account, book.orders[view: slot].extras.list == stored.id
-      else { throw .invalid("order list without its leg") }
+      else { throw .invalid("order list with a missing leg") }
       list.slots[i] = slot
       slots.append(slot)
     }

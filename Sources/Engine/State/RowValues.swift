@@ -74,7 +74,7 @@ struct RowTag {
 
 enum RowValues {
   static let version: UInt8 = 1
-  /// The maximum value size of a frequently changing row.
+  /// The maximum size in bytes of the value of a frequently changing row.
   static let hotBytesMax = 9 + 34 + OrderViewCodec.bytesMax
 
   @inline(__always)
@@ -84,7 +84,7 @@ enum RowValues {
     packer.i64(locked)
   }
 
-  /// Encodes an open order. Version 2 includes the conditional state.
+  /// Encodes an open order as a row value. Row version 2 includes the conditional state.
   @inline(__always)
   static func openOrder(
     _ view: inout OrderView, isPlain: Bool, priority: UInt64, conditional: ConditionalState?,

@@ -2,7 +2,9 @@
 // exchange-wide limits.
 //
 // All checks are read-only. Price bands surround the current reference price: the average over
-// `averagePriceMinutes`, or the last price. Before the first trade, the bands do not apply.
+// `averagePriceMinutes`, or the last price. Before the first trade, the bands do not apply. Price bands and
+// an operator's trading halt are the nearest things to a circuit breaker; there is no automatic volatility
+// halt.
 // Not here: PRICE_FILTER, LOT_SIZE, NOTIONAL (SymbolFilters+Checks), order rate limits
 // (AccountTable).
 

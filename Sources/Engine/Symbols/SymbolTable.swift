@@ -8,7 +8,7 @@
 import Schema
 import Wire
 
-/// The symbol state used on the order path.
+/// The fields of a symbol that are needed to validate and match orders.
 struct SymbolState {
   let id: SymbolID
   let base: AssetID
@@ -33,7 +33,7 @@ struct SymbolState {
   var buckets: Int32
 }
 
-/// Assets and symbols.
+/// The table of all assets and symbols.
 struct SymbolTable: ~Copyable {
   static let assetsMax = 10_000
   static let symbolsMax = 10_000
@@ -170,9 +170,9 @@ struct SymbolTable: ~Copyable {
   }
 }
 
-// The average price.
+// MARK: Average price
 extension SymbolTable {
-  /// Records a trade at `stamp`.
+  /// Records a trade at `stamp` for the symbol's average price.
   mutating func recordTrade(_ index: Int32, price: Int64, base: Int64, quote: Int64, stamp: Int64) {
     states[index].counters.lastPrice = price
     let width = states[index].filters.averagePriceMinutes

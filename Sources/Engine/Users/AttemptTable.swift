@@ -18,7 +18,7 @@ struct Attempt: Equatable {
   private static let minute: Int64 = 60_000_000
   static let hour: Int64 = 60 * minute
   static let day: Int64 = 1440 * minute
-  /// A delay applies after every five attempts.
+  /// The number of attempts allowed before each delay.
   static let triesPerWait = BookAttempt.triesPerWait
   static let mailsPerHour: UInt32 = 3
 
@@ -55,7 +55,7 @@ struct AttemptTable {
   }
 
   private var bySubject: [ShortHash: Attempt] = [:]
-  /// Sorted by expiry time.
+  /// The subjects and their expiry times, earliest first.
   private var expiries: [Expiry] = []
 
   var count: Int { expiries.count }

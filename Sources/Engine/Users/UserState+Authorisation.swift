@@ -96,7 +96,7 @@ extension UserState {
     }
   }
 
-  /// Consumes a code. A recovery code also starts a withdrawal hold.
+  /// Marks the proof's authenticator code or recovery code as used. A recovery code also starts a withdrawal hold.
   mutating func use(
     _ proof: Proof, of index: Int32, renewed: Bool = false, _ stamp: Int64,
     _ shared: inout SharedState, _ events: inout EventBatch

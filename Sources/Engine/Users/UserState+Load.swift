@@ -7,7 +7,7 @@ import Schema
 import Wire
 
 extension UserState {
-  /// Must run after accounts are loaded.
+  /// Loads the user state from `rows`. Accounts must already be loaded.
   mutating func load(_ rows: any RowReader, _ shared: inout SharedState) throws {
     try shared.each(rows, RowKind.person) { shared, key, value, _ throws(WireError) in
       let person = try EngineRows.decodePerson(key: key, value: value)

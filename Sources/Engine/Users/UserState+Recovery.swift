@@ -16,7 +16,8 @@ enum RecoveryCause: String {
   /// Operators scheduled the removal of the second factor.
   case lostFactor
   case lock
-  /// Covers accounts that were locked below `Behaviour.accountRecovery`, and keys issued during a lock.
+  /// The account was unlocked. This covers accounts that were locked below `Behaviour.accountRecovery`, and
+  /// keys issued during a lock.
   case unlock
 
   /// Returns the recovery cause implied by an operator's change to a user, if any.
@@ -31,7 +32,7 @@ enum RecoveryCause: String {
 }
 
 extension UserState {
-  /// A payee counts as recent until it has been usable for this long. The period equals the lifetime of
+  /// The time for which a payee still counts as recent after it becomes usable. The period equals the lifetime of
   /// the account lock link in the email that announces the payee.
   private static let recentPayeeAge = 7 * Attempt.day
 

@@ -83,7 +83,8 @@ extension UserState {
 
   // MARK: Changing
 
-  /// Allows the user themselves, the admin token, nodes, and operators with one of `roles`.
+  /// Checks that `actor` may change the user at `index`. The actor must be that user, the admin token, a
+  /// node, or an operator with one of `roles`.
   func checkOwn(
     _ index: Int32, _ actor: Actor, orAnyOf roles: Roles = []
   ) throws(Rejection) {

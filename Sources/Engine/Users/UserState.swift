@@ -17,7 +17,7 @@ struct UserState: ~Copyable {
   var notice: VenueNotice?
   /// The cluster secret that nodes currently encrypt with.
   var secret = SecretName.first
-  /// The hashes of the three rows above, or 0 if a row is absent.
+  /// The hashes of the policy, notice and secret rows, or 0 if a row is absent.
   var policyHash: UInt128 = 0
   var noticeHash: UInt128 = 0
   var secretHash: UInt128 = 0

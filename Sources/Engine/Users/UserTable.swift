@@ -25,7 +25,7 @@ struct SessionEntry {
   var previous: Int32 = -1
 }
 
-/// Users and sessions.
+/// The table of all users and their open sessions.
 struct UserTable: ~Copyable {
   static let countMax = 4_000_000
   static let sessionsMax = 4_000_000
@@ -40,10 +40,10 @@ struct UserTable: ~Copyable {
   private var named = SlotMap()
   private(set) var sessions = Slab<SessionEntry>()
   private var sessionAt = SlotMap()
-  /// The ends of the list of sessions that can expire, or -1.
+  /// The slots of the oldest and newest session that can expire, or -1.
   private(set) var oldest: Int32 = -1
   private var newest: Int32 = -1
-  /// The few operators and services, in id order.
+  /// The indexes of all operators and services, in id order.
   private(set) var operators: [Int32] = []
   /// Customers who are closed but not yet erased, in id order.
   private(set) var closed: [Int32] = []

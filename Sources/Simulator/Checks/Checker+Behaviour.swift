@@ -10,7 +10,7 @@ import Replica
 import Schema
 
 extension Checker {
-  /// Checks the version of a replica that has applied the log up to `index`.
+  /// Checks the behaviour version of a replica that has applied the log up to `index`.
   func see(behaviour: UInt32, at index: UInt64, _ node: SimNode, _ boot: Boot) {
     if behaviour < boot.behaviour {
       fail(

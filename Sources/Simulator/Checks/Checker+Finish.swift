@@ -133,7 +133,7 @@ extension Checker {
         + " applied \(boot.coordinator.appliedIndex) stored \(boot.coordinator.storedIndex)"
         + " last \(boot.coordinator.lastID) disk \(node.shadow.last) \(own)"
     }
-    return "clients \(waiting) wait; \(states.joined(separator: " | "))"
+    return "waiting clients: \(waiting); \(states.joined(separator: " | "))"
   }
 
   private func compare(_ node: SimNode, _ leading: Boot) {
@@ -151,7 +151,7 @@ extension Checker {
     for (position, term) in canonical.enumerated() {
       let id = EntryID(term: Term(term), index: LogIndex(UInt64(position + 1)))
       guard let entry = known[id]?.entry else {
-        return fail("log", "committed \(id) is on no disk")
+        return fail("log", "no disk holds committed entry \(id)")
       }
       oracle.apply(entry)
     }
@@ -188,7 +188,7 @@ extension Checker {
       }
     case .refused: check(refused: operation, truth)
     case .open:
-      if !world.mustHalt { fail("liveness", "a request is open at the end") }
+      if !world.mustHalt { fail("liveness", "a request still has no outcome at the end") }
     case .read, .unknown: break
     }
   }

@@ -40,7 +40,7 @@ extension Checker {
     {
       fail(
         "members",
-        "node \(node.id) makes the configuration \(entry.id), but \(last) is not committed")
+        "node \(node.id) creates configuration \(entry.id), but \(last) is not committed")
     }
     if !Self.overlap(previous, made) {
       fail("members", "the configurations \(last) and \(entry.id) have quorums that do not overlap")
@@ -99,7 +99,7 @@ extension Checker {
   func made(_ snapshot: BlobSnapshot, _ node: SimNode) {
     let index = snapshot.id.index.value
     if index > canonical.count || canonical[Int(index) - 1] != snapshot.id.term.value {
-      fail("snapshot", "node \(node.id) makes a snapshot of \(snapshot.id), not committed")
+      fail("snapshot", "node \(node.id) snapshots uncommitted entry \(snapshot.id)")
     }
     if index > node.store.flushedIndex || index < node.snapshot?.id.index.value ?? 0 {
       fail("snapshot", "node \(node.id) makes a snapshot of \(snapshot.id) out of order")

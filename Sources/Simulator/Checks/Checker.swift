@@ -14,7 +14,7 @@ package final class Checker {
   unowned var world: World!  // set by the owning world before its first step
   private(set) var failure: SeedReport.Failure?
 
-  /// An entry as it was first written.
+  /// The checker's record of a log entry as it was first written, to which later copies are compared.
   struct Known {
     var sum: UInt32
     var parentTerm: UInt64
@@ -75,7 +75,7 @@ package final class Checker {
     if boot.coordinator.term < node.highestTerm {
       fail(
         "term",
-        "node \(node.id) came back in term \(boot.coordinator.term), its disk held \(node.highestTerm)"
+        "node \(node.id) restarted in term \(boot.coordinator.term), but its disk held \(node.highestTerm)"
       )
     }
     boot.term = boot.coordinator.term
@@ -84,7 +84,7 @@ package final class Checker {
     if node.storeCorruption == nil, boot.applied > 0, boot.applied < node.store.flushedIndex {
       fail(
         "order",
-        "node \(node.id) came back with \(boot.applied), but its store is durable beyond that")
+        "node \(node.id) restarted at \(boot.applied), but its store is durable beyond that")
     }
   }
 
@@ -111,7 +111,7 @@ package final class Checker {
         fail("order", "node \(node.id) moved its applied index backwards")
       }
       if applied > commit {
-        fail("order", "node \(node.id) applied \(applied), committed \(commit)")
+        fail("order", "node \(node.id) applied \(applied) but committed only \(commit)")
       }
       boot.applied = applied
       see(behaviour: boot.coordinator.behaviourVersion, at: applied, node, boot)
@@ -119,7 +119,7 @@ package final class Checker {
     if boot.coordinator.durableIndex > node.shadow.items.count {
       fail(
         "durable",
-        "node \(node.id) believes \(boot.coordinator.durableIndex) durable, its disk has \(node.shadow.last)"
+        "node \(node.id) considers \(boot.coordinator.durableIndex) durable, but its disk ends at \(node.shadow.last)"
       )
     }
   }
@@ -169,7 +169,7 @@ package final class Checker {
     boot.commit = commit
     let last = boot.coordinator.lastID.index.value
     if commit > last {
-      fail("order", "node \(node.id) committed \(commit), its log ends at \(last)")
+      fail("order", "node \(node.id) committed \(commit), but its log ends at \(last)")
     }
     let present = canonical.count
     let old = min(commit, UInt64(present))
@@ -214,8 +214,8 @@ package final class Checker {
     fail("quorum", "node \(node.id) committed \(id), which only \(lack) hold durably")
   }
 
-  /// Describes the shortfall if the entry is not on a majority of both the incoming and the
-  /// outgoing voters. Otherwise returns `nil`.
+  /// Returns `nil` if a majority of both the incoming and the outgoing voters store the entry. Otherwise
+  /// returns how many do, as text such as "1 of 3 voters".
   private func lack(of id: EntryID, in configuration: Configuration) -> String? {
     for half in [configuration.voters, configuration.outgoing] where !half.isEmpty {
       let holders = half.count { member in
@@ -326,8 +326,8 @@ package final class Checker {
       if !agrees(node.shadow, log) {
         fail(
           "recovery",
-          "node \(node.id) recovers \(log.last) in term \(log.hardState.term) (\(log.tail)), its disk held"
-            + " \(before.last) in term \(before.hardState.term), under way was"
+          "node \(node.id) recovers \(log.last) in term \(log.hardState.term) (\(log.tail)), but its disk held"
+            + " \(before.last) in term \(before.hardState.term), and the write in progress ended at"
             + " \(node.shadow.last) in term \(node.shadow.hardState.term)")
       }
     }
@@ -339,7 +339,7 @@ package final class Checker {
     where node.shadow.item(entry.index.value)?.sum
       != CRC32C.of(entry.payload, seed: UInt32(entry.kind.rawValue))
     {
-      fail("recovery", "node \(node.id) recovers another entry \(entry.id)")
+      fail("recovery", "node \(node.id) recovers different contents for \(entry.id)")
     }
   }
 
@@ -375,8 +375,8 @@ package final class Checker {
     writes.contains { $0.hardState?.term == state.term && $0.hardState?.vote == state.vote }
   }
 
-  /// Checks a repaired log: it must be a prefix of the original, and its claim must cover
-  /// everything that is missing.
+  /// Checks a repaired log: it must be a prefix of the original, and its claim (its record of the
+  /// lost data) must cover everything that is missing.
   func repaired(_ node: SimNode, _ log: RecoveredLog) {
     if !node.injected.wasDamaged {
       fail("recovery", "the log of node \(node.id) is reported as damaged, but was never corrupted")
@@ -388,7 +388,7 @@ package final class Checker {
       fail("recovery", "node \(node.id) lost entries up to \(last) and claims nothing")
     }
     if case .upTo(let claim)? = log.suspect, isLess, claim < last {
-      fail("recovery", "node \(node.id) claims \(claim), its disk held \(last)")
+      fail("recovery", "node \(node.id) claims \(claim), but its disk held \(last)")
     }
     let state = before.hardState
     if !log.voteUnreadable,
@@ -428,7 +428,7 @@ package final class Checker {
     if node.lost.isEmpty { node.injected.isDamaged = false }
   }
 
-  /// Rebuilds the shadow from a repaired log, which holds the intact groups before the corruption.
+  /// Rebuilds the shadow log from a repaired log, which holds the intact groups before the corruption.
   /// If a lost group contained a truncation, replaced entries reappear. Checks that every entry was
   /// really written at some time.
   func reset(_ node: SimNode, to log: RecoveredLog) {
@@ -468,7 +468,7 @@ package final class Checker {
     if index.value > node.store.flushedIndex {
       fail(
         "compaction",
-        "node \(node.id) compacts its log up to \(index), its store is durable to \(node.store.flushedIndex)"
+        "node \(node.id) compacts its log up to \(index), but its store is durable only to \(node.store.flushedIndex)"
       )
     }
     if index.value > canonical.count {
@@ -506,7 +506,8 @@ package final class Checker {
     case .appendResponse(.accepted(let match)):
       if match.value > node.shadow.items.count {
         fail(
-          "ack-durable", "node \(node.id) acknowledges \(match), its disk holds \(node.shadow.last)"
+          "ack-durable",
+          "node \(node.id) acknowledges \(match), but its disk ends at \(node.shadow.last)"
         )
       }
     case .append, .heartbeat:

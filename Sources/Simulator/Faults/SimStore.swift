@@ -11,7 +11,7 @@ import Wire
 
 /// One node's state store.
 struct SimStore {
-  /// Durable rows.
+  /// The rows as of the last flush, which survive any crash.
   private(set) var flushed = MemoryStore()
   /// The batches that a crash may lose, oldest first, each with its log index.
   private var unflushed: [(rows: RowBatch, index: UInt64)] = []

@@ -1,4 +1,4 @@
-// World+Faults: schedules, injects and heals faults.
+// World+Faults: fault injection. Schedules, injects and heals process, network, clock and disk faults.
 //
 // Invariants:
 //   * every lasting fault registers an action that ends it, and healing runs all of them

@@ -1,8 +1,8 @@
 // OverloadScenario: floods a healthy cluster for twice the retention of an outcome, while a quiet
 // customer trades at a low rate.
 //
-// The flood sends orders and cancels to all nodes at several times the rate that the duplicate
-// table can sustain, and ignores rejections. In addition to the usual checks:
+// The flood sends orders and cancels to all nodes at several times the rate that the outcome table can
+// sustain, and ignores rejections. In addition to the usual checks:
 //   * some of the flood's orders are executed in every second
 //   * no request of the quiet customer is rejected or takes longer than 500 ms
 // Not here: the admission policy (Replica's WriteThrottle), and faults (World+Faults).
@@ -13,7 +13,7 @@ import Wire
 
 /// One run of the overload scenario.
 struct OverloadScenario {
-  /// The table size and the number of flooding accounts. They keep an account's fair share several
+  /// The capacity of the outcome table and the number of flooding accounts. They keep an account's fair share several
   /// times above the quiet customer's rate; an account near its share can have orders shed.
   private static let outcomesMax = 16_000
   private static let floodingAccounts = 3
@@ -22,7 +22,7 @@ struct OverloadScenario {
   private static let stepsPerSecond = 50
 
   let world: World
-  /// The number of the flood's requests in each step.
+  /// The number of requests that the flood sends in each step.
   private let intensity: Int
   /// The quiet customer's latest operation, and the number of operations that it has started.
   private var quiet: (operation: Int, count: Int)?

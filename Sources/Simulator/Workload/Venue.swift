@@ -17,7 +17,7 @@ enum Venue {
     var key: KeyID
   }
 
-  /// The genesis without accounts.
+  /// The genesis requests that come before the accounts, including those that add the assets and the symbol.
   static let definitions: [Request] = {
     let filters = SymbolFilters(
       minPrice: 1, maxPrice: 1 << 40, tickSize: 1, minQuantity: 1, maxQuantity: 1 << 40,

@@ -30,7 +30,7 @@ package struct BlobSnapshot {
   package var hasDiverged = false
   private let cuts: SnapshotChunking
 
-  /// Returns `nil` if the store has not applied its first entry.
+  /// Takes a snapshot of `store`. Returns `nil` if the store has not applied its first entry.
   package init?(of store: MemoryStore, cuts: SnapshotChunking = SnapshotChunking()) throws {
     guard let marker = try AppliedMarker.load(store), !marker.genesisHash.isEmpty else {
       return nil

@@ -83,7 +83,7 @@ struct ShadowLog: Equatable {
 final class SimNode {
   /// The machine's lifecycle state.
   enum Standing {
-    /// Not started yet.
+    /// The machine has not been started yet, and may join the cluster later.
     case spare
     case running
     /// Permanently shut down.

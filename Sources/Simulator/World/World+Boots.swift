@@ -285,7 +285,7 @@ extension World {
     boot.coordinator.logCompacted(to: base)
   }
 
-  /// Clears the claim of a log whose lost entries have been restored.
+  /// Marks a node's log as no longer suspect, once its lost entries have been restored.
   func clearSuspect(_ node: SimNode, _ boot: Boot) {
     mark(.suspectCleared)
     trace("\(node.id) has restored its lost entries")
