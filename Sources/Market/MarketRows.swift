@@ -230,16 +230,16 @@ enum MarketRows {
     return id
   }
 
-  /// The key offset after (time).
+  /// The byte offset of the field that follows the time, in a key that starts with a time.
   static let afterTime = 11
-  /// The key offsets after (account) and after (account, time).
+  /// The byte offsets of the fields that follow the account, and the account and time, in a key.
   static let afterAccount = 11
   static let afterAccountAndTime = 19
-  /// The key offset after (symbol).
+  /// The byte offset of the field that follows the symbol, in a key that starts with a symbol.
   static let afterSymbol = 7
-  /// The key offset after (account, symbol).
+  /// The byte offset of the field that follows the account and symbol in a key.
   static let afterAccountAndSymbol = 15
-  /// The key offset after (account, symbol, order id).
+  /// The byte offset of the field that follows the account, symbol and order id in a key.
   static let afterOrder = 23
 
   // MARK: Values

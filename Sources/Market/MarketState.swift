@@ -14,7 +14,7 @@ public struct MarketState {
   private var history = HistoryRows()
   private var fees = FeeDays()
   var events: EventRows
-  /// The earliest deadline of all symbols.
+  /// The earliest time at which a candle or depth window of any symbol ends.
   private var deadline = Int64.max
   private var aggregate: PendingAggregate?
   /// The index of the symbol whose levels the current command changed.

@@ -33,7 +33,7 @@ public struct DepthDiff: Hashable, Sendable {
   public var lastUpdateID: Int64
   public var bids: [PriceLevel]
   public var asks: [PriceLevel]
-  /// End of the window.
+  /// The end of the time window, in microseconds since 1970.
   public var time: Int64
 }
 
@@ -138,7 +138,7 @@ public struct TickerStatistics: Hashable, Sendable {
   public var previousClose: Int64
   public var volume: Int64
   public var quoteVolume: Int64
-  /// The volume-weighted average price, or 0 if there were no trades.
+  /// The volume-weighted average price (VWAP), or 0 if there were no trades.
   public var weightedAverage: Int64
   public var firstTrade: Int64
   public var lastTrade: Int64
@@ -158,7 +158,8 @@ public struct TickerStatistics: Hashable, Sendable {
   }
 }
 
-/// The volume-weighted price over the last `minutes`, or the last price if they had no trades.
+/// The volume-weighted average price over the last `minutes` minutes, or the last trade price if
+/// there were no trades in that time.
 public struct AveragePrice: Hashable, Sendable {
   public var symbol: SymbolID
   public var minutes: Int

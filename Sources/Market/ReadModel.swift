@@ -18,7 +18,7 @@ public final class ReadModel {
   public let rows: any RowReader
   /// The log index that this state reflects.
   public private(set) var appliedIndex: UInt64
-  /// The timestamp of that entry, in microseconds since 1970.
+  /// The timestamp of the entry at `appliedIndex`, in microseconds since 1970.
   public private(set) var stamp: Int64
 
   /// Audit records up to this number have been deleted from the store.

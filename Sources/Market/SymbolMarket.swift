@@ -122,7 +122,8 @@ struct SymbolMarket {
 
   // MARK: Rows
 
-  /// Stores a cache's current candle if it is a UTC candle of a stored interval.
+  /// Writes the current candle of `run` to `rows`. Does nothing unless it is a UTC candle of one of
+  /// the stored intervals.
   private func put(_ run: CandleCache, into rows: inout RowBatch) {
     guard let candle = run.running, run.offset == 0, Interval.bases.contains(run.interval) else {
       return

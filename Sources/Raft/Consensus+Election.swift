@@ -90,7 +90,7 @@ extension Consensus {
     }
   }
 
-  /// Shortens the election timeout to 2 to 6 ticks for the first attempts after the leader
+  /// Shortens the election timeout to between 2 and 6 ticks for the first attempts after the leader
   /// disconnects.
   private mutating func shortenTimeout() {
     guard election.fastAttempts > 0 else { return }

@@ -205,7 +205,8 @@ extension Consensus {
     return entry
   }
 
-  /// Updates `progress` to track exactly the other members of `configuration`.
+  /// Updates `progress` so that it has one entry for each member of `configuration` other than this
+  /// node.
   mutating func follow(members configuration: Configuration) {
     progress.removeAll { configuration.member($0.id) == nil }
     for member in configuration.members

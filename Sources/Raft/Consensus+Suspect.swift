@@ -108,7 +108,8 @@ extension Consensus {
 
   // MARK: Completing recovery
 
-  /// Recovers the term and lowers the claim, once all queried voters have responded.
+  /// Once all queried voters have responded, uses their responses to recover this node's term and
+  /// to lower its claim (the last entry that it may have acknowledged).
   private mutating func conclude(_ out: inout Output) {
     guard let query = recovery.query else { return }
     let needed = votersToQuery
@@ -132,7 +133,8 @@ extension Consensus {
     clearSuspectIfRepaired()
   }
 
-  /// Clears the suspect state if the durable log has reached the claim.
+  /// Clears the suspect state once the durable log again reaches the last entry that this node may
+  /// have acknowledged (its claim).
   mutating func clearSuspectIfRepaired() {
     guard let present = suspect, let lastTerm = log.term(at: durableIndex) else { return }
     let isIntact =

@@ -135,8 +135,9 @@ public struct Consensus: ~Copyable {
     jitter = SeededRandom(seed ^ (id.value &* 0xD6E8_FEB8_6659_FD93))
     following.reads.nextWire = jitter.next()
     for entry in restored.entries where !has(.revertConfigurationAtStart) {
-      // An unsafe configuration change marks a cluster recovered from a single node. New members
-      // must start from a later snapshot and never receive the earlier entries.
+      // A configuration that cannot safely follow the previous one means that the cluster was
+      // recovered from a single node. New members must start from a later snapshot and never
+      // receive the earlier entries.
       if !configurations.appended(entry) { logBase = entry.id }
     }
     if has(.commitTailAtStart) { commit = last.index }

@@ -29,7 +29,7 @@ public struct Entry: Hashable, Sendable {
   public var term: Term { id.term }
   public var index: LogIndex { id.index }
 
-  /// The maximum payload size.
+  /// The maximum payload size, in bytes.
   public static let payloadBytesMax = 1 << 20
 }
 

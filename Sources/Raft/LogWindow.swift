@@ -11,7 +11,7 @@
 struct LogWindow: Sendable {
   /// The id of the entry just before the window.
   private(set) var base: EntryID
-  /// The size of the window: the payloads plus `entryOverhead` per entry.
+  /// The size of the window in bytes: the payloads plus `entryOverhead` per entry.
   private(set) var bytes = 0
   private var storage: [Entry] = []
   /// The number of already dropped elements at the front of `storage`.

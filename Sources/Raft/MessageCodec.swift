@@ -15,7 +15,7 @@ public enum MessageCodec {
   /// The maximum number of entries in a message.
   public static let entriesMax = 1 << 16
 
-  /// The minimum size of an encoded entry.
+  /// The minimum size of an encoded entry, in bytes.
   private static let entryBytesMin = 8 + 8 + 1 + 4
   /// The exclusive limit on decoded numbers, which keeps arithmetic on them from overflowing.
   private static let numberMax: UInt64 = 1 << 62

@@ -124,7 +124,8 @@ public struct Output: Sendable {
   /// Members that need a snapshot. The request repeats periodically until the member has one, so
   /// ignore it if a transfer is already running.
   public var snapshotsNeeded: [SnapshotNeed] = []
-  /// Whether recovery from a corrupt log has completed, so the claim stored on disk can be deleted.
+  /// Whether recovery from a corrupt log has completed, so the on-disk record of the possibly lost
+  /// entries (`Suspect`) can be deleted.
   public var suspectCleared = false
   /// The most recent change of role, term or leader, if any.
   public var roleChange: RoleChange?

@@ -9,10 +9,10 @@ import Wire
 
 /// Raft timing and size limits.
 public struct Settings: Sendable {
-  /// The heartbeat interval.
+  /// The heartbeat interval, in ticks.
   public let heartbeatTicks: Int
-  /// The minimum election timeout. Each attempt uses a random timeout of one to two times this
-  /// value.
+  /// The minimum election timeout, in ticks. Each attempt uses a random timeout of one to two times
+  /// this value.
   public let electionTicks: Int
   /// The maximum number of entries in an append message.
   public let entriesPerAppendMax: Int
@@ -20,16 +20,18 @@ public struct Settings: Sendable {
   public let bytesPerAppendMax: Int
   /// The maximum number of unacknowledged append messages per follower.
   public let inflightAppendsMax: Int
-  /// The size limit of the in-memory log. A leader rejects a proposal if the log would exceed this
-  /// limit even after dropping the entries that are applied and durable.
+  /// The size limit of the in-memory log, in bytes. A leader rejects a proposal if the log would
+  /// exceed this limit even after dropping the entries that are applied and durable.
   public let windowBytesMax: Int
 
   /// This node's leader priority. Among healthy nodes, the one with the highest priority leads.
   /// Peers' priorities are set with `learnPriority`.
   public let priority: UInt8
-  /// How long the log is retained for a member that is unresponsive or fetching a snapshot.
+  /// The number of ticks for which the log is retained for a member that is unresponsive or
+  /// fetching a snapshot.
   public let logRetentionTicks: Int
-  /// How long a leader serves before transferring leadership to a voter of higher priority.
+  /// The number of ticks for which a leader serves before transferring leadership to a voter of
+  /// higher priority.
   public let stableTicks: Int
 
   /// The injected bug, if any. For tests only.

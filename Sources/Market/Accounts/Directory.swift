@@ -13,14 +13,16 @@ import Wire
 /// Accounts, keys, users and sessions. Thread-safe: each method holds a lock for a single lookup.
 public final class Directory: Sendable {
   private let register: AccountRegister
-  /// Whether the engine updates the register. Otherwise the publisher does.
+  /// Whether `register` is shared with the engine, which then updates it. Otherwise the publisher
+  /// updates it.
   private let isShared: Bool
   private let list = Mutex(UserList())
   /// The newest key that the publisher has seen. Later keys stay hidden, so that their holders
   /// cannot read state from before the key was created.
   private let newestKey = Atomic<UInt64>(0)
 
-  /// `accounts` is the engine's register, if it can be shared.
+  /// Creates a directory that shares the engine's register `accounts`, or keeps its own if that is
+  /// `nil`.
   init(accounts: AccountRegister?) {
     register = accounts ?? AccountRegister()
     isShared = accounts != nil

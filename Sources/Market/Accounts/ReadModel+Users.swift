@@ -21,8 +21,8 @@ extension ReadModel {
     }
   }
 
-  /// Returns the number of attempts counted under a subject and the time of the last one; `nil` if
-  /// there are none.
+  /// Returns the number of attempts counted under the rate limit key `subject` and the time of the
+  /// last one; `nil` if there are none.
   public func attempts(_ subject: ShortHash) throws -> (count: UInt32, last: Int64)? {
     guard let value = try rows.row(RowKeys.attempt(subject)) else { return nil }
     return try EngineRows.decodeAttempts(value: value)

@@ -193,7 +193,8 @@ extension ReadModel {
       .reduce(into: [:]) { $0[$1.asset] = $1 }
     var inFlight: [AssetID: Int64] = [:]
     for payment in try claimedWithdrawals() {
-      // An older report still includes the payment, so counting it again would hide a shortfall.
+      // A wallet report from before the request still includes these funds, so also counting them
+      // as in flight would hide a shortfall.
       guard let holding = holdings[payment.asset], payment.requestedAt <= holding.reportedAt else {
         continue
       }

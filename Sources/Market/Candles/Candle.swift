@@ -1,5 +1,6 @@
 // Candle: the open, high, low, close and volumes of one period.
 //
+// Candles are also known as candlesticks, klines or OHLCV bars.
 // Invariants: open and close lie between low and high; `count` is the number of trades; volumes
 // saturate, so an overflow cannot crash a node.
 // Not here: period boundaries (Interval), closing and storing candles (SymbolMarket, MarketRows).
@@ -92,7 +93,8 @@ func saturating(_ a: Int64, _ b: Int64) -> Int64 {
   return overflow ? Int64.max : sum
 }
 
-/// Returns quote / volume in quote units per whole base unit, rounded down; 0 if the volume is 0.
+/// Returns the average price, `quote` divided by `volume`, in quote units per whole base unit,
+/// rounded down; 0 if the volume is 0.
 func averagePrice(quote: Int64, volume: Int64, baseScale: Int) -> Int64 {
   guard volume > 0 else { return 0 }
   var whole: Int128 = 1

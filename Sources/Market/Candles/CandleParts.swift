@@ -24,7 +24,8 @@ struct CandleParts {
   private let symbol: SymbolID
   private let steps: [Step]
 
-  /// `offset` shifts the period boundaries from UTC.
+  /// Creates a reader for one symbol and interval. `offset` is the time zone in microseconds east
+  /// of UTC.
   init(
     _ rows: any RowReader, _ symbol: SymbolID, _ interval: Interval, offset: Int64
   ) throws {
@@ -46,8 +47,8 @@ struct CandleParts {
     return since == Int64.max ? nil : since
   }
 
-  /// Returns the parts of the periods between adjacent `cuts`, in time order. `cuts` is ascending
-  /// and includes both ends.
+  /// Returns the stored candles that make up the requested periods, in time order. `cuts` lists the
+  /// period boundaries in ascending order, from the first start to the last end.
   ///
   /// - Complexity: O(stored candles read), plus one scan per cut for each finer interval it needs.
   func read(cuts: [Int64]) throws -> [Candle] {

@@ -59,7 +59,8 @@ extension ReadModel {
     ).first
   }
 
-  /// Merges the parts into one candle per pair of adjacent cuts.
+  /// Merges the stored candles `parts` into one candle per period. `cuts` lists the period
+  /// boundaries.
   private static func candles(_ cuts: [Int64], _ parts: [Candle], price: Int64) -> [Candle] {
     var price = price
     var next = parts.startIndex

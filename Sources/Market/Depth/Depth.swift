@@ -10,7 +10,7 @@ import Wire
 /// Identifies a level by packing its side and price into one number. Bids sort before asks, and
 /// each side sorts best price first.
 struct LevelKey: Hashable, Comparable, Sendable {
-  /// -price for a bid, +price for an ask.
+  /// The negated price for a bid, or the price itself for an ask.
   let raw: Int64
 
   init(raw: Int64) { self.raw = raw }

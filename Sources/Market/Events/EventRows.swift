@@ -30,9 +30,9 @@ private struct ChangedAccount {
 /// Collects the events of each entry as rows.
 struct EventRows {
   struct Day: Equatable {
-    /// Days since 1970.
+    /// The day, counted from the start of 1970.
     var number: UInt32
-    /// Log index of its first entry.
+    /// The log index of the day's first entry.
     var first: UInt64
   }
 

@@ -33,8 +33,9 @@ public final class ArchivableRows {
     MarketRows.orderPreventedPrefix, MarketRows.amendmentPrefix,
   ]
 
-  /// Returns the series under which a row may be archived. Returns `nil` for candles: startup and
-  /// streams must read them without waiting, and their number grows only with time.
+  /// Returns the series (a group of rows that are archived together) that the row with this key
+  /// belongs to. Returns `nil` for candles: startup and streams must read them without waiting, and
+  /// their number grows only with time.
   public static func series(of key: [UInt8]) -> RowSeries? {
     switch key.first {
     case MarketRows.candlePrefix: nil

@@ -9,7 +9,7 @@ import Wire
 
 /// The fees collected in one asset on one day.
 public struct FeeDay: Hashable, Sendable {
-  /// In days since 1970.
+  /// The day, counted from the start of 1970.
   public var day: Int64
   public var asset: AssetID
   public var ofTrades: Int64 = 0

@@ -31,7 +31,7 @@ public struct HistoryFilter: Sendable {
   /// The symbol, or `nil` for all symbols.
   public var symbol: SymbolID?
   public var side: Side?
-  /// Microseconds since 1970, inclusive.
+  /// The earliest time to include, in microseconds since 1970.
   public var start = Int64.min
   /// Selects rows before this cursor; `nil` starts at the newest row.
   public var before: HistoryPosition?
@@ -123,7 +123,8 @@ struct HistoryPages<Value> {
     let own = prefix.dropFirst(self.prefix.count)
     if place.row.starts(with: own) { return Market(prefix: prefix, end: self.prefix + place.row) }
     let window = HistoryWindow(rows: rows, prefix: prefix, decode: decode, time: time)
-    // At equal times, symbols with smaller keys have not been returned yet.
+    // Among rows with the cursor's time, those of symbols with smaller keys have not been returned
+    // yet.
     let isBelow = own.lexicographicallyPrecedes(place.row) && place.time < .max
     return Market(
       prefix: prefix,

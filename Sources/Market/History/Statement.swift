@@ -112,7 +112,8 @@ public struct StatementReader: Sendable {
     return page
   }
 
-  /// Reads the last cursor back towards `start`. Returns false if the chunk limit was reached.
+  /// Reads rows from the last cursor in the list, going back in time towards `start`. Returns false
+  /// if the chunk limit was reached.
   private mutating func readCursor(_ left: inout Int, _ model: ReadModel) throws -> Bool {
     let cursor = cursors[cursors.count - 1]
     var (trades, movements, failure): ([AccountTrade], [Transfer], WireError?) = ([], [], nil)

@@ -6,13 +6,13 @@ import Wire
 
 /// Creates an account with its first key. Rejected if the name or the API key already exists.
 public struct CreateAccount: Hashable, Sendable {
-  /// 1 to 64 characters of `[A-Za-z0-9._-]`.
+  /// The account's name: 1 to 64 characters of `[A-Za-z0-9._-]`.
   public var name: String
   public var permissions: Permissions
   public var limits: OrderLimits
   public var apiKey: String
   public var sealedSecret: [UInt8]
-  /// The parent account, or `.operator` if there is none.
+  /// The parent of a sub-account, or `.operator` if there is none.
   public var parent: AccountID
 
   public init(
@@ -29,7 +29,8 @@ public struct CreateAccount: Hashable, Sendable {
 }
 
 extension CreateAccount: AdminCommand {
-  // A sub-account belongs to the parent's owner, so its creator receives a key to a customer's account.
+  // Creating a sub-account needs a different privilege. The sub-account belongs to the parent's
+  // owner, so its creator receives a key to a customer's account.
   var privilege: Privilege { parent == .operator ? .createAccount : .createSubAccount }
   var behaviour: UInt32 { Behaviour.first }
   var layoutVersion: UInt16 { 2 }
@@ -57,7 +58,8 @@ public struct CreateKey: Hashable, Sendable {
   public var apiKey: String
   /// The encrypted HMAC secret. Empty for other key kinds.
   public var sealedSecret: [UInt8]
-  /// Terms other than `.plain` require `Behaviour.publicKeys`.
+  /// The key's signature algorithm and restrictions. Any value other than `.plain` requires
+  /// `Behaviour.publicKeys`.
   public var terms: KeyTerms
 
   public init(
@@ -114,7 +116,7 @@ extension RevokeKey: AdminCommand {
   func describe(in fields: inout CommandFields) { fields.add("key", apiKey.prefix(8) + "...") }
 }
 
-/// Changes the ORDERS limits of an account.
+/// Changes an account's order rate limits (Binance's ORDERS limiter).
 public struct SetOrderLimits: Hashable, Sendable {
   public var account: AccountID
   public var limits: OrderLimits
@@ -162,8 +164,8 @@ extension SetTradeGroup: AdminCommand {
   }
 }
 
-/// Enables or disables the discount for an account (Binance's `spotBNBBurn`). An operator, or a key
-/// of the account with the `trade` permission, may send it.
+/// Enables or disables the commission discount for an account (Binance's `spotBNBBurn`). An
+/// operator, or a key of the account with the `trade` permission, may send it.
 public struct SetAccountDiscount: Hashable, Sendable {
   public var account: AccountID
   /// Whether new orders of the account pay commission in the discount asset when possible.

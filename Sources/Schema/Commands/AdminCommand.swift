@@ -13,12 +13,13 @@ protocol AdminCommand: Record {
   /// a version that no released binary supports, because those binaries cannot decode it.
   var behaviour: UInt32 { get }
 
-  /// Adds every field except secrets and personal data. The text is hashed into the audit log, so
-  /// changing it requires a new behaviour version.
+  /// Describes the command for the audit log by adding each of its fields to `fields`, except
+  /// secrets and personal data. The text is hashed into the audit log, so changing it requires a
+  /// new behaviour version.
   func describe(in fields: inout CommandFields)
 }
 
-/// The privilege that a command needs, as far as the command alone determines it.
+/// The privilege that a command needs, or a marker that the engine must determine it.
 package enum RequiredPrivilege {
   case fixed(Privilege)
   /// The privilege depends on the sender and on the user concerned, so the engine determines it.

@@ -48,7 +48,8 @@ public enum CommandCodec {
     let limit =
       switch kind {
       case .people: userBytesMax
-      // A command with a proof contains another command and the encrypted device details.
+      // A command with an authentication proof contains another command and the encrypted device
+      // details.
       case .proven: frameBytesMax + AuditNote.sealedMax
       default: frameBytesMax
       }

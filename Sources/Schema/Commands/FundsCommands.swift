@@ -12,7 +12,7 @@ import Wire
 public struct Funds: Hashable, Sendable {
   public var account: AccountID
   public var asset: AssetID
-  /// Must be positive.
+  /// The amount in units of the asset. It must be positive.
   public var amount: Int64
   /// An external reference, such as a transaction hash: 1 to 64 printable ASCII characters without
   /// spaces.
@@ -47,9 +47,9 @@ public struct InternalTransfer: Hashable, Sendable {
   public var from: AccountID
   public var to: AccountID
   public var asset: AssetID
-  /// Must be positive.
+  /// The amount in units of the asset. It must be positive.
   public var amount: Int64
-  /// 1 to 64 printable ASCII characters.
+  /// The transfer's unique id, of up to 64 printable ASCII characters. It must not be empty.
   public var id: String
 
   public init(from: AccountID, to: AccountID, asset: AssetID, amount: Int64, id: String) {
@@ -84,14 +84,15 @@ extension InternalTransfer: AdminCommand {
 public struct RequestWithdrawal: Hashable, Sendable {
   public var account: AccountID
   public var asset: AssetID
-  /// Must be positive.
+  /// The amount in units of the asset. It must be positive.
   public var amount: Int64
   /// The fee, paid to the fee account when the withdrawal is confirmed. Must not be negative.
   public var fee: Int64
-  /// Printable ASCII: 0 to 20 characters for the network, 1 to 128 for the address.
+  /// The destination, in printable ASCII: 0 to 20 characters for the network, 1 to 128 for the
+  /// address.
   public var network: String
   public var address: String
-  /// 1 to 64 printable ASCII characters.
+  /// The withdrawal's unique id, of up to 64 printable ASCII characters. It must not be empty.
   public var id: String
 
   public init(
@@ -127,7 +128,7 @@ extension RequestWithdrawal: AdminCommand {
   }
 }
 
-/// Moves a withdrawal to another state. Repeating the current state succeeds.
+/// Moves a withdrawal to another state. Requesting the state that it already has succeeds.
 ///
 /// The owner may cancel a withdrawal; all other transitions require an operator or a wallet
 /// connector.
@@ -136,8 +137,8 @@ public struct MoveWithdrawal: Hashable, Sendable {
   public var account: AccountID
   public var id: String
   public var state: WithdrawalState
-  /// Up to 128 printable ASCII characters. From `Behaviour.keptNotes` on, an empty note keeps the
-  /// existing one.
+  /// A note of up to 128 printable ASCII characters. From `Behaviour.keptNotes` on, an empty note
+  /// keeps the existing one.
   public var note: String
 
   public init(account: AccountID, id: String, state: WithdrawalState, note: String = "") {

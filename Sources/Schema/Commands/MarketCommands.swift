@@ -59,7 +59,8 @@ extension SetAssetLimit: AdminCommand {
 
 /// Lists a symbol, in status TRADING by default. Rejected if the name already exists.
 public struct AddSymbol: Hashable, Sendable {
-  /// Matches `[A-Z0-9]{1,20}`. Usually the base name followed by the quote name.
+  /// The symbol's name, which must match `[A-Z0-9]{1,20}`. It is usually the base name followed by
+  /// the quote name.
   public var name: String
   /// The names of existing base and quote assets.
   public var base: String
@@ -229,7 +230,7 @@ extension DiscountSettings: AdminCommand {
   }
 }
 
-/// Enables or disables the discount on a symbol. Resting orders keep their rates.
+/// Enables or disables the commission discount on a symbol. Resting orders keep their rates.
 public struct SetSymbolDiscount: Hashable, Sendable {
   public var symbol: SymbolID
   /// Whether new orders on the symbol may pay in the discount asset.
@@ -307,7 +308,7 @@ extension SetBehaviour: AdminCommand {
 
 /// Sets the identity of the cluster. Accepted only as the first command.
 public struct GenesisMark: Hashable, Sendable {
-  /// 1 to 64 characters.
+  /// The cluster's id: 1 to 64 characters.
   public var clusterID: String
   /// SHA-256 of the genesis file.
   public var hash: [UInt8]

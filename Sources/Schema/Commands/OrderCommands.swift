@@ -8,14 +8,15 @@ public struct PlaceOrder: Hashable, Sendable {
   public var symbol: SymbolID
   public var side: Side
   public var type: OrderType
-  /// Ignored (and reported as GTC) for MARKET and LIMIT_MAKER.
+  /// The time in force. It is ignored, and reported as GTC, for MARKET and LIMIT_MAKER orders.
   public var timeInForce: TimeInForce
   /// The base quantity, or 0 if a MARKET order specifies `quoteOrderQuantity`.
   public var quantity: Int64
   public var quoteOrderQuantity: Int64
   /// The limit price, or 0 for a MARKET order.
   public var price: Int64
-  /// Never empty: the API layer generates an id if the client sends none.
+  /// The client's id for the order. It is never empty: the API layer generates an id if the client
+  /// sends none.
   public var clientOrderID: ShortText
   /// The self-trade prevention mode, or `nil` for the symbol's default.
   public var selfTradePrevention: SelfTradePrevention?
@@ -84,13 +85,15 @@ public struct CancelAllOrders: Hashable, Sendable {
   }
 }
 
-/// Starts or resets a countdown that cancels the account's open orders when it expires.
+/// Starts or resets a countdown that cancels the account's open orders when it expires (a dead
+/// man's switch).
 public struct SetCountdown: Hashable, Sendable {
   public var account: AccountID
   /// The symbol, or `nil` for all symbols. The all-symbols countdown runs independently of the
   /// per-symbol ones.
   public var symbol: SymbolID?
-  /// Microseconds from the entry timestamp, at most `durationMax`. 0 stops the countdown.
+  /// The length of the countdown in microseconds from the entry timestamp, at most `durationMax`. 0
+  /// stops the countdown.
   public var duration: Int64
 
   /// The longest countdown: 30 days.
@@ -179,7 +182,8 @@ public struct PlaceOrderList: Hashable, Sendable {
   public var account: AccountID
   public var symbol: SymbolID
   public var kind: OrderListKind
-  /// Never empty: the API layer generates an id if the client sends none.
+  /// The client's id for the list. It is never empty: the API layer generates an id if the client
+  /// sends none.
   public var clientListID: ShortText
   /// Exactly `kind.legCount` orders. The working leg, if any, comes first. In an OCO pair, the
   /// higher-priced ("above") leg precedes the lower-priced ("below") leg. Legs that sell the

@@ -105,9 +105,10 @@ public enum Rejection: UInt16, Error, Sendable, CaseIterable {
   case personExists = 171
   /// The user's current state does not allow this action.
   case personStateRefused = 172
-  /// The credentials changed after the proof was made.
+  /// The user's credentials changed after they were verified for this command.
   case proofOutdated = 173
-  /// The code was already used, is older than the last accepted code, or is too far in the future.
+  /// The authenticator or recovery code was already used, is older than the last accepted code, or
+  /// is too far in the future.
   case proofUsed = 174
   /// The command requires a fresh authenticator code.
   case proofMissing = 175

@@ -92,14 +92,14 @@ public enum Reply: Hashable, Sendable {
   case key(KeyID)
   case asset(AssetID)
   case symbol(SymbolID)
-  /// The account's free balance after a funds movement. `repeated` is true if the id was already
-  /// booked.
+  /// The account's free balance after a funds movement. `repeated` is true if a movement with this
+  /// id was already booked.
   case funds(free: Int64, repeated: Bool)
   case done
   /// A user and, for a customer, their account.
   case person(PersonID, AccountID)
-  /// The result of counting an attempt. The caller may proceed only if `until` is not in the
-  /// future.
+  /// The result of counting a rate-limited attempt, such as a login. The caller may proceed only if
+  /// `until` is not in the future.
   case wait(until: Int64)
   /// The command has not run yet. It awaits approval as the `Proposal` with this number.
   case proposed(UInt64)

@@ -5,7 +5,7 @@
 import Wire
 
 extension ByteWriter {
-  /// Writes every field except the id.
+  /// Writes every field of a deposit except its id.
   mutating func deposit(_ deposit: Deposit) {
     FieldCoder.encode(into: &self) { c throws(WireError) in
       try Deposit.rowLayout(deposit, id: deposit.id, &c)

@@ -9,7 +9,7 @@
 import Wire
 
 extension ReplyCodec {
-  /// The parts of a reply that accompany the order.
+  /// The order counts, fills and prevented matches of an order reply.
   struct Trades {
     var counts: OrderCounts
     var fills: [Fill]

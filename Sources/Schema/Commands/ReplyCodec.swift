@@ -11,8 +11,8 @@ import Wire
 
 /// Encodes and decodes replies.
 public enum ReplyCodec {
-  /// The maximum size of an encoded reply. It holds because `Exchange` limits open orders and
-  /// reported fills. Storage may reject longer replies.
+  /// The maximum size of an encoded reply, in bytes. No reply exceeds it, because `Exchange` limits
+  /// open orders and reported fills. Storage may reject longer replies.
   public static let bytesMax = 16 << 20
 
   private enum Tag: UInt8 {

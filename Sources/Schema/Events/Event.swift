@@ -117,10 +117,12 @@ public enum Event: Hashable, Sendable {
   /// An order list was placed, updated or completed. On placement, the event precedes those of the
   /// legs; otherwise it follows them.
   case listChanged(OrderListView)
-  /// Emitted once per command for each changed price level, in update id order, after the order and
-  /// trade events. A level that the command removes and creates again is reported twice.
+  /// A price level changed. This is emitted once per command for each changed level, in update id
+  /// order, after the order and trade events. A level that the command removes and creates again is
+  /// reported twice.
   case levelChanged(LevelChange)
-  /// Emitted once per command for each changed balance, after the order, trade and level events.
+  /// A balance changed. This is emitted once per command for each changed balance, after the order,
+  /// trade and level events.
   case balanceChanged(BalanceChange)
   case fundsMoved(FundsMoved)
   /// A two-phase withdrawal changed.
@@ -133,10 +135,11 @@ public enum Event: Hashable, Sendable {
   case symbolChanged(SymbolInfo)
   case accountChanged(AccountInfo)
   case keyChanged(KeyInfo)
-  /// Excluded from the stored event sequence, because the audit log records changes to users.
+  /// A change to users or sessions. It is excluded from the stored event sequence, because the
+  /// audit log records changes to users.
   indirect case people(PeopleEvent)
-  /// Excluded from the stored event sequence, where balance, funds and withdrawal events cover the
-  /// effects that customers see.
+  /// A change to networks, deposits or wallet holdings. It is excluded from the stored event
+  /// sequence, in which balance, funds and withdrawal events cover the effects that customers see.
   indirect case money(MoneyEvent)
 }
 

@@ -159,7 +159,7 @@ extension AccountInfo: Record {
 }
 
 extension KeyInfo: Record {
-  /// Omits the secret, because events leave the cluster.
+  /// The layout omits the API key's secret, because events are sent outside the cluster.
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     var key = try Self(
       id: c.field(v?.id), account: c.field(v?.account),

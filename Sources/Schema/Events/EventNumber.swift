@@ -98,7 +98,7 @@ public struct EntryEvents: Equatable, Sendable {
 }
 
 extension Event {
-  /// The count of event numbers that this event uses.
+  /// How many consecutive event numbers this event occupies in the stored sequence.
   public var numbers: UInt32 {
     switch self {
     case .levelChanged, .people, .money: 0

@@ -12,15 +12,15 @@ public enum DepositState: UInt8, Sendable, CaseIterable {
   /// Detected but not yet credited, usually because it needs more confirmations.
   case pending = 1
   case credited = 2
-  /// The chain dropped it before it was credited.
+  /// The chain dropped the transaction before it was credited.
   case gone = 3
-  /// Below `Network.depositMin`.
+  /// The amount is below `Network.depositMin`, so the deposit is not credited.
   case small = 4
 }
 
 /// A deposit as reported by the wallet connector.
 public struct Deposit: Hashable, Sendable {
-  /// 32 hexadecimal digits from a hash of the network, transaction and output.
+  /// The deposit's id: 32 hexadecimal digits from a hash of the network, transaction and output.
   public var id: String
   public var account: AccountID
   public var asset: AssetID
@@ -34,7 +34,7 @@ public struct Deposit: Hashable, Sendable {
   /// The number of confirmations required for a credit.
   public var needed: UInt32
   public var state: DepositState
-  /// Microseconds since 1970.
+  /// When the deposit was first reported, in microseconds since 1970.
   public var seenAt: Int64
   public var updatedAt: Int64
 

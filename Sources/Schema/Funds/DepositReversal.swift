@@ -11,15 +11,15 @@ public struct DepositReversal: Hashable, Sendable {
   public enum Status: UInt8, Sendable, CaseIterable {
     /// The chain dropped the transaction.
     case gone = 1
-    /// It has fewer confirmations than a credit requires.
+    /// The deposit has fewer confirmations than a credit requires.
     case unconfirmed = 2
-    /// Its account, asset or amount differs from the credit.
+    /// The reported account, asset or amount differs from the credit.
     case changed = 3
-    /// It matches the credit again.
+    /// The latest report matches the credited deposit again.
     case confirmed = 4
   }
 
-  /// `Deposit.id`.
+  /// The id of the reversed deposit (`Deposit.id`).
   public var id: String
   /// The account, asset and amount that were credited.
   public var account: AccountID
@@ -31,7 +31,8 @@ public struct DepositReversal: Hashable, Sendable {
   public var status: Status
   /// When `status` last changed, in microseconds since 1970.
   public var reportedAt: Int64
-  /// Whether an operator has cleared it. Until then the account's withdrawals need manual approval.
+  /// Whether an operator has cleared the reversal. Until then the account's withdrawals need manual
+  /// approval.
   public var isCleared: Bool
 
   public init(

@@ -7,7 +7,7 @@ import Wire
 /// Adds deposit addresses to a network's pool of unused addresses.
 public struct AddAddresses: Hashable, Sendable {
   public var network: String
-  /// 1 to `countMax` addresses.
+  /// The addresses to add: at least one and at most `countMax`.
   public var addresses: [String]
 
   /// The number of maximum-length addresses that fit in one command.
@@ -123,8 +123,8 @@ public struct PayOut: Hashable, Sendable {
   public var network: String
   public var address: String
   public var tag: String
-  /// Permanently unique, like `RequestWithdrawal.id`. The API layer derives it from the account and
-  /// the customer's own id for the withdrawal.
+  /// The withdrawal's id, which is permanently unique, like `RequestWithdrawal.id`. The API layer
+  /// derives it from the account and the customer's own id for the withdrawal.
   public var id: String
 
   public init(

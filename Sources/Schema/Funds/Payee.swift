@@ -14,7 +14,7 @@ public struct Payee: Hashable, Sendable {
   public var address: String
   /// The destination tag (memo), or empty if there is none.
   public var tag: String
-  /// Microseconds since 1970.
+  /// When the payee was added, in microseconds since 1970.
   public var addedAt: Int64
   public var usableFrom: Int64
   /// The owner's label, encrypted with the user's key. At most `labelMax` bytes.

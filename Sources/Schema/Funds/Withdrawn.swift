@@ -11,7 +11,7 @@ import Wire
 public struct Withdrawn: Hashable, Sendable {
   /// The total for one hour.
   public struct Hour: Hashable, Sendable {
-    /// Hours since 1970.
+    /// The hour, counted from the start of 1970.
     public var number: Int64
     public var amount: Int64
 

@@ -37,14 +37,15 @@ struct FieldCoder {
     return try layout(&coder)
   }
 
-  /// An integer, Boolean, id or nested record.
+  /// Writes or reads an integer, Boolean, id or nested record.
   mutating func field<Value: BinaryCodable>(_ value: Value?) throws(WireError) -> Value {
     guard let value else { return try reader.read() }
     writer.write(value)
     return value
   }
 
-  /// An enum, stored as its one-byte raw value. `name` appears in the error for an unknown value.
+  /// Writes or reads an enum, stored as its one-byte raw value. `name` appears in the error for an
+  /// unknown value.
   mutating func tag<Tag: RawRepresentable<UInt8>>(
     _ value: Tag?, _ name: StaticString
   ) throws(WireError) -> Tag {
@@ -53,21 +54,21 @@ struct FieldCoder {
     return value
   }
 
-  /// A UTF-8 string of at most `limit` bytes, with a 16-bit length.
+  /// Writes or reads a UTF-8 string of at most `limit` bytes, with a 16-bit length.
   mutating func text(_ value: String?, limit: Int) throws(WireError) -> String {
     guard let value else { return try reader.text(limit: limit) }
     writer.text(value)
     return value
   }
 
-  /// At most `limit` bytes, with a 16-bit length.
+  /// Writes or reads at most `limit` bytes, with a 16-bit length.
   mutating func bytes(_ value: [UInt8]?, limit: Int) throws(WireError) -> [UInt8] {
     guard let value else { return try reader.blob16(limit: limit) }
     writer.blob16(value)
     return value
   }
 
-  /// Up to `countMax` elements, with an 8-bit count.
+  /// Writes or reads up to `countMax` elements, with an 8-bit count.
   mutating func list<Element: BinaryCodable>(
     _ values: [Element]?, countMax: Int
   ) throws(WireError) -> [Element] {
@@ -76,7 +77,7 @@ struct FieldCoder {
     return values
   }
 
-  /// Up to `countMax` strings of at most `limit` bytes each, with an 8-bit count.
+  /// Writes or reads up to `countMax` strings of at most `limit` bytes each, with an 8-bit count.
   mutating func texts(_ values: [String]?, countMax: Int, limit: Int) throws(WireError) -> [String]
   {
     if let values {
@@ -89,7 +90,8 @@ struct FieldCoder {
     return texts
   }
 
-  /// Up to seven Booleans in one byte, starting at the lowest bit. The unused bits must be zero.
+  /// Writes or reads up to seven Booleans in one byte, starting at the lowest bit. The unused bits
+  /// must be zero.
   mutating func flags(_ values: Bool?...) throws(WireError) -> [Bool] {
     let written = values.reversed().reduce(0 as UInt8) { $0 << 1 | ($1 == true ? 1 : 0) }
     let byte = try field(isDecoding ? nil : written)

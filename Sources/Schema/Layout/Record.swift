@@ -91,7 +91,7 @@ extension RowRecord {
   }
 }
 
-// Rows that have one version and no id in their value.
+// Helpers for rows that have a single layout version and do not store their id in the value.
 extension EngineRows {
   /// Returns a row value: version 1, followed by the bytes that `body` writes.
   package static func value(_ body: (inout ByteWriter) -> Void) -> [UInt8] {

@@ -13,7 +13,8 @@ struct AccountList: ~Copyable {
   private var keys = RowList()
   private var accountNamed = SlotMap()
   private var keyNamed = SlotMap()
-  /// Linked lists of keys: each account's newest key and each key's predecessor, or -1.
+  /// Each account's keys form a linked list. These arrays hold each account's newest key and each
+  /// key's predecessor, or -1 if there is none.
   private var newestKeys = List<Int32>()
   private var olderKeys = List<Int32>()
 
@@ -136,7 +137,7 @@ struct RowList: ~Copyable {
 
   func index(of id: UInt64) -> Int? {
     guard count > 0, id >= ids[0] else { return nil }
-    // Ids are usually contiguous.
+    // Ids are usually contiguous, so try the position that the id implies before searching.
     let guess = Int(clamping: id - ids[0])
     if guess < count, ids[guess] == id { return guess }
     let at = firstIndex(after: id) - 1

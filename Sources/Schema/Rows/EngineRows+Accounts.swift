@@ -7,7 +7,8 @@
 import Wire
 
 extension EngineRows {
-  // A newer row version is written only when its extra fields are needed.
+  // Encodes an account as a row value. A newer row version is written only when its extra fields
+  // are needed.
   package static func row(_ info: AccountInfo) -> [UInt8] {
     var w = ByteWriter(capacity: 128)
     w.u8(info.usesDiscount ? 4 : 3)

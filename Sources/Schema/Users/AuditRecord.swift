@@ -22,7 +22,8 @@ public struct AuditNote: Hashable, Sendable {
 
   public static let actionMax = 40
   public static let detailsMax = 300
-  /// Large enough for the complete description of any command, which is recorded from `Behaviour.strictApprovals` on.
+  /// The maximum size of `details` in a record, in bytes. It is large enough for the complete
+  /// description of any command, which is recorded from `Behaviour.strictApprovals` on.
   public static let recordedDetailsMax = 2_048
   public static let sealedMax = 512
 
@@ -109,7 +110,7 @@ public struct AuditRecord: Hashable, Sendable {
 }
 
 extension AuditRecord: Record {
-  /// Omits `hash`, which is computed over these fields.
+  /// Encodes or decodes every field except `hash`, which is computed over these fields.
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
       number: c.field(v?.number), stamp: c.field(v?.stamp), actor: c.field(v?.actor),

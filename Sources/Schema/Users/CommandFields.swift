@@ -14,7 +14,8 @@ package struct CommandFields {
   private let assets: [AssetInfo]
   private let symbols: [SymbolInfo]
 
-  /// Renders `command`. Pass the `withdrawal` and `reversal` that its `withdrawalID` and `reversalID` refer to, if any.
+  /// Collects the fields of `command`. If the command refers to a withdrawal or a deposit reversal
+  /// (`withdrawalID`, `reversalID`), pass it as `withdrawal` or `reversal`.
   package init(
     _ command: Command, assets: [AssetInfo], symbols: [SymbolInfo], withdrawal: Withdrawal? = nil,
     reversal: DepositReversal? = nil
@@ -36,7 +37,8 @@ package struct CommandFields {
     add(command)
   }
 
-  /// Returns `details` followed by the fields whose names it does not contain yet.
+  /// Returns the audit text `details` with this command's fields appended, except those that it
+  /// already names.
   package func appended(to details: String) -> String {
     let pairs = details.split(separator: " ").map(String.init)
     let missing = all.filter { field in !pairs.contains { $0.hasPrefix(field.name + "=") } }

@@ -30,8 +30,8 @@ public enum PeopleCommand: Hashable, Sendable {
   case note(AuditNote)
   /// Approves or rejects a proposal.
   case decide(Decide)
-  /// Counts an email to a login name before it is sent. The limit is three per hour, whether or not
-  /// the name is registered. Returns `Reply.wait`.
+  /// Counts an email against a login name's rate limit before the email is sent. The limit is three
+  /// per hour, whether or not the name is registered. Returns `Reply.wait`.
   case bookMail(ShortHash)
   /// Marks the notification emails for all audit records up to this number as sent or unnecessary.
   case noteMailed(UInt64)

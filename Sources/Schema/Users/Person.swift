@@ -18,13 +18,13 @@ public struct PersonID: Hashable, Comparable, Sendable {
 
 /// The lifecycle state that determines whether a user can log in and trade.
 public enum PersonState: UInt8, Sendable, CaseIterable {
-  /// Invited by link, and has not set a password yet.
+  /// The user was invited by link and has not set a password yet.
   case invited = 1
   /// Awaiting operator approval. The user can log in, but cannot trade or withdraw.
   case pending = 2
   case active = 3
-  /// All sessions have ended, and API keys cannot place orders or move funds. They can still
-  /// cancel.
+  /// The user is locked out. All sessions have ended, and API keys can cancel orders but cannot
+  /// place orders or move funds.
   case locked = 4
   /// Permanently closed. Only operators can pay out remaining balances.
   case closed = 5
@@ -79,7 +79,7 @@ public struct Person: Hashable, Sendable {
   /// Incremented on each change of name, password or second factor, which invalidates earlier links
   /// and proofs.
   public var version: UInt32 = 1
-  /// Empty for customers.
+  /// The roles of an operator or service. Empty for customers.
   public var roles: Roles
   /// The number of API keys that the user has created in total, and on `keysDay` (days since 1970).
   public var keysMade: UInt16 = 0
@@ -88,9 +88,11 @@ public struct Person: Hashable, Sendable {
   /// The day the user was closed, in days since 1970, or 0.
   public var closedOn: UInt16 = 0
   public var state: PersonState
-  /// The verification level, from 0 to `levelMax`. It determines the daily withdrawal limits.
+  /// The identity verification (KYC) level, from 0 to `levelMax`. It determines the daily
+  /// withdrawal limits.
   public var level: UInt8
-  /// The day on which the level expires and drops by one, in days since 1970, or 0 for never.
+  /// The day on which the verification level expires and drops by one, in days since 1970, or 0 for
+  /// never.
   public var levelEnds: UInt16 = 0
   /// A bit mask of the unused recovery codes, indexed like `PersonSecrets.codes`.
   public var codesLeft: UInt8 = 0

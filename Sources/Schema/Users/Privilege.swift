@@ -19,9 +19,11 @@ package struct Permit: Sendable {
   package var customers = false
   /// Whether customers need a fresh authenticator code.
   package var customersProve = false
-  /// Whether operators always need a fresh code. A proposal needs one in any case.
+  /// Whether operators always need a fresh authenticator code. A command that becomes a proposal
+  /// needs one regardless of this flag.
   package var operatorsProve = false
-  /// The behaviour version from which `PeoplePolicy.approvalsRequired` more operators must approve; `nil` if none must.
+  /// The behaviour version from which the action needs approval by other operators
+  /// (`PeoplePolicy.approvalsRequired`), or `nil` if it never does.
   package var approvalFrom: UInt32?
 }
 
@@ -54,7 +56,7 @@ package enum Privilege: CaseIterable, Sendable {
     case .viewCustomers, .endOwnSessions: Permit(roles: .staff)
     case .viewFunds: Permit(roles: Roles.staff.union(.custody))
     case .viewAudit: Permit(roles: [.risk, .admin, .auditor])
-    // Event consumers run unattended.
+    // Event consumers run unattended, so the admin token keeps this privilege.
     case .viewEvents: Permit(roles: [.risk, .treasury, .admin, .auditor], token: true)
     case .openProfile, .sendLink, .cancelOrders: Permit(roles: desk)
     case .sendAdminLink, .configureMarkets: Permit(roles: .admin)
@@ -107,7 +109,7 @@ package enum Privilege: CaseIterable, Sendable {
     case .useLogin: Permit(roles: .all, edge: true, customers: true)
     case .setCredentials:
       Permit(roles: .all, edge: true, customers: true, customersProve: true, operatorsProve: true)
-    // Orders are authorised by the key of their account.
+    // No role grants this privilege, because an order is authorised by its account's key.
     case .trade: Permit()
     case .payOut: Permit(customers: true, customersProve: true)
     case .removePayee: Permit(customers: true)

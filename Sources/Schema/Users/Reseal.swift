@@ -13,8 +13,8 @@ public struct SecretName: Hashable, Sendable, CustomStringConvertible {
   /// The exchange's original secret, in effect until the first rotation.
   public static let first = SecretName(0)
 
-  /// Reads the identifier of the secret that encrypted `sealed`. It follows a leading byte of 2.
-  /// Returns `nil` if the value has no identifier.
+  /// Reads the identifier of the secret that encrypted `sealed`. The identifier comes after the
+  /// first byte, if that byte is 2. Returns `nil` if the value has no identifier.
   public init?(in sealed: [UInt8]) {
     guard sealed.first == 2, sealed.count > Self.bytes else { return nil }
     self.init(sealed[1...Self.bytes].reduce(0) { $0 << 8 | UInt32($1) })
@@ -22,7 +22,7 @@ public struct SecretName: Hashable, Sendable, CustomStringConvertible {
 
   public static let bytes = 4
 
-  /// Eight hexadecimal digits.
+  /// The identifier as eight hexadecimal digits.
   public var description: String { Hex.encode(value) }
 }
 

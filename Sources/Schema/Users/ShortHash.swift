@@ -8,7 +8,8 @@ import Wire
 
 /// A hash truncated to 16 bytes.
 public struct ShortHash: Hashable, Comparable, Sendable {
-  // Two words, because the alignment of `UInt128` would add padding to every user.
+  // The hash is stored as two 64-bit words, because the alignment of `UInt128` would add padding to
+  // every user.
   private let high: UInt64
   private let low: UInt64
 

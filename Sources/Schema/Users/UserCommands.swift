@@ -202,7 +202,7 @@ extension AddPerson.Owner: BinaryCodable {
 public struct AddService: Hashable, Sendable {
   /// An active user with one service role and no account.
   public var person: AddPerson
-  /// `Session.token`.
+  /// The hash of the service's session token (`Session.token`).
   public var token: ShortHash
   /// The IP ranges that the token is restricted to, shown to approvers. Empty if it is unrestricted.
   public var addresses: [AddressRange]
@@ -231,12 +231,13 @@ extension AddService: Record {
 public struct SetCredentials: Hashable, Sendable {
   /// The credential to change.
   public enum Change: Hashable, Sendable {
-    /// All secrets, with a new password. An invited user becomes active and may also set a second
-    /// factor.
+    /// Sets a new password. The value holds all of the user's secrets. An invited user becomes
+    /// active and may also set a second factor.
     case password(PersonSecrets)
-    /// All secrets, with a new second factor and recovery codes, or with the factor removed.
+    /// Sets a new second factor and recovery codes, or removes the factor. The value holds all of
+    /// the user's secrets.
     case factor(PersonSecrets)
-    /// All secrets, with new recovery codes.
+    /// Sets new recovery codes. The value holds all of the user's secrets.
     case codes(PersonSecrets)
     /// A new login name and the profile that contains it. `before` is the old name, encrypted for
     /// the audit log.

@@ -26,7 +26,8 @@ extension EngineRows {
   }
   public static func sessionKey(_ id: KeyID) -> [UInt8] { RowKeys.of(RowKind.session, id.value) }
 
-  /// Decodes the number of attempts under one subject and the time of the last one.
+  /// Decodes the number of authentication attempts counted under one rate limit key, and the time
+  /// of the last one.
   package static func decodeAttempts(
     value: [UInt8]
   ) throws(WireError) -> (count: UInt32, last: Int64) {

@@ -1,5 +1,6 @@
 // Commission: an account's commission rates on a symbol, in standard, tax and special components.
 //
+// Commissions are the trading fees (maker and taker fees).
 // Rates are in units of 10^-8 of the amount received. For each component, an order pays the maker
 // or taker rate plus the buyer or seller rate. The total is fixed when the order is accepted.
 // Not here: rounding (Amounts), charging (Exchange+Matching, TradeFees), crediting the fee
@@ -51,7 +52,8 @@ public struct Commission: Hashable, Sendable {
     self.special = special
   }
 
-  /// A sentinel that removes a commission override, in both the command and its event.
+  /// A special value that means "remove this commission override", in the `setCommission` command
+  /// and in its event.
   ///
   /// It uses a negative rate, so it is rejected as invalid below `Behaviour.endedTerms` and by
   /// older binaries.

@@ -1,7 +1,8 @@
 // ConditionalTerms: optional order parameters (stop price, trailing delta, iceberg, peg) and
 // related state.
 //
-// They are separate from the common fields, so that plain orders need not store or encode them. Raw
+// These parameters define stop orders, trailing stops, iceberg orders and pegged orders. They are
+// kept separate from the common fields, so that plain orders need not store or encode them. Raw
 // values are stored and replicated: add new ones, but never renumber.
 // Not here: their effects (SymbolTriggers, Exchange+Icebergs, Exchange+ConditionalAdmission),
 // Binance's names for them (Gateway).
@@ -21,13 +22,14 @@ public enum PegPrice: UInt8, Sendable, CaseIterable {
 public struct ConditionalTerms: Hashable, Sendable {
   /// The trigger price in quote units per whole base asset, or 0.
   public var stopPrice: Int64
-  /// The price reversal that triggers a trailing order, in basis points, or 0 for other orders.
+  /// The price reversal that triggers a trailing stop order, in basis points, or 0 for other
+  /// orders.
   public var trailingDelta: UInt32
   /// The visible quantity in base units, or 0 to show the whole order.
   public var icebergQuantity: Int64
-  /// The price that the order adopts when it enters the book.
+  /// The reference price from which a pegged order takes its limit price when it enters the book.
   public var peg: PegPrice
-  /// The offset from that price in price levels (`pegOffsetType` PRICE_LEVEL), or `nil`.
+  /// The offset from the `peg` price in price levels (`pegOffsetType` PRICE_LEVEL), or `nil`.
   public var pegLevels: UInt8?
 
   @inlinable public init(

@@ -8,7 +8,7 @@ import Wire
 /// An asset.
 public struct AssetInfo: Hashable, Sendable {
   public var id: AssetID
-  /// For example "BTC".
+  /// The asset's name, for example "BTC".
   public var name: String
   /// The number of decimal places, from 0 to 8. One whole asset is 10^scale units.
   public var scale: UInt8
@@ -37,19 +37,21 @@ extension AssetInfo: RowRecord {
 
 /// The filters of a symbol. As on Binance, 0 disables a bound.
 public struct SymbolFilters: Hashable, Sendable {
-  /// PRICE_FILTER, in quote units per whole base asset. `tickSize` is never 0.
+  /// The price bounds and tick size (PRICE_FILTER), in quote units per whole base asset. `tickSize`
+  /// is never 0.
   public var minPrice: Int64
   public var maxPrice: Int64
   public var tickSize: Int64
-  /// LOT_SIZE, in base units. `stepSize` is never 0.
+  /// The quantity bounds and lot size (LOT_SIZE), in base units. `stepSize` is never 0.
   public var minQuantity: Int64
   public var maxQuantity: Int64
   public var stepSize: Int64
-  /// MARKET_LOT_SIZE, in base units. If the step is 0, only the LOT_SIZE step applies.
+  /// The quantity bounds and step for MARKET orders (MARKET_LOT_SIZE), in base units. If the step
+  /// is 0, only the LOT_SIZE step applies.
   public var marketMinQuantity: Int64
   public var marketMaxQuantity: Int64
   public var marketStepSize: Int64
-  /// NOTIONAL, in quote units.
+  /// The bounds on an order's value, price times quantity (NOTIONAL), in quote units.
   public var minNotional: Int64
   public var applyMinToMarket: Bool
   public var maxNotional: Int64
@@ -112,7 +114,8 @@ public struct SymbolFilters: Hashable, Sendable {
 }
 
 extension SymbolFilters: Record {
-  /// Omits `rules`, which were added later and have their own position in each enclosing layout.
+  /// Encodes or decodes the filters except `rules`. Those were added later, so each enclosing
+  /// layout stores them separately.
   static func layout(_ v: Self?, _ c: inout FieldCoder) throws(WireError) -> Self {
     try Self(
       minPrice: c.field(v?.minPrice), maxPrice: c.field(v?.maxPrice),
@@ -130,13 +133,14 @@ extension SymbolFilters: Record {
 /// A trading pair.
 public struct SymbolInfo: Hashable, Sendable {
   public var id: SymbolID
-  /// For example "BTCUSDT".
+  /// The symbol's name, for example "BTCUSDT".
   public var name: String
   public var base: AssetID
   public var quote: AssetID
   public var status: SymbolStatus
   public var filters: SymbolFilters
-  /// Commission rates in 10^-8 of the amount received, from 0 to 10^7. 100,000 is 0.1 %.
+  /// The maker and taker fee rates, in units of 10^-8 of the amount received, from 0 to 10^7.
+  /// 100,000 is 0.1 %.
   public var makerRate: Int64
   public var takerRate: Int64
   public var selfTrade: SelfTradeRules
@@ -192,7 +196,7 @@ public struct OrderLimits: Hashable, Sendable {
     self.perDay = perDay
   }
 
-  /// Binance's production values.
+  /// The order rate limits that Binance uses in production.
   public static let standard = OrderLimits(per10Seconds: 100, perDay: 200_000)
 }
 
@@ -212,7 +216,7 @@ public struct AccountInfo: Hashable, Sendable {
   public var createdAt: Int64
   /// Self-trade prevention treats the accounts of a trade group as one account.
   public var tradeGroup: TradeGroupID
-  /// The parent account, or `.operator` if there is none.
+  /// The parent of a sub-account, or `.operator` if there is none.
   public var parent: AccountID
   /// Whether the account pays commission in the discount asset when possible.
   public var usesDiscount: Bool
@@ -236,9 +240,9 @@ public struct AccountInfo: Hashable, Sendable {
 public struct KeyInfo: Hashable, Sendable {
   public var id: KeyID
   public var account: AccountID
-  /// 64 alphanumerics, as in `X-MBX-APIKEY`.
+  /// The key that clients send in the `X-MBX-APIKEY` header: 64 letters and digits.
   public var apiKey: String
-  /// The encrypted secret, at most 256 bytes; empty for other kinds.
+  /// The encrypted HMAC secret, at most 256 bytes. Empty for other key kinds.
   public var sealedSecret: [UInt8]
   public var permissions: Permissions
   public var revoked: Bool

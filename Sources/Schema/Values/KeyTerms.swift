@@ -10,14 +10,15 @@ public enum KeyKind: UInt8, Sendable, CaseIterable {
   /// HMAC-SHA256 with a shared secret.
   case hmac = 0
   case ed25519 = 1
-  /// PKCS#1 v1.5 with SHA-256.
+  /// RSA PKCS#1 v1.5 with SHA-256.
   case rsa = 2
 }
 
 /// The signature algorithm, label and restrictions of an API key.
 public struct KeyTerms: Hashable, Sendable {
   public var kind: KeyKind
-  /// SubjectPublicKeyInfo (DER), at most `CommandCodec.Limit.publicKey` bytes; empty for `.hmac`.
+  /// The public key as a DER SubjectPublicKeyInfo, at most `CommandCodec.Limit.publicKey` bytes;
+  /// empty for `.hmac`.
   public var publicKey: [UInt8]
   /// A human-readable label of up to 64 bytes.
   public var label: String

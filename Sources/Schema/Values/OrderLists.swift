@@ -1,5 +1,6 @@
 // OrderLists: the public description of order lists, whose orders depend on each other.
 //
+// The kinds are one-cancels-the-other (OCO), one-triggers-the-other (OTO) and their variants.
 // Raw values are stored and replicated: add new ones, but never renumber.
 // Not here: interactions between legs (Exchange+ListLegs).
 
@@ -45,7 +46,7 @@ public enum ListOrderStatus: UInt8, Sendable, CaseIterable {
   case reject = 3
 }
 
-/// One leg of a list.
+/// One order (leg) of an order list.
 public struct ListLeg: Hashable, Sendable {
   public var order: OrderID
   public var clientOrderID: ShortText
@@ -55,7 +56,7 @@ public struct ListLeg: Hashable, Sendable {
   }
 }
 
-/// A snapshot of a list.
+/// A snapshot of an order list.
 public struct OrderListView: Hashable, Sendable {
   public var id: OrderListID
   public var account: AccountID

@@ -24,7 +24,8 @@ public enum OrderViewCodec {
   private static let rareFieldsBytesMax = 8 + 16 * 8
 
   private static let version: UInt8 = 4
-  /// The head's flag for rare fields. It lies above the enum values and below the lengths.
+  /// The bit in the encoded head that indicates that rarely used fields follow. It lies above the
+  /// enum values and below the lengths.
   private static let rareFieldsBit: UInt64 = 1 << 17
   private static let lengthsShift: UInt64 = 20
 

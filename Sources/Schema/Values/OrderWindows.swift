@@ -48,7 +48,8 @@ public struct OrderWindows: Hashable, Sendable {
   @inlinable public static var takerCredit: UInt32 { 1 }
   @inlinable public static var makerCredit: UInt32 { 5 }
 
-  /// Returns the windows after an order's first fill at `stamp`.
+  /// Returns a copy with the counts reduced by the maker or taker credit, for an order's first fill
+  /// at `stamp`.
   @inlinable public func filling(isMaker: Bool, at stamp: Int64) -> OrderWindows {
     let now = counts(at: stamp)
     let credit = isMaker ? Self.makerCredit : Self.takerCredit
@@ -58,7 +59,8 @@ public struct OrderWindows: Hashable, Sendable {
       windowDay: stamp / Self.day, countDay: now.inDay - min(credit, now.inDay))
   }
 
-  /// Returns the windows after counting one more order at `stamp`. Counts saturate.
+  /// Returns a copy with one more order counted at `stamp`. The counts stop at their maximum
+  /// instead of overflowing.
   @inlinable public func counting(at stamp: Int64) -> OrderWindows {
     let now = counts(at: stamp)
     return OrderWindows(

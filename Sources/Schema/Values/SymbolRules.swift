@@ -64,7 +64,8 @@ package struct PriceRange: Equatable {
   package func contains(_ price: Int64) -> Bool { price >= low && price <= high }
 }
 
-/// TRAILING_DELTA: bounds in basis points. "Above" is for STOP_LOSS BUY and TAKE_PROFIT SELL.
+/// The bounds on a trailing stop's delta (TRAILING_DELTA), in basis points. The "above" bounds
+/// apply to STOP_LOSS BUY and TAKE_PROFIT SELL orders, and the "below" bounds to the others.
 public struct TrailingBounds: Hashable, Sendable {
   public var minAbove: UInt32
   public var maxAbove: UInt32
@@ -95,25 +96,26 @@ extension TrailingBounds: Record {
 
 /// The trading rules that supplement the fields of `SymbolFilters`.
 public struct SymbolRules: Hashable, Sendable {
-  /// PERCENT_PRICE.
+  /// PERCENT_PRICE: the band within which an order's price must lie.
   public var percentPrice = PriceBand.open
-  /// PERCENT_PRICE_BY_SIDE, for BUY and SELL orders.
+  /// PERCENT_PRICE_BY_SIDE: separate price bands for BUY and SELL orders.
   public var percentPriceBid = PriceBand.open
   public var percentPriceAsk = PriceBand.open
   /// The PRICE_RANGE execution rule: the prices at which a BUY or SELL taker may trade.
   public var executionBid = PriceBand.open
   public var executionAsk = PriceBand.open
-  /// ICEBERG_PARTS.
+  /// ICEBERG_PARTS: the maximum number of parts of an iceberg order.
   public var icebergParts: UInt32 = 0
-  /// MAX_NUM_ALGO_ORDERS, MAX_NUM_ICEBERG_ORDERS and MAX_NUM_ORDER_LISTS, per account.
+  /// MAX_NUM_ALGO_ORDERS, MAX_NUM_ICEBERG_ORDERS and MAX_NUM_ORDER_LISTS: the maximum numbers of
+  /// open stop orders, iceberg orders and order lists per account.
   public var maxAlgoOrders: UInt32 = 0
   public var maxIcebergOrders: UInt32 = 0
   public var maxOrderLists: UInt32 = 0
-  /// MAX_NUM_ORDER_AMENDS, per order.
+  /// MAX_NUM_ORDER_AMENDS: the maximum number of times that one order can be amended.
   public var maxOrderAmends: UInt32 = 0
-  /// MAX_POSITION, in base units.
+  /// MAX_POSITION: the largest position that an account may have, in base units.
   public var maxPosition: Int64 = 0
-  /// TRAILING_DELTA.
+  /// TRAILING_DELTA: the allowed range of a trailing stop's delta.
   public var trailing = TrailingBounds.none
 
   public init() {}

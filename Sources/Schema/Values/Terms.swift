@@ -1,5 +1,8 @@
 // Terms: Binance's order enums: side, type, time in force, status and self-trade prevention.
 //
+// The order types are limit, market, post-only (LIMIT_MAKER), stop-loss, stop-limit and
+// take-profit. The time in force is good-till-cancelled (GTC), immediate-or-cancel (IOC) or
+// fill-or-kill (FOK).
 // Raw values are stored and replicated: add new ones, but never renumber.
 // Not here: Binance's names for them (Gateway), their effects (Exchange+Orders, Book).
 
@@ -16,8 +19,10 @@ public enum Side: UInt8, Sendable, CaseIterable {
 public enum OrderType: UInt8, Sendable, CaseIterable {
   case limit = 1
   case market = 2
+  /// A post-only order: a limit order that is rejected if it would trade immediately.
   case limitMaker = 3
   case stopLoss = 4
+  /// A stop-limit order: it becomes a limit order when the stop price is reached.
   case stopLossLimit = 5
   case takeProfit = 6
   case takeProfitLimit = 7
@@ -104,7 +109,7 @@ public enum CancelRestriction: UInt8, Sendable, CaseIterable {
   case onlyPartiallyFilled = 2
 }
 
-/// Market states (Binance's symbol `status`).
+/// The trading status of a symbol (Binance's symbol `status`).
 public enum SymbolStatus: UInt8, Sendable, CaseIterable {
   case trading = 1
   case halt = 2

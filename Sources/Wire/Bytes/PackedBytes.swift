@@ -21,7 +21,7 @@ public struct PackedBytes: @unchecked Sendable {  // Shared memory is never writ
   }
 
   @usableFromInline var memory: Memory?
-  // Cached from `memory`.
+  // The start of the buffer, cached from `memory`.
   @usableFromInline var base: UnsafeMutableRawPointer?
   @usableFromInline var capacity = 0
   @usableFromInline var used = 0

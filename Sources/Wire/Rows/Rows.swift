@@ -58,7 +58,8 @@ public struct RowSeries: Equatable, Sendable {
 }
 
 extension RowReader {
-  /// The default for stores without an archive, in which all rows are local.
+  /// Calls `scan`. This default implementation is for stores without an archive, in which all rows
+  /// are local.
   public func scanLocal(
     from: [UInt8], upTo: [UInt8], reverse: Bool, _ body: (_ key: [UInt8], _ value: [UInt8]) -> Bool
   ) throws {

@@ -173,7 +173,7 @@ public struct Blocks<Record>: ~Copyable {
     }
   }
 
-  // Relies on `record` being the first field of `Cell`.
+  // This accessor relies on `record` being the first field of `Cell`.
   @inlinable @inline(__always)
   func pointer(_ slot: Int) -> UnsafeMutablePointer<Record> {
     UnsafeMutableRawPointer(cells + slot).assumingMemoryBound(to: Record.self)

@@ -14,7 +14,7 @@ public struct DefinitionRows: ~Copyable {
   private static let pageBytes = 1 << 20
   /// The size of the row header: capacity u16 and length u16.
   private static let headBytes = 4
-  /// The maximum row size. It limits the space wasted at the end of a page.
+  /// The maximum row size, in bytes. It limits the space wasted at the end of a page.
   public static let bytesMax = 4096
 
   private var pages = List<UnsafeMutableRawPointer>()

@@ -58,8 +58,9 @@ public struct Slab<Record>: ~Copyable {
     return slot
   }
 
-  /// Mirrors a slot that another slab allocated. The caller must initialise the record, which must
-  /// contain no references. Mirrored slots are never released in this slab.
+  /// Makes a slot that another slab allocated available in this slab too, so that both use the same
+  /// slot numbers. The caller must initialise the record, which must contain no references.
+  /// Mirrored slots are never released in this slab.
   @inlinable @inline(__always)
   public mutating func mirror(_ slot: Int32) {
     if slot < bound { return }

@@ -50,7 +50,7 @@ public struct SlotMap: ~Copyable {
   @inlinable @inline(__always)
   func home(_ tag: UInt32) -> UInt32 { tag &>> (32 &- bits) }
 
-  /// Prefetches the home entry of `hash`.
+  /// Prefetches the table entry at which a lookup of `hash` starts.
   @inlinable @inline(__always)
   public func prefetch(_ hash: UInt64) { Memory.prefetch(entries + Int(home(Self.tag(hash)))) }
 
