@@ -66,12 +66,15 @@ import Testing
 
   @Test func `the manual's permission tables match the code`() throws {
     try checkTable(
-      ["| Action | Who | Code | Approval |", "|---|---|---|---|"]
+      [
+        "| Permission | Allows you to | Roles | Needs code | Needs approval |",
+        "|---|---|---|---|---|",
+      ]
         + Privilege.allCases.compactMap(row))
-    var table = ["| Route | Action |", "|---|---|"]
+    var table = ["| Route | Required permission |", "|---|---|"]
     for route in AdminRoute.all {
       for privilege in route.privileges ?? [] {
-        table.append("| `\(route.method) \(route.path)` | \(title(privilege)) |")
+        table.append("| `\(route.method) \(route.path)` | `\(privilege)` |")
       }
     }
     try checkTable(table)
@@ -90,8 +93,8 @@ import Testing
     }
   }
 
-  private func title(_ privilege: Privilege) -> String {
-    Self.titles[privilege] ?? "\(privilege)"
+  private func summary(_ privilege: Privilege) -> String {
+    Self.summaries[privilege] ?? "\(privilege)"
   }
 
   /// Returns the table row of a privilege, or `nil` if no admin route uses it.
@@ -106,37 +109,39 @@ import Testing
     if permit.token { who.append("token") }
     let isShared = permit.approvalFrom != nil
     let cells = [
-      title(privilege), who.joined(separator: ", "),
+      "`\(privilege)`", summary(privilege), who.joined(separator: ", "),
       permit.operatorsProve ? "yes" : isShared ? "with approval" : "", isShared ? "yes" : "",
     ]
     return "| \(cells.joined(separator: " | ")) |"
   }
 
-  private static let titles: [Privilege: String] = [
-    .viewStatus: "View the status, markets and settings; log out",
+  private static let summaries: [Privilege: String] = [
+    .viewStatus: "View the status, markets and settings, and log out of your own session",
     .viewCustomers: "View users (customers' names masked), accounts, orders and proposals",
-    .viewFunds: "View deposits, withdrawals and holdings",
+    .viewFunds: "View deposits, withdrawals and wallet balances",
     .viewAudit: "Read the audit log",
     .viewEvents: "Read [events](../operating/events.md)",
-    .openProfile: "Open a profile (audited, 200 a day)",
+    .openProfile: "View a customer's profile (audited; at most 200 views a day)",
     .endOwnSessions: "End your own sessions",
-    .inviteCustomer: "Invite a customer to a new account at level 0",
-    .inviteWithLevel: "Invite a customer to a new account at a higher level",
+    .inviteCustomer: "Invite a customer to a new account at verification level 0",
+    .inviteWithLevel: "Invite a customer to a new account at a higher verification level",
     .assignOwner: "Invite a customer to an existing account",
     .sendLink: "Issue a customer's password link or invitation",
-    .sendAdminLink: "Issue an operator's link, or an invitation to an existing account",
+    .sendAdminLink:
+      "Issue an operator's password link or invitation, or an invitation to an existing account",
     .approveSignUp: "Approve a sign-up",
     .lockCustomer: "Lock a customer",
     .endCustomerSessions: "End a customer's sessions",
-    .restoreAccess: "Unlock a customer, lift a hold, end or keep a second factor",
+    .restoreAccess:
+      "Unlock a customer; lift a withdrawal hold; remove or keep a lost second factor",
     .cancelInvitation: "Cancel a customer's invitation",
     .closeCustomer: "Close a customer",
     .erase: "Erase a user",
     .setLevel: "Set a verification level",
-    .limitCustomer: "Watch a customer; set order limits and trade groups",
+    .limitCustomer: "Put a customer on the watch list; set order limits and trade groups",
     .cancelOrders: "Cancel orders",
-    .createAccount: "Create an empty account with its first key",
-    .createSubAccount: "Create a sub-account with its first key",
+    .createAccount: "Create an empty account with its first API key",
+    .createSubAccount: "Create a sub-account with its first API key",
     .createKey: "Create an API key",
     .revokeKey: "Revoke an API key",
     .setAccountDiscount: "Enable or disable an account's fee discount",
@@ -148,16 +153,16 @@ import Testing
     .cancelWithdrawal: "Cancel a withdrawal",
     .settleWithdrawal: "Mark a withdrawal as sent or confirmed",
     .failWithdrawal: "Mark a withdrawal as failed",
-    .releaseWithdrawal: "Release a connector's claim",
+    .releaseWithdrawal: "Release a withdrawal that a connector has claimed",
     .configureNetworks: "Set networks and daily withdrawal limits",
     .addAddresses: "Add deposit addresses",
-    .runConnector: "Claim withdrawals; report deposits and holdings",
+    .runConnector: "Claim withdrawals; report deposits and wallet balances",
     .clearReversal: "Clear a reversed deposit",
     .manageOperators:
-      "Invite, unlock or close an operator or service; set roles; end a second factor",
+      "Invite, unlock or close an operator or service; set roles; remove a second factor",
     .createService: "Create a service",
     .lockOperator: "Lock an operator or service, or end its sessions",
-    .lockLastApprover: "Lock an operator without whom no proposal can pass",
+    .lockLastApprover: "Lock an operator even if too few approvers would remain",
     .cancelOperatorInvitation: "Cancel an operator's invitation",
     .recoverAdmin: "Invite an admin when no admin is active or too few approvers remain",
     .setPolicy: "Change the policy",
