@@ -4,7 +4,8 @@
 struct Xorshift64: RandomNumberGenerator {
   private var state: UInt64
 
-  /// Replaces a seed of 0, which would produce only zeros.
+  /// Creates a generator. A seed of 0 is replaced with a constant, because it would produce only
+  /// zeros.
   init(seed: UInt64) { state = seed == 0 ? 0x9E37_79B9_7F4A_7C15 : seed }
 
   mutating func next() -> UInt64 {

@@ -33,7 +33,7 @@ extension Coordinator {
     return nil
   }
 
-  /// The entry after which the on-disk log starts.
+  /// The id of the entry that immediately precedes the first entry of the on-disk log.
   package var logStart: EntryID { retention.base }
 
   /// The newest index at which a majority agreed on the state, or 0 if none is known.
@@ -42,7 +42,7 @@ extension Coordinator {
   /// The hash mismatch that fenced this node, if any. A corrupt store does not set it.
   package var fence: StateFence? { machine.record.fence }
 
-  /// Raft's coverage counters for this process.
+  /// Counts how often this process has reached each of the marked code paths in Raft.
   package var raftMarks: MarkCounts { consensus.marks }
 
   /// The timestamp of the last applied entry, in microseconds since 1970.

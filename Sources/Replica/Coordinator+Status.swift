@@ -12,11 +12,11 @@ extension Coordinator {
   public var leader: NodeID? { consensus.leader }
   public var commitIndex: UInt64 { consensus.commit.value }
   public var appliedIndex: UInt64 { machine.marker.applied.index.value }
-  /// The last index reported to `stored(upTo:)`.
+  /// The last log index whose rows the state store has written, as reported to `stored(upTo:)`.
   public var storedIndex: UInt64 { applied.stored }
   /// The state hash at the applied index.
   public var stateHash: UInt128 { machine.marker.stateHash }
-  /// The effective configuration, if any.
+  /// The cluster membership that Raft currently uses, or `nil` if this node has none yet.
   public var configuration: Configuration? { consensus.configuration }
 
   /// Whether this node can serve clients: it knows the leader, has applied the genesis and an entry

@@ -61,7 +61,7 @@ public struct Coordinator: ~Copyable {
   var server: SnapshotServer
   var client: SnapshotClient
 
-  /// The counters maintained here. `status` fills in the other fields.
+  /// The activity counters for the status report. `status` fills in the remaining fields.
   var load = ReplicaStatus.Load()
   var injector = BugInjector<ReplicaBug>()
 

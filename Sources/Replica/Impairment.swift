@@ -29,7 +29,7 @@ enum Impairment: CaseIterable {
   case damagedStore
   /// The state differs from the majority's and must be replaced with a peer's.
   case wrongState
-  /// This binary cannot apply an entry.
+  /// Applying has stopped at a log entry that this binary cannot apply.
   case haltedApply
   /// The data directory was rolled back and may have lost acknowledged entries.
   case rolledBackDirectory

@@ -1,5 +1,5 @@
-// NodeStatusReport: the status report that each node sends its peers every second, so that any node can
-// show the whole cluster's status.
+// NodeStatusReport: the status report that each node sends its peers every second, so that any node
+// can show the whole cluster's status.
 //
 // Invariants: reports are informational only. Decoding is bounded, never traps, and ignores fields
 // added by later versions.

@@ -72,7 +72,7 @@ public struct PeerMessage: Sendable {
   public struct Forward: Sendable {
     /// A random id of the sender's process.
     public var boot: UInt64
-    /// Increases each time the sender resends all its pending writes.
+    /// A counter that increases each time the sender resends all its pending writes.
     public var epoch: UInt32
     /// The sequence number within the epoch, from 0. It stops later writes from overtaking lost
     /// ones.

@@ -42,14 +42,14 @@ public struct ReplicaSettings: Sendable {
   public var storeStallLimit: Int64 = 400_000
   /// The number of entries between state hash comparisons. It must be the same on every node.
   public var hashInterval = StateMachine.standardHashInterval
-  /// The bytes of applied entries between automatic snapshots. If 0, snapshots are created only on
-  /// demand.
+  /// The number of log bytes to apply between automatic snapshots. If 0, snapshots are created only
+  /// on demand.
   public var snapshotEveryBytes: UInt64 = 1 << 30
   /// The maximum number of concurrent outgoing snapshot transfers, and their total rate.
   public var snapshotTransfersMax = 1
   public var snapshotBytesPerSecond: Int64 = 64 << 20
-  /// The log bytes to retain even if no active member needs them, for a member whose disk is
-  /// corrupt or restored.
+  /// The number of log bytes to retain even if no active member needs them. They let a member whose
+  /// disk is corrupt or was restored catch up from the log.
   public var trailingBytes: UInt64 = 32 << 20
   /// The maximum log bytes to retain for an active follower. A follower that lags further gets a
   /// snapshot.
@@ -86,7 +86,8 @@ public struct RestoredReplica: Sendable {
   public var entries: [Entry]
   /// The entry after which the on-disk log starts.
   public var logBase: EntryID
-  /// The entries that may have been lost if the log is corrupt (`LogStore`'s claim).
+  /// The extent of the entries that the log may have lost to corruption (`LogClaim.suspect`), or
+  /// `nil` if it lost none.
   public var suspect: Suspect?
   /// Whether a stored copy of the term and vote was unreadable.
   public var voteUnreadable: Bool

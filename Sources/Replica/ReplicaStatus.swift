@@ -44,7 +44,7 @@ public struct ReplicaStatus: Sendable {
   public var dividedAt: UInt64?
   /// This node's hashes at the recent comparison points, in index order.
   public var hashes: [HashSample] = []
-  /// The voters' reports for those points.
+  /// The hashes that the voters reported at the recent comparison points.
   public var agreement: [HashAgreement.Point] = []
   /// Whether the log is corrupt and being repaired from peers.
   public var isSuspect = false
@@ -79,11 +79,11 @@ public struct ReplicaStatus: Sendable {
     /// The number of funds movements ever recorded, and the policy's limit.
     public var movements = 0
     public var movementsMax = 0
-    /// This counter and the following ones count from startup.
+    /// The number of log entries applied since startup. The counters below also count from startup.
     public var entriesApplied: UInt64 = 0
     public var commandsApplied: UInt64 = 0
     public var duplicatesAnswered: UInt64 = 0
-    /// The writes of each class that were rejected for lack of capacity.
+    /// The number of writes of each class that were rejected for lack of capacity (load shedding).
     public var shed: [WriteClass: UInt64] = [:]
     /// Empty entries proposed only to advance the log's time.
     public var ticksProposed: UInt64 = 0

@@ -92,7 +92,8 @@ public final class BootFile: Sendable {
   /// dies first, the boot never happened.
   public func begin() throws(StorageError) { try write { _ in } }
 
-  /// Durably increments the age and returns the new value.
+  /// Durably increments the data directory's age, which peers use to detect a rollback, and returns
+  /// the new value.
   public func grow() throws(StorageError) -> UInt64 {
     try write { $0.history.grow(to: $0.history.age + 1) }
     return history.age

@@ -1,5 +1,5 @@
 // ClusterRecovery: recovers a new cluster from one stopped node's data after the quorum is
-// permanently lost.
+// permanently lost (disaster recovery).
 //
 // The new log is written next to the old one, and replacing the identity file switches clusters
 // atomically. The node gets a new incarnation. The new configuration lists only this node and has a
@@ -177,7 +177,7 @@ public struct ClusterRecovery {
     let known = configuration.map { $0.voters + $0.outgoing + $0.learners } ?? []
     let address = known.first { $0.id == directory.node }?.address ?? ""
     let member = Member(id: directory.node, incarnation: incarnation, address: address)
-    // The stored state makes up for any earlier entries that the log lost to corruption.
+    // If the log lost entries to corruption that the stored state covers, use the state alone.
     let log = source.continuesState ? source.log : nil
     let base = max(source.applied, log?.base ?? .zero)
     // Clear the corruption marker: the whole store was just verified, and there is no other copy.
@@ -214,6 +214,8 @@ enum NewLog {
     return drawn > parent || parent == .max ? drawn : parent + 1 + drawn % (.max - parent)
   }
 
+  /// Writes the new log with `member` as the only voter, and switches the node to it.
+  ///
   /// - Parameters:
   ///   - base: the entry that precedes the new log.
   ///   - log: the log whose entries after `base` are copied, or `nil` to copy none. Configuration

@@ -19,7 +19,8 @@ import Wire
 public struct StoredGenesis: Equatable, Sendable {
   /// The 32-byte hash that identifies the cluster.
   public var genesisHash: [UInt8]
-  /// Empty if the node joined an existing cluster. `nil` if an older version created the directory.
+  /// The encoded genesis. Empty if the node joined an existing cluster, and `nil` if an older
+  /// version created the directory.
   public var genesis: [UInt8]?
 }
 

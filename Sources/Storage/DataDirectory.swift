@@ -71,7 +71,7 @@ public struct DataDirectory: Sendable {
   /// Opens the data directory of `node`, creating it if necessary.
   ///
   /// - Parameters:
-  ///   - genesisHash: 32 bytes.
+  ///   - genesisHash: the 32-byte hash that identifies the cluster.
   ///   - randomIncarnation: the incarnation to use if the directory is new.
   ///   - genesis: the genesis to store if the directory is new. Empty if this node joins an
   ///     existing cluster.

@@ -41,6 +41,8 @@ public final class SpaceReserve: Sendable {
   private let disk: any Disk
   private let state = Mutex(State())
 
+  /// Describes a reserve. `check` creates its file.
+  ///
   /// - Parameters:
   ///   - bytes: the size of the reserve.
   ///   - lowBytes: the low-space threshold. The condition clears at 25% above it.

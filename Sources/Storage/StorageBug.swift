@@ -27,6 +27,6 @@ public enum StorageBug: String, CaseIterable, Sendable {
 }
 
 extension Disk {
-  /// Real disks never have an injected bug.
+  /// The default injector, which injects no bug. Real disks use it.
   public var injector: BugInjector<StorageBug> { BugInjector() }
 }

@@ -75,7 +75,8 @@ final class SpawnedCluster {
     )
   }
 
-  /// - Parameter ports: the client, admin and peer ports.
+  /// Returns the process for node `id`, not yet started. `ports` holds its client, admin and peer
+  /// ports.
   private func node(_ id: Int, _ ports: [Int], _ peers: [String]) -> SpawnedNode {
     var arguments = [
       "--id", "\(id)", "--data-dir", "\(folder)/node\(id)",
@@ -144,7 +145,8 @@ func rejectMemoryFileSystem(_ folder: String) throws(BenchError) {
   }
   let name = fileSystem(of: folder)
   guard name != "tmpfs", name != "ramfs" else {
-    throw BenchError("\(folder) is on \(name): syncs there are free; choose a directory on a disk")
+    throw BenchError(
+      "\(folder) is on \(name), which never syncs to a disk; choose a directory on a disk")
   }
 }
 

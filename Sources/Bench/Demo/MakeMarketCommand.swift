@@ -1,4 +1,5 @@
-// MakeMarketCommand: `exbench make-market` quotes both sides of symbols to provide demo liquidity.
+// MakeMarketCommand: `exbench make-market` runs a simple market maker, which quotes both sides of
+// each symbol's order book to provide demo liquidity.
 //
 // Not here: the quoting strategy (MarketMaker).
 

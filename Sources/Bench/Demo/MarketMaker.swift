@@ -42,7 +42,8 @@ struct MarketMaker {
   /// The number of decimal places in an amount.
   private var decimals = 3
   private var hasLoadedFilters = false
-  /// The quotes per side, best first. The last is a wall too large for a demo customer to fill.
+  /// The quotes per side, best first. The last one (the wall) is too large for a demo customer to
+  /// fill.
   private var quotes: [Side: [Quote]]?
 
   init(symbol: String, depth: Int) {

@@ -19,7 +19,8 @@ struct NewAccounts {
   /// The time to apply the events to the read model and buffer the resulting rows.
   private(set) var publisher = 0
 
-  /// Creates accounts one at a time. The changes stay buffered and never reach the store.
+  /// Creates accounts one at a time and records the longest times. The changes stay buffered and
+  /// never reach the store.
   init(_ machine: inout StateMachine, _ model: ReadModel, _ store: StateStore) throws {
     let buffer = StoreBuffer(store, writtenUpTo: machine.marker.applied.index.value)
     var (events, outcomes) = (EventBatch(), AppliedOutcomes())

@@ -20,7 +20,7 @@ struct SteadyFlow: OrderStream {
   private var lastID: Int64 = 0
   private var placesNext = false
 
-  /// - Parameter open: the maximum number of open orders.
+  /// Creates a flow that keeps at most `open` orders open.
   init(open: Int) { ring = [Int64](repeating: 0, count: open) }
 
   mutating func passiveOrder() -> FlowF1.Operation {

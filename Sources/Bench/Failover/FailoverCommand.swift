@@ -111,8 +111,8 @@ final class FailoverSession {
     return nil
   }
 
-  /// Waits until all three nodes are ready and within about a second of entries of each other. They
-  /// never match exactly, because the writers are running.
+  /// Waits until all three nodes are ready and their applied indexes differ by at most about a
+  /// second's worth of entries. The indexes never match exactly, because the writers are running.
   private func waitUntilReady() throws(BenchError) {
     let end = monotonicSeconds() + 30
     while monotonicSeconds() < end {
@@ -130,7 +130,7 @@ final class FailoverSession {
 
   // MARK: Verification
 
-  /// Returns the gap of each failover in milliseconds.
+  /// Returns, for each failover, the longest time without an acknowledged order, in milliseconds.
   private func gaps() -> [Double] {
     let times = writers.flatMap { $0.log.acknowledgedAt }.sorted()
     return windows.map { window in
@@ -157,10 +157,12 @@ final class FailoverSession {
           guard case .success(let reply) = client.call(request),
             let json = try? JSONValue.parse(reply.body),
             reply.status == 200 || json["code"]?.integer == -2013
-          else { throw BenchError("cannot resolve \(clientID) on \(address)") }
+          else { throw BenchError("cannot look up order \(clientID) on \(address)") }
           ids.insert(json["orderId"]?.integer)
         }
-        guard ids.count == 1 else { throw BenchError("the nodes disagree on \(clientID): \(ids)") }
+        guard ids.count == 1 else {
+          throw BenchError("the nodes disagree on order \(clientID): \(ids)")
+        }
         if case .some(.some(let id)) = ids.first {
           executed.append(
             AcknowledgedOrder(account: account, symbol: 0, id: id, clientID: clientID))
@@ -185,7 +187,7 @@ final class FailoverSession {
           "\(address) shows \(counts.orders) orders, \(acknowledged.count) were sent")
       }
       guard counts.takerTrades == counts.makerTrades else {
-        throw BenchError("\(address): one-sided trades")
+        throw BenchError("\(address) shows different numbers of taker and maker trades")
       }
     }
     try cluster.checkStateHashes()

@@ -87,7 +87,9 @@ final class StreamReader: ChannelInboundHandler {
 
   private func receive(_ bytes: [UInt8]) {
     messages += 1
-    guard let json = try? JSONValue.parse(bytes) else { return fail("a message that is not JSON") }
+    guard let json = try? JSONValue.parse(bytes) else {
+      return fail("received a message that is not JSON")
+    }
     if let id = json["id"]?.integer {
       barriers.removeValue(forKey: id)?.succeed()
     } else if json["e"]?.text == "depthUpdate" {
@@ -99,7 +101,7 @@ final class StreamReader: ChannelInboundHandler {
     } else if json["e"] == nil, let update = json["u"]?.integer {
       guard let bid = units(json["b"]), let bidQuantity = units(json["B"]),
         let ask = units(json["a"]), let askQuantity = units(json["A"])
-      else { return fail("a malformed bookTicker") }
+      else { return fail("received a malformed bookTicker") }
       if let top, top.update >= update {
         fail("bookTicker went back from \(top.update) to \(update)")
       }
@@ -124,10 +126,10 @@ final class StreamReader: ChannelInboundHandler {
     guard let first = json["U"]?.integer, let last = json["u"]?.integer,
       let bids = levels(json["b"]),
       let asks = levels(json["a"])
-    else { return fail("a malformed depthUpdate") }
+    else { return fail("received a malformed depthUpdate") }
     if last <= bookUpdate { return }
     guard first <= bookUpdate + 1 else {
-      return fail("gap: \(bookUpdate) is followed by U=\(first)")
+      return fail("gap in the depth stream: update \(bookUpdate) is followed by U=\(first)")
     }
     for level in bids { book?.set(buy: true, level) }
     for level in asks { book?.set(buy: false, level) }

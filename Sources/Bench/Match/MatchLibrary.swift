@@ -10,6 +10,8 @@ struct MatchLibrary {
   let path: String
   private var functions = cm_library()
 
+  /// Loads the shared library at `path`.
+  ///
   /// - Throws: `ValidationError` if the library cannot be loaded or a function is missing.
   init(path: String) throws {
     guard let handle = dlopen(path, RTLD_NOW | RTLD_LOCAL) else {

@@ -20,6 +20,8 @@ final class MatchWorkload {
 
   deinit { messages.deallocate() }
 
+  /// Reads the workload file at `path`.
+  ///
   /// - Throws: `ValidationError` if the file is unreadable or is not a valid workload.
   init(path: String) throws {
     let bytes = try Self.read(path)

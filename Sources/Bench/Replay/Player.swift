@@ -96,12 +96,12 @@ final class Player {
     var actual: [DepthLevel] = []
     for fill in fills {
       guard let price = units(fill["price"]), let quantity = units(fill["qty"]) else {
-        throw BenchError("a fill without price or quantity")
+        throw BenchError("the node returned a fill that lacks the field 'price' or 'qty'")
       }
       actual.append(DepthLevel(price: price, quantity: quantity))
     }
     guard actual == expected else {
-      throw BenchError("fills differ: the node \(actual), the naive book \(expected)")
+      throw BenchError("the node returned the fills \(actual), but \(expected) were expected")
     }
     for fill in actual { recordFill(buy: !buy, fill) }
   }
@@ -135,8 +135,8 @@ final class Player {
 
   // MARK: Diffs
 
-  /// Restores every level that the diff lists or that a fill changed to its target quantity. Sends
-  /// the cancellations before the new orders.
+  /// Applies a depth diff: sets each level that the diff lists, or that a fill changed, to its
+  /// target quantity. Sends the cancellations before the new orders.
   func diff(bids: [DepthLevel], asks: [DepthLevel]) throws(BenchError) {
     for (buy, levels) in [(true, bids), (false, asks)] {
       for level in levels {
@@ -178,13 +178,15 @@ final class Player {
       })
     for (change, reply) in zip(changes, replies) {
       guard reply["status"]?.text == "CANCELED" else {
-        throw BenchError("cancel at \(Decimal.text(change.price, scale: 8)): \(message(reply))")
+        throw BenchError(
+          "cannot cancel the order at \(Decimal.text(change.price, scale: 8)): \(message(reply))")
       }
       // Check the quantity here, because an error between two book comparisons would go unnoticed.
       let left = (units(reply["origQty"]) ?? -1) - (units(reply["executedQty"]) ?? 0)
       guard left == orders[change.buy, default: [:]][change.price]?.remaining else {
         throw BenchError(
-          "the order at \(Decimal.text(change.price, scale: 8)) had \(left) units left")
+          "the order at \(Decimal.text(change.price, scale: 8)) had an unexpected remaining quantity, \(left) units"
+        )
       }
       orders[change.buy, default: [:]][change.price] = nil
     }
@@ -210,7 +212,8 @@ final class Player {
       })
     for (change, reply) in zip(changes, replies) {
       guard let id = reply["orderId"]?.integer else {
-        throw BenchError("place at \(Decimal.text(change.price, scale: 8)): \(message(reply))")
+        throw BenchError(
+          "cannot place an order at \(Decimal.text(change.price, scale: 8)): \(message(reply))")
       }
       orders[change.buy, default: [:]][change.price] = MakerOrder(id: id, remaining: change.target)
     }

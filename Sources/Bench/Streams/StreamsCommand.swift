@@ -93,7 +93,8 @@ struct StreamsCommand: ParsableCommand {
     }
   }
 
-  /// Doubles the rate, because the load is spread over two symbols and only one is subscribed.
+  /// Returns the plan for a round of orders. It uses twice the requested rate, because the load is
+  /// spread over two symbols and the clients subscribe to only one.
   private func plan(seconds: Double) -> LoadRun.Plan {
     LoadRun.Plan(
       rate: 2 * rate, connections: 16, seconds: seconds, warmUpSeconds: 0, keepsOrders: false)

@@ -46,7 +46,8 @@ struct SubscriberPool {
       Self.changePriority(by: -5)
       sample.read(until: end, pause: 2000)
     }
-    // Give the crowd a lower priority than the node and the orders, but not the lowest possible.
+    // Give the unmeasured clients a lower priority than the node and the orders, but not the lowest
+    // possible.
     Self.changePriority(by: 7)
     subscribers.read(until: end, pause: 10_000)
     Self.changePriority(by: -7)

@@ -1,4 +1,5 @@
 // BehaviourGate: stops the leader from logging a behaviour version that some member cannot apply.
+// This keeps a rolling upgrade safe while nodes run different binaries.
 //
 // Invariants:
 //   * The leader accepts a version only if every other member's latest handshake says that it
@@ -49,7 +50,7 @@ struct BehaviourGate {
 
   var hasRefused: Bool { !refused.isEmpty }
 
-  /// Discards the decisions made under the previous leader.
+  /// Forgets which upgrade requests were accepted or rejected, because the leader has changed.
   mutating func leadershipChanged() {
     refused.removeAll()
     agreed.removeAll()
@@ -117,7 +118,7 @@ struct BehaviourGate {
     if refused.count > Self.rememberedMax { refused.removeFirst() }
   }
 
-  /// Returns the reason for which a forwarded request was rejected earlier, if it was.
+  /// Returns the reason for which a forwarded request was rejected earlier, or `nil` if it was not.
   func refusal(of request: RequestID) -> String? {
     refused.first { $0.request == request }?.reason
   }

@@ -50,7 +50,7 @@ public struct ClusterClock: Sendable {
   /// The local wall clock minus the monotonic clock. A jump invalidates all samples, because they
   /// are relative to the wall clock.
   private var drift: Int64?
-  /// Sorted by peer.
+  /// The recent clock samples of each peer, sorted by peer id.
   private var samples: [Samples] = []
   /// Scratch space for `agreedMedian`, which runs on every tick.
   private var offsets: [Int64] = []
@@ -65,8 +65,8 @@ public struct ClusterClock: Sendable {
   /// because the monotonic clock stops.
   private var lag: Int64 = 0
   private var log = LogTime()
-  /// How far the log's time was ahead of the clocks at the last `advance`. It becomes non-zero
-  /// above `leadMax` and returns to 0 below `leadMin`.
+  /// How far the log's time was ahead of the clocks at the last `advance`. It is 0 until the
+  /// difference exceeds `leadMax`, and returns to 0 when the difference falls below `leadMin`.
   public private(set) var lead: Int64 = 0
   private static let leadMax: Int64 = 1_000_000
   private static let leadMin: Int64 = 100_000
@@ -181,7 +181,8 @@ public struct ClusterClock: Sendable {
   /// Whether cluster time on this node lags the majority by more than `leaderLimit`.
   public var isBehind: Bool { lag > Self.leaderLimit }
 
-  /// Whether `isBehind` holds or the local wall clock is off by more than `leaderLimit`.
+  /// Whether this node's cluster time lags the majority, or its wall clock differs from the
+  /// majority's, by more than `leaderLimit`.
   public var isOff: Bool { isBehind || (offset ?? 0).magnitude > UInt64(Self.leaderLimit) }
 
   /// Returns the lower median of the recent clock offsets, or `nil` unless a majority of the voters

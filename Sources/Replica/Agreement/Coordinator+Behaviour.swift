@@ -16,8 +16,8 @@ extension Coordinator {
       to: version, inForce: machine.behaviourVersion, members: members, peers: peers)
   }
 
-  /// Checks the local upgrade requests that have not been proposed yet, and rejects those that the
-  /// gate forbids.
+  /// Checks local clients' requests to raise the behaviour version before they are proposed, and
+  /// rejects those that `BehaviourGate` forbids.
   mutating func rejectRaises(_ effects: inout Effects) {
     for raise in gate.waiting({ pending.contains($0) })
     where !queue.isInFlight(raise.request) && machine.outcome(of: raise.request) == nil {

@@ -1,5 +1,5 @@
 // Coordinator+Hashes: compares the voters' state hashes at fixed log indexes, and fences a node
-// that differs from the majority.
+// (takes it out of service) if its hash differs from the majority's.
 //
 // Invariants:
 //   * Impairment defines the restrictions on a fenced node.

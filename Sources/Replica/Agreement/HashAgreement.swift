@@ -1,5 +1,5 @@
 // HashAgreement: the replicated tally of the state hashes that voters report at fixed log indexes,
-// called points.
+// called comparison points.
 //
 // Invariants:
 //   * The tally is a pure function of the reports and the configuration applied before each one.
@@ -13,7 +13,7 @@
 import Raft
 import Wire
 
-/// How far the voters' hash reports confirm one replica's state.
+/// Whether the voters' hash reports confirm or dispute one replica's state, or are still undecided.
 enum StateTrust: Equatable, Sendable {
   /// A majority reported the same hash.
   case agreed
@@ -115,7 +115,8 @@ public struct HashAgreement: Hashable, Sendable {
     return points.count >= Self.pointsMax && index < points[points.count - Self.pointsMax].index
   }
 
-  /// Whether any older comparison points are kept as unresolved.
+  /// Whether any comparison points older than the newest `pointsMax` are kept because their
+  /// disagreement is unresolved.
   var holdsOld: Bool { points.count > Self.pointsMax }
 
   /// Discards the older comparison points that were kept as unresolved. Used only by an injected
@@ -158,8 +159,8 @@ public struct HashAgreement: Hashable, Sendable {
     return false
   }
 
-  /// Returns how far the voters confirm a replica's state at `index`, given its hash `samples` from
-  /// before and after that index.
+  /// Returns whether the voters confirm or dispute a replica's state at `index`, given its hash
+  /// `samples` from before and after that index.
   ///
   /// Divergence is assumed to be permanent. An earlier disagreement keeps the state disputed until
   /// a majority agrees with it, which is why disputed points and their samples are held. Once a
@@ -190,8 +191,9 @@ public struct HashAgreement: Hashable, Sendable {
     let votes = points[slot].votes
     var sets = [configuration.voters.map(\.id)]
     if configuration.isJoint { sets.append(configuration.outgoing.map(\.id)) }
-    /// Returns whether `hash` has a majority in every voter set. `withSilent` counts missing
-    /// reports in its favour, and `nil` stands for a hash that no voter has reported.
+    /// Returns whether `hash` has a majority in every voter set. If `withSilent` is set, voters
+    /// that have not reported count as agreeing. A `nil` hash stands for one that no voter has
+    /// reported.
     func reaches(_ hash: UInt128?, withSilent: Bool) -> Bool {
       sets.allSatisfy { set in
         let holders = set.count { node in
@@ -218,7 +220,7 @@ public struct HashAgreement: Hashable, Sendable {
 
   // MARK: Encoding
 
-  /// The stored row.
+  /// The tally, encoded as the value of its row in the state store.
   ///
   /// Layout: version u16 (1, or 2 with more than `pointsMax` points), agreed index u64, agreed hash
   /// u128, divided index u64, count u16, then the points. Each point is index u64, flags u8, agreed

@@ -1,5 +1,5 @@
-// StateFence: this replica's own state hashes at the comparison points, and the fence that is set
-// when they differ from the majority's.
+// StateFence: this replica's own state hashes at the comparison points, and the fence that takes
+// the replica out of service when they differ from the majority's.
 //
 // Both are stored in a metadata row alongside the state. The row is included in snapshots and
 // replaced with the state, but is not part of the state hash.
@@ -47,7 +47,8 @@ struct StateRecord {
 
   init() {}
 
-  /// Makes `node` the owner of the state.
+  /// Records that the state now belongs to `node`. If the owner changes, the existing samples count
+  /// as another node's, and `node` does not report them.
   mutating func keep(by node: Member) {
     guard keeper?.id != node.id || keeper?.incarnation != node.incarnation else { return }
     keeper = Member(id: node.id, incarnation: node.incarnation)
@@ -84,7 +85,7 @@ struct StateRecord {
 
   // MARK: Encoding
 
-  /// The stored row.
+  /// The samples and the fence, encoded as the value of their row in the state store.
   ///
   /// Layout: version u16 (2, or 3 with more than `HashAgreement.pointsMax` samples), keeper (node
   /// u64, incarnation u64), ownFrom u64, count u16, samples (index u64, hash u128), fence flag,

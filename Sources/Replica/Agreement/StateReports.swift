@@ -26,7 +26,7 @@ struct StateReports {
 
   /// The minimum interval between starting or requesting comparisons, in microseconds.
   private static let comparePause: Int64 = 1_000_000
-  /// The longer interval that applies while the local state is disputed.
+  /// The interval that replaces `comparePause` while the local state is disputed, in microseconds.
   private static let disputePause: Int64 = 5_000_000
 
   let own: Member
@@ -48,7 +48,8 @@ struct StateReports {
 
   mutating func leadershipChanged() { waiting.removeAll() }
 
-  /// Recomputes which local hashes are still uncounted, if any entries were applied.
+  /// Updates the list of this node's hash reports that the log has not counted yet. Does nothing
+  /// unless entries were applied since the last call.
   ///
   /// - Parameter votes: Whether this node's reports count.
   mutating func refresh(from machine: borrowing StateMachine, votes: Bool) {

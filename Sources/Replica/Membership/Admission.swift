@@ -50,7 +50,8 @@ struct Admission {
 
   // MARK: Bootstrapping
 
-  /// Whether the settings allow bootstrapping and no existing cluster is known.
+  /// Whether this node is free to bootstrap a cluster: its settings allow that, and it knows of no
+  /// existing cluster.
   var isFree: Bool { mayBootstrap && founded == nil }
 
   /// Returns this node and the configured peers whose latest handshake says that they are also new.
@@ -69,9 +70,9 @@ struct Admission {
     return true
   }
 
-  /// Records that the cluster already exists, and returns whether that is new information. Rejected
-  /// peers count too: a node that lost its disk dials only the initial members, and may have no
-  /// other way to find out.
+  /// Records that the cluster already exists, and returns whether that is new information.
+  /// Handshakes from rejected peers count too: a node that lost its disk dials only the initial
+  /// members, and may have no other way to find out.
   mutating func learn(from handshake: HandshakeMessage) -> Bool {
     guard founded == nil, let configuration = handshake.configuration, !names(configuration) else {
       return false

@@ -45,8 +45,8 @@ struct BootstrapEntries {
     commands = encoded
   }
 
-  /// Whether this node has the full genesis. A node that joined later has only the genesis mark,
-  /// which on its own would create a cluster without a name.
+  /// Whether this node has the full genesis. A node that joined later has only the first command
+  /// (the genesis mark), which on its own would create a cluster without a name.
   var isComplete: Bool { commands.count > 1 }
 
   /// Returns the genesis commands with the behaviour version capped at `newest`.

@@ -175,8 +175,8 @@ extension Coordinator {
     collect(now, &effects)
   }
 
-  /// Records the data directory's new age and announces it to the peers. The age must already be
-  /// durable.
+  /// Records the data directory's new age (the counter that reveals a rollback) and announces it to
+  /// the peers. The age must already be durable.
   public mutating func grow(to age: UInt64, _ now: Moment, _ effects: inout Effects) {
     rollbacks.grow(to: age)
     for peer in peers.connected {

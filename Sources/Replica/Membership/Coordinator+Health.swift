@@ -1,5 +1,6 @@
 // Coordinator+Health: assesses this node's health, moves leadership away from an unhealthy leader,
-// and drains a node before shutdown.
+// and drains a node before shutdown. This is the planned kind of failover; if a leader dies, Raft
+// elects another.
 //
 // Invariants:
 //   * A leader whose disk hangs for an election timeout steps down immediately. A leader whose
@@ -28,8 +29,8 @@ extension Coordinator {
     updateCampaignPermission()
   }
 
-  /// Sets whether this node avoids leadership while another node can lead. Its other work is
-  /// unaffected.
+  /// Sets whether this node should leave leadership to other nodes whenever one of them can lead.
+  /// The node's other work is unaffected.
   public mutating func rest(_ isResting: Bool) { health.isResting = isResting }
 
   /// Sets whether local clients are waiting for time-driven events, such as the close of a candle

@@ -24,7 +24,7 @@ struct Origin {
     case free
     /// Waiting to see whether these peers still belong to the older cluster.
     case waiting([NodeID])
-    /// Yielding, because these peers still belong to the older cluster.
+    /// This cluster must not serve, because these peers still belong to the older cluster.
     case yielding([NodeID])
   }
 
@@ -38,6 +38,8 @@ struct Origin {
   /// monotonic microseconds.
   var heard: [(node: NodeID, at: Int64)] = []
 
+  /// Determines from the configuration and the log whether this cluster has ever had a leader.
+  ///
   /// - Parameter last: The last log entry, or `nil` if it has been applied.
   init(_ configuration: Configuration?, last: Entry?, of node: Member) {
     // The cluster is unused if the log still ends with the recovery entry. Any leader would have
@@ -49,9 +51,10 @@ struct Origin {
 }
 
 extension Coordinator {
-  /// How long to wait for peers after startup. Peers try to connect several times per second.
+  /// How long to wait for peers after startup, in microseconds. Peers try to connect several times
+  /// per second.
   private static let peerWait: Int64 = 5_000_000
-  /// How long a peer's response stays valid.
+  /// How long a peer's response stays valid, in microseconds.
   private static let memory: Int64 = 60_000_000
 
   private var lineage: UInt64 { consensus.configuration?.lineage ?? 0 }

@@ -50,7 +50,7 @@ public struct HandshakeMessage: Hashable, Sendable {
   /// The maximum size of an encoded handshake.
   public static let bytesMax = 48 << 10
 
-  /// The boot that peers record for the sender's data directory.
+  /// The current boot of the sender's data directory. Peers remember it to detect a later rollback.
   public var boot: DirectoryBoot {
     DirectoryBoot(node: node, incarnation: incarnation, age: history.age, nonce: history.nonce)
   }
@@ -97,24 +97,24 @@ public struct HandshakeMessage: Hashable, Sendable {
   /// Decodes a handshake. Throws if there are trailing bytes.
   public init(decoding bytes: [UInt8]) throws(WireError) {
     var reader = ByteReader(bytes)
-    guard try reader.u16() == 3 else { throw .invalid("hello version") }
+    guard try reader.u16() == 3 else { throw .invalid("handshake version") }
     genesisHash = try reader.blob16(limit: 64)
     node = NodeID(try reader.u64())
     incarnation = try reader.u64()
     history = try DirectoryHistory(decoding: &reader)
     let known = Int(try reader.u16())
-    guard known <= DirectoryBoot.rememberedMax else { throw .invalid("hello boots") }
+    guard known <= DirectoryBoot.rememberedMax else { throw .invalid("number of boots") }
     boots = []
     for _ in 0..<known { boots.append(try DirectoryBoot(decoding: &reader)) }
     let count = Int(try reader.u8())
-    guard count <= Configuration.votersMax else { throw .invalid("hello founders") }
+    guard count <= Configuration.votersMax else { throw .invalid("number of initial members") }
     initialMembers = []
     for _ in 0..<count {
       initialMembers.append(Member(id: NodeID(try reader.u64()), incarnation: try reader.u64()))
     }
     let low = try reader.u16()
     let high = try reader.u16()
-    guard low <= high else { throw .invalid("hello versions") }
+    guard low <= high else { throw .invalid("behaviour version range") }
     versions = low...high
     priority = try reader.u8()
     configuration = nil

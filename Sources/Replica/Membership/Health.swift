@@ -13,7 +13,7 @@ public struct NodeHealth: OptionSet, Hashable, Sendable {
 
   /// The disk is nearly full.
   public static let lowSpace = NodeHealth(rawValue: 1)
-  /// The state is unusable.
+  /// The node's state is unusable, so it has stopped applying entries.
   public static let fenced = NodeHealth(rawValue: 2)
   /// The store has stopped accepting rows.
   public static let stalled = NodeHealth(rawValue: 4)
@@ -99,7 +99,7 @@ struct Health {
   /// Forces another report, because a peer that has just reconnected may have missed the last one.
   mutating func repeatSoon() { announced = [] }
 
-  /// Records that this node is a healthy leader or not the leader.
+  /// Resets the timer for giving up leadership, because this node is healthy or is not the leader.
   mutating func markFit() { unfitSince = nil }
 
   /// Returns the next action for a leader that should give up leadership.

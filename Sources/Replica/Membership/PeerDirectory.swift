@@ -37,8 +37,8 @@ public struct PeerDirectory<Address: Hashable & Sendable>: Hashable, Sendable {
     }
   }
 
-  /// The size above which addresses reported by third parties are ignored. It is far larger than
-  /// any real cluster.
+  /// The number of entries above which addresses reported by third parties are ignored. It is far
+  /// larger than any real cluster.
   static var entriesMax: Int { 256 }
 
   private let own: NodeID
@@ -46,7 +46,7 @@ public struct PeerDirectory<Address: Hashable & Sendable>: Hashable, Sendable {
   public private(set) var entries: [Entry] = []
   private var contacts: Contacts?
 
-  /// - Parameter configured: The peers that the operator configured.
+  /// Creates the directory of node `own`, starting with the peers that the operator configured.
   public init(own: NodeID, configured: [Entry]) {
     self.own = own
     for entry in configured { note(entry) }

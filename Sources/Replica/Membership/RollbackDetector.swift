@@ -63,7 +63,8 @@ struct RollbackDetector: Sendable {
     history.grow(to: age)
   }
 
-  /// Records a directory's boot and returns whether it is new.
+  /// Remembers `boot` as the latest boot of its data directory. Returns whether that is new
+  /// information.
   mutating func take(_ boot: DirectoryBoot) -> Bool {
     let isKnown = heard.contains {
       $0.node == boot.node && $0.incarnation == boot.incarnation && $0.nonce == boot.nonce

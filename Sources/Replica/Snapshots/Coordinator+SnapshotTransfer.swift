@@ -23,7 +23,7 @@ import Raft
 extension Coordinator {
   // MARK: 1. A member needs a snapshot
 
-  /// Notifies each member that needs a snapshot, as reported by Raft.
+  /// Tells each member whose missing entries have been compacted that it must fetch a snapshot.
   mutating func sendSnapshotNotices(_ now: Moment, _ effects: inout Effects) {
     for need in output.snapshotsNeeded {
       effects.send(.snapshot(.needed(atLeast: need.base.index.value)), to: need.to, now)

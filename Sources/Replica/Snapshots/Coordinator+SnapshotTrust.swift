@@ -16,7 +16,8 @@ extension Coordinator {
     }
   }
 
-  /// Returns how far the voters confirm a requested snapshot.
+  /// Returns whether the voters' hash reports confirm or dispute a requested snapshot, or are still
+  /// undecided.
   func trustToSend(_ snapshot: EntryID?) -> StateTrust {
     var trust = snapshot.map { self.trust(since: $0.index.value) } ?? .open
     if trust != .agreed, injector.has(.servesUncompared) { trust = .agreed }
@@ -34,7 +35,8 @@ extension Coordinator {
     return trust(since: snapshot.index.value) == .disputed ? nil : false
   }
 
-  /// Returns how far the voters confirm the local state at `index`.
+  /// Returns whether the voters' hash reports confirm or dispute the local state at `index`, or are
+  /// still undecided.
   private func trust(since index: UInt64) -> StateTrust {
     machine.agreement.trust(in: machine.record.samples, since: index, counts: { reportCounts($0) })
   }

@@ -1,5 +1,5 @@
-// LogRetention: the log retention policy. Tracks the log's start and size, and decides how far it
-// may be compacted.
+// LogRetention: the log retention policy. Tracks the log's start and size, and decides how far log
+// compaction may go.
 //
 // Invariants:
 //   * The log is compacted only up to an index covered by a completed flush.
@@ -12,8 +12,8 @@
 import Raft
 import Wire
 
-/// The start of the log, and its cumulative size by index, sampled at about 1 % of the trailing
-/// window.
+/// Tracks where the log starts and its cumulative size at each index. The size is sampled in steps
+/// of about 1 % of `trailingBytes`.
 struct LogRetention: Sendable {
   var injector = BugInjector<ReplicaBug>()
   private static let samplesMax = 4096

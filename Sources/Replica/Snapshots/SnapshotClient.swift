@@ -28,7 +28,8 @@ struct SnapshotClient: Sendable {
   static let preparePause: Int64 = 200_000
   static let pauseMin: Int64 = 500_000
   static let pauseMax: Int64 = 30_000_000
-  /// The timeouts for a source to prepare its snapshot, and for each step of the driver.
+  /// How long a source may take to prepare its snapshot, and how long each step of the driver may
+  /// take.
   static let prepareMax: Int64 = 120_000_000
   static let stepMax: Int64 = 600_000_000
 
@@ -70,7 +71,7 @@ struct SnapshotClient: Sendable {
   private var hasReceivedChunks = false
   private var keepaliveAt = Int64.min / 2
 
-  /// `seed` keeps transfer numbers distinct across processes.
+  /// Creates an idle client. The random `seed` keeps transfer numbers distinct across processes.
   init(seed: UInt64) { transfer = seed >> 1 }
 
   var isActive: Bool { stage != .idle }
@@ -89,7 +90,8 @@ struct SnapshotClient: Sendable {
     return stage == .idle
   }
 
-  /// Starts a fetch unless one is running. A higher `atLeast` applies from the next source.
+  /// Starts fetching a snapshot at log index `atLeast` or later. If a fetch is already running, a
+  /// higher `atLeast` takes effect when the client moves to the next source.
   mutating func want(atLeast: UInt64, from sources: [NodeID], _ now: Int64) {
     self.atLeast = max(self.atLeast, atLeast)
     if !sources.isEmpty { self.sources = sources }

@@ -148,7 +148,7 @@ public struct SnapshotChunk: Hashable, Sendable {
     offset = try reader.u64()
     count = try reader.u32()
     guard offset < 1 << 56, count > 0, count <= SnapshotMessage.chunkBytesMax else {
-      throw .invalid("snapshot piece")
+      throw .invalid("snapshot chunk")
     }
   }
 }

@@ -56,8 +56,8 @@ struct SnapshotServer: Sendable {
   private var transfers: [Transfer] = []
   private var tokens: Int64
   private var filledAt: Int64 = 0
-  /// The bytes of applied entries between automatic snapshots. If 0, snapshots are created only on
-  /// demand.
+  /// The number of log bytes to apply between automatic snapshots. If 0, snapshots are created only
+  /// on demand.
   private let makeEvery: UInt64
   private var appliedSince: UInt64 = 0
 
@@ -138,8 +138,8 @@ struct SnapshotServer: Sendable {
   ///
   /// - Parameters:
   ///   - stored: The local store's index, or `nil` if the state is unusable.
-  ///   - trust: How far the voters confirm `latest` or, for a chunk request, the snapshot being
-  ///     sent.
+  ///   - trust: Whether the voters confirm or dispute `latest` or, for a chunk request, the
+  ///     snapshot being sent.
   mutating func receive(
     _ message: SnapshotMessage, from peer: NodeID, stored: UInt64?, _ trust: StateTrust,
     _ now: Int64, _ effects: inout [SnapshotEffect]

@@ -1,4 +1,5 @@
-// AppliedQueue: buffers applied batches for the publisher.
+// AppliedQueue: buffers applied batches for the publisher, and applies backpressure when the state
+// store falls behind.
 //
 // Invariants:
 //   * Batches are released in order, each only once the local log is durable up to its last index.
@@ -18,7 +19,7 @@ struct AppliedQueue {
   /// The last index that the store has reported as written.
   private(set) var stored: UInt64
 
-  /// `stored` is the index of the applied marker at startup.
+  /// Creates an empty queue. `stored` is the last log index that the state store holds at startup.
   init(limit: Int, weightMax: Int = .max, stored: UInt64) {
     self.limit = limit
     self.weightMax = weightMax

@@ -41,7 +41,7 @@ public struct AppliedMarker: Hashable, Sendable {
     }
   }
 
-  /// Verifies the hash computed from the stored rows.
+  /// Checks that `hash`, which was computed from the stored rows, equals the marker's state hash.
   ///
   /// - Throws: `ReplicaError` if it differs from `stateHash`.
   func require(_ hash: UInt128) throws(ReplicaError) {
@@ -71,8 +71,8 @@ enum ReplicaRows {
   /// The offset of the state hash in `markerValue`.
   private static let hashOffset = 26
 
-  /// Sets the marker's state hash to `others` plus its own contribution, and returns its encoded
-  /// row.
+  /// Sets the marker's state hash to the hash of all other rows (`others`) plus the marker's own
+  /// contribution. Returns the marker's encoded row.
   static func seal(_ marker: inout AppliedMarker, over others: UInt128) -> [UInt8] {
     marker.stateHash = 0
     var value = markerValue(marker)

@@ -277,7 +277,8 @@ public struct StateMachine: ~Copyable {
     return true
   }
 
-  /// Erases from a restored state the users that the original cluster erased after the snapshot.
+  /// Erases users from a state that was restored from a snapshot, because the original cluster
+  /// erased them after the snapshot was taken.
   /// This advances the applied index without a log entry, so a new log must start after it.
   ///
   /// - Returns: The users who had not been erased yet.
@@ -293,7 +294,8 @@ public struct StateMachine: ~Copyable {
   /// The mismatch with the majority's hash, or `nil` if none has been found.
   package var fence: StateFence? { record.fence }
 
-  /// Makes `node` the owner of the state, which may have come from another node's snapshot.
+  /// Records that the state now belongs to `node`, so that it does not report hash samples that
+  /// came with another node's snapshot.
   mutating func keep(by node: Member) { record.keep(by: node) }
 
   private mutating func recordGenesis(_ mark: GenesisMark) {
@@ -358,18 +360,19 @@ public struct StateMachine: ~Copyable {
   /// That is safe because the gateway rejects unknown keys.
   func account(of key: KeyID) -> AccountID { exchange.account(of: key) ?? .operator }
 
-  /// Returns the account's usage of the outcome table.
+  /// Returns the number of the account's retained outcomes and the total size of their replies.
   func duplicates(of account: AccountID) -> OutcomeTable.Usage { duplicates.usage(of: account) }
 
-  /// The usage of the whole outcome table.
+  /// The number and size of all outcomes in the outcome table.
   var duplicatesUsage: OutcomeTable.Usage {
     OutcomeTable.Usage(count: duplicates.count, replyBytes: duplicates.replyBytes)
   }
 
-  /// The totals of all outcomes recorded since startup.
+  /// The number and size of all outcomes recorded since startup, including expired ones.
   var duplicatesRecorded: OutcomeTable.Usage { duplicates.recorded }
 
-  /// Returns the outcomes that expire in the given second after the last entry's timestamp.
+  /// Returns the number and size of the outcomes that expire in the given second after the last
+  /// entry's timestamp.
   func duplicates(expiringIn seconds: Int) -> OutcomeTable.Usage {
     duplicates.usage(expiringIn: seconds)
   }

@@ -90,7 +90,8 @@ extension Coordinator {
     !health.rejectsWrites && mayServe && machine.agreement.divided == nil
   }
 
-  /// Returns whether the throttle admits a write. A repetition needs no slot in the outcome table.
+  /// Returns whether the throttle admits a write. A duplicate of an in-flight request
+  /// (`isRepetition`) needs no slot in the outcome table.
   ///
   /// Each node throttles only its own clients. The leader does not throttle forwarded writes,
   /// because rejecting one would block all writes queued behind it.
@@ -102,8 +103,8 @@ extension Coordinator {
         pending: pending.count, lacksSpace: lacksSpace)
   }
 
-  /// Reports how close the state store is to stalling writes, from 0 (no debt) to 1000. Admission
-  /// slows down as the debt rises.
+  /// Sets the store's debt: how close the state store is to stalling writes, from 0 to 1000. The
+  /// higher the debt, the fewer writes are admitted.
   public mutating func setStoreDebt(_ debt: Int) { throttle.storeDebt = debt }
 
   mutating func updateThrottle(_ now: Moment) {

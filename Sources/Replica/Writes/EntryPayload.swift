@@ -129,7 +129,7 @@ public struct EntryPayload: Sendable {
     let behaviour = try reader.u16()
     let stamp = try reader.i64()
     guard behaviours.contains(behaviour) else { throw .invalid("entry behaviour") }
-    guard stamps.contains(stamp) else { throw .invalid("entry stamp") }
+    guard stamps.contains(stamp) else { throw .invalid("entry timestamp") }
     let count = Int(try reader.u32())
     guard count <= commandsMax else { throw .tooLong(length: count, limit: commandsMax) }
     for _ in 0..<count { try batch.decode(&reader) }

@@ -12,7 +12,7 @@ struct OutcomeCells: ~Copyable {
   private static let smallMax = 1024
   private static let largeStep = 256
   static let cellMax = 4096
-  /// The first few pages are small, to save memory on a small exchange.
+  /// The size of the first few pages. They are small to save memory on a small exchange.
   private static let pageBytes = 1 << 18
   private static let smallPages = 8
   private static let largePageBytes = 1 << 21

@@ -1,5 +1,5 @@
 // OutcomeTable: records the outcome of every recent request, so that a retry gets the original
-// reply instead of executing again.
+// reply instead of executing again. This request deduplication gives writes their idempotency.
 //
 // Invariants:
 //   * The contents depend only on the log. An outcome is retained until the log's time passes its
@@ -91,7 +91,7 @@ struct OutcomeTable: ~Copyable {
         return false
       }
     }
-    if let fault { throw ReplicaError("a row of the outcome table cannot be read: \(fault)") }
+    if let fault { throw ReplicaError("cannot read a stored request outcome: \(fault)") }
   }
 
   private mutating func load(
@@ -183,14 +183,14 @@ struct OutcomeTable: ~Copyable {
     Self.expiry(deadline: deadline) > swept
   }
 
-  /// Returns the account's usage of the table.
+  /// Returns the number of the account's records and the total size of their replies.
   func usage(of account: AccountID) -> Usage {
     let index = Int(Self.usageIndex(of: account))
     return index < usage.count ? usage[index] : Usage()
   }
 
-  /// Returns the records that expire in the given second after the last sweep. The result includes
-  /// the rare records that expire whole revolutions of the wheel later.
+  /// Returns the number and size of the records that expire in the given second after the last
+  /// sweep. The result includes the rare records that expire whole revolutions of the wheel later.
   func usage(expiringIn seconds: Int) -> Usage { wheel[Self.bucket(swept + Int64(seconds))].usage }
 
   /// Records an outcome in a row of its own, unless it has already expired.

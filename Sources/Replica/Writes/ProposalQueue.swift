@@ -53,7 +53,7 @@ struct ProposalQueue {
 
   /// Removes the first `count` requests after they have been proposed.
   mutating func drop(_ count: Int) {
-    precondition(head + count <= queued.count, "more dropped than queued")
+    precondition(head + count <= queued.count, "cannot drop more requests than are queued")
     for request in queued[head..<head + count] { bytes -= request.count }
     head += count
     if head * 2 >= queued.count {

@@ -36,7 +36,8 @@ struct ReadTable {
   private let roundTimeMin: Int64
   private static let roundTimeMax: Int64 = 5_000_000
 
-  /// `seed` keeps round numbers distinct across restarts.
+  /// Creates a table for up to `limit` reads. The random `seed` keeps round numbers distinct across
+  /// restarts.
   init(limit: Int, seed: UInt64, roundTimeMin: Int64 = 300_000) {
     self.limit = limit
     self.roundTimeMin = roundTimeMin

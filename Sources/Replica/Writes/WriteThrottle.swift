@@ -1,4 +1,5 @@
-// WriteThrottle: decides which writes a node admits under overload.
+// WriteThrottle: decides which writes a node admits under overload (admission control and load
+// shedding). It also turns a storage backlog into backpressure on clients.
 //
 // The throttle is local policy. It reads the outcome table, which is the same on every node, so
 // nodes need no messages to share the table's capacity. It works in three steps:
@@ -47,7 +48,7 @@ struct WriteThrottle {
     var recent = 0
     /// Admissions from the cancel allowance. Decays with a time constant of `reserveMemory`.
     var reserved = 0
-    /// The cancels to which admitted orders entitle the account, up to `light`.
+    /// The cancels that the account has earned, one for each admitted order. Capped at `light`.
     var entitled = 0
     /// The interval up to which the decay has been applied.
     var interval = 0
@@ -64,7 +65,7 @@ struct WriteThrottle {
   static let debtMax = 1000
   /// The seconds for which the table retains an outcome with the default receive window.
   static let lifetime = 66
-  /// The number of pending writes that never counts as a long queue.
+  /// A queue of up to this many pending writes is never considered long.
   static let queueMin = 1024
   /// The cluster's rates at half of `debtMax` and at `debtMax`, in slots per second.
   private static let halfDebtRate = 5000
@@ -78,7 +79,8 @@ struct WriteThrottle {
   private static let light = 16 * unit
   /// The most that one write is charged, so that the smallest bucket can pay for it.
   private static let costMax = 16 * unit
-  /// The intervals without shedding after which a table that is under half full ends pacing.
+  /// Pacing ends after this many intervals without shedding, provided that the outcome table is
+  /// less than half full.
   private static let calmIntervals = 30
 
   var injector = BugInjector<ReplicaBug>()
@@ -100,11 +102,12 @@ struct WriteThrottle {
   private var tableRate: Int
   /// This node's rate, or `nil` while writes are not paced.
   private var rate: Int?
-  /// The content of the token bucket, from `-depth` to `depth`.
+  /// The tokens in the token bucket, from `-depth` to `depth`.
   private var credit = 0
-  /// The cost of entitled cancels that refills have not repaid yet.
+  /// The cost of cancels that were admitted because an order had earned them. Later refills of the
+  /// token bucket repay it.
   private var owed = 0
-  /// At most one entry per account and class. Cleared some time after pacing ends.
+  /// The recent admissions of each account and write class. Cleared some time after pacing ends.
   private var flows: [FlowKey: Flow] = [:]
   /// The sum of `reserved` over all flows.
   private var reserved = 0
@@ -244,7 +247,7 @@ struct WriteThrottle {
     return max(free / 16, min(Self.light, free / 4))
   }
 
-  /// Estimates the slots that an account's next outcome takes from its earlier ones.
+  /// Estimates how many slots an account's next outcome will need, based on its earlier outcomes.
   private func cost(_ own: Usage) -> Int {
     own.count == 0 ? Self.unit : min(slots(own) * Self.unit / own.count, Self.costMax)
   }
@@ -253,7 +256,8 @@ struct WriteThrottle {
     max(usage.count, usage.replyBytes * slotsMax / bytesMax)
   }
 
-  /// The size of the token bucket: two seconds, which lets one flow use the whole rate.
+  /// The capacity of the token bucket. It holds two seconds' worth of tokens, so that a single flow
+  /// can use the whole rate.
   private var depth: Int { max(2 * (rate ?? 0), Self.costMax) }
 
   /// Applies `steps` intervals of approximately exponential decay with time constant `memory`.
@@ -298,7 +302,8 @@ struct WriteThrottle {
     intervals += 1
     reserved = Self.decay(reserved, 1, Self.reserveMemory)
     debt = min(max(storeDebt, publisherDebt), Self.debtMax)
-    // Pacing outlasts the expiry of a burst. Otherwise a flood would repeat it every `lifetime`.
+    // Keep pacing after a burst's outcomes have expired. Otherwise a sustained flood would cause a
+    // new burst every `lifetime` seconds.
     if slots(table) < slotsMax / 2, intervals - limitedAt > Self.calmIntervals {
       isTablePaced = false
     }
@@ -314,12 +319,14 @@ struct WriteThrottle {
   }
 
   /// Returns the highest constant rate that keeps the table under 7/8 full for a whole `lifetime`.
-  /// If cancels have pushed it beyond that, the slots that are still open to orders are spread out.
+  /// If cancels have already filled it further, the rate spreads the slots that orders may still
+  /// use over time.
   private func sustainableRate(_ used: Int, _ expiring: (Int) -> Usage) -> Int {
     var free = slotsMax - slotsMax / 8 - used
     var rate = Int.max
     for second in 1...Self.lifetime {
-      // Short-term excess is absorbed above the target, so that the rate does not jitter.
+      // Let the table exceed its target for the first few seconds, so that the rate does not
+      // jitter.
       if second >= 8 { rate = min(rate, free * Self.unit / second) }
       free += slots(expiring(second))
     }

@@ -64,13 +64,14 @@ public protocol Disk: AnyObject, Sendable {
 }
 
 extension Disk {
-  /// By default a disk reports unlimited space, and a write that does not fit fails.
+  /// The default implementation reports unlimited space, so a full disk shows only as a failed
+  /// write.
   public func freeBytes(_ directory: String) throws(StorageError) -> Int { .max }
 
-  /// By default the file is removed at once.
+  /// The default implementation removes the file at once.
   public func removeGradually(_ path: String) throws(StorageError) { try remove(path) }
 
-  /// By default the file is allocated and then synced once.
+  /// The default implementation creates the file, allocates its space and syncs it once.
   public func createZeroed(
     _ path: String, count: Int
   ) throws(StorageError) -> any DiskFile {
@@ -80,7 +81,8 @@ extension Disk {
     return file
   }
 
-  /// By default the file is copied. The copy is not durable until it is synced.
+  /// The default implementation copies the file instead of linking it. The copy is not durable
+  /// until it is synced.
   public func link(_ path: String, to target: String) throws(StorageError) {
     let source = try open(path, writable: false)
     let copy = try create(target)
@@ -93,7 +95,7 @@ extension Disk {
     }
   }
 
-  /// By default this does nothing, which suits disks that do not model directories.
+  /// The default implementation does nothing, which suits disks that do not model directories.
   public func removeDirectory(_ path: String) throws(StorageError) {}
 }
 
@@ -162,13 +164,13 @@ public protocol DiskFile: AnyObject, Sendable {
 extension DiskFile {
   public func beginWriteOut(at offset: Int, count: Int) {}
 
-  /// By default this evicts the cached bytes and returns the same handle.
+  /// The default implementation evicts the file from the page cache and returns the same handle.
   public func onDevice() throws(StorageError) -> any DiskFile {
     try evictFromCache()
     return self
   }
 
-  /// By default this appends zeros.
+  /// The default implementation extends the file with zeros.
   public func allocate(_ count: Int) throws(StorageError) {
     var offset = try size()
     while offset < count {

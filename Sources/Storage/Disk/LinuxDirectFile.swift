@@ -22,7 +22,7 @@ final class LinuxDirectFile: DiskFile, @unchecked Sendable {  // see above
   private let buffer = UnsafeMutableRawBufferPointer.allocate(
     byteCount: bufferBytes, alignment: block)
 
-  /// Returns `nil` if the file system does not support direct I/O.
+  /// Opens a file for direct reads. Returns `nil` if the file system does not support direct I/O.
   init?(
     _ path: String, reopening open: Int32, source: @escaping Source = { pread($0, $1, $2, $3) }
   ) {
@@ -47,6 +47,8 @@ final class LinuxDirectFile: DiskFile, @unchecked Sendable {  // see above
     return Int(status.st_size)
   }
 
+  /// Reads up to `count` bytes from the device.
+  ///
   /// - Precondition: `offset` is a multiple of 4096.
   func read(at offset: Int, count: Int) throws(StorageError) -> [UInt8] {
     precondition(offset % Self.block == 0, "the offset must be block-aligned")

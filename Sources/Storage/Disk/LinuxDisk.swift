@@ -30,9 +30,10 @@ public final class LinuxDisk: Disk {
     return LinuxFile(path, descriptor)
   }
 
-  /// Allocates the space first, to detect a full disk before writing. Writes the zeros with direct
-  /// I/O where possible, because buffered zeros would all reach the device at the sync and delay
-  /// the log's syncs. Syncs only once, because every sync commits the file system's journal.
+  /// Creates a zero-filled file. Allocates the space first, to detect a full disk before writing.
+  /// Writes the zeros with direct I/O where possible, because buffered zeros would all reach the
+  /// device at the sync and delay the log's syncs. Syncs only once, because every sync commits the
+  /// file system's journal.
   public func createZeroed(
     _ path: String, count: Int
   ) throws(StorageError) -> any DiskFile {

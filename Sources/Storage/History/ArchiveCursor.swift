@@ -17,7 +17,7 @@ final class ArchiveCursor: HistoryRowCursor {
 
   private let path: String
   private let entries: HistoryCursor
-  /// If `nil`, archived blocks are skipped.
+  /// The cache of fetched blocks. If it is `nil`, archived blocks are skipped.
   private let cache: ArchiveCache?
   private let isReverse: Bool
   /// The remaining key range.

@@ -54,7 +54,7 @@ public final class ArchiveWriter {
     index = try TableWriter(files.temporary(file.moves), cache: files.cache)
   }
 
-  /// Performs a few milliseconds of work.
+  /// Archives the next rows, which takes a few milliseconds, and returns the caller's next action.
   public func step() throws(StorageError) -> Step {
     if isRead {
       try index.finish()

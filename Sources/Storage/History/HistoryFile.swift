@@ -9,10 +9,11 @@ import CRocksDB
 import Glibc
 import Wire
 
-/// Sorted, compressed and checksummed rows.
+/// An open history file: a RocksDB table of sorted, compressed and checksummed rows.
 final class HistoryFile: @unchecked Sendable {  // RocksDB synchronises itself
   let path: String
-  /// The sequence numbers of the moves out of the store that produced this file's rows.
+  /// The numbers of the moves whose rows this file holds. A move is one transfer of old rows out of
+  /// the state store.
   let moves: ClosedRange<UInt32>
   /// Whether the file is only an index, with most of its rows in the archive (`ArchiveBlock`).
   let isArchived: Bool

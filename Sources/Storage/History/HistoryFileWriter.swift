@@ -24,6 +24,8 @@ public final class HistoryFileWriter {
   /// The cursor from which `take` reads the finished file.
   private var written: HistoryIterator?
 
+  /// Starts writing a history file.
+  ///
   /// - Parameters:
   ///   - keep: makes the source of the rows durable. Called before the file becomes visible.
   ///   - next: returns the next rows in key order, or `nil` at the end.

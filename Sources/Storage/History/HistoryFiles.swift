@@ -23,7 +23,7 @@ import Wire
 /// The history files of one store. Any thread may read them, but only one may change them.
 final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
   private struct Files {
-    /// Ordered from oldest to newest.
+    /// The current history files, from oldest to newest.
     var inUse: [HistoryFile] = []
     /// Superseded files that may still have readers.
     var replaced: [HistoryFile] = []
@@ -122,7 +122,7 @@ final class HistoryFiles: @unchecked Sendable {  // the cache is thread-safe
 
   // MARK: Changing
 
-  /// The number of the next move.
+  /// The sequence number for the next move of rows out of the state store.
   var nextMove: UInt32 { (files.withLock { $0.inUse.last?.moves.upperBound } ?? 0) + 1 }
 
   /// The two newest files, newest first, if they can be merged: they hold the same number of moves

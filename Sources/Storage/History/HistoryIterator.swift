@@ -13,7 +13,8 @@ protocol HistoryRowCursor: AnyObject {
   /// A bound on the next key: no remaining row precedes it. Empty when no rows remain.
   var key: [UInt8] { get }
 
-  /// Returns the row at `key`. If `key` was only a bound, tightens it and returns `nil`.
+  /// Returns the row at `key`. If `key` was only a bound and not the key of a row, advances `key`
+  /// and returns `nil`.
   func row() throws(StorageError) -> HistoryRow?
 
   /// Skips the row with this key, if there is one. No remaining row may precede `key`.
@@ -30,7 +31,9 @@ struct HistoryIterator {
   private let cursors: [any HistoryRowCursor]
   private let isReverse: Bool
 
-  /// - Parameter archive: pass `nil` to skip archived rows.
+  /// Creates an iterator over a key range of the given files.
+  ///
+  /// - Parameter archive: the cache of fetched blocks, or `nil` to skip archived rows.
   init(
     _ newestFirst: [HistoryFile], archive: ArchiveCache? = nil, from: [UInt8] = [0],
     upTo: [UInt8] = [0xFF], reverse: Bool = false

@@ -99,7 +99,7 @@ struct ClaimReader {
     if wrote || block == 0, image.fileBytes > 0, image.isShort { endIsReadable = false }
   }
 
-  /// Returns the claim for a log whose readable part ends at `last`.
+  /// Returns what the log may have lost to corruption, given that its readable part ends at `last`.
   func claim(after last: EntryID) -> LogClaim {
     guard let newest else {
       return LogClaim(

@@ -26,7 +26,7 @@ struct LogMap: Sendable {
     var term: Term
   }
 
-  /// The entry before the first one.
+  /// The id of the entry that precedes the log's first entry.
   private(set) var base: EntryID
   private(set) var last: EntryID
   private(set) var spans: [Span] = []

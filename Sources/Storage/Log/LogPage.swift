@@ -16,7 +16,7 @@ public struct LogPage: Hashable, Sendable {
   public var genesisHash: [UInt8]
   /// The lineage (`Configuration.lineage`). Exchanges that share a genesis each have their own log.
   public var exchange: UInt64
-  /// The entry before the first one.
+  /// The id of the entry that precedes the page's first entry.
   public var after: EntryID
   public var entries: [Entry]
 
@@ -29,7 +29,9 @@ public struct LogPage: Hashable, Sendable {
   /// The target payload size of a page.
   public static let payloadBytes = 4 << 20
 
-  /// - Precondition: the entries follow `after`.
+  /// Creates a page of log entries.
+  ///
+  /// - Precondition: `entries` are contiguous and start immediately after the entry `after`.
   public init(genesisHash: [UInt8], exchange: UInt64, after: EntryID, entries: [Entry]) {
     precondition(Self.follow(after, entries), "the entries must be contiguous")
     precondition(

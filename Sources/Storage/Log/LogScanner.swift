@@ -375,7 +375,7 @@ struct LogScanner {
     }
   }
 
-  /// Checks that every file that a head lists as its predecessor has a head of its own.
+  /// Records a corruption if a segment's predecessor exists but has no head.
   private mutating func checkLeftovers() {
     guard log.damage == nil, let last = log.segments.last else { return }
     let named = Set(log.segments.map(\.head.previousSegment))

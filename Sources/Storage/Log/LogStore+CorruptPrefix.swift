@@ -13,8 +13,8 @@ import Raft
 /// The part of a log that remains after its corrupt prefix is discarded.
 struct LogRemainder: Sendable {
   var found: ScannedLog
-  /// `nil` if all remaining segments are intact. Otherwise the first is corrupt, and the entries
-  /// after this one must be rewritten.
+  /// The entry after which the log must be rewritten, because its first remaining segment is
+  /// corrupt. `nil` if all remaining segments are intact.
   var applied: EntryID?
 }
 

@@ -1,4 +1,5 @@
-// LogStore+Writing: batches log writes into groups and makes them durable.
+// LogStore+Writing: batches log writes into groups and makes each group durable with one sync
+// (group commit).
 //
 // Invariants:
 //   * a group is published in the index only after its sync
@@ -144,8 +145,8 @@ extension LogStore {
   /// part. Does nothing if the log is not suspect.
   ///
   /// Nothing is overwritten. The corrupt data stays after its segment's used blocks, and later
-  /// segments are kept as `.damaged` files until `clearSuspect`. After `discardCorruptPrefix`, this instead
-  /// removes the corrupt prefix and records no claim.
+  /// segments are kept as `.damaged` files until `clearSuspect`. After `discardCorruptPrefix`, this
+  /// method instead removes the corrupt prefix and records no claim.
   ///
   /// - Returns: the resulting log. Its `claim` stays active until `clearSuspect`.
   /// - Throws: `StorageError`, after which the log must be reopened. On a full disk, a repair

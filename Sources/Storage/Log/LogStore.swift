@@ -1,4 +1,5 @@
-// LogStore: one node's Raft log, stored in segment files. One thread writes; any thread may read.
+// LogStore: one node's Raft log, stored in checksummed segment files. It also serves as the
+// write-ahead log (WAL) of the state store. One thread writes; any thread may read.
 //
 // Invariants:
 //   * data is durable when `write` returns; after a write or sync error, all later writes fail
@@ -129,7 +130,7 @@ public final class LogStore: Sendable {
     stateIndex.max(position.value, ordering: .acquiringAndReleasing)
   }
 
-  /// The entry before the first one, and the last one.
+  /// The ids of the entry that precedes the log's first entry (`base`) and of its last entry.
   public var bounds: (base: EntryID, last: EntryID) {
     index.withLock { ($0.map.base, $0.map.last) }
   }
@@ -229,7 +230,8 @@ public final class LogStore: Sendable {
     id.index <= position && index.map.term(at: id.index) == id.term
   }
 
-  /// Returns the last index before the trailing window.
+  /// Returns the last index before the trailing window, the recent entries that compaction retains
+  /// for lagging followers.
   private func windowStart(_ map: LogMap) -> LogIndex {
     let last = map.last.index.value
     return LogIndex(last - min(last, UInt64(options.trailingEntries)))

@@ -77,7 +77,7 @@ public struct LogReport: Sendable {
     public var entries: Int
   }
 
-  /// `nil` if no segment has a readable head.
+  /// The node and cluster that own the log, or `nil` if no segment has a readable head.
   public var identity: LogIdentity?
   public var segments: [Segment]
   /// The index of the first entry. Greater than `last` if the log is empty.

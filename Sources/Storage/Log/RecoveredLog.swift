@@ -8,7 +8,8 @@ import Raft
 /// The contents of a log at the moment it was opened.
 public struct RecoveredLog: Sendable {
   public let hardState: HardState
-  /// The entry before the first one: `EntryID.zero` on a log that was never compacted.
+  /// The id of the entry that precedes the log's first entry, or `EntryID.zero` if the log was
+  /// never compacted.
   public let base: EntryID
   /// The last entry; equals `base` if there is none.
   public let last: EntryID

@@ -41,7 +41,8 @@ public final class SnapshotInstall {
   /// The maximum size of a chunk.
   public static let chunkBytesMax = 1 << 20
 
-  /// The space that must remain free after the install, because a full disk stops the node.
+  /// The number of bytes that must remain free on the disk after the install, because a full disk
+  /// stops the node.
   static let preallocatedBytes = 64 << 20
 
   public let manifest: SnapshotManifest
@@ -75,7 +76,8 @@ public final class SnapshotInstall {
     disk = data.disk
     directory = data.path
     isDone = manifest.files.map { _ in false }
-    // Ignore a corrupt `incoming` file: the earlier download only offers files for reuse.
+    // Ignore a corrupt `incoming` file: the earlier download is needed only as a source of reusable
+    // files.
     let earlier = try? IncomingSnapshot.read(data.path, data.disk)
     let present = data.statePath
     if let earlier, earlier.manifest == manifest,

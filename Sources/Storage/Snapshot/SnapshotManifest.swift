@@ -39,7 +39,7 @@ public struct SnapshotContents: Hashable, Sendable {
 
 /// The list of a snapshot's files, and the metadata of the state in them.
 public struct SnapshotManifest: Hashable, Sendable {
-  /// One file.
+  /// The name, size and checksum of one of the snapshot's files.
   public struct File: Hashable, Sendable {
     public var name: String
     public var bytes: Int
@@ -65,6 +65,8 @@ public struct SnapshotManifest: Hashable, Sendable {
   public var contents: SnapshotContents
   public private(set) var files: [File]
 
+  /// Creates a manifest for the given files.
+  ///
   /// - Throws: `WireError.invalid` if a file name is invalid or duplicated, or if the total size is
   ///   implausible.
   public init(contents: SnapshotContents, files: [File]) throws(WireError) {

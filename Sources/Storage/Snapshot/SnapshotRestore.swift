@@ -1,5 +1,5 @@
-// SnapshotRestore: restores a snapshot into a new data directory, as a single-node exchange with a
-// new lineage.
+// SnapshotRestore: restores a snapshot into a new data directory, as a single-node cluster with a
+// new lineage. This is disaster recovery from a backup.
 //
 // Invariant: until the identity is replaced in the last step, a starting node finds a directory
 // with no state, never a partial state.

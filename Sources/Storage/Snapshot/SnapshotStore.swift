@@ -36,7 +36,7 @@ public final class SnapshotStore: Sendable {
     var ignored: [StorageError] = []
     var nextNumber: UInt64 = 1
     var isMaking = false
-    /// The position of the scrub.
+    /// The snapshot and file that the background verification (`scrub`) has reached.
     var scrubbed: (number: UInt64, file: Int) = (0, 0)
   }
 
@@ -135,7 +135,8 @@ public final class SnapshotStore: Sendable {
   }
 
   /// Removes corrupt snapshots, and all others except the newest `count` and those `inUse`. A
-  /// `count` of 0 also removes unreadable ones. Reads from a removed snapshot fail.
+  /// `count` of 0 also removes snapshots that could not be read because of a system error. Reads
+  /// from a removed snapshot fail.
   public func removeOld(keeping count: Int, inUse: [EntryID] = []) throws(StorageError) {
     precondition(count >= 0, "the count must not be negative")
     let removed = state.withLock { state -> [String] in
@@ -255,8 +256,8 @@ public final class SnapshotStore: Sendable {
 
   static func name(_ number: UInt64) -> String { Hex.encode(number) }
 
-  /// Returns `false` for the manifest and for the lock and log files that RocksDB creates on
-  /// opening.
+  /// Returns whether a file holds state. The manifest does not, nor do the lock and log files that
+  /// RocksDB creates on opening.
   static func isState(_ name: String) -> Bool {
     name != "LOCK" && name != manifestName && name != manifestName + ".tmp"
       && !name.hasPrefix("LOG")
@@ -354,7 +355,8 @@ public final class SnapshotStore: Sendable {
     }
   }
 
-  /// Durably removes the manifest first, so that a partly removed snapshot is never listed.
+  /// Removes a snapshot's directory. The manifest is durably removed first, so that a partly
+  /// removed snapshot is never listed.
   private func removeFiles(_ path: String) throws(StorageError) {
     let manifest = DiskPath.join(path, Self.manifestName)
     if try disk.exists(manifest) {

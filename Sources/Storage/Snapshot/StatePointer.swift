@@ -116,7 +116,7 @@ struct IncomingSnapshot {
     manifest = try SnapshotManifest(decoding: encoded)
   }
 
-  /// Returns `nil` if no snapshot is being fetched.
+  /// Reads a data directory's `incoming` file. Returns `nil` if no snapshot is being fetched.
   static func read(
     _ directory: String, _ disk: any Disk
   ) throws(StorageError) -> IncomingSnapshot? {

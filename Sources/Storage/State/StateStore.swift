@@ -17,7 +17,8 @@ import Glibc
 import Synchronization
 import Wire
 
-/// Size limits of a `StateStore`. The defaults use under about 80 MiB, excluding the archive cache.
+/// Size limits of a `StateStore`. The defaults use at most about 80 MiB of memory, excluding the
+/// archive cache.
 public struct StateStoreOptions: Sendable {
   /// The size of the block cache, which also holds indexes and filters.
   public var cacheBytes = 32 << 20
@@ -149,8 +150,8 @@ public final class StateStore: RowReader, @unchecked Sendable {  // RocksDB is t
     return try body(store)
   }
 
-  /// Checks for free space first. Opening writes a few small files, and RocksDB 7.8.3 aborts the
-  /// process if the disk is full.
+  /// Throws if the disk is too full to open the store. Opening writes a few small files, and
+  /// RocksDB 7.8.3 aborts the process if the disk is full.
   private static func requireSpace(_ path: String) throws(StorageError) {
     let disk = LinuxDisk()
     let isThere = try disk.exists(path)

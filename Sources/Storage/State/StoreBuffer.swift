@@ -45,7 +45,7 @@ public final class StoreBuffer: RowReader {
   /// How close the store is to delaying writes, from 0 to 1000.
   public var compactionDebt: Int { store.compactionDebt }
 
-  /// - Parameter index: the log index that the store currently covers.
+  /// Creates an empty buffer in front of `store`, which holds the rows up to log index `index`.
   public init(_ store: StateStore, writtenUpTo index: UInt64) {
     self.store = store
     waitingIndex = index
