@@ -1,5 +1,5 @@
-// LogRetention: the log retention policy. Tracks the log's start and size, and decides how far log
-// compaction may go.
+// LogRetention: the log retention policy. Tracks the log's start and size, and decides how far
+// log compaction may go.
 //
 // Invariants:
 //   * The log is compacted only up to an index covered by a completed flush.

@@ -1,5 +1,5 @@
-// WriteThrottle: decides which writes a node admits under overload (admission control and load
-// shedding). It also turns a storage backlog into backpressure on clients.
+// WriteThrottle: decides which writes a node admits under overload (admission control and
+// load shedding). It also turns a storage backlog into backpressure on clients.
 //
 // The throttle is local policy. It reads the outcome table, which is the same on every node, so
 // nodes need no messages to share the table's capacity. It works in three steps:
