@@ -6,7 +6,7 @@
 import Gateway
 import Support
 
-/// The members of one JSON object, with errors that name them.
+/// Reads the fields of one JSON object. Errors name the offending field.
 struct CustomerFields {
   private var members: [JSONValue.Field]
 
@@ -29,7 +29,7 @@ struct CustomerFields {
     self.members = members
   }
 
-  /// The member, or `nil` if it is absent or null.
+  /// Returns the field's value, or `nil` if it is absent or null.
   mutating func value(_ name: String) -> JSONValue? {
     guard let at = members.firstIndex(where: { $0.name == name }) else { return nil }
     let value = members.remove(at: at).value

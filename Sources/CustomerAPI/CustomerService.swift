@@ -21,7 +21,8 @@ public struct CustomerService: Sendable {
   let cookies: Cookies
   let site: SiteCheck
   let venue: String
-  /// `nil` without a mail server, in which case operators deliver links themselves.
+  /// Composes emails. It is `nil` without a mail server, in which case operators deliver links
+  /// themselves.
   let composer: MailComposer?
 
   /// Fails if logins are disabled.

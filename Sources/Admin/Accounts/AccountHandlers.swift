@@ -16,8 +16,8 @@ struct AccountHandlers: AdminHandlers {
 
   // MARK: Writes
 
-  /// `{name, permissions?, limits?, parent?}` -> `{accountId, name, apiKey, secretKey,
-  /// permissions}`.
+  /// Creates an account and its first API key: `{name, permissions?, limits?, parent?}` ->
+  /// `{accountId, name, apiKey, secretKey, permissions}`.
   func createAccount() throws(AdminRequestError) -> Action {
     let (name, permissions, limits, parentName) = try context.readBody {
       fields throws(AdminFailure) in

@@ -1,4 +1,5 @@
-// KeyHandlers: admin routes for API keys, with their permissions, IP allowlists and expiry.
+// KeyHandlers: admin routes for API keys, with their permissions, IP allowlists (IP whitelists) and
+// expiry.
 //
 // Invariants: a secret is returned once, on creation, and is stored only in encrypted form. Input
 // that may be a private key is never stored or echoed.
@@ -15,9 +16,9 @@ struct KeyHandlers: AdminHandlers {
 
   private static let keyLength = 64
 
-  /// `{account, permissions?, publicKey?, label?, addresses?, days?, until?}` -> `{accountId,
-  /// apiKey, secretKey, permissions, kind, label, addresses, until}`. `secretKey` is omitted if the
-  /// caller supplied a public key.
+  /// Creates an API key: `{account, permissions?, publicKey?, label?, addresses?, days?, until?}`
+  /// -> `{accountId, apiKey, secretKey, permissions, kind, label, addresses, until}`. `secretKey`
+  /// is omitted if the caller supplied a public key.
   func createKey() throws(AdminRequestError) -> Action {
     let (name, requested, terms) = try context.readBody { fields throws(AdminFailure) in
       (
@@ -43,7 +44,7 @@ struct KeyHandlers: AdminHandlers {
       .createKey(command), fields: { _, w in members(&w) }, proposed: { _, w in members(&w) })
   }
 
-  /// `{apiKey}` -> `{apiKey, revoked: true}`.
+  /// Revokes an API key: `{apiKey}` -> `{apiKey, revoked: true}`.
   func revokeKey() throws(AdminRequestError) -> Action {
     let key = try context.readBody { fields throws(AdminFailure) in try fields.text("apiKey") }
     let maximum = CommandCodec.Limit.apiKey

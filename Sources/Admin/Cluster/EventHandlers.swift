@@ -181,7 +181,8 @@ struct EventHandlers: AdminHandlers {
       w.field("type", "keyChanged")
       w.field("accountId", key.account.value)
       w.key("key")
-      // Events are exported to other systems, and a full API key is enough to get a listen key.
+      // Events are exported to other systems, so they must not show a full API key, which is enough
+      // to get a listen key.
       var shown = key
       shown.apiKey = String(key.apiKey.prefix(8)) + "..."
       // Show the key's current terms, which only erasure changes. Past events must not reveal an erased label or

@@ -19,7 +19,7 @@ import Support
 
 /// A sample of cluster-wide metrics. Times are in microseconds.
 public struct MetricsSample: Sendable {
-  /// The sample time, since 1970.
+  /// The time of the sample, in microseconds since 1970.
   public var time: Int64 = 0
   /// Commands applied per second.
   public var commands: UInt64 = 0

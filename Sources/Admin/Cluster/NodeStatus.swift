@@ -43,7 +43,7 @@ public struct NodeStatus: Sendable {
   public var clusterTime: Int64 = 0
   /// Seconds since the process started.
   public var uptimeSeconds: Int64 = 0
-  /// Resident memory of the process.
+  /// Resident memory of the process, in bytes.
   public var residentBytes: UInt64 = 0
   public var processID: Int32 = 0
   /// The host and port of the client listener.
@@ -52,7 +52,7 @@ public struct NodeStatus: Sendable {
   public var priority = 100
   /// The node's failure domain; empty if not configured.
   public var zone = ""
-  /// Free space on the data directory's disk.
+  /// Free space on the data directory's disk, in bytes.
   public var freeBytes: UInt64 = 0
   /// Whether new orders are rejected because disk space is low.
   public var spaceIsLow = false

@@ -191,8 +191,8 @@ struct CustodyHandlers: AdminHandlers {
       })
   }
 
-  /// Writes an audit record for a report that contradicts a credited deposit, if the engine recorded no reversal, which
-  /// happens below `Behaviour.custodyChecks`.
+  /// Writes an audit record for a report that contradicts a credited deposit. This is needed below
+  /// `Behaviour.custodyChecks`, where the engine records no reversal.
   private func noteVanished(_ report: ReportDeposit, _ rejection: Rejection) -> Action? {
     guard rejection == .depositCredited else { return nil }
     let note = AuditNote(
@@ -220,6 +220,7 @@ struct CustodyHandlers: AdminHandlers {
 
   // MARK: Holdings
 
+  /// Compares the wallets' holdings with the amounts owed, and returns
   /// `{"holdings": [{asset, held, owed, fees, inFlight, missing, short, reported, toldAt}]}`.
   /// Without a wallet report, `held` and `toldAt` are 0.
   func listHoldings() throws(AdminRequestError) -> Action {

@@ -10,8 +10,9 @@ import Schema
 struct ReversalHandlers: AdminHandlers {
   let context: AdminContext
 
-  /// `{"reversals": [{id, status, accountId, account, asset, amount, network, txId, output,
-  /// reportedAt}]}`: the open reversals, oldest first.
+  /// Returns
+  /// `{"reversals": [{id, status, accountId, account, asset, amount, network, txId, output, reportedAt}]}`:
+  /// the open reversals, oldest first.
   func listReversals() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       guard let reversals = try? model.openReversals() else { return AdminResponse.unreadable }
@@ -31,7 +32,7 @@ struct ReversalHandlers: AdminHandlers {
     }
   }
 
-  /// `{id, note?}` -> `{id, cleared}`.
+  /// Clears an open reversal: `{id, note?}` -> `{id, cleared}`.
   func clearReversal() throws(AdminRequestError) -> Action {
     let (id, note) = try context.readBody { fields throws(AdminFailure) in
       (try fields.movementID(), try fields.note())

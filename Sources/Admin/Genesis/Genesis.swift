@@ -82,7 +82,8 @@ public enum Genesis {
       self.init(clusterID: "", hash: hash, text: [], commands: [mark])
     }
 
-    /// Returns a copy for a cluster that was bootstrapped with a different hash.
+    /// Returns a copy whose genesis hash is replaced by `hash`, the one the cluster was
+    /// bootstrapped with.
     public func named(_ hash: [UInt8]) -> Contents {
       var renamed = self
       renamed.hash = hash
@@ -182,7 +183,8 @@ public enum Genesis {
     return contents
   }
 
-  /// The confirmation is not part of the genesis hash, so adding it to a file does not change the cluster's identity.
+  /// Returns the genesis without its `allowHighFees` field. That field is not part of the genesis
+  /// hash, so adding it to a file does not change the cluster's identity.
   private static func withoutConfirmation(_ json: JSONValue) -> JSONValue {
     guard case .object(let fields) = json else { return json }
     return .object(fields.filter { $0.name != feeConfirmation })
@@ -229,7 +231,7 @@ public enum Genesis {
 
 /// Validates names chosen by operators.
 enum AdminNames {
-  /// `[A-Za-z0-9._-]{1,64}`.
+  /// Returns whether `text` matches `[A-Za-z0-9._-]{1,64}`.
   static func isName(_ text: String) -> Bool {
     (1...64).contains(text.utf8.count)
       && text.utf8.allSatisfy { byte in

@@ -8,7 +8,8 @@ import Wire
 
 /// Handles line comments (`//` or `#`), trailing commas and unusual whitespace in JSON.
 enum RelaxedJSON {
-  /// Returns the text with these replaced by spaces. String contents are unchanged.
+  /// Returns the text with comments, trailing commas and unusual whitespace replaced by spaces.
+  /// String contents are unchanged.
   static func removed(from text: PlainText) -> [UInt8] {
     var result: [UInt8] = []
     result.reserveCapacity(text.bytes.count)

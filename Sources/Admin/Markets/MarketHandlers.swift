@@ -1,4 +1,5 @@
-// MarketHandlers: admin routes for assets and symbols.
+// MarketHandlers: admin routes for listing new assets and symbols (trading pairs), and for setting
+// a symbol's status. A symbol cannot be removed; to delist it, halt it.
 //
 // Not here: parsing definitions (SymbolDefinition), exchangeInfo (BinanceAPI).
 
@@ -46,7 +47,8 @@ struct MarketHandlers: AdminHandlers {
     }
   }
 
-  /// `{status}` with TRADING, HALT, BREAK, CANCEL_ONLY or END_OF_DAY -> `{name, status}`.
+  /// Sets a symbol's `{status}` to TRADING, HALT, BREAK, CANCEL_ONLY or END_OF_DAY. Returns
+  /// `{name, status}`.
   func setSymbolStatus(_ name: String) throws(AdminRequestError) -> Action {
     let status = try context.readBody { fields throws(AdminFailure) in
       let text = try fields.text("status")
@@ -76,7 +78,7 @@ struct MarketHandlers: AdminHandlers {
 
   // MARK: Reads
 
-  /// `{"assets": [...]}` in id order.
+  /// Lists the assets in id order, as `{"assets": [...]}`.
   func listAssets() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       AdminResponse.list("assets", model.catalog.assets, at: model.appliedIndex) { asset, w in
@@ -88,7 +90,7 @@ struct MarketHandlers: AdminHandlers {
     }
   }
 
-  /// `{"symbols": [...]}` in id order.
+  /// Lists the symbols in id order, as `{"symbols": [...]}`.
   func listSymbols() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       let catalog = model.catalog

@@ -27,6 +27,7 @@ struct SettingsHandlers: AdminHandlers {
 
   // MARK: Reads
 
+  /// Returns the exchange-wide settings as
   /// `{level, newestLevel, refused, served, limits, discount}`.
   func showSettings() throws(AdminRequestError) -> Action {
     let newestBehaviour = context.status.newestBehaviour

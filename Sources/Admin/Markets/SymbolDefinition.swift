@@ -180,7 +180,7 @@ enum SymbolDefinition {
     return max(bound / step, 1) * step
   }
 
-  /// `[A-Z0-9]{1,20}`.
+  /// Returns whether `text` is a valid asset or symbol name: `[A-Z0-9]{1,20}`.
   static func isName(_ text: String) -> Bool {
     (1...20).contains(text.utf8.count)
       && text.utf8.allSatisfy { (0x30...0x39).contains($0) || (0x41...0x5A).contains($0) }

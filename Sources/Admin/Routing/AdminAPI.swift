@@ -23,7 +23,7 @@ public struct AdminAPI: Sendable {
   private let tokenHash: [UInt8]
   /// Authenticates operators; `nil` if this node does not support logins.
   public var authenticator: OperatorAuthenticator?
-  /// `nil` without a cluster secret.
+  /// The keys that protect user data; `nil` without a cluster secret.
   public var vault: Vault?
 
   /// Returns `nil` if the trimmed token is shorter than 16 bytes or is not printable ASCII.

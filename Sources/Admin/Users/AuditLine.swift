@@ -28,7 +28,7 @@ public enum AuditLine {
     return w.bytes + [UInt8(ascii: "\n")]
   }
 
-  /// `token`, `node`, or the session or API key with its number.
+  /// Describes who performed an action: `token`, `node`, or the session or API key with its number.
   private static func actor(_ key: KeyID) -> String {
     switch key {
     case .admin: "token"
@@ -42,7 +42,7 @@ public enum AuditLine {
     if person == .nobody { w.null() } else { w.int(person.value) }
   }
 
-  /// `2026-11-20T09:12:44.120331Z`
+  /// Formats a timestamp in ISO 8601, such as `2026-11-20T09:12:44.120331Z`.
   private static func time(_ stamp: Int64) -> String {
     let part = String(1_000_000 + stamp % 1_000_000).dropFirst()
     return CivilTime.text(stamp).replacing(" ", with: "T") + "." + part + "Z"

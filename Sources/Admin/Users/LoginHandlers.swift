@@ -24,8 +24,8 @@ enum LoginHandlers {
     }
   }
 
-  /// `{name, password, code}` -> `{token, ends, person, roles}`. The client sends the session token
-  /// instead of the admin token.
+  /// Logs an operator in: `{name, password, code}` -> `{token, ends, person, roles}`. The client
+  /// sends the session token instead of the admin token.
   static func login(
     _ request: HTTPRequest, _ authenticator: OperatorAuthenticator, at time: Int64
   ) throws(AdminFailure) -> Action {

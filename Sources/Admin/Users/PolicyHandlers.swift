@@ -16,11 +16,11 @@ struct PolicyHandlers: AdminHandlers {
   private static let signUps: [(name: String, value: PeoplePolicy.SignUp)] = [
     ("off", .off), ("approval", .approval), ("open", .open),
   ]
-  /// A hundred years.
+  /// The longest retention period, in days: a hundred years.
   private static let keepDaysMax: Int64 = 36_500
 
-  /// `{signUp, requiresFactor, requiresPeople, others, newAddressHours, keepDays, auditDays,
-  /// movementsMax}`.
+  /// Returns the user policy as
+  /// `{signUp, requiresFactor, requiresPeople, others, newAddressHours, keepDays, auditDays, movementsMax}`.
   func showPolicy() throws(AdminRequestError) -> Action {
     .read(linearizable: true) { model in
       let policy = model.catalog.directory.policy

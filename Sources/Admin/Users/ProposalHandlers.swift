@@ -1,5 +1,5 @@
-// ProposalHandlers: two-person approval (the four-eyes principle). Lists pending proposals, and
-// approves or rejects them.
+// ProposalHandlers: two-person approval (maker-checker, or the four-eyes principle). Lists pending
+// proposals, and approves or rejects them.
 //
 // Invariant: a proposal is rendered from its stored command, so the approver sees exactly what will
 // run.
@@ -14,6 +14,7 @@ import Support
 struct ProposalHandlers: AdminHandlers {
   let context: AdminContext
 
+  /// Lists the pending proposals as
   /// `{"proposals": [{number, person, action, details, command, fields, agreed, ends}]}`, oldest
   /// first. `fields` holds `{name, value}`, and `current` where the command replaces a different
   /// value. `details` holds the same fields on one line.

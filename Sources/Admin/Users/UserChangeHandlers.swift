@@ -1,6 +1,7 @@
 // UserChangeHandlers: admin routes that invite, lock, unlock and change users and send them links.
 //
-// Operators never see or choose another user's password; they issue a link instead.
+// Operators never see or choose another user's password; they issue a link instead. These routes
+// also set roles and the verification level (KYC level).
 // Not here: permissions (Engine), accepting a link (CustomerAPI).
 
 import CustomerAPI
@@ -155,7 +156,7 @@ struct UserChangeHandlers: AdminHandlers {
     try set(name, change, try context.readBody { fields throws(AdminFailure) in try fields.note() })
   }
 
-  /// `{roles, note?}`.
+  /// Sets a user's roles from `{roles, note?}`.
   func setRoles(_ name: String) throws(AdminRequestError) -> Action {
     let (roles, note) = try context.readBody { fields throws(AdminFailure) in
       guard let roles = try Self.roles(&fields) else { throw fields.missing("roles") }
@@ -164,7 +165,8 @@ struct UserChangeHandlers: AdminHandlers {
     return try set(name, .roles(roles), note)
   }
 
-  /// `{level, days?, until?, note?}`.
+  /// Sets a customer's verification level (KYC level) from `{level, days?, until?, note?}`. `days`
+  /// or `until` sets when the level expires.
   func setLevel(_ name: String) throws(AdminRequestError) -> Action {
     let (level, until, note) = try context.readBody { fields throws(AdminFailure) in
       (
@@ -178,7 +180,7 @@ struct UserChangeHandlers: AdminHandlers {
     return try set(name, .level(UInt8(level), ends: ends), note)
   }
 
-  /// `{watched, note?}`.
+  /// Sets whether all of a customer's withdrawals require manual review, from `{watched, note?}`.
   func setWatched(_ name: String) throws(AdminRequestError) -> Action {
     let (isWatched, note) = try context.readBody { fields throws(AdminFailure) in
       (try fields.flag("watched"), try fields.note())
@@ -204,8 +206,8 @@ struct UserChangeHandlers: AdminHandlers {
     return try context.person(name)
   }
 
-  /// Resolves the name after the body was validated, so that an invalid body cannot probe for names
-  /// unaudited.
+  /// Resolves the name after the body was validated, so that a caller cannot use invalid requests,
+  /// which are not audited, to find out which names exist.
   private func set(
     _ name: String, _ change: SetPerson.Change, _ note: String
   ) throws(AdminRequestError) -> Action {

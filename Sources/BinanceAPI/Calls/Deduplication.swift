@@ -11,11 +11,11 @@ import Gateway
 
 /// The condition under which requests with identical signed bytes are deduplicated.
 enum Deduplication: Sendable {
-  /// Never: each is executed.
+  /// Identical requests are never deduplicated: each one is executed.
   case never
-  /// Always.
+  /// Identical requests are always treated as retries.
   case always
-  /// If one of these parameters is sent.
+  /// Identical requests are treated as retries if they include one of these parameters.
   case ifAnySent([StaticString])
 
   /// Returns whether a second request with these parameters is a retry.

@@ -30,9 +30,10 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
   case userAssets, fundingAssets, walletBalance, assetDetail
   // Requested by clients that probe for futures markets.
   case noSymbols
-  /// Concerns the WebSocket session. The transport builds the response.
+  /// A method that manages the WebSocket session. The transport builds the response.
   case session
-  /// Concerns the connection's user data subscriptions. The transport builds the response.
+  /// A method that manages the connection's user data subscriptions. The transport builds the
+  /// response.
   case userStream
   /// Offered by Binance but not by Castle.
   case unsupported
@@ -62,7 +63,7 @@ public struct Operation: Sendable {
 
   /// Who may call an operation, and the code that serves it.
   enum Access: Sendable {
-    /// Public.
+    /// Needs no authentication.
     case open(OpenHandler)
     /// Public market data.
     case market(@Sendable (Parameters, Catalog) throws(APIError) -> Action)

@@ -1,7 +1,8 @@
 // RequestPipeline+Outcome: turns an authenticated handler's result into an action, and its outcome into a
 // response. Assigns request ids to writes.
 //
-// Invariant: an endpoint that is free on success is still charged on failure.
+// Invariant: an endpoint that costs no request weight on success is still charged its weight on
+// failure.
 // Not here: request checks (RequestPipeline), error codes (ErrorCode).
 
 import Gateway

@@ -73,7 +73,8 @@ struct RequestPipeline: Sendable {
 
   // MARK: Checks
 
-  /// Returns `nil` if this node does not know the key.
+  /// Checks a call, runs its handler and returns the resulting action, or `nil` if this node does
+  /// not know the API key.
   private func checked(
     _ call: Call, _ address: ClientAddress, _ catalog: Catalog, _ secrets: SecretBox,
     failureWeight: Int

@@ -48,8 +48,8 @@ enum Weight {
     }
   }
 
-  /// Returns 2, as at Binance, plus 2 for each further 5,000 stored candles that must be read to
-  /// apply a time zone.
+  /// Returns the weight of a candle request: 2, as at Binance, plus 2 for each further 5,000 stored
+  /// candles that must be read to apply a time zone.
   private static func candles(_ parameters: Parameters) -> Int {
     guard let name = try? parameters.text("interval"), let interval = Interval(name: name),
       let offset = try? MarketRoutes.timeZone(parameters), offset != 0,

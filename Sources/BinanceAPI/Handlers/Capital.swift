@@ -8,9 +8,10 @@ import Gateway
 import Market
 import Schema
 
-/// The paths below `/sapi/v1/capital/`.
+/// Handlers for the paths below `/sapi/v1/capital/`.
 enum Capital {
-  /// `withdraw/apply`. Each `withdrawOrderId` creates at most one withdrawal.
+  /// Requests a withdrawal (`withdraw/apply`). Each `withdrawOrderId` creates at most one
+  /// withdrawal.
   static func withdraw(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> HandlerResult {
@@ -92,7 +93,7 @@ enum Capital {
     }
   }
 
-  /// `deposit/address`. The first call assigns an address.
+  /// Returns the account's deposit address (`deposit/address`). The first call assigns an address.
   static func depositAddress(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
   ) throws(APIError) -> HandlerResult {

@@ -8,7 +8,7 @@ import Market
 import Schema
 import Support
 
-/// `GET /sapi/v1/capital/config/getall`.
+/// The handler for `GET /sapi/v1/capital/config/getall`.
 enum Coins {
   static func all(_: Parameters, _: Catalog, _ caller: Caller) -> HandlerResult {
     let account = caller.account.id

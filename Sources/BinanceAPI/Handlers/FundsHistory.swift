@@ -9,7 +9,8 @@ import Market
 import Schema
 import Support
 
-/// `GET /sapi/v1/capital/deposit/hisrec` and `GET /sapi/v1/capital/withdraw/history`, newest first.
+/// A query for `GET /sapi/v1/capital/deposit/hisrec` and `GET /sapi/v1/capital/withdraw/history`,
+/// newest first.
 struct FundsHistory: Sendable {
   private let account: AccountID
   private let coin: String?
@@ -18,11 +19,11 @@ struct FundsHistory: Sendable {
   private let end: Int64
   private let offset: Int
   private let limit: Int
-  /// `withdrawOrderId`.
+  /// The `withdrawOrderId` filter: the client's own id for a withdrawal.
   private let name: String?
-  /// `idList`; empty selects all.
+  /// The ids in the `idList` filter. An empty set selects all entries.
   private let ids: Set<String>
-  /// `txId`, normalised.
+  /// The normalised transaction id in the `txId` filter.
   private let transaction: String?
   private let includesSource: Bool
 

@@ -95,7 +95,7 @@ enum GeneralEndpoints {
     return status.map { .status($0) } ?? .all
   }
 
-  /// `permissions`: a name or a JSON array of names.
+  /// Parses the `permissions` parameter, which is a name or a JSON array of names.
   private static func permissions(_ parameters: Parameters) throws(APIError) -> [String]? {
     guard let text = try parameters.word("permissions") else { return nil }
     if text.hasPrefix("[") {

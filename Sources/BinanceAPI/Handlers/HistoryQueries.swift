@@ -9,7 +9,7 @@ import Schema
 import Support
 import Wire
 
-/// GET of `/castle/v1/orders` and `/castle/v1/trades`.
+/// Handlers for `GET /castle/v1/orders` and `GET /castle/v1/trades`.
 enum HistoryQueries {
   /// Returns `{orders, next}` with orders in Binance's format, most recently placed first. Pass
   /// `before=next` for the next page.

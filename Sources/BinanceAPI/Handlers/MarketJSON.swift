@@ -8,7 +8,7 @@ import Schema
 import Support
 
 extension JSONWriter {
-  /// `[["price","quantity"],...]`; a removed level has quantity 0.00000000.
+  /// Writes price levels as `[["price","quantity"],...]`. A removed level has quantity 0.00000000.
   mutating func levels(_ levels: [PriceLevel], base: Int, quote: Int) {
     array {
       for level in levels {
@@ -20,7 +20,7 @@ extension JSONWriter {
     }
   }
 
-  /// The fields of a book: `lastUpdateId`, `bids`, `asks`.
+  /// Writes the fields of an order book snapshot: `lastUpdateId`, `bids`, `asks`.
   mutating func depth(_ depth: DepthSnapshot, base: Int, quote: Int) {
     field("lastUpdateId", depth.lastUpdateID)
     key("bids")

@@ -1,4 +1,5 @@
-// MarketRoutes: the market data endpoints.
+// MarketRoutes: the market data endpoints: order book snapshots (depth), trades and candlesticks
+// (klines).
 //
 // Invariant: all validation happens before the read is queued, so the read fails only on a storage
 // error.

@@ -9,7 +9,7 @@ import Market
 import Schema
 import Support
 
-/// ticker/24hr, ticker/price, ticker/bookTicker, ticker and ticker/tradingDay.
+/// Handlers for ticker/24hr, ticker/price, ticker/bookTicker, ticker and ticker/tradingDay.
 enum MarketTickers {
   /// Which symbols a request asks for.
   private enum Selection: Sendable {
@@ -46,7 +46,7 @@ enum MarketTickers {
     return try span(parameters, catalog, since: parameters.now - length, end: nil)
   }
 
-  /// The calendar day in `timeZone`.
+  /// Returns statistics for the current calendar day in `timeZone`.
   static func tradingDay(_ parameters: Parameters, _ catalog: Catalog) throws(APIError) -> Action {
     let offset = try MarketRoutes.timeZone(parameters)
     let start = Interval.day1.start(of: parameters.now, offset: offset)
@@ -54,7 +54,7 @@ enum MarketTickers {
     return try span(parameters, catalog, since: start, end: end)
   }
 
-  /// `1m` to `59m`, `1h` to `23h`, `1d` to `7d`, in microseconds.
+  /// Parses a window size (`1m` to `59m`, `1h` to `23h` or `1d` to `7d`) into microseconds.
   private static func length(_ size: String) -> Int64? {
     let units: [Character: (length: Int64, most: Int64)] = [
       "m": (60_000_000, 59), "h": (3_600_000_000, 23), "d": (86_400_000_000, 7),
@@ -65,7 +65,8 @@ enum MarketTickers {
     return count * unit.length
   }
 
-  /// - Parameter end: the close time to report, or `nil` for the current time.
+  /// Returns the selected symbols' statistics from `since` on. `end` is the close time to report,
+  /// or `nil` for the current time.
   private static func span(
     _ parameters: Parameters, _ catalog: Catalog, since: Int64, end: Int64?
   ) throws(APIError) -> Action {

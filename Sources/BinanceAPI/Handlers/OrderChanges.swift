@@ -10,7 +10,7 @@ import Market
 import Schema
 import Support
 
-/// `POST order/cancelReplace` and `PUT order/amend/keepPriority`.
+/// Handlers for `POST order/cancelReplace` and `PUT order/amend/keepPriority`.
 enum OrderChanges {
   static func replace(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
@@ -48,7 +48,7 @@ enum OrderChanges {
           OrderListJSON(orders).status(list, amendment.order, into: &$0)
         }
       }
-      // An amendment is free only if it closes the order.
+      // An amendment costs no request weight only if it closes the order.
       if amendment.order.status != .expired { response.weight = Weight.amendment }
       return response
     }
@@ -93,7 +93,8 @@ private struct ReplaceResponse: Sendable {
     return response
   }
 
-  /// Binance's table of outcomes.
+  /// Returns the HTTP status that Binance uses for a failed cancel-replace, and whether only one
+  /// half failed.
   private func status(
     _ replaced: Replaced, _ orderError: APIError?
   ) -> (number: Int, partial: Bool) {

@@ -119,7 +119,8 @@ enum OrderFilters {
     else { throw .filterLotSize }
   }
 
-  /// A bound or step of 0 is disabled.
+  /// Returns whether `value` satisfies the bounds and the step size. A bound or step of 0 is
+  /// disabled.
   private static func fits(_ value: Int64, minimum: Int64, maximum: Int64, step: Int64) -> Bool {
     value > 0 && value >= minimum && (maximum == 0 || value <= maximum)
       && (step == 0 || value.isMultiple(of: step))

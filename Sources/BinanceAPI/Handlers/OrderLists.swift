@@ -6,7 +6,7 @@ import Gateway
 import Market
 import Schema
 
-/// POST and DELETE of order lists.
+/// Handlers that place and cancel order lists.
 enum OrderLists {
   /// Returns the handler that places a list of this kind.
   static func place(_ kind: OrderListKind) -> Operation.SignedHandler {

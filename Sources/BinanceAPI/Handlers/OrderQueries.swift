@@ -7,7 +7,7 @@ import Gateway
 import Market
 import Schema
 
-/// GET of orders and trades.
+/// Handlers for order and trade queries.
 enum OrderQueries {
   private static let day: Int64 = 86_400_000_000
   /// The maximum number of open orders in one response, equal to the limit per symbol.
@@ -104,7 +104,7 @@ enum OrderQueries {
     }
   }
 
-  /// `startTime` and `endTime`, at most a day apart.
+  /// Parses `startTime` and `endTime`, which must be at most a day apart.
   static func window(
     _ parameters: Parameters
   ) throws(APIError) -> (start: Int64?, end: Int64?) {

@@ -7,7 +7,7 @@ import Market
 import Schema
 import Support
 
-/// POST and DELETE of orders.
+/// Handlers that place and cancel orders.
 enum Orders {
   static func place(
     _ parameters: Parameters, _ catalog: Catalog, _ caller: Caller
@@ -127,7 +127,8 @@ struct CommissionAssets: Sendable {
 
   init(_ catalog: Catalog) { assets = catalog.assets }
 
-  /// Takes O(1) time if the assets are in id order, as they are in the catalog.
+  /// Returns the asset with this id. Takes O(1) time if the assets are in id order, as they are in
+  /// the catalog.
   func find(_ id: AssetID) -> AssetInfo? {
     let index = Int(id.value) - 1
     if assets.indices.contains(index), assets[index].id == id { return assets[index] }

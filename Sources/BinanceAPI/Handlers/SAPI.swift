@@ -8,7 +8,7 @@ import Gateway
 import Market
 import Schema
 
-/// The /sapi/v1 paths.
+/// Handlers for the account endpoints under `/sapi/v1`.
 enum SAPI {
   /// Returns total commission rates for the more expensive side, without discount. The format has
   /// no layers or sides, and clients must not underestimate fees.

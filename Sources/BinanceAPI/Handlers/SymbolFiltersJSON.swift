@@ -13,7 +13,7 @@ struct SymbolFiltersJSON {
   let filters: SymbolFilters
   let baseScale: Int
 
-  /// The engine's own bounds.
+  /// The engine's built-in limits.
   static let icebergPartsMax: UInt32 = 100
   static let amendmentsMax: UInt32 = 10_000
   static let trailingDeltaMax: UInt32 = 9_999

@@ -7,7 +7,7 @@ import Gateway
 import Market
 import Schema
 
-/// `asset/getUserAsset`, `asset/wallet/balance` and `asset/assetDetail`.
+/// Handlers for `asset/getUserAsset`, `asset/wallet/balance` and `asset/assetDetail`.
 enum Wallet {
   /// Returns the account's non-zero balances, optionally for one asset.
   static func assets(

@@ -15,7 +15,7 @@ indirect enum JSONSchema: Sendable {
   case flag
   case choice([String])
   case list(JSONSchema)
-  /// A name ending in `?` is optional.
+  /// An object with named fields. A field whose name ends in `?` is optional.
   case object(KeyValuePairs<String, JSONSchema>)
   /// An object with arbitrary keys.
   case map(JSONSchema)

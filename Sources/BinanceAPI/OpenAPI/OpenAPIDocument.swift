@@ -1,4 +1,5 @@
-// OpenAPIDocument: generates the OpenAPI 3.0 description of the REST API from the route table.
+// OpenAPIDocument: generates the OpenAPI 3.0 (formerly Swagger) description of the REST API from
+// the route table.
 //
 // Invariant: it lists exactly the routes in the table.
 // Not here: parameter and response schemas (ParameterSchemas, ResponseSchemas).

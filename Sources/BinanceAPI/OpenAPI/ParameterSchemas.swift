@@ -9,7 +9,7 @@ import Schema
 
 /// Looks up parameter schemas.
 enum ParameterSchemas {
-  /// Returns `nil` if the parameter has no schema.
+  /// Returns the schema of an endpoint's parameter, or `nil` if it has none.
   static func form(_ name: String, of endpoint: Endpoint) -> JSONSchema? {
     switch (name, endpoint) {
     case ("type", .ticker24h), ("type", .tickerWindow), ("type", .tradingDay):

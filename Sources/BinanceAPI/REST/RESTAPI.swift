@@ -9,7 +9,7 @@ import Market
 public struct RESTAPI: Sendable {
   private let routes = RouteTable.router
   private let pipeline: RequestPipeline
-  /// `nil` if logins are disabled.
+  /// Authenticates browsers by session cookie; `nil` if logins are disabled.
   private let cookies: CookieAuthenticator?
 
   public init(settings: GatewaySettings = GatewaySettings()) {

@@ -171,7 +171,7 @@ private let account: [Route] = [
     ["symbol"]),
 ]
 
-/// Clients from before 2026 use either version of the path.
+/// The listen key routes. Clients from before 2026 use either the v1 or the v3 path.
 private let listenKeys: [Route] = ["/api/v3/userDataStream", "/api/v1/userDataStream"].flatMap {
   [
     Route("POST", $0, .startListening, .key(ListenKeyRoutes.create), weight: 2),

@@ -15,11 +15,12 @@ public struct StreamName: Hashable, Sendable {
     case trade
     case aggregateTrade
     case bookTicker
-    /// Level changes with `U` and `u`.
+    /// Order book diffs: the changed price levels, with the first and last update ids (`U` and
+    /// `u`).
     case depth(Pace)
-    /// The best levels.
+    /// A snapshot of the best `levels` price levels on each side of the book.
     case partialDepth(levels: Int, Pace)
-    /// `offset` is the time zone, in microseconds east of UTC.
+    /// Candlesticks (klines). `offset` is the time zone, in microseconds east of UTC.
     case candle(Interval, offset: Int64)
     case miniTicker
     case ticker
@@ -147,7 +148,8 @@ public struct StreamKey: Hashable, Sendable {
   /// The tenth of a second at which a one-second depth stream publishes; 0 for other streams.
   public let phase: Int
 
-  /// `phase` is the connection's number, which is reduced to the range of phases.
+  /// Creates a key. `phase` may be any number, such as the connection's; it is reduced modulo the
+  /// number of phases.
   public init(name: String, unit: TimeUnit, phase: Int = 0) {
     self.name = name
     self.unit = unit

@@ -28,7 +28,7 @@ struct StreamPath {
     names = Self.names(Array(tail.utf8))
   }
 
-  /// `streams`, `timeUnit` and `after` of a query; other parameters are ignored.
+  /// Reads `streams`, `timeUnit` and `after` from a query. Other parameters are ignored.
   static func query(
     _ query: [UInt8]
   ) throws(APIError) -> (streams: [String], timeUnit: String?, after: String?) {
@@ -50,7 +50,7 @@ struct StreamPath {
     return (streams, timeUnit, after)
   }
 
-  /// Names separated by `/`, which may be percent-encoded too.
+  /// Splits text into stream names at each `/`, which may itself be percent-encoded.
   private static func names(_ text: [UInt8]) -> [String] {
     guard let all = decoded(text[...]) else { return [""] }
     return all.split(separator: "/").map(String.init)

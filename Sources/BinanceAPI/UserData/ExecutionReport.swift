@@ -83,7 +83,8 @@ struct ExecutionReport {
 
   // MARK: Parts
 
-  /// For a cancel, `c` is the cancel's own id.
+  /// Writes the order's client id, side, type and time in force. For a cancel, `c` is the cancel's
+  /// own id.
   private func names(into json: inout JSONWriter) {
     if case .canceled(let id) = kind {
       json.field("c", id)
@@ -103,7 +104,8 @@ struct ExecutionReport {
     }
   }
 
-  /// Binance defines only three rejection reasons for a single order. The response to the request has the exact error.
+  /// The report's rejection reason. Binance defines only three rejection reasons for a single
+  /// order. The response to the request has the exact error.
   private var rejectReason: String {
     switch kind {
     case .rejected(.insufficientBalance): "INSUFFICIENT_BALANCES"
@@ -124,7 +126,8 @@ struct ExecutionReport {
     if case .trade(_, let isMaker) = kind { isMaker } else { false }
   }
 
-  /// A new order of any type counts as on the book until its first trade.
+  /// Whether the order is reported as on the book. A new order of any type counts as on the book
+  /// until its first trade.
   private var isOnBook: Bool {
     guard order.workingAt >= 0, order.status.isOpen else { return false }
     if case .new = kind { return true }

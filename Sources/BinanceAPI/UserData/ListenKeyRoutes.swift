@@ -9,7 +9,7 @@ import Gateway
 import Schema
 import Support
 
-/// POST, PUT and DELETE of `/api/v3/userDataStream`.
+/// Handlers for POST, PUT and DELETE on `/api/v3/userDataStream`.
 enum ListenKeyRoutes {
   /// The validity that a client expects after a PUT, in microseconds.
   private static let hour: Int64 = 3_600_000_000

@@ -12,9 +12,9 @@ import Support
 public struct UserDataPermit: Equatable, Sendable {
   /// How the client obtained the permit.
   public enum Origin: Equatable, Sendable {
-    /// A signed request. The permit survives a logout.
+    /// By a signed request. The permit survives a logout.
     case signature
-    /// The session's logon. The permit ends at logout.
+    /// By the session's logon. The permit ends at logout.
     case logon
     case listenKey(String)
   }

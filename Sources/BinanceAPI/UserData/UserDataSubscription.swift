@@ -1,5 +1,5 @@
-// UserDataSubscription: delivers one account's events on one connection, live or from a given event
-// number.
+// UserDataSubscription: the user data stream. Delivers one account's events on one connection, live
+// or from a given event number.
 //
 // Past events are read in pages. The publisher thread emits pages and live events in one order, so
 // dropping live events until the last page causes no gaps or duplicates. A slow client falls back
@@ -81,7 +81,7 @@ public struct UserDataSubscription: Sendable {
     let (account, unit, last, claim) = (account, unit, last, claim)
     return { model in
       guard last.index <= model.appliedIndex else { return .error(.eventAhead(last)) }
-      // The client may have received only part of its last entry.
+      // The client may have received only some of the events of its last log entry.
       let start = last.ordinal == .max ? last.index + 1 : last.index
       guard start >= model.oldestEvent else {
         return .error(.eventsGone(oldest: model.oldestEvent))

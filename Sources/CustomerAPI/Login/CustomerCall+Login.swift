@@ -15,7 +15,8 @@ extension CustomerCall {
     Device(address: request.address.ip?.description ?? "", program: headers.program)
   }
 
-  /// `{name, password, code?}` -> `{person, account, csrf, ends}`, and the cookies.
+  /// Logs a customer in and sets the cookies: `{name, password, code?}` ->
+  /// `{person, account, csrf, ends}`.
   func login() throws(UserError) -> Action {
     let (typed, password, code) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
@@ -65,8 +66,9 @@ extension CustomerCall {
 
   /// `{token, password, code?}`: sets the password from an invitation or reset link, and logs in.
   ///
-  /// With a second factor, a code is required, so that the mailbox alone is not enough. That
-  /// consumes the code, so the response is `{}` and the user logs in with the next code.
+  /// A user with a second factor must also send a code, so that access to the mailbox alone is not
+  /// enough. This request consumes the code, so the response is `{}` and the user logs in with the
+  /// next code.
   func choosePassword() throws(UserError) -> Action {
     let (token, password, code) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
@@ -127,7 +129,8 @@ extension CustomerCall {
       try fields.text("token")
     }
     guard let link = Link(token, vault, at: time), link.purpose == .freeze else { throw .link }
-    // Skip the version check, because an attacker may already have changed the credentials.
+    // Accept a link for an older credentials version, because an attacker may already have changed
+    // the credentials.
     let lock = SetPerson(person: link.person, change: .state(.locked))
     return steps.submit(.people(.setPerson(lock)), as: .edge) { _, _ in .respond(Self.done) }
   }

@@ -1,4 +1,4 @@
-// CustomerCall+SignUp: sign-up, password recovery and changes of email address.
+// CustomerCall+SignUp: sign-up (registration), password reset and changes of email address.
 //
 // Invariants: responses do not reveal whether a name is registered; no user is stored until the
 // link is opened; a name gets at most three emails an hour across all nodes.
@@ -29,7 +29,8 @@ extension CustomerCall {
       })
   }
 
-  /// Sends the email from `write` unless the name is rate limited. Responds with 202 either way.
+  /// Sends the email that `write` composes, unless the recipient's hourly limit has been reached.
+  /// Responds with 202 either way.
   private func mail(
     to name: LoginName, _ write: @escaping @Sendable (ReadModel) throws -> Mail?
   ) -> Action {
@@ -54,8 +55,9 @@ extension CustomerCall {
 
   // MARK: Accounts
 
-  /// `{name}` -> 202, and emails a link for choosing a password. Without a mail server the body is
-  /// `{name, password}`, and an operator must approve the unverified account.
+  /// Starts a sign-up: takes `{name}`, emails a link for choosing a password, and responds with
+  /// 202. Without a mail server the body is `{name, password}`, and an operator must approve the
+  /// unverified account.
   func signUp() throws(UserError) -> Action {
     let (typed, password) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (try fields.text("name"), try fields.optionalText("password"))
@@ -91,8 +93,8 @@ extension CustomerCall {
     }
   }
 
-  /// `{token, password}` from the emailed link: opens the account and logs in. The link verifies
-  /// the address, which grants verification level 1.
+  /// Opens the account and logs in, given `{token, password}` from the emailed link. The link
+  /// verifies the address, which grants verification level 1.
   func openAccount(_ link: Link, _ password: String) throws(UserError) -> Action {
     try checkSignUp()
     guard let name = LoginName(link.name), name.isMailAddress else { throw .link }
@@ -136,8 +138,8 @@ extension CustomerCall {
 
   // MARK: Passwords
 
-  /// `{name}` -> 202, and emails a reset link if the name is registered. Using the link also
-  /// requires any second factor.
+  /// Starts a password reset: takes `{name}`, emails a reset link if the name is registered, and
+  /// responds with 202 either way. Using the link also requires any second factor.
   func recover() throws(UserError) -> Action {
     let typed = try CustomerFields.read(request.body) { fields throws(UserError) in
       try fields.text("name")
@@ -157,8 +159,9 @@ extension CustomerCall {
 
   // MARK: Email addresses
 
-  /// `{name, password, code?}` -> 202, and emails a link to the new address. Without a mail server
-  /// the change applies immediately, unverified, and the response is `{}`.
+  /// Starts a change of email address: takes `{name, password, code?}`, emails a confirmation link
+  /// to the new address, and responds with 202. Without a mail server the change applies
+  /// immediately, unverified, and the response is `{}`.
   func setAddress(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (typed, sent) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (try fields.text("name"), try ProofFields(&fields))
@@ -198,8 +201,9 @@ extension CustomerCall {
     }
   }
 
-  /// `{token, password?}` from the emailed link -> `{}`. Ends all sessions. A mistyped address may
-  /// belong to a stranger, so this requires the user's session or password.
+  /// Confirms a new email address with `{token, password?}` from the emailed link, and ends all
+  /// sessions. A mistyped address may belong to a stranger, so this requires the user's session or
+  /// password.
   func confirmAddress() throws(UserError) -> Action {
     let (token, password) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (try fields.text("token"), try fields.optionalText("password"))

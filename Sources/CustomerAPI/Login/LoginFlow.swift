@@ -1,7 +1,8 @@
 // LoginFlow: logs in customers and operators.
 //
 // The steps are: acquire a hashing slot, record the attempt in the log, look up the user, verify
-// the password, verify the code, and open the session. `apply` consumes the code.
+// the password, verify the code, and open the session. `apply` consumes the code. Recording
+// attempts provides brute-force protection: repeated failures cause a temporary lockout.
 // Invariant: an unknown name goes through the same steps and gets the same response as a wrong
 // password.
 // Not here: cookies and bearer tokens (CustomerService, Admin), delays between attempts (Engine).

@@ -156,7 +156,8 @@ extension UserError {
 
 /// An unconfirmed second factor, which the client holds in encrypted form.
 private struct OperatorFactor {
-  /// Half an hour: long enough to install an app.
+  /// The time allowed for confirming the setup, in microseconds. Half an hour is long enough to
+  /// install an authenticator app.
   private static let life: Int64 = 1_800_000_000
   private static let mark = Array("operator factor".utf8)
 

@@ -20,7 +20,7 @@ public struct OperatorAuthenticator: Sendable {
   public let venue: String
   /// The exchange's public URL, used in links for customers.
   public let site: String
-  /// `nil` without a mail server.
+  /// Composes emails; `nil` without a mail server.
   public var composer: MailComposer?
 
   public var vault: Vault { flow.vault }

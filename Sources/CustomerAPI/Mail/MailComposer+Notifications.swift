@@ -56,8 +56,9 @@ extension MailComposer {
     }.joined()
   }
 
-  /// Breaks up URLs and host names. Without an address pattern, a thief could enter one as a payee, and it would appear
-  /// as a link in the warning that the owner receives.
+  /// Breaks up URLs and host names. On a network without an address pattern, a thief could enter a
+  /// URL as a withdrawal address, and it would appear as a link in the warning that the owner
+  /// receives.
   private static func defanged(_ text: String) -> String {
     let characters = Array(text.replacing("://", with: "[:]//"))
     return characters.indices.map { (index: Int) -> String in

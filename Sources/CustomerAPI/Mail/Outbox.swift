@@ -50,7 +50,8 @@ public struct Outbox: Sendable {
   /// The time of the next attempt in microseconds, or `nil` if the queue is empty.
   public var due: Int64? { entries.map(\.due).min().map { max($0, unavailableUntil) } }
 
-  /// Drops expired links and returns the next email that is due. It stays queued until `record`.
+  /// Drops expired links and returns the next email that is due. It stays queued until its outcome
+  /// is passed to `record`.
   public mutating func next(at time: Int64) -> Mail? {
     entries.removeAll { $0.mail.end <= time && $0.mail.record == nil }
     guard time >= unavailableUntil else { return nil }

@@ -1,4 +1,5 @@
-// CustomerCall+Credentials: lets users change their password, second factor and recovery codes.
+// CustomerCall+Credentials: lets users change their password, second factor (2FA, MFA) and recovery
+// codes.
 //
 // Invariants: each change requires fresh authentication and ends all other sessions; a new second
 // factor takes effect only after a code confirms it.
@@ -81,7 +82,7 @@ extension CustomerCall {
 
   // MARK: Password
 
-  /// `{current, new, code?}` -> `{}`.
+  /// Changes the password: `{current, new, code?}` -> `{}`.
   func setPassword(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (sent, new) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (
@@ -109,8 +110,8 @@ extension CustomerCall {
 
   // MARK: Second factor
 
-  /// `{password, code?}` -> `{secret, uri, qr, setup}`. Nothing is stored yet: `setup` holds the
-  /// encrypted secret until the client confirms it with a code.
+  /// Starts setting up a second factor: `{password, code?}` -> `{secret, uri, qr, setup}`. Nothing
+  /// is stored yet: `setup` holds the encrypted secret until the client confirms it with a code.
   func beginFactor(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
     return try prove(sent, user, needsPassword: true) {
@@ -150,7 +151,8 @@ extension CustomerCall {
     }
   }
 
-  /// `{setup, code}` -> `{recoveryCodes}`, which are shown only once.
+  /// Confirms and enables the new second factor: `{setup, code}` -> `{recoveryCodes}`. The codes
+  /// are shown only once.
   func confirmFactor(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (text, code) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (try fields.text("setup"), try fields.code())
@@ -171,7 +173,7 @@ extension CustomerCall {
     }
   }
 
-  /// `{password, code}` -> `{}`.
+  /// Disables two-factor authentication: `{password, code}` -> `{}`.
   func endFactor(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
     guard user.person.hasFactor else { throw .state }
@@ -185,7 +187,7 @@ extension CustomerCall {
     }
   }
 
-  /// `{password, code}` -> `{recoveryCodes}`. Invalidates the previous codes.
+  /// Replaces the recovery codes with new ones: `{password, code}` -> `{recoveryCodes}`.
   func regenerateRecoveryCodes(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let sent = try CustomerFields.read(request.body, ProofFields.init)
     guard user.person.hasFactor else { throw .state }
@@ -229,7 +231,7 @@ extension CustomerCall {
 
 /// An unconfirmed second factor, encrypted and bound to the requesting session.
 private struct FactorSetup {
-  /// Ten minutes.
+  /// The time allowed for confirming the setup: ten minutes, in microseconds.
   static let life: Int64 = 600_000_000
 
   var session: KeyID

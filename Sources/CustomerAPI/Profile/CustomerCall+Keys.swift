@@ -1,7 +1,7 @@
 // CustomerCall+Keys: lets customers manage their API keys.
 //
-// Invariants: a secret is shown once; a key without an IP restriction expires within 30 days and
-// cannot withdraw, which limits the harm of theft.
+// Invariants: a secret is shown once; a key without an IP allowlist (whitelist) expires within 30
+// days and cannot withdraw, which limits the harm of theft.
 // Not here: the limit on key creation (Engine), keys created by operators (Admin).
 
 import Gateway
@@ -39,8 +39,9 @@ extension CustomerCall {
     }
   }
 
-  /// `{label?, permissions?, addresses?, days?, publicKey?, code}` -> `{apiKey, secretKey, ...}`.
-  /// Users without a second factor send `password`. With `publicKey` there is no `secretKey`.
+  /// Creates an API key: `{label?, permissions?, addresses?, days?, publicKey?, code}` ->
+  /// `{apiKey, secretKey, ...}`. Users without a second factor send `password`. With `publicKey`
+  /// there is no `secretKey`.
   func createKey(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (permissions, terms, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
@@ -131,7 +132,8 @@ extension CustomerCall {
     return terms
   }
 
-  /// `permissions`, `label`, `addresses`, and `until` in microseconds or null.
+  /// Writes a key's `permissions`, `label`, `addresses` and `until` (its expiry in microseconds, or
+  /// null).
   private static func write(
     _ permissions: Permissions, _ terms: KeyTerms, to w: inout JSONWriter
   ) {

@@ -17,8 +17,8 @@ extension CustomerCall {
     return seal.profile(sealed)
   }
 
-  /// `{person, account, login, name, phishingWord, quote, state, level, heldUntil, factor, codesLeft, factorRequired,
-  /// csrf, ends}`
+  /// Returns the logged-in user's profile and session as `{person, account, login, name,
+  /// phishingWord, quote, state, level, heldUntil, factor, codesLeft, factorRequired, csrf, ends}`.
   func showMe(_ user: AuthenticatedUser) -> Action {
     read(user) { [self] model, person in
       let profile = try profile(of: person, model)
@@ -45,7 +45,7 @@ extension CustomerCall {
     }
   }
 
-  /// `{name?, phishingWord?, quote?}` -> `{}`. Absent fields are unchanged.
+  /// Updates the profile: `{name?, phishingWord?, quote?}` -> `{}`. Absent fields are unchanged.
   func setProfile(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (name, word, quote) = try CustomerFields.read(request.body) { fields throws(UserError) in
       (
@@ -101,7 +101,8 @@ extension CustomerCall {
 
   // MARK: Sessions
 
-  /// `{sessions: [{number, address, program, opened, used, isThis}]}`, the newest first.
+  /// Lists the user's sessions as `{sessions: [{number, address, program, opened, used, isThis}]}`,
+  /// the newest first.
   func listSessions(_ user: AuthenticatedUser) -> Action {
     read(user) { [self] model, person in
       let seal = PersonalDataCipher(try model.secrets(of: person.id), vault)

@@ -1,7 +1,7 @@
 // CustomerCall+Funds: a customer's deposits and withdrawals.
 //
-// Invariant: a withdrawal is prechecked before its code is verified, because five rejections would
-// otherwise end the session.
+// Invariant: a withdrawal is prechecked before its code is verified, because each verification
+// counts as an attempt, and five rejected withdrawals would otherwise end the session.
 // Not here: the address book (CustomerCall+Payees), error messages (FundsRejection), API clients
 // (BinanceAPI).
 
@@ -81,8 +81,9 @@ extension CustomerCall {
 
   // MARK: Deposits
 
-  /// `?asset=&network=` -> `{asset, network, address, tag, qr}`, where `qr` is `QRCode.rows`. The
-  /// first call assigns an address.
+  /// Returns the customer's deposit address: `?asset=&network=` ->
+  /// `{asset, network, address, tag, qr}`, where `qr` is `QRCode.rows`. The first call assigns an
+  /// address.
   func depositAddress(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let parameters = try parameters()
     let names: (asset: String?, network: String?)
@@ -120,8 +121,8 @@ extension CustomerCall {
 
   // MARK: Withdrawals
 
-  /// `{payee, amount, asset?, code}` -> `{id, state, arrives, fee}`. `amount` includes the fee, and
-  /// `asset` defaults to the payee's.
+  /// Requests a withdrawal: `{payee, amount, asset?, code}` -> `{id, state, arrives, fee}`.
+  /// `amount` includes the fee, and `asset` defaults to the payee's.
   func withdraw(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (number, amount, name, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in

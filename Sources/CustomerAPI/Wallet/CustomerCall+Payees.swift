@@ -1,4 +1,6 @@
-// CustomerCall+Payees: a customer's available networks and address book.
+// CustomerCall+Payees: a customer's available networks and address book. The address book is a
+// withdrawal whitelist (allowlist): customers can withdraw only to its saved addresses, called
+// payees.
 //
 // Invariant: payees can be added only here, with a fresh code, so a stolen API key cannot add one.
 // Not here: deposits and withdrawals (CustomerCall+Funds).
@@ -58,7 +60,9 @@ extension CustomerCall {
     w.field("needsTag", network.needsTag)
   }
 
-  /// `{payees: [{number, asset, network, address, tag, label, added, usableFrom}]}`, the oldest first.
+  /// Lists the address book as
+  /// `{payees: [{number, asset, network, address, tag, label, added, usableFrom}]}`, the oldest
+  /// first.
   func listPayees(_ user: AuthenticatedUser) -> Action {
     read(user) { [self] model, person in
       let seal = PersonalDataCipher(try model.secrets(of: person.id), vault)
@@ -85,6 +89,7 @@ extension CustomerCall {
     }
   }
 
+  /// Adds a withdrawal address to the address book:
   /// `{asset, network?, address, tag?, label?, code}` -> `{number, usableFrom}`.
   func addPayee(_ user: AuthenticatedUser) throws(UserError) -> Action {
     let (network, address, tag, label, sent) = try CustomerFields.read(request.body) {

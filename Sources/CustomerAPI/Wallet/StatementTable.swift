@@ -67,7 +67,7 @@ public struct StatementTable {
     Decimal.text(units, scale: scale, decimals: scale)
   }
 
-  /// `2026-11-03T10:02:11.400120Z`
+  /// Formats a time in ISO 8601, such as `2026-11-03T10:02:11.400120Z`.
   private static func time(_ microseconds: Int64) -> String {
     let rest = String(microseconds % 1_000_000)
     return CivilTime.text(microseconds).replacing(" ", with: "T") + "."

@@ -189,11 +189,11 @@ package enum RequestKind: Sendable {
   case cancelReplace
   case amendment
   case list(OrderListKind)
-  /// An account setting.
+  /// A change to an account setting.
   case setting
   /// A withdrawal.
   case withdrawal(PayOut)
-  /// A deposit address.
+  /// A request for a deposit address.
   case address
 }
 

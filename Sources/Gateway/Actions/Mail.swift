@@ -11,10 +11,11 @@ import Wire
 /// A plain-text email.
 public struct Mail: Hashable, Sendable {
   public var to: String
-  /// ASCII, without line breaks.
+  /// The subject line: ASCII, without line breaks.
   public var subject: String
   public var text: String
-  /// The audit record that it reports; `nil` for an email that a user requested.
+  /// The number of the audit record that this email reports; `nil` for an email that a user
+  /// requested.
   public var record: UInt64?
   /// The recipient of a notification.
   public var person = PersonID.nobody

@@ -94,7 +94,7 @@ public struct Parameters: Sendable {
     return value
   }
 
-  /// Returns `limit`, capped at `most`, or `standard` if it is absent.
+  /// Returns the `limit` parameter, capped at `most`, or `standard` if it is absent.
   public func limit(standard: Int = 500, most: Int = 1000) throws(APIError) -> Int {
     guard let value = try integer("limit", in: 1...Int64.max) else { return standard }
     return Int(min(value, Int64(most)))
@@ -239,7 +239,8 @@ public struct Parameters: Sendable {
     equal("timestamp", name) || equal("recvWindow", name) || equal("signature", name)
   }
 
-  /// Returns `nil` for non-digits, and `.some(nil)` on overflow.
+  /// Parses a decimal integer. Returns `nil` if it contains non-digits, and `.some(nil)` on
+  /// overflow.
   private static func digits(_ bytes: ArraySlice<UInt8>) -> Int64?? {
     var value: Int64 = 0
     var overflow = false

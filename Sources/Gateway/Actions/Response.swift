@@ -15,7 +15,7 @@ public struct Response: Sendable {
   public var type = "application/json;charset=UTF-8"
   /// The account's order counts, included in responses to new orders.
   public var counts: OrderCounts?
-  /// The limits for `counts`.
+  /// The account's order rate limits, against which `counts` is measured.
   public var limits = OrderLimits.standard
   /// The log index that the response reflects.
   public var index: UInt64?

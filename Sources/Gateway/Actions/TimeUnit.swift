@@ -18,7 +18,7 @@ public enum TimeUnit: Sendable {
     }
   }
 
-  /// `microseconds` in this unit. Negative values mean "none" (-1) and stay as they are.
+  /// Converts `microseconds` to this unit. Negative values mean "none" (-1) and stay as they are.
   @inlinable
   public func print(_ microseconds: Int64) -> Int64 {
     self == .microsecond || microseconds < 0 ? microseconds : microseconds / 1000
@@ -26,7 +26,7 @@ public enum TimeUnit: Sendable {
 }
 
 extension JSONWriter {
-  /// A time field in the unit that the client requested.
+  /// Writes a time field in the unit that the client requested.
   @inlinable
   public mutating func time(_ name: StaticString, _ microseconds: Int64, _ unit: TimeUnit) {
     field(name, unit.print(microseconds))

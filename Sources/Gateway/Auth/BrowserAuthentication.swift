@@ -1,4 +1,5 @@
-// BrowserAuthentication: browser headers, cookies and CSRF protection.
+// BrowserAuthentication: browser headers, cookies and protection against cross-site request forgery
+// (CSRF).
 //
 // Invariants: cookies are host-only, `HttpOnly` and `SameSite=Strict`; every write requires a
 // header that other sites cannot send.
@@ -10,15 +11,15 @@ import Wire
 public struct BrowserHeaders: Sendable {
   /// All cookies, as sent.
   public var cookies: [String]
-  /// `X-Castle-CSRF`
+  /// The `X-Castle-CSRF` header, which holds the session's CSRF token.
   public var csrf: String?
   public var origin: String?
   public var host: String?
-  /// `Sec-Fetch-Site`
+  /// The `Sec-Fetch-Site` header, in which the browser reports whether the request is cross-site.
   public var fetchSite: String?
-  /// `Idempotency-Key`
+  /// The `Idempotency-Key` header, which identifies retries of the same request.
   public var idempotencyKey: String?
-  /// `User-Agent`
+  /// The `User-Agent` header.
   public var program: String
   /// `X-Castle-Code`: an operator's second-factor code for a command.
   public var code: String?
@@ -57,7 +58,7 @@ package struct Cookies: Sendable {
 
   private let isSecure: Bool
 
-  /// Fails if logins are disabled.
+  /// Returns `nil` if logins are disabled on this port.
   package init?(_ access: LoginAccess) {
     guard access.isAllowed else { return nil }
     isSecure = access == .secure
@@ -130,7 +131,7 @@ package struct CookieAuthenticator: Sendable {
   private let cookies: Cookies
   private let site: SiteCheck
 
-  /// Fails if logins are disabled.
+  /// Returns `nil` if logins are disabled on this port.
   package init?(_ settings: GatewaySettings) {
     guard let cookies = Cookies(settings.login) else { return nil }
     self.cookies = cookies

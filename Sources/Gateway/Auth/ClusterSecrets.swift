@@ -15,7 +15,8 @@ public struct ClusterSecrets: Sendable {
   public let names: [SecretName]
   /// The secret to which all values should be re-encrypted.
   public let wanted: SecretName
-  /// Returns `nil` while some nodes run a version without fingerprints.
+  /// Returns the fingerprint of the secret that the replicated state selects, or `nil` while some
+  /// nodes run a version without fingerprints.
   private let activeName: @Sendable () -> SecretName?
 
   /// - Parameters:

@@ -11,7 +11,7 @@ import Wire
 /// A normalised code. White space and dashes are ignored, and full-width digits are accepted.
 public enum LoginCode: Hashable, Sendable {
   case digits(UInt32)
-  /// In upper case.
+  /// A recovery code, in upper case.
   case recovery(String)
 
   static let recoveryLetters = 24

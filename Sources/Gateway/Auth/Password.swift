@@ -13,12 +13,13 @@ import Wire
 
 /// The stored salt and hash against which a password is checked.
 public struct PasswordVerifier: Hashable, Sendable {
-  // The minimum in OWASP's password storage cheat sheet; about 38 ms on one core.
+  // These costs are the minimum in OWASP's password storage cheat sheet. One hash takes about 38 ms
+  // on one core.
   private static let passes: UInt32 = 2
   private static let kibibytes: UInt32 = 19 * 1024
   private static let saltBytes = 16
   private static let hashBytes = 32
-  /// The size in `SecretBox` format version 2.
+  /// The size of the encrypted hash in `SecretBox` format version 2.
   private static let sealedBytes = 33 + hashBytes
 
   fileprivate var passes = Self.passes
@@ -83,7 +84,7 @@ public struct PasswordJob: Sendable {
   fileprivate let salt: [UInt8]
   private let passes: UInt32
   private let kibibytes: UInt32
-  /// Released when the job is deallocated.
+  /// The job's slot in the login concurrency limit, released when the job is deallocated.
   private let slot: LoginSlot
 
   /// Creates a job for checking `password` against `verifier`.
@@ -114,7 +115,7 @@ public struct PasswordJob: Sendable {
 /// Limits concurrent logins on this node, so that attempts reach the log no faster than passwords
 /// can be checked.
 public final class LoginConcurrencyLimit: Sendable {
-  /// About 2.5 seconds of hashing.
+  /// The maximum number of concurrent logins. Hashing this many passwords takes about 2.5 seconds.
   private static let slotsMax = 64
 
   private static let mailsPerSecond: Int64 = 50

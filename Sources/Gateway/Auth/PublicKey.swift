@@ -12,9 +12,9 @@ import Wire
 
 /// A public key that verifies request signatures.
 public struct PublicKey: Hashable, Sendable {
-  /// Never `.hmac`.
+  /// The signature algorithm: Ed25519 or RSA, never `.hmac`.
   public let kind: KeyKind
-  /// SubjectPublicKeyInfo.
+  /// The key as a DER-encoded SubjectPublicKeyInfo.
   public let der: [UInt8]
   /// The key in a form that `init(text:)` accepts.
   public var text: String { Base64.encode(der) }
@@ -24,7 +24,8 @@ public struct PublicKey: Hashable, Sendable {
 
   private static let begin = Array("-----BEGIN ".utf8)
   private static let dashes = Array("-----".utf8)
-  /// Enough for a 4096-bit RSA key with surrounding text.
+  /// The maximum size of a key's text in bytes, enough for a 4096-bit RSA key with surrounding
+  /// text.
   public static let textMax = 16_384
 
   /// Parses PEM as written by `openssl pkey -pubout`, or its Base64 body alone. Accepts any line

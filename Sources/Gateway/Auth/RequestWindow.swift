@@ -1,15 +1,17 @@
 // RequestWindow: the period in which a signed request is valid, from `timestamp` and `recvWindow`.
+// This provides replay protection: a captured request cannot be executed after its window ends.
 //
 // Not here: the final deadline check, which `apply` makes on every replica just before execution.
 
 /// The interval in which a signed request is valid.
 public struct RequestWindow: Equatable, Sendable {
-  /// The client's time, microseconds.
+  /// The time at which the client signed the request, in microseconds.
   public var timestamp: Int64
-  /// timestamp + recvWindow, microseconds.
+  /// The time at which the request expires (`timestamp` plus `recvWindow`), in microseconds.
   public var deadline: Int64
 
-  /// 2017-01-01, in microseconds: no market data is older.
+  /// The earliest time that a query can cover: 2017-01-01, in microseconds. No market data is
+  /// older.
   static let earliest: Int64 = 1_483_228_800_000_000
   private static let defaultWindow: Int64 = 5_000_000
   /// The minimum time for which replicas retain a request's outcome after its deadline.

@@ -12,7 +12,8 @@ public struct SecretCheck: Sendable {
   /// A secret that the state needs and this node lacks.
   public struct Fault: Equatable, Sendable {
     public let description: String
-    /// False if newer values decrypt: the exchange has been running without the missing secret, and stays ready.
+    /// Whether the node must report that it is not ready. False if newer values decrypt, because
+    /// the exchange has then already been running without the missing secret.
     public let preventsServing: Bool
   }
 
@@ -57,7 +58,8 @@ public struct SecretCheck: Sendable {
     return fault
   }
 
-  /// `sealed` is empty for a value that needs no secret.
+  /// Tries to decrypt the next stored value, and returns the updated scan. `sealed` is empty for a
+  /// value that needs no secret.
   private mutating func advance(_ scan: Scan, past sealed: [UInt8], _ box: SecretBox) -> Scan {
     var scan = scan
     scan.lastID += 1

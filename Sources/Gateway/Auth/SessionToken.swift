@@ -11,7 +11,7 @@ import Wire
 /// are appended to the secret, so the token's holder cannot change them.
 public struct SessionToken: Hashable, Sendable {
   public static let secretBytes = 24
-  /// A 16-byte address and a prefix length.
+  /// The size of one encoded address range: a 16-byte address and a one-byte prefix length.
   private static let rangeBytes = 17
 
   public let session: KeyID

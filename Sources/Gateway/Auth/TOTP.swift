@@ -1,4 +1,5 @@
-// TOTP: authenticator codes (RFC 6238: six digits, SHA-1, 30-second steps).
+// TOTP: authenticator codes for two-factor authentication (2FA, MFA). They are time-based one-time
+// passwords (RFC 6238) with six digits, SHA-1 and 30-second steps.
 //
 // Not here: enforcing single use (Engine), recovery codes (LoginCode).
 
@@ -11,7 +12,7 @@ public struct TOTP: Hashable, Sendable {
   private static let step: Int64 = 30_000_000
   private static let codes: UInt32 = 1_000_000
 
-  /// 20 bytes.
+  /// The 20-byte secret shared with the user's authenticator app.
   public let secret: [UInt8]
 
   public init(secret: [UInt8]) { self.secret = secret }

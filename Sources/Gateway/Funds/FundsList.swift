@@ -17,7 +17,7 @@ package struct FundsEntry {
   package var time: Int64
   /// When it was booked.
   package var doneAt: Int64?
-  /// `nil` if an operator booked it manually.
+  /// The on-chain deposit; `nil` for a withdrawal, or if an operator booked the entry manually.
   package var deposit: Deposit?
   package var withdrawal: Withdrawal?
 

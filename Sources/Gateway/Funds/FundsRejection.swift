@@ -21,7 +21,7 @@ public struct FundsRejection: Error, Hashable, Sendable {
     self.message = message
   }
 
-  /// 400 if a different amount or address might succeed, otherwise 409.
+  /// The HTTP status: 400 if a different amount or address might succeed, otherwise 409.
   package var status: Int { name == "amount" || name == "input" ? 400 : 409 }
 
   package var error: APIError { APIError(400, code, message) }

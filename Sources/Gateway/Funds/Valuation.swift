@@ -10,7 +10,7 @@ package struct Valuation {
   /// The market that leads from an asset towards the target.
   private var steps: [AssetID: SymbolInfo] = [:]
 
-  /// - Complexity: O(symbols).
+  /// Finds the markets that convert each asset to `target`, in O(symbols) time.
   package init(_ model: ReadModel, in target: AssetID) {
     self.model = model
     self.target = target

@@ -8,7 +8,7 @@ import Schema
 import Support
 import Wire
 
-/// 32 hexadecimal digits.
+/// Creates withdrawal ids, which have 32 hexadecimal digits.
 package enum WithdrawalID {
   /// Derives the id from an API client's `withdrawOrderId`.
   package static func of(_ account: AccountID, program name: String) -> String {

@@ -19,7 +19,7 @@ package struct WithdrawalLimits {
     level = model.catalog.directory.person(owning: account)?.level(at: time) ?? 0
   }
 
-  /// Returns the limit per 24 hours, or 0 if none is configured.
+  /// Returns the account's full 24-hour withdrawal limit for the asset, or 0 if none is configured.
   package func whole(_ asset: AssetID) throws -> Int64 { try model.allowance(asset, level: level) }
 
   package func used(_ asset: AssetID) throws -> Int64 {

@@ -8,9 +8,10 @@ import Wire
 
 /// A client's address, without its port.
 public struct ClientAddress: Hashable, Sendable {
-  /// `nil` if the address is not an IP address.
+  /// The parsed address; `nil` if it is not an IP address.
   public let ip: IPAddress?
-  /// The IPv4 address, the IPv6 prefix as `xxxx:xxxx:xxxx:xxxx::/64`, or else the original text.
+  /// The key under which the client is rate limited: the IPv4 address, the IPv6 prefix as
+  /// `xxxx:xxxx:xxxx:xxxx::/64`, or else the original text.
   public let group: String
 
   public init(_ text: String) {

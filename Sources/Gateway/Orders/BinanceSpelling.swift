@@ -5,7 +5,7 @@
 import Schema
 
 extension Side {
-  /// Binance's spelling.
+  /// The string that represents this value in Binance's API.
   package var text: String { self == .buy ? "BUY" : "SELL" }
 
   package init?(text: String) {
@@ -18,7 +18,7 @@ extension Side {
 }
 
 extension OrderType {
-  /// Binance's spelling.
+  /// The string that represents this value in Binance's API.
   package var text: String {
     switch self {
     case .limit: "LIMIT"
@@ -64,7 +64,7 @@ extension OrderType {
 }
 
 extension TimeInForce {
-  /// Binance's spelling.
+  /// The string that represents this value in Binance's API.
   package var text: String {
     switch self {
     case .gtc: "GTC"
@@ -84,7 +84,7 @@ extension TimeInForce {
 }
 
 extension OrderStatus {
-  /// Binance's spelling.
+  /// The string that represents this value in Binance's API.
   package var text: String {
     switch self {
     case .new: "NEW"
@@ -105,7 +105,7 @@ extension OrderStatus {
 }
 
 extension ExpiryReason {
-  /// Binance's spelling.
+  /// The string that represents this value in Binance's API.
   package var text: String {
     switch self {
     case .none: "NONE"
@@ -122,7 +122,7 @@ extension ExpiryReason {
 }
 
 extension SelfTradePrevention {
-  /// Binance's spelling.
+  /// The string that represents this value in Binance's API.
   package var text: String {
     switch self {
     case .none: "NONE"
@@ -141,7 +141,7 @@ extension SelfTradePrevention {
 }
 
 extension SymbolStatus {
-  /// Binance's spelling.
+  /// The string that represents this value in Binance's API.
   package var text: String {
     switch self {
     case .trading: "TRADING"
@@ -175,7 +175,7 @@ extension OrderListKind {
 }
 
 extension ListStatusType {
-  /// Binance's spelling.
+  /// The string that represents this value in Binance's API.
   package var text: String {
     switch self {
     case .response: "RESPONSE"
@@ -187,7 +187,7 @@ extension ListStatusType {
 }
 
 extension ListOrderStatus {
-  /// Binance's spelling.
+  /// The string that represents this value in Binance's API.
   package var text: String {
     switch self {
     case .executing: "EXECUTING"

@@ -23,9 +23,9 @@ package struct Replacement: Sendable {
 /// A parsed change to the dead man's switch.
 package struct CountdownChange: Sendable {
   package let command: Command
-  /// `nil` if the countdown covers all symbols.
+  /// The symbol whose orders the countdown cancels; `nil` for all symbols.
   package let symbol: SymbolInfo?
-  /// 0 stops the countdown.
+  /// The time until the orders are cancelled. A value of 0 stops the countdown.
   package let milliseconds: Int64
 }
 
@@ -82,7 +82,8 @@ package struct CommandBuilder {
       mode: try mode(), overLimit: try overLimit())
     if replace.mode == .allOrNothing {
       guard replace.overLimit == .doNothing else { throw .combination }
-      // Until the version is raised, the cluster may have nodes that cannot decode this mode.
+      // Until the behaviour version is raised, the cluster may have nodes that cannot decode this
+      // mode.
       guard catalog.behaviour >= Behaviour.atomicReplace else { throw .allOrNothingUnavailable }
     }
     return Replacement(command: .cancelReplace(replace), newOrder: new, mode: replace.mode)
@@ -120,7 +121,8 @@ package struct CommandBuilder {
 
   // MARK: Parameters
 
-  /// `newID` names the parameter with the client order id of the cancellation itself.
+  /// Builds the command that cancels `order`. `newID` names the parameter with the client order id
+  /// of the cancellation itself.
   private func cancel(
     _ order: OrderReference, on symbol: SymbolInfo, newID: StaticString
   ) throws(APIError) -> CancelOrder {

@@ -156,7 +156,7 @@ package struct OrderJSON: Sendable {
     conditional(order, into: &json)
   }
 
-  /// A pegged order shows both the client's price and the assigned price.
+  /// Writes an order's price. A pegged order shows both the client's price and the assigned price.
   private func price(_ order: OrderView, into json: inout JSONWriter) {
     guard let peg = order.extras.terms.peg.text else {
       json.field("price", decimal: order.price, scale: quoteScale)
@@ -171,7 +171,7 @@ package struct OrderJSON: Sendable {
     if order.price > 0 { json.field("peggedPrice", decimal: order.price, scale: quoteScale) }
   }
 
-  /// Omits the quantity of a pending order that will sell the proceeds of another.
+  /// Writes an order's quantity, except for a pending order that will sell the proceeds of another.
   private func quantity(_ order: OrderView, into json: inout JSONWriter) {
     if order.quantity == 0, order.quoteOrderQuantity == 0, order.extras.list != .none { return }
     json.field("origQty", decimal: order.quantity, scale: baseScale)

@@ -23,7 +23,7 @@ package struct OrderListReference: Sendable {
   package let id: OrderListID?
   package let clientID: ShortText?
 
-  /// The name of the client id parameter varies by endpoint.
+  /// Reads the list's id and client id. The name of the client id parameter varies by endpoint.
   ///
   /// - Throws: -1102 if neither parameter was sent.
   package init(_ parameters: Parameters, clientID clientIDName: StaticString) throws(APIError) {

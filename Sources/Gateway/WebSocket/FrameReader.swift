@@ -13,7 +13,7 @@ public struct FrameReader: Sendable {
 
   /// A complete message from the client.
   public enum Message: Equatable, Sendable {
-    /// UTF-8.
+    /// A text message, in UTF-8.
     case text([UInt8])
     case ping([UInt8])
     case pong([UInt8])

@@ -29,7 +29,7 @@ public enum ServerFrame {
 
   /// The payload of a close frame.
   public static func closing(_ code: UInt16, _ reason: String) -> [UInt8] {
-    // A control frame holds 125 bytes.
+    // A control frame's payload is limited to 125 bytes.
     [UInt8(code >> 8), UInt8(code & 255)] + reason.utf8.prefix(123)
   }
 
