@@ -42,12 +42,12 @@ struct CustomerFields {
     case nil: return nil
     case .string(let text): return text
     case .number(let digits): return digits
-    default: throw .input("\(name) must be a string.")
+    default: throw .input("The field '\(name)' must be a string.")
     }
   }
 
   mutating func text(_ name: String) throws(UserError) -> String {
-    guard let text = try optionalText(name) else { throw .input("\(name) is missing.") }
+    guard let text = try optionalText(name) else { throw .input("The field '\(name)' is missing.") }
     return text
   }
 
@@ -55,7 +55,7 @@ struct CustomerFields {
   mutating func code() throws(UserError) -> LoginCode? {
     guard let text = try optionalText("code"), !text.isEmpty else { return nil }
     guard let code = LoginCode(text) else {
-      throw .input("code must be a 6-digit authenticator code or a recovery code.")
+      throw .input("The field 'code' must be a 6-digit authenticator code or a recovery code.")
     }
     return code
   }
@@ -65,7 +65,8 @@ struct CustomerFields {
   ) throws(UserError) -> Int64? {
     guard let value = value(name) else { return nil }
     guard let integer = value.integer, range.contains(integer) else {
-      throw .input("\(name) must be a number from \(range.lowerBound) to \(range.upperBound).")
+      throw .input(
+        "The field '\(name)' must be a number from \(range.lowerBound) to \(range.upperBound).")
     }
     return integer
   }
@@ -74,7 +75,7 @@ struct CustomerFields {
     guard let value = value(name) else { return nil }
     let texts = value.elements?.compactMap(\.text)
     guard let texts, texts.count == value.elements?.count else {
-      throw .input("\(name) must be a list of strings.")
+      throw .input("The field '\(name)' must be a list of strings.")
     }
     return texts
   }

@@ -49,7 +49,9 @@ struct ReportHandlers: AdminHandlers {
     let to = min(try context.queryInteger("to", in: 1...Int64.max) ?? context.time, context.time)
     let first = max(0, to - (try days()) * microsecondsPerDay)
     let from = try context.queryInteger("from", in: 0...Int64.max) ?? first
-    guard from < to else { throw .failure(AdminFailure(400, "from must be before to")) }
+    guard from < to else {
+      throw .failure(AdminFailure(400, "the parameter 'from' must be before 'to'"))
+    }
     let after = try context.queryInteger("after", in: from...to - 1) ?? from
     return Action.withState { model in
       let reader = try StatementReader(of: account, from: from, to: to, start: after, model)

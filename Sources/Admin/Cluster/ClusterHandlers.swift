@@ -66,7 +66,8 @@ struct ClusterHandlers: AdminHandlers {
   /// log files may still hold entries that are about to be overwritten.
   func readLog() throws(AdminRequestError) -> ControlRequest {
     guard let from = try context.queryInteger("from", in: Self.ids) else {
-      throw .failure(AdminFailure(400, "from is missing; pass the index of the first entry"))
+      throw .failure(
+        AdminFailure(400, "the parameter 'from' is missing; pass the index of the first entry"))
     }
     guard let exchange = UInt64(context.status.replica.exchangeID, radix: 16) else {
       throw .failure(AdminFailure(503, "this node has not joined an exchange yet"))

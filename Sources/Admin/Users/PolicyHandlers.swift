@@ -90,10 +90,11 @@ struct PolicyHandlers: AdminHandlers {
       (try fields.text("name"), try fields.text("role"), try fields.ipAllowlist())
     }
     guard let name = LoginName(typed), !name.text.allSatisfy(\.isNumber) else {
-      throw .failure(AdminFailure(400, "name must be a valid login name and not only digits"))
+      throw .failure(
+        AdminFailure(400, "the field 'name' must be a valid login name and not only digits"))
     }
     guard let roles = ["custody": Roles.custody, "identity": .identity][role] else {
-      throw .failure(AdminFailure(400, "role must be custody or identity"))
+      throw .failure(AdminFailure(400, "the field 'role' must be 'custody' or 'identity'"))
     }
     try context.requireUnusedName(name, authenticator)
     let (add, seal) = AddPerson.generate(name, .none, .active, roles, level: 0, authenticator.vault)

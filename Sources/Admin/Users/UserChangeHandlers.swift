@@ -31,7 +31,8 @@ struct UserChangeHandlers: AdminHandlers {
     }
     guard let name = LoginName(typed), !name.text.allSatisfy(\.isNumber) else {
       throw .failure(
-        AdminFailure(400, "name must be an email address or a login name that is not only digits"))
+        AdminFailure(
+          400, "the field 'name' must be an email address or a login name that is not only digits"))
     }
     guard roles.isEmpty != (accountName == nil) else {
       throw .failure(

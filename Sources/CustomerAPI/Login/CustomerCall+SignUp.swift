@@ -48,7 +48,7 @@ extension CustomerCall {
 
   private func mailAddress(_ typed: String) throws(UserError) -> LoginName {
     guard let name = LoginName(typed), name.isMailAddress else {
-      throw .input("name must be an email address.")
+      throw .input("The field 'name' must be an email address.")
     }
     return name
   }
@@ -65,11 +65,12 @@ extension CustomerCall {
     try checkSignUp()
     let name = try mailAddress(typed)
     guard let composer = api.composer else {
-      guard let password else { throw .input("password is missing.") }
+      guard let password else { throw .input("The field 'password' is missing.") }
       return try signUp(name, password)
     }
     guard password == nil else {
-      throw .input("Omit password. You will choose it after opening the emailed link.")
+      throw .input(
+        "Omit the field 'password'. You will choose a password after opening the emailed link.")
     }
     return mail(to: name) { [vault, time] model in
       vault.person(named: name, in: model.catalog.directory) == nil

@@ -93,7 +93,7 @@ extension CustomerCall {
     var permissions: Permissions = []
     for name in try fields.texts("permissions") ?? ["trade"] {
       guard let known = names.first(where: { $0.1 == name }) else {
-        throw .input("permissions may contain only trade, withdraw and transfer.")
+        throw .input("The field 'permissions' may contain only trade, withdraw and transfer.")
       }
       permissions.insert(known.0)
     }
@@ -115,12 +115,13 @@ extension CustomerCall {
     }
     for text in try fields.texts("addresses") ?? [] {
       guard let range = AddressRange(PlainText.trimmed(text)) else {
-        throw .input("addresses must contain IP addresses or ranges such as 203.0.113.0/24.")
+        throw .input(
+          "The field 'addresses' must contain IP addresses or ranges such as 203.0.113.0/24.")
       }
       if !terms.addresses.contains(range) { terms.addresses.append(range) }
     }
     guard terms.addresses.count <= KeyTerms.rangesMax else {
-      throw .input("addresses may have at most \(KeyTerms.rangesMax) entries.")
+      throw .input("The field 'addresses' may have at most \(KeyTerms.rangesMax) entries.")
     }
     let isBound = !terms.addresses.isEmpty
     guard isBound || !permissions.contains(.withdraw) else {

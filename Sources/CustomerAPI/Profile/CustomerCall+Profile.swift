@@ -79,7 +79,7 @@ extension CustomerCall {
       return nil
     }
     guard text.utf8.count <= most, text.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7F }) else {
-      throw .input("\(name) must have at most \(most) bytes, and no line breaks.")
+      throw .input("The field '\(name)' must have at most \(most) bytes, and no line breaks.")
     }
     return text
   }

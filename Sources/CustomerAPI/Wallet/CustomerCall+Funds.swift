@@ -92,7 +92,7 @@ extension CustomerCall {
     } catch {
       throw .input(error.message)
     }
-    guard let name = names.asset else { throw .input("asset is missing.") }
+    guard let name = names.asset else { throw .input("The parameter 'asset' is missing.") }
     let (asset, network) = try terms(of: name, over: names.network)
     guard network.takesDeposits else { throw .money(.depositsClosed(asset, network.name)) }
     let response: @Sendable (DepositAddress) -> Response = { address in
@@ -127,7 +127,7 @@ extension CustomerCall {
     let (number, amount, name, sent) = try CustomerFields.read(request.body) {
       fields throws(UserError) in
       guard let payee = try fields.integer("payee", in: 1...Int64.max) else {
-        throw .input("payee is missing.")
+        throw .input("The field 'payee' is missing.")
       }
       return (
         UInt64(payee), try fields.text("amount"), try fields.optionalText("asset"),

@@ -25,7 +25,7 @@ extension CustomerCall {
     _ name: StaticString, _ parameters: Parameters
   ) throws(UserError) -> Int64? {
     do throws(APIError) { return try parameters.integer(name) } catch {
-      throw .input("\(name) must be a whole number.")
+      throw .input("The parameter '\(name)' must be a whole number.")
     }
   }
 
@@ -84,8 +84,10 @@ extension CustomerCall {
     let to = min(try Self.integer("to", parameters) ?? time, time)
     let from = try Self.integer("from", parameters) ?? max(0, to - Self.month)
     let after = try Self.integer("after", parameters) ?? from
-    guard from < to else { throw .input("from must be before to.") }
-    guard (from..<to).contains(after) else { throw .input("after must be between from and to.") }
+    guard from < to else { throw .input("The parameter 'from' must be before 'to'.") }
+    guard (from..<to).contains(after) else {
+      throw .input("The parameter 'after' must be between 'from' and 'to'.")
+    }
     return readState(user) { [self] model, person in
       let reader = try StatementReader(
         of: person.account, from: from, to: to, start: after, model)
