@@ -18,8 +18,8 @@ public struct ByteWriter: Sendable {
   /// Removes all bytes and keeps the capacity.
   public mutating func removeAll() { bytes.removeAll(keepingCapacity: true) }
 
-  public mutating func u8(_ value: UInt8) { append(value) }
-  public mutating func bool(_ value: Bool) { append(value ? 1 : 0 as UInt8) }
+  public mutating func u8(_ value: UInt8) { bytes.append(value) }
+  public mutating func bool(_ value: Bool) { bytes.append(value ? 1 : 0) }
   public mutating func u16(_ value: UInt16) { append(value) }
   public mutating func u32(_ value: UInt32) { append(value) }
   public mutating func u64(_ value: UInt64) { append(value) }
