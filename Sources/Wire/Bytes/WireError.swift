@@ -17,3 +17,16 @@ public enum WireError: Error, Equatable, Sendable {
 
   public static func == (a: WireError, b: WireError) -> Bool { "\(a)" == "\(b)" }
 }
+
+extension WireError: CustomStringConvertible {
+  public var description: String {
+    switch self {
+    case .truncated(let needed, let left):
+      "truncated data: a value needs \(needed) bytes, but only \(left) remain"
+    case .tooLong(let length, let limit): "a length of \(length) exceeds the limit of \(limit)"
+    case .trailingBytes(let count): "\(count) unexpected bytes follow the value"
+    case .invalid(let field): "invalid data: \(field)"
+    case .checksum: "checksum mismatch"
+    }
+  }
+}
