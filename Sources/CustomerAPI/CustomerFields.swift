@@ -17,7 +17,7 @@ struct CustomerFields {
     var fields = try CustomerFields(body)
     let result = try read(&fields)
     if let unknown = fields.members.first {
-      throw .input("There is no field \(unknown.name.prefix(40)).")
+      throw .input("Unknown field: \(unknown.name.prefix(40)).")
     }
     return result
   }

@@ -112,7 +112,7 @@ struct ClusterOptions: ParsableArguments {
       }
       return token
     } catch {
-      throw CtlFailure("admin token file \(file), \(error)")
+      throw CtlFailure("invalid admin token file \(file), \(error)")
     }
   }
 }

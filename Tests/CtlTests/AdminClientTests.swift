@@ -77,7 +77,7 @@ import Testing
     #expect(problem(.status(404, "")).contains("is not an admin port"))
     #expect(problem(.status(404, #"{"error":"no such asset"}"#)) == "no such asset")
     #expect(problem(.status(200, "<html>")).contains("the response is not JSON"))
-    #expect(problem(.status(502, "<html>")) == "http://node.invalid:1: HTTP status 502")
+    #expect(problem(.status(502, "<html>")) == "http://node.invalid:1: unexpected HTTP status 502")
   }
 
   @Test func `a membership change is retried by error code, or by message for release 0.1`() {

@@ -82,7 +82,7 @@ struct ResealHandlers: AdminHandlers {
         } catch {
           return .respond(AdminResponse.unreadable)
         }
-      }, failure: AdminResponse.error(AdminFailure(503, "the state could not be read")))
+      }, failure: AdminResponse.error(AdminFailure(503, "the stored state could not be read")))
   }
 
   private static func response(_ pass: ResealPass, _ secret: SecretName) -> Response {

@@ -36,7 +36,9 @@ struct MarketHandlers: AdminHandlers {
       symbol.isHalted = try fields.optionalFlag("halted") ?? false
       return symbol
     }
-    if symbol.isHalted { try context.requireSymbolCorrections("a symbol cannot be added halted") }
+    if symbol.isHalted {
+      try context.requireSymbolCorrections("a symbol cannot be added in the halted state")
+    }
     return context.write(.addSymbol(symbol)) { reply, w in
       guard case .symbol(let id) = reply else { return }
       let info = SymbolInfo(

@@ -92,8 +92,11 @@ enum AdminResponse {
     case .fundsIDReused:
       AdminFailure(409, "the id was already used for a different request; use a new id")
     case .insufficientBalance: AdminFailure(409, "the account's free balance is insufficient")
-    case .limitReached: AdminFailure(409, "an engine limit has been reached")
-    case .invalidDefinition: AdminFailure(400, "the definition has an out-of-range value")
+    case .limitReached:
+      AdminFailure(
+        409, "the exchange already has the maximum number of the records that this request adds")
+    case .invalidDefinition:
+      AdminFailure(400, "a value in the request is outside its allowed range")
     case .amountInvalid:
       AdminFailure(400, "the amount exceeds the maximum total of one asset (2^61 units)")
     case .permissionsExceedAccount:

@@ -52,7 +52,7 @@ struct TargetOptions: ParsableArguments {
     do throws(PlainText.Failure) {
       token = try PlainText(bytes).firstNonBlankLine()
     } catch {
-      throw BenchError("admin token file \(file), \(error)")
+      throw BenchError("invalid admin token file \(file), \(error)")
     }
     let cluster = Cluster(
       clients: clients, admins: admins, token: token, spawned: nil, group: group)

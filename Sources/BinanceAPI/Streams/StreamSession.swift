@@ -151,7 +151,8 @@ public struct StreamSession: Sendable {
       fresh.append(name)
     }
     guard streams.count + fresh.count <= Self.streamsMax else {
-      throw request.rejection(2, "Invalid request: too many streams; at most \(Self.streamsMax)")
+      throw request.rejection(
+        2, "Invalid request: too many streams; the limit is \(Self.streamsMax)")
     }
     for name in fresh { add(name) }
     return [respond(request) { $0.null() }]

@@ -99,7 +99,7 @@ struct StartupCheck {
     // root passes the permission check in /proc and /sys, where no file can be created.
     var volume = statvfs()
     guard statvfs(directory, &volume) == 0 else { return systemError() }
-    return volume.f_blocks == 0 ? "its file system has no storage" : nil
+    return volume.f_blocks == 0 ? "its file system cannot store files" : nil
   }
 
   private static func parent(of path: String) -> String {

@@ -174,7 +174,7 @@ struct HistoryMover {
   private mutating func attempt(_ body: (inout HistoryMover) throws -> Void) {
     do { try body(&self) } catch {
       work = nil
-      shared.log.error("cannot move old history: \(error)")
+      shared.log.error("cannot move old history out of the state store: \(error)")
     }
   }
 }

@@ -94,10 +94,8 @@ struct SymbolCommand: ParsableCommand {
     @Option(help: "The minimum order value (price times quantity). Default: 0.") var minNotional:
       String?
     @Option(help: "The maximum open orders per account. Default: 200.") var maxOpenOrders: UInt32?
-    @Option(help: "The commission rate, written as 0.001 or 0.1%. Default: 0.001.") var makerFee:
-      String?
-    @Option(help: "The commission rate, written as 0.001 or 0.1%. Default: 0.001.") var takerFee:
-      String?
+    @Option(help: "The maker fee, written as 0.001 or 0.1%. Default: 0.001.") var makerFee: String?
+    @Option(help: "The taker fee, written as 0.001 or 0.1%. Default: 0.001.") var takerFee: String?
     @Flag(help: "Accept no orders until 'exctl symbol resume'. Requires behaviour version 7.")
     var halted = false
     @Flag(help: "Confirm a rate above 1% without a prompt.") var yes = false

@@ -55,7 +55,7 @@ final class EventTopic: EventSink {
     do throws(PlainText.Failure) {
       return try SettingLine.all(in: PlainText(bytes)).map { ($0.key, $0.value) }
     } catch {
-      throw CtlFailure("properties \(file), \(error)")
+      throw CtlFailure("invalid Kafka properties file \(file), \(error)")
     }
   }
 

@@ -86,7 +86,7 @@ struct EventsCommand: ParsableCommand {
         } catch {
           guard follow, error.isTransient else { throw error }
           // Report each distinct error once, because an outage may last for hours.
-          if error.description != lastError { printError("exctl: waiting: \(error)\n") }
+          if error.description != lastError { printError("exctl: waiting to retry: \(error)\n") }
           lastError = error.description
           usleep(4 * EventPages.pollInterval)
         }

@@ -187,7 +187,8 @@ struct AdminClient {
           + "use the node's admin-listen address (port 7081 by default)")
     }
     return CtlFailure(
-      json?["error"]?.text ?? json?["msg"]?.text ?? "\(url): HTTP status \(response.status)",
+      json?["error"]?.text ?? json?["msg"]?.text
+        ?? "\(url): unexpected HTTP status \(response.status)",
       errorCode: json?["code"]?.text, isTransient: response.status >= 502)
   }
 }

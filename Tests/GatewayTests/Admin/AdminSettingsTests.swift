@@ -207,7 +207,7 @@ import Testing
     ("symbols/BTCUSDT/filters", #"{"tickSize":"0"}"#, "tickSize must be above 0"),
     (
       "symbols", #"{"base":"BTC","quote":"USDT","tickSize":"1","stepSize":"1","halted":true}"#,
-      "a symbol cannot be added halted below behaviour version 7"
+      "a symbol cannot be added in the halted state below behaviour version 7"
     ),
     (
       "networks", #"{"asset":"BTC","network":"BTC","needsTag":true}"#,

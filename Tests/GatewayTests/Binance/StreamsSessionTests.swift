@@ -210,7 +210,7 @@ import Testing
     var session = try session("/stream", "streams=" + names.joined(separator: "/"))
     #expect(
       send(&session, "{\"method\":\"SUBSCRIBE\",\"params\":[\"x@trade\",\"y@trade\"],\"id\":1}")
-        == failure(2, "Invalid request: too many streams; at most 1024", id: "1"))
+        == failure(2, "Invalid request: too many streams; the limit is 1024", id: "1"))
     #expect(session.streams.count == 1023)
     #expect(
       send(&session, "{\"method\":\"SUBSCRIBE\",\"params\":[\"x@trade\",\"s1@trade\"],\"id\":2}")
@@ -223,7 +223,7 @@ import Testing
     let many = (0..<4000).map { "\"\(String($0, radix: 36))@trade\"" }.joined(separator: ",")
     #expect(
       send(&session, "{\"method\":\"SUBSCRIBE\",\"params\":[\(many)],\"id\":1}")
-        == failure(2, "Invalid request: too many streams; at most 1024", id: "1"))
+        == failure(2, "Invalid request: too many streams; the limit is 1024", id: "1"))
     #expect(session.streams.isEmpty)
     let same = Array(repeating: "\"a@trade\"", count: 5000).joined(separator: ",")
     #expect(

@@ -174,12 +174,12 @@ export const words = {
   },
   holdings: {
     title: 'Reserves',
-    columns: ['Asset', 'In wallets', 'In flight', 'Owed', 'Of which fees', 'Surplus', 'Reported'],
+    columns: ['Asset', 'In wallets', 'In flight', 'Owed', 'Of which fees', 'Surplus', 'Last report'],
     none: 'No balances and no wallet reports.',
   },
   reversals: {
     title: 'Reversed deposits',
-    columns: ['Age', 'Account', 'Credited', 'Transaction', 'Latest report'],
+    columns: ['Age', 'Account', 'Credited', 'Transaction', 'Chain status'],
     none: 'No reversed deposits.',
     states: /** @type {Record<string, string>} */ ({
       gone: 'Dropped by the network',
@@ -300,7 +300,7 @@ export const words = {
     title: 'Recent operator activity',
     all: 'Audit log',
     actors: /** @type {Record<string, string>} */ ({ token: 'Admin token', node: 'Exchange' }),
-    columns: ['Time', 'User', 'Action', 'Record'],
+    columns: ['Time', 'User', 'Action', 'Record no.'],
     none: 'Nothing yet.',
     person: /** @param {number} id */ (id) => `User ${id}`,
   },
