@@ -26,6 +26,8 @@ struct OverloadScenario {
   private let intensity: Int
   /// The quiet customer's latest operation, and the number of operations that it has started.
   private var quiet: (operation: Int, count: Int)?
+  /// The quiet customer's first failure. It is reported last, so that it cannot hide a freeze.
+  private var quietFailure: String?
   /// The flood's orders that are waiting for a response.
   private var orders: [Int] = []
 
@@ -53,6 +55,7 @@ struct OverloadScenario {
     world.tally.faults[FaultKind.overload.position] += 1
     for second in 0..<Self.seconds where !world.checker.isBroken { flood(second) }
     guard !world.checker.isBroken else { return }
+    if let quietFailure { return world.checker.fail("overload-quiet", quietFailure) }
     _ = world.run(upTo: 3_000_000) { false }
     if world.count(of: .overloaded) == 0 { world.checker.fail("evidence", "no write was shed") }
     // The flood does not retry, so its rejected requests have no outcome.
@@ -100,15 +103,15 @@ struct OverloadScenario {
     quiet = (send(command, of: 0, to: Int(world.seed % UInt64(world.nodes.count))), count + 1)
   }
 
-  private func checkQuietRequest() {
-    guard let quiet else { return }
+  private mutating func checkQuietRequest() {
+    guard let quiet, quietFailure == nil else { return }
     let operation = world.operations[quiet.operation]
     let name = "the quiet customer's \(quiet.count % 2 == 0 ? "cancel" : "order")"
     guard operation.index == 0 else { return }
     if let answer = operation.answers.first {
-      world.checker.fail("overload-quiet", "\(name) was not executed: \(answer.outcome)")
+      quietFailure = "\(name) was not executed: \(answer.outcome)"
     } else if world.time - operation.since >= Self.waitMax {
-      world.checker.fail("overload-quiet", "\(name) waited for more than 500 ms")
+      quietFailure = "\(name) waited for more than 500 ms"
     }
   }
 
