@@ -93,8 +93,7 @@ enum AdminResponse {
       AdminFailure(409, "the id was already used for a different request; use a new id")
     case .insufficientBalance: AdminFailure(409, "the account's free balance is insufficient")
     case .limitReached:
-      AdminFailure(
-        409, "the exchange already has the maximum number of the records that this request adds")
+      AdminFailure(409, "the exchange already has the maximum number of records of this kind")
     case .invalidDefinition:
       AdminFailure(400, "a value in the request is outside its allowed range")
     case .amountInvalid:
