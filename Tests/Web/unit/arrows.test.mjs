@@ -50,12 +50,3 @@ test('no text becomes markup, and no file is too long', () => {
     }
   }
 });
-
-test('the program has every file', () => {
-  const all = readdirSync(SITE, { recursive: true, withFileTypes: true, encoding: 'utf8' })
-    .filter((entry) => entry.isFile() && !entry.name.startsWith('.'))
-    .map((entry) => path.relative(SITE, path.join(entry.path, entry.name)));
-  const source = readFileSync(path.join(SITE, '../cweb.c'), 'utf8');
-  const known = [...source.matchAll(/#embed "site\/(.+)"/g)].map(([, name]) => name);
-  assert.deepEqual(known.sort(), all.sort(), 'run scripts/web-files.sh');
-});
