@@ -118,7 +118,9 @@ def variables(flags: list[str]) -> Iterator[str]:
                     has_failed = bool(node.returncode)
                 finally:
                     node.kill()
-                if has_failed and nonsense in node.communicate()[1]:
+                # An error about a URL does not quote the value, which may hold a password.
+                complaint = node.communicate()[1]
+                if has_failed and any(text in complaint for text in (nonsense, f"{name}: ", f"{name} needs ")):
                     yield f"exnode {flag} {name}"
 
 
