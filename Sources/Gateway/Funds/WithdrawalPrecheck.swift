@@ -1,5 +1,5 @@
-// WithdrawalPrecheck: predicts whether a withdrawal would be rejected, so that the user is not asked for a
-// code needlessly.
+// WithdrawalPrecheck: predicts whether a withdrawal would be rejected, so that the user does not
+// enter an authenticator code for a request that will fail.
 //
 // Not here: the rules (Schema's WithdrawalRules), the actual decision (Engine).
 

@@ -1,7 +1,7 @@
 // WithdrawalRules: decides whether a customer may make a withdrawal.
 //
 // The engine applies these rules to the replicated state. The gateway applies them to its read model
-// first, so that the user is not asked for a code needlessly.
+// first, so that the user does not enter an authenticator code for a request that will fail.
 // Invariant: the order of the checks is replicated behaviour, because the first failure is the reply.
 // Not here: authorising the sender, duplicate ids and exchange-wide limits (Engine).
 

@@ -13,6 +13,7 @@ public struct PersonID: Hashable, Comparable, Sendable {
   @inlinable public init(_ value: UInt64) { self.value = value }
   @inlinable public static func < (a: Self, b: Self) -> Bool { a.value < b.value }
 
+  /// The id that stands for no user. Real ids start at 1.
   public static let nobody = PersonID(0)
 }
 

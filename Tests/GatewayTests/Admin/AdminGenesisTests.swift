@@ -150,7 +150,7 @@ import Wire
     """
 
   private static let equivalentFiles: [(name: String, text: String)] = [
-    ("as it is written anew", baseline),
+    ("the unchanged baseline", baseline),
     ("a byte-order mark", "\u{FEFF}" + baseline),
     ("Windows' line ends", baseline.split(separator: "\n").joined(separator: "\r\n")),
     ("empty lines at the end", baseline + "\n\n  \n"),
