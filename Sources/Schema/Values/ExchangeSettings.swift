@@ -110,6 +110,18 @@ public enum Behaviour {
   /// A symbol can be listed halted, and its tick and step sizes can change until its first order.
   @inlinable public static var symbolCorrections: UInt32 { 7 }
 
+  /// Duplicate detection keeps only fingerprints in memory, and closed client order ids share rows.
+  @inlinable public static var compactOutcomes: UInt32 { 8 }
+
+  /// History is written to segment files instead of the state store.
+  @inlinable public static var historySegments: UInt32 { 8 }
+
+  /// One command can cancel and place several orders.
+  @inlinable public static var batchOrders: UInt32 { 8 }
+
+  /// Connectors report fee bumps, network fees and holdings per wallet, and operators review deposits.
+  @inlinable public static var chainCustody: UInt32 { 8 }
+
   /// The newest version that this binary supports.
-  @inlinable public static var newest: UInt32 { 7 }
+  @inlinable public static var newest: UInt32 { 8 }
 }
