@@ -50,7 +50,7 @@ public struct CustomerService: Sendable {
   ///   - isRetry: true after a `barrier`, when the catalog is up to date.
   public func handle(
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, time: Int64,
-    limiter: inout RateLimiter, loginAttempts: inout RateLimiter, isRetry: Bool
+    limiter: RateLimiter, loginAttempts: RateLimiter, isRetry: Bool
   ) -> Action {
     let address = request.address.group
     let match = CustomerRoute.router.match(

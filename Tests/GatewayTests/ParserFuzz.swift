@@ -90,11 +90,11 @@ enum ParserFuzz {
     var query = Array("timestamp=\(FuzzVenue.time / 1000)&".utf8) + input.dropFirst()
     let code = FuzzVenue.signer.sign(SignedBytes(query: query, body: []).parts)
     query += Array("&signature=".utf8) + Hex.encode(code).utf8
-    var limiter = RateLimiter()
+    let limiter = RateLimiter()
     let action = FuzzVenue.rest.handle(
       HTTPRequest(method: route.method, path: route.path, query: query, apiKey: FuzzVenue.apiKey),
       catalog: FuzzVenue.catalog, secrets: FuzzVenue.secrets, time: FuzzVenue.time,
-      limiter: &limiter)
+      limiter: limiter)
     try check(action)
   }
 
@@ -162,10 +162,10 @@ enum ParserFuzz {
     var session = try WebSocketAPISession(query: [], address: ClientAddress(""), at: 0)
     let request = WebSocketRequest(input)
     let number = session.begin(request)
-    var limiter = RateLimiter()
+    let limiter = RateLimiter()
     let action = FuzzVenue.socket.handle(
       request, of: session.sender, catalog: FuzzVenue.catalog, secrets: FuzzVenue.secrets,
-      time: FuzzVenue.time, limiter: &limiter)
+      time: FuzzVenue.time, limiter: limiter)
     try check(action)
     var response = Response(body: Array("{}".utf8))
     if case .respond(let own) = action { response = own }

@@ -67,14 +67,14 @@ import Testing
   @Test func `reloaded rate limits keep the weight already used`() {
     var settings = GatewaySettings()
     settings.weightPerMinute = 10
-    let shards = LimiterShards(settings)
+    let limiter = RateLimiter(settings: settings)
     func use(_ weight: Int, _ address: String) -> Bool {
-      shards.with(address) { limiter in (try? limiter.use(weight, address, at: 0)) != nil }
+      (try? limiter.use(weight, address, at: 0)) != nil
     }
     #expect(use(10, "a") && use(10, "b"))
     #expect(!use(1, "a"))
     settings.weightPerMinute = 15
-    shards.apply(settings)
+    limiter.apply(settings)
     #expect(!use(6, "a"))
     #expect(use(5, "a"))
   }

@@ -34,7 +34,7 @@ struct RequestPipeline: Sendable {
   ///   - isRetry: true after a `barrier`, so that the request is not charged twice.
   func action(
     from address: ClientAddress, at time: Int64, catalog: Catalog, secrets: SecretBox,
-    limiter: inout RateLimiter, isRetry: Bool, read: () throws(APIError) -> Call
+    limiter: RateLimiter, isRetry: Bool, read: () throws(APIError) -> Call
   ) -> Action {
     let call: Call
     let failureWeight: Int
@@ -141,11 +141,14 @@ struct RequestPipeline: Sendable {
   }
 
   private static func isKeyFormat(_ key: String) -> Bool {
-    key.utf8.count == 64
-      && key.utf8.allSatisfy {
-        ($0 | 0x20 >= UInt8(ascii: "a") && $0 | 0x20 <= UInt8(ascii: "z"))
-          || ($0 >= UInt8(ascii: "0") && $0 <= UInt8(ascii: "9"))
+    var key = key
+    // Counting has no data-dependent branch, unlike `allSatisfy`, and is several times faster.
+    return key.withUTF8 { bytes in
+      let valid = bytes.count {
+        (($0 | 0x20) &- UInt8(ascii: "a") < 26) != ($0 &- UInt8(ascii: "0") < 10)
       }
+      return bytes.count == 64 && valid == 64
+    }
   }
 
   private func signed(

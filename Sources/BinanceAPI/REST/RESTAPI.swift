@@ -29,7 +29,7 @@ public struct RESTAPI: Sendable {
   ///   - isRetry: true after a `barrier`, so that the request is not charged twice.
   public func handle(
     _ request: HTTPRequest, catalog: Catalog, secrets: SecretBox, time: Int64,
-    limiter: inout RateLimiter, isRetry: Bool = false
+    limiter: RateLimiter, isRetry: Bool = false
   ) -> Action {
     let match = routes.match(request.method, request.path[...])
     let isOpen = isOpenData(match, request.path)
@@ -43,7 +43,7 @@ public struct RESTAPI: Sendable {
       return .respond(CrossOrigin.preflight)
     }
     var action = pipeline.action(
-      from: request.address, at: time, catalog: catalog, secrets: secrets, limiter: &limiter,
+      from: request.address, at: time, catalog: catalog, secrets: secrets, limiter: limiter,
       isRetry: isRetry
     ) { () throws(APIError) in try call(request, match, time) }
     if case .wrongMethod(let allowed) = match, case .respond(var response) = action,
@@ -99,7 +99,7 @@ public struct RESTAPI: Sendable {
 
   /// Charges the remaining weight and returns the HTTP response. Call it once per response.
   public func finish(
-    _ result: Response, address: ClientAddress, time: Int64, limiter: inout RateLimiter
+    _ result: Response, address: ClientAddress, time: Int64, limiter: RateLimiter
   ) -> HTTPResponse {
     let used = String(limiter.charge(result.weight, address.group, at: time))
     var response = HTTPResponse(result)

@@ -46,10 +46,10 @@ public struct WebSocketAPI: Sendable {
   ///   - isRetry: true after a `barrier`, so that the request is not charged twice.
   public func handle(
     _ request: WebSocketRequest, of sender: WebSocketSender, catalog: Catalog, secrets: SecretBox,
-    time: Int64, limiter: inout RateLimiter, isRetry: Bool = false
+    time: Int64, limiter: RateLimiter, isRetry: Bool = false
   ) -> Action {
     pipeline.action(
-      from: sender.address, at: time, catalog: catalog, secrets: secrets, limiter: &limiter,
+      from: sender.address, at: time, catalog: catalog, secrets: secrets, limiter: limiter,
       isRetry: isRetry
     ) { () throws(APIError) in
       if let parseError = request.parseError { throw parseError }

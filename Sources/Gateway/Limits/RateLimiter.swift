@@ -5,9 +5,14 @@
 // first; every call is O(1).
 // Not here: ORDERS limits, which are replicated (Engine).
 
+import Synchronization
+
 /// Counts request weight and raw requests per address.
-public struct RateLimiter: Sendable {
-  private struct Usage: Sendable {
+///
+/// An address may have connections on several event loops, so all loops share one limiter. Each
+/// call holds its lock for a single table lookup.
+public final class RateLimiter: Sendable {
+  private struct Usage {
     var minute: Int64 = 0
     var weight = 0
     var rawWindow: Int64 = 0
@@ -16,99 +21,113 @@ public struct RateLimiter: Sendable {
     var strikes = 0
     var bannedUntil: Int64 = 0
     var bans: Int64 = 0
+
+    /// Resets the counters of windows that ended before `time`.
+    mutating func advance(to time: Int64) {
+      if time / RateLimiter.minute > minute {
+        (minute, weight, strikes) = (time / RateLimiter.minute, 0, 0)
+      }
+      if time / RateLimiter.rawWindow > rawWindow {
+        (rawWindow, raw) = (time / RateLimiter.rawWindow, 0)
+      }
+    }
+
+    mutating func strike(at time: Int64, _ settings: GatewaySettings) {
+      strikes += 1
+      guard strikes >= settings.strikesUntilBan else { return }
+      let longest = settings.longestBanMilliseconds
+      if time > bannedUntil + longest * 1000 { bans = 0 }
+      let length = min(settings.firstBanMilliseconds << min(bans, 20), longest)
+      bannedUntil = time + length * 1000
+      bans += 1
+      strikes = 0
+    }
   }
 
-  /// The configured limits.
-  public var settings: GatewaySettings
-  // Active addresses move to `recent`. When it is full, it replaces `previous`.
-  private var recent: [String: Usage] = [:]
-  private var previous: [String: Usage] = [:]
+  private struct State {
+    var settings: GatewaySettings
+    // Active addresses move to `recent`. When it is full, it replaces `previous`.
+    var recent: [String: Usage] = [:]
+    var previous: [String: Usage] = [:]
+
+    /// Returns the usage of an address that is not in `recent`, and makes space for it there.
+    mutating func recall(_ address: String) -> Usage {
+      let usage = previous.removeValue(forKey: address) ?? Usage()
+      if recent.count >= max(1, settings.addressesMax / 2) { (previous, recent) = (recent, [:]) }
+      return usage
+    }
+  }
 
   private static let minute: Int64 = 60_000_000
   private static let rawWindow: Int64 = 300_000_000
+  private let state: Mutex<State>
 
-  public init(settings: GatewaySettings = GatewaySettings()) { self.settings = settings }
+  public init(settings: GatewaySettings = GatewaySettings()) {
+    state = Mutex(State(settings: settings))
+  }
+
+  /// Applies new limits without resetting the counters.
+  public func apply(_ settings: GatewaySettings) { state.withLock { $0.settings = settings } }
 
   /// How many addresses are tracked.
-  public var trackedCount: Int { recent.count + previous.count }
+  public var trackedCount: Int { state.withLock { $0.recent.count + $0.previous.count } }
 
   /// Counts one request.
   ///
   /// - Throws: 418 for a banned address, 429 above the raw limit; both with Retry-After.
-  public mutating func admit(_ address: String, at time: Int64) throws(APIError) {
-    var usage = take(address, at: time)
-    defer { recent[address] = usage }
-    if usage.bannedUntil > time { throw Self.banned(usage, time) }
-    usage.raw += 1
-    guard usage.raw <= settings.rawRequestsPer5Minutes else {
-      strike(&usage, at: time)
-      throw APIError(
+  public func admit(_ address: String, at time: Int64) throws(APIError) {
+    let rejection = update(address, at: time) { usage, settings -> APIError? in
+      if usage.bannedUntil > time { return Self.banned(usage, time) }
+      usage.raw += 1
+      guard usage.raw > settings.rawRequestsPer5Minutes else { return nil }
+      usage.strike(at: time, settings)
+      return APIError(
         429, -1003, "Too many requests queued.",
         retryAfter: Self.seconds(Self.rawWindow - time % Self.rawWindow))
     }
+    if let rejection { throw rejection }
   }
 
   /// Consumes `weight` if it fits this minute's limit; otherwise counts a strike towards a ban.
   ///
   /// - Throws: 429, or 418 once banned, with Retry-After.
-  public mutating func use(_ weight: Int, _ address: String, at time: Int64) throws(APIError) {
-    var usage = take(address, at: time)
-    defer { recent[address] = usage }
-    guard usage.weight + weight > settings.weightPerMinute else {
-      usage.weight += weight
-      return
+  public func use(_ weight: Int, _ address: String, at time: Int64) throws(APIError) {
+    let rejection = update(address, at: time) { usage, settings -> APIError? in
+      guard usage.weight + weight > settings.weightPerMinute else {
+        usage.weight += weight
+        return nil
+      }
+      usage.strike(at: time, settings)
+      if usage.bannedUntil > time { return Self.banned(usage, time) }
+      return APIError(
+        429, -1003,
+        "Too much request weight used; current limit is \(settings.weightPerMinute) request weight "
+          + "per 1 MINUTE. Please use WebSocket Streams for live updates to avoid polling the API.",
+        retryAfter: Self.seconds(Self.minute - time % Self.minute))
     }
-    strike(&usage, at: time)
-    if usage.bannedUntil > time { throw Self.banned(usage, time) }
-    throw APIError(
-      429, -1003,
-      "Too much request weight used; current limit is \(settings.weightPerMinute) request weight "
-        + "per 1 MINUTE. Please use WebSocket Streams for live updates to avoid polling the API.",
-      retryAfter: Self.seconds(Self.minute - time % Self.minute))
+    if let rejection { throw rejection }
   }
 
   /// Adds weight regardless of the limit, and returns the total used in this minute.
-  public mutating func charge(_ weight: Int, _ address: String, at time: Int64) -> Int {
-    var usage = take(address, at: time)
-    usage.weight += weight
-    recent[address] = usage
-    return usage.weight
+  public func charge(_ weight: Int, _ address: String, at time: Int64) -> Int {
+    update(address, at: time) { usage, _ in
+      usage.weight += weight
+      return usage.weight
+    }
   }
 
-  // MARK: Windows
-
-  private mutating func take(_ address: String, at time: Int64) -> Usage {
-    var usage: Usage
-    if let known = recent[address] {
-      usage = known
-    } else {
-      usage = previous.removeValue(forKey: address) ?? Usage()
-      if recent.count >= max(1, settings.addressesMax / 2) {
-        previous = recent
-        recent = [:]
-      }
+  /// Calls `body` with the usage of `address` in the windows that contain `time`.
+  private func update<Result: Sendable>(
+    _ address: String, at time: Int64, _ body: (inout Usage, GatewaySettings) -> Result
+  ) -> Result {
+    state.withLock { state in
+      let index = state.recent.index(forKey: address)
+      var usage = index.map { state.recent.values[$0] } ?? state.recall(address)
+      usage.advance(to: time)
+      let result = body(&usage, state.settings)
+      if let index { state.recent.values[index] = usage } else { state.recent[address] = usage }
+      return result
     }
-    if time / Self.minute > usage.minute {
-      usage.minute = time / Self.minute
-      usage.weight = 0
-      usage.strikes = 0
-    }
-    if time / Self.rawWindow > usage.rawWindow {
-      usage.rawWindow = time / Self.rawWindow
-      usage.raw = 0
-    }
-    return usage
-  }
-
-  private func strike(_ usage: inout Usage, at time: Int64) {
-    usage.strikes += 1
-    guard usage.strikes >= settings.strikesUntilBan else { return }
-    let longest = settings.longestBanMilliseconds
-    if time > usage.bannedUntil + longest * 1000 { usage.bans = 0 }
-    let length = min(settings.firstBanMilliseconds << min(usage.bans, 20), longest)
-    usage.bannedUntil = time + length * 1000
-    usage.bans += 1
-    usage.strikes = 0
   }
 
   private static func banned(_ usage: Usage, _ time: Int64) -> APIError {

@@ -34,14 +34,14 @@ import Testing
   }
 
   func place(signature: String, session: KeyID? = nil) throws -> Action {
-    var fixture = RESTFixture()
+    let fixture = RESTFixture()
     let time: Int64 = 1_645_423_376_540_000
     let texts = try texts(Self.order)
     let operation = try #require(RouteTable.all.first { $0.operation.endpoint == .newOrder })
       .operation
     return RequestPipeline(settings: GatewaySettings()).action(
       from: ClientAddress("1.2.3.4"), at: time, catalog: fixture.catalog, secrets: fixture.secrets,
-      limiter: &fixture.limiter, isRetry: false
+      limiter: fixture.limiter, isRetry: false
     ) { () throws(APIError) in
       let bytes = SignedBytes(
         query: Array("\(texts.signed)&signature=\(signature)".utf8), body: [])

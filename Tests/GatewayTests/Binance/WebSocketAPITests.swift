@@ -33,7 +33,7 @@ struct APIConnection {
     api.handle(
       request, of: session.sender, catalog: fixture.catalog, secrets: fixture.secrets,
       time: fixture.time,
-      limiter: &fixture.limiter, isRetry: isRetry)
+      limiter: fixture.limiter, isRetry: isRetry)
   }
 
   mutating func end(_ number: UInt64, _ response: Response) -> String {

@@ -76,7 +76,7 @@ final class CustomerFixture {
     let response = venue.finish(
       api.handle(
         request, catalog: venue.model.catalog, secrets: venue.secrets, time: venue.time,
-        limiter: &limiter, loginAttempts: &loginAttempts, isRetry: isRetry))
+        limiter: limiter, loginAttempts: loginAttempts, isRetry: isRetry))
     #expect(HTTPResponse(response).header("Cache-Control") == "no-store")
     browser.take(response)
     return response
@@ -96,7 +96,7 @@ final class CustomerFixture {
     return venue.finish(
       trading.handle(
         request, catalog: venue.model.catalog, secrets: venue.secrets, time: venue.time,
-        limiter: &limiter, isRetry: true))
+        limiter: limiter, isRetry: true))
   }
 
   /// Invites a user as an operator would, and returns the link's token.

@@ -80,7 +80,7 @@ struct RESTFixture {
 
   mutating func handle(_ request: HTTPRequest, isRetry: Bool = false) -> Action {
     api.handle(
-      request, catalog: catalog, secrets: secrets, time: time, limiter: &limiter, isRetry: isRetry)
+      request, catalog: catalog, secrets: secrets, time: time, limiter: limiter, isRetry: isRetry)
   }
 
   /// Sends an unsigned GET.

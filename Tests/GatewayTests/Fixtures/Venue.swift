@@ -103,7 +103,7 @@ final class Venue {
     let request = HTTPRequest(
       method: "GET", path: path, query: Array(query.utf8), address: ClientAddress("1.2.3.4"))
     let action = api.handle(
-      request, catalog: model.catalog, secrets: secrets, time: time, limiter: &limiter)
+      request, catalog: model.catalog, secrets: secrets, time: time, limiter: limiter)
     return action.result(from: model) ?? action.response
       ?? Response(status: 0, body: [])
   }
@@ -123,7 +123,7 @@ final class Venue {
       api.handle(
         RESTFixture.request(method, path, query, key: key), catalog: model.catalog,
         secrets: secrets,
-        time: time, limiter: &limiter))
+        time: time, limiter: limiter))
   }
 
   /// Executes an action and returns the response.
@@ -153,7 +153,7 @@ final class Venue {
     return api.handle(
       RESTFixture.request(method, path, RESTFixture.sign(stamped), key: key),
       catalog: model.catalog,
-      secrets: secrets, time: time, limiter: &limiter)
+      secrets: secrets, time: time, limiter: limiter)
   }
 }
 

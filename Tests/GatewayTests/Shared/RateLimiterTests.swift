@@ -37,7 +37,7 @@ import Testing
   }
 
   @Test func `weight is counted per calendar minute and address`() {
-    var limiter = RateLimiter(settings: GatewaySettings(weightPerMinute: 100))
+    let limiter = RateLimiter(settings: GatewaySettings(weightPerMinute: 100))
     let now = Self.start + 59_000_000
     #expect(failure { () throws(APIError) in try limiter.use(60, "a", at: now) } == nil)
     #expect(failure { () throws(APIError) in try limiter.use(40, "a", at: now) } == nil)
@@ -57,7 +57,7 @@ import Testing
   }
 
   @Test func `Retry-After gives the seconds until the next minute`() {
-    var limiter = RateLimiter(settings: GatewaySettings(weightPerMinute: 1))
+    let limiter = RateLimiter(settings: GatewaySettings(weightPerMinute: 1))
     for (offset, seconds) in [(0, 60), (1, 60), (30_000_000, 30), (59_999_999, 1)]
       as [(Int64, Int64)]
     {
@@ -69,7 +69,7 @@ import Testing
   }
 
   @Test func `raw requests are counted per five minutes`() {
-    var limiter = RateLimiter(settings: GatewaySettings(rawRequestsPer5Minutes: 3))
+    let limiter = RateLimiter(settings: GatewaySettings(rawRequestsPer5Minutes: 3))
     for _ in 0..<3 {
       #expect(failure { () throws(APIError) in try limiter.admit("a", at: Self.start) } == nil)
     }
@@ -82,7 +82,7 @@ import Testing
 
   @Test func `bans a client that continues after 429, for longer each time`() {
     let settings = GatewaySettings(weightPerMinute: 1, strikesUntilBan: 3)
-    var limiter = RateLimiter(settings: settings)
+    let limiter = RateLimiter(settings: settings)
     var now = Self.start
     for minutes in [2, 4, 8, 16] as [Int64] {
       for _ in 0..<2 {
@@ -105,7 +105,7 @@ import Testing
 
   @Test func `a ban never exceeds the maximum duration`() {
     let settings = GatewaySettings(weightPerMinute: 1, strikesUntilBan: 1)
-    var limiter = RateLimiter(settings: settings)
+    let limiter = RateLimiter(settings: settings)
     var now = Self.start
     for _ in 0..<40 {
       let banned = failure { () throws(APIError) in try limiter.use(2, "a", at: now) }
@@ -116,7 +116,7 @@ import Testing
   }
 
   @Test func `the number of tracked addresses is bounded, and busy ones are kept`() {
-    var limiter = RateLimiter(settings: GatewaySettings(addressesMax: 100))
+    let limiter = RateLimiter(settings: GatewaySettings(addressesMax: 100))
     for number in 0..<5000 {
       _ = limiter.charge(1, "busy", at: Self.start)
       _ = limiter.charge(1, "\(number)", at: Self.start)
@@ -130,7 +130,7 @@ import Testing
     var fixture = RESTFixture()
     func used(_ result: Response) -> String? {
       let response = fixture.api.finish(
-        result, address: ClientAddress("1.2.3.4"), time: fixture.time, limiter: &fixture.limiter)
+        result, address: ClientAddress("1.2.3.4"), time: fixture.time, limiter: fixture.limiter)
       #expect(response.header("X-MBX-USED-WEIGHT") == response.header("X-MBX-USED-WEIGHT-1M"))
       return response.header("X-MBX-USED-WEIGHT-1M")
     }

@@ -3,7 +3,7 @@
 // Invariant: a connection is counted once, first as HTTP and after an upgrade as a WebSocket, until
 // its permit is released. A trusted proxy's connection is not counted until it is attributed to a
 // single client.
-// Not here: request limits (LimiterShards), the total connection limit (HTTPServer).
+// Not here: request limits (Gateway's RateLimiter), the total connection limit (HTTPServer).
 
 import Gateway
 import Synchronization

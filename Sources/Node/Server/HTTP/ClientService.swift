@@ -28,23 +28,23 @@ final class ClientService: HTTPService {
   private var apis: APIs { current.withLock { $0 } }
   private let sockets = AttemptLimiter()
   private let secrets: SecretBox
-  private let limiters: LimiterShards
+  private let limiter: RateLimiter
   private let shared: NodeShared
   private let runner: ActionRunner
   /// The customer API; `nil` if login is disabled.
   private let customers: CustomerService?
   /// Limits attempts to guess passwords and codes.
-  private let loginAttempts: LimiterShards
+  private let loginAttempts: RateLimiter
 
   init(
     settings: GatewaySettings, secrets: SecretBox, customers: CustomerService?, shared: NodeShared,
     queues: NodeQueues
   ) {
     self.customers = customers
-    loginAttempts = LimiterShards(settings.loginAttempts)
+    loginAttempts = RateLimiter(settings: settings.loginAttempts)
     current = Mutex(APIs(settings))
     self.secrets = secrets
-    limiters = LimiterShards(settings)
+    limiter = RateLimiter(settings: settings)
     self.shared = shared
     runner = ActionRunner(queues: queues, metrics: shared.metrics)
   }
@@ -53,7 +53,7 @@ final class ClientService: HTTPService {
   func apply(_ settings: GatewaySettings) {
     let apis = APIs(settings)
     current.withLock { $0 = apis }
-    limiters.apply(settings)
+    limiter.apply(settings)
     loginAttempts.apply(settings.loginAttempts)
   }
 
@@ -73,12 +73,8 @@ final class ClientService: HTTPService {
     let servesMarketData = shared.servesMarketData.load(ordering: .acquiring)
     let catalog = shared.catalog.withLock { $0 }
     let time = shared.clusterTime
-    let api = apis.api
-    let action = limiters.with(request.address.group) { limiter in
-      api.handle(
-        request, catalog: catalog, secrets: secrets, time: time, limiter: &limiter,
-        isRetry: isRetry)
-    }
+    let action = apis.api.handle(
+      request, catalog: catalog, secrets: secrets, time: time, limiter: limiter, isRetry: isRetry)
     runner.run(servesMarketData ? action : Self.whileCatchingUp(action), reply, on: loop) {
       [self] in
       handle(request, reply, on: loop, isRetry: true)
@@ -93,14 +89,9 @@ final class ClientService: HTTPService {
       return reply.send(CustomerService.loginsDisabled)
     }
     let catalog = shared.catalog.withLock { $0 }
-    let group = request.address.group
-    let action = limiters.with(group) { limiter in
-      loginAttempts.with(group) { tries in
-        customers.handle(
-          request, catalog: catalog, secrets: secrets, time: shared.clusterTime, limiter: &limiter,
-          loginAttempts: &tries, isRetry: isRetry)
-      }
-    }
+    let action = customers.handle(
+      request, catalog: catalog, secrets: secrets, time: shared.clusterTime, limiter: limiter,
+      loginAttempts: loginAttempts, isRetry: isRetry)
     runner.run(action, reply, on: loop) { [self] in
       handleCustomer(request, reply, on: loop, isRetry: true)
     }
@@ -142,16 +133,8 @@ final class ClientService: HTTPService {
       try apis.webSocketAPI.login(headers)
     }
     let session = try WebSocketAPISession(query: query, address: address, person: person, at: time)
-    let rejection = limiters.with(address.group) { limiter in
-      do throws(APIError) {
-        try limiter.admit(address.group, at: time)
-        try limiter.use(WebSocketAPI.connectionWeight, address.group, at: time)
-        return nil as APIError?
-      } catch {
-        return error
-      }
-    }
-    if let rejection { throw rejection }
+    try limiter.admit(address.group, at: time)
+    try limiter.use(WebSocketAPI.connectionWeight, address.group, at: time)
     return session
   }
 
@@ -163,12 +146,9 @@ final class ClientService: HTTPService {
     let servesMarketData = shared.servesMarketData.load(ordering: .acquiring)
     let catalog = shared.catalog.withLock { $0 }
     let time = shared.clusterTime
-    let webSocketAPI = apis.webSocketAPI
-    let action = limiters.with(sender.address.group) { limiter in
-      webSocketAPI.handle(
-        request, of: sender, catalog: catalog, secrets: secrets, time: time, limiter: &limiter,
-        isRetry: isRetry)
-    }
+    let action = apis.webSocketAPI.handle(
+      request, of: sender, catalog: catalog, secrets: secrets, time: time, limiter: limiter,
+      isRetry: isRetry)
     runner.run(servesMarketData ? action : Self.whileCatchingUp(action), reply, on: loop) {
       [self] in
       handle(request, of: sender, reply, on: loop, isRetry: true)
@@ -181,7 +161,7 @@ final class ClientService: HTTPService {
   ) -> [UInt8]? {
     let time = shared.clusterTime
     let address = session.sender.address.group
-    let used = limiters.with(address) { $0.charge(answer.weight, address, at: time) }
+    let used = limiter.charge(answer.weight, address, at: time)
     return session.end(
       number, answer, at: time, used: used, weightMax: apis.settings.weightPerMinute)
   }
@@ -204,10 +184,6 @@ final class ClientService: HTTPService {
   }
 
   func finish(_ answer: Response, address: ClientAddress) -> HTTPResponse {
-    let time = shared.clusterTime
-    let api = apis.api
-    return limiters.with(address.group) { limiter in
-      api.finish(answer, address: address, time: time, limiter: &limiter)
-    }
+    apis.api.finish(answer, address: address, time: shared.clusterTime, limiter: limiter)
   }
 }
