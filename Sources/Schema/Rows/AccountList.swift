@@ -1,7 +1,7 @@
 // AccountList: accounts and API keys, held in memory as encoded rows.
 //
-// For a million keys, structs with strings and arrays would use twice the memory. Decoding a row
-// adds little to a request.
+// For a million keys, structs with strings and arrays would use twice the memory. The definitions that
+// requests used last are also kept decoded, because decoding both rows costs 2 microseconds.
 // Invariant: definitions are added in id order.
 // Not here: locking (AccountRegister).
 
@@ -17,11 +17,17 @@ struct AccountList: ~Copyable {
   /// key's predecessor, or -1 if there is none.
   private var newestKeys = List<Int32>()
   private var olderKeys = List<Int32>()
+  private var recentAccounts = RecentRows<AccountInfo>()
+  private var recentKeys = RecentRows<KeyInfo>()
 
   // MARK: Lookups
 
-  func account(_ id: AccountID) -> AccountInfo? {
-    accounts.index(of: id.value).map { account(at: $0) }
+  mutating func account(_ id: AccountID) -> AccountInfo? {
+    guard let index = accounts.index(of: id.value) else { return nil }
+    if let recent = recentAccounts[index] { return recent }
+    let info = account(at: index)
+    recentAccounts[index] = info
+    return info
   }
 
   func account(named name: String) -> AccountInfo? {
@@ -39,12 +45,15 @@ struct AccountList: ~Copyable {
     return (start..<end).map { account(at: $0) }
   }
 
-  func key(_ id: KeyID) -> KeyInfo? { keys.index(of: id.value).map { key(at: $0) } }
+  mutating func key(_ id: KeyID) -> KeyInfo? {
+    guard let index = keys.index(of: id.value) else { return nil }
+    return recentKey(at: index)
+  }
 
-  func key(named name: String) -> KeyInfo? {
+  mutating func key(named name: String) -> KeyInfo? {
     var probe = keyNamed.probe(Self.hash(name))
     while let at = keyNamed.next(&probe) {
-      let found = key(at: Int(at))
+      let found = recentKey(at: Int(at))
       if found.apiKey == name { return found }
     }
     return nil
@@ -82,6 +91,13 @@ struct AccountList: ~Copyable {
     return info
   }
 
+  private mutating func recentKey(at index: Int) -> KeyInfo {
+    if let recent = recentKeys[index] { return recent }
+    let info = key(at: index)
+    recentKeys[index] = info
+    return info
+  }
+
   private func key(at index: Int) -> KeyInfo {
     let key = EngineRows.keyKey(KeyID(keys.id(index)))
     guard let info = try? EngineRows.decodeKey(key: key, value: keys[index]) else {
@@ -93,17 +109,40 @@ struct AccountList: ~Copyable {
   // MARK: Changes
 
   mutating func put(_ info: AccountInfo, row: [UInt8]) {
+    if let index = accounts.index(of: info.id.value) { recentAccounts[index] = nil }
     guard let at = accounts.put(info.id.value, row) else { return }
     newestKeys.append(-1)
     accountNamed.insert(Self.hash(info.name), Int32(at))
   }
 
   mutating func put(_ info: KeyInfo, row: [UInt8]) {
+    if let index = keys.index(of: info.id.value) { recentKeys[index] = nil }
     guard let at = keys.put(info.id.value, row) else { return }
     let owner = accounts.index(of: info.account.value)
     olderKeys.append(owner.map { newestKeys[$0] } ?? -1)
     if let owner { newestKeys[owner] = Int32(at) }
     keyNamed.insert(Self.hash(info.apiKey), Int32(at))
+  }
+}
+
+/// A direct-mapped cache of decoded rows, by their index in a `RowList`.
+private struct RecentRows<Value> {
+  private static var count: Int { 1024 }
+  /// Allocated on first use, because most registers never serve requests.
+  private var slots: [(index: Int, value: Value?)] = []
+
+  subscript(index: Int) -> Value? {
+    get {
+      let slot = index % Self.count
+      return !slots.isEmpty && slots[slot].index == index ? slots[slot].value : nil
+    }
+    set {
+      if slots.isEmpty {
+        guard newValue != nil else { return }
+        slots = Array(repeating: (-1, nil), count: Self.count)
+      }
+      slots[index % Self.count] = (index, newValue)
+    }
   }
 }
 
