@@ -30,7 +30,7 @@ struct ActionRunner: Sendable {
         reply.connection.setRequestID(reply.number, command.header.requestID)
       }
       let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
-      loop.offer(event, to: queues.core, orElse: .outcome(ticket, .overloaded))
+      loop.offer(event, to: queues.core)
     case .read(let linearizable, let answer):
       startRead(answer, linearizable, .read(reply), on: loop)
     case .barrier:
@@ -64,14 +64,14 @@ struct ActionRunner: Sendable {
       }
       metrics.submitted.add()
       let event = CoreEvent.submit(Submission(ticket: ticket, request: command))
-      loop.offer(event, to: queues.core, orElse: .outcome(ticket, .overloaded))
+      loop.offer(event, to: queues.core)
     case .readState(let then, let failure):
       let waiting = LoopState.Waiting.readState(reply, resume, failure: failure)
       guard let ticket = loop.issue(waiting) else { return reply.send(failure) }
       let query = Query(
         ticket: ticket, answer: .next(then), isLinearizable: true,
         until: SystemClock.monotonic() + LoopState.requestTimeout)
-      loop.offer(.read(query), to: queues.core, orElse: .readFailed(ticket))
+      loop.offer(.read(query), to: queues.core)
     case .mail(let mail, isAwaited: false, let then):
       if !queues.mail.offer(.send(mail)) { metrics.mails.lost.add() }
       resume(then(MailReceipt()))
@@ -100,8 +100,7 @@ struct ActionRunner: Sendable {
       return reply.send(ServiceReply.overloaded)
     }
     loop.offer(
-      .control(control, ticket: ticket), to: queues.core,
-      orElse: .response(ticket, ServiceReply.overloaded))
+      .control(control, ticket: ticket), to: queues.core)
   }
 
   /// Submits an audit record, then runs `control` once its outcome is known.
@@ -113,8 +112,7 @@ struct ActionRunner: Sendable {
       return reply.send(ServiceReply.overloaded)
     }
     loop.offer(
-      .submit(Submission(ticket: ticket, request: record)), to: queues.core,
-      orElse: .outcome(ticket, .overloaded))
+      .submit(Submission(ticket: ticket, request: record)), to: queues.core)
   }
 
   private func startRead(
@@ -126,8 +124,9 @@ struct ActionRunner: Sendable {
     let query = Query(
       ticket: ticket, answer: answer.map { .response($0) } ?? .passage,
       isLinearizable: linearizable, until: until)
-    let rejection = Delivery.response(ticket, ServiceReply.overloaded)
-    if linearizable { return loop.offer(.read(query), to: queues.core, orElse: rejection) }
-    if !queues.publisher.offer(.query(query)) { loop.completeUnqueued(rejection) }
+    if linearizable { return loop.offer(.read(query), to: queues.core) }
+    if !queues.publisher.offer(.query(query)) {
+      loop.completeUnqueued(.response(ticket, ServiceReply.overloaded))
+    }
   }
 }

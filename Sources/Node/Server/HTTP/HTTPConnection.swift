@@ -378,6 +378,7 @@ final class HTTPConnection: ChannelDuplexHandler, RemovableChannelHandler, Respo
     let keepAlive = slot.keepAlive && (isBusy || !loop.isDraining && !isInputClosed)
     var head = HTTPResponseHead(
       version: .http1_1, status: HTTPResponseStatus(statusCode: response.status))
+    head.headers.reserveCapacity(response.headers.count + 3)
     head.headers.add(name: "Date", value: loop.clock.header)
     for (name, value) in response.headers { head.headers.add(name: name, value: value) }
     if response.status != 304 {

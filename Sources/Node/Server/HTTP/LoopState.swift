@@ -11,20 +11,21 @@ import NIOCore
 import Schema
 import Synchronization
 
-/// A result for the event loop that issued its ticket.
+/// A result for the event loop that issued its ticket. Large cases other than `outcome` are
+/// indirect, because every order's result is copied several times.
 enum Delivery: Sendable {
   case outcome(UInt64, WriteOutcome)
   /// The stage timings of a write, delivered just before the outcome with the same ticket.
-  case stages(UInt64, OrderStages)
-  case response(UInt64, Response)
+  indirect case stages(UInt64, OrderStages)
+  indirect case response(UInt64, Response)
   /// The publisher has reached the read index, so the request can be retried.
   case barrier(UInt64)
   case readFailed(UInt64)
   /// Whether a signature is valid.
   case checked(UInt64, Bool)
-  case control(UInt64, ControlOutcome)
+  indirect case control(UInt64, ControlOutcome)
   /// The request's next action.
-  case next(UInt64, Action)
+  indirect case next(UInt64, Action)
   /// The hash of a password.
   case hashed(UInt64, [UInt8])
   case mailed(UInt64, MailReceipt)
@@ -68,8 +69,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
     /// Continues with the outcome of a write in a multi-step action.
     case submit((WriteOutcome) -> Void)
     /// Continues with the next action, or sends `failure` if the read fails.
-    case readState(ReplySlot, (Action) -> Void, failure: Response)
-    case hash(ReplySlot, ([UInt8]) -> Void, failure: Response)
+    indirect case readState(ReplySlot, (Action) -> Void, failure: Response)
+    indirect case hash(ReplySlot, ([UInt8]) -> Void, failure: Response)
     case mail((MailReceipt) -> Void)
   }
 
@@ -86,8 +87,8 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
   private var connections: [ObjectIdentifier: HTTPConnection] = [:]
   private var dirty: [any ResponseSink] = []
   private var flushScheduled = false
-  /// This iteration's events for the core thread, each with its result if the queue is full.
-  private var offers: [(event: CoreEvent, rejection: Delivery)] = []
+  /// This iteration's events for the core thread.
+  private var offers: [CoreEvent] = []
   private let draining = Atomic<Bool>(false)
   private let openCount = Atomic<Int>(0)
   private let waitingCount = Atomic<Int>(0)
@@ -172,21 +173,26 @@ final class LoopState: @unchecked Sendable {  // loop-bound, except for `deliver
 
   /// Batches events for the core thread until the end of this iteration, so that pipelined orders
   /// share a log entry and a wake-up.
-  func offer(_ event: CoreEvent, to core: Inbox<CoreEvent>, orElse rejection: Delivery) {
-    offers.append((event, rejection))
+  func offer(_ event: CoreEvent, to core: Inbox<CoreEvent>) {
+    offers.append(event)
     guard offers.count == 1 else { return }
     loop.execute { [self] in
-      let all = self.offers
+      let taken = core.offer(contentsOf: self.offers)
+      let rest = Array(self.offers[taken...])
       self.offers.removeAll(keepingCapacity: true)
-      let taken = core.offer(contentsOf: all.map(\.event))
       // The number of tickets bounds the events that bypass the inbox's capacity.
-      for offer in all[taken...] {
-        if offer.event.mayUseReserve {
-          core.post(offer.event)
-        } else {
-          self.complete(offer.rejection)
-        }
+      for event in rest {
+        if event.mayUseReserve { core.post(event) } else { self.rejectUnqueued(event) }
       }
+    }
+  }
+
+  /// Completes the ticket of an event that did not fit in the core thread's inbox.
+  private func rejectUnqueued(_ event: CoreEvent) {
+    switch event {
+    case .submit(let submission): complete(.outcome(submission.ticket, .overloaded))
+    case .read(let query): complete(.response(query.ticket, ServiceReply.overloaded))
+    default: preconditionFailure("only writes and reads can be rejected")
     }
   }
 
