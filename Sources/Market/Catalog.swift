@@ -107,12 +107,15 @@ public struct Catalog: Sendable {
   }
 
   /// Returns the number of decimal places in the symbol's quantities, or 8 if its base asset is unknown.
-  public func baseScale(_ symbol: SymbolInfo) -> Int {
-    asset(symbol.base).map { Int($0.scale) } ?? 8
-  }
+  public func baseScale(_ symbol: SymbolInfo) -> Int { scale(symbol.base) }
   /// Returns the number of decimal places in the symbol's prices, or 8 if its quote asset is unknown.
-  public func quoteScale(_ symbol: SymbolInfo) -> Int {
-    asset(symbol.quote).map { Int($0.scale) } ?? 8
+  public func quoteScale(_ symbol: SymbolInfo) -> Int { scale(symbol.quote) }
+
+  private func scale(_ id: AssetID) -> Int {
+    // Asset ids count up from 1, so the position is usually known without hashing.
+    let guess = Int(id.value) - 1
+    if assets.indices.contains(guess), assets[guess].id == id { return Int(assets[guess].scale) }
+    return asset(id).map { Int($0.scale) } ?? 8
   }
 
   /// Returns the account's commission rates on the symbol.

@@ -4,6 +4,12 @@ import Testing
 import Wire
 
 @Suite struct ByteTests {
+  @Test func `exactly the hexadecimal digits have a value`() {
+    for byte in UInt8.min...UInt8.max {
+      #expect(Hex.value(byte) == UInt8(String(Unicode.Scalar(byte)), radix: 16), "byte \(byte)")
+    }
+  }
+
   @Test func `every value type round-trips`() throws {
     var writer = ByteWriter()
     writer.u8(0xAB)

@@ -6,25 +6,29 @@
 
 import Gateway
 import Support
+import Wire
 
 /// A parsed WebSocket API request.
 public struct WebSocketRequest: Sendable {
   /// The maximum size of an id, in bytes.
   private static let idMax = 256
+  private static let noID = Array("null".utf8)
 
   /// JSON text of the id; `null` if none was sent.
-  private(set) var id = Array("null".utf8)
+  private(set) var id = Self.noID
   /// The method without its optional `v3/` prefix. Empty if it could not be parsed.
   public private(set) var method = ""
   /// The error, if the message is malformed.
   private(set) var parseError: APIError?
-  /// Names and values, one after another.
-  private var text: [UInt8] = []
+  /// The message, followed by the decoded form of any names and values that contain escapes.
+  private var text: [UInt8]
   private var pairs: [Parameters.Pair] = []
+  /// The combined size of the decoded names and values.
+  private var size = 0
 
   /// Reads a message, which is UTF-8.
   public init(_ message: [UInt8]) {
-    text.reserveCapacity(message.count)
+    text = message
     pairs.reserveCapacity(16)
     var parser = JSONParser(bytes: message)
     do throws(JSONValue.Failure) {
@@ -63,12 +67,12 @@ public struct WebSocketRequest: Sendable {
 
   private mutating func readID(_ parser: inout JSONParser) throws(JSONValue.Failure) {
     let start = parser.offset
-    switch try parser.value(depth: 8) {
-    case .null, .number, .string:
-      guard parser.offset - start <= Self.idMax else { fallthrough }
-      id = Array(parser.bytes[start..<parser.offset])
-    default: parseError = .invalidJSON("id", "an integer, a short string or null")
+    try parser.skipValue(depth: 8)
+    guard !"{[tf".utf8.contains(text[start]), parser.offset - start <= Self.idMax else {
+      parseError = .invalidJSON("id", "an integer, a short string or null")
+      return
     }
+    id = Array(text[start..<parser.offset])
   }
 
   // MARK: Parameters
@@ -81,36 +85,39 @@ public struct WebSocketRequest: Sendable {
     var isFirst = true
     while try parser.member(first: isFirst) {
       isFirst = false
-      let start = text.count
-      try parser.string(into: &text)
-      let middle = text.count
+      let name = try readString(&parser)
       try parser.colon()
-      guard try readValue(&parser) else {
-        text.removeSubrange(start...)
-        continue
-      }
-      let name = start..<middle
-      if pairs.contains(where: { text[$0.name].elementsEqual(text[name]) }) {
+      guard let value = try readValue(&parser) else { continue }
+      let pair = Parameters.Pair(name: name, value: value)
+      size += name.count + value.count
+      if pairs.contains(where: { $0.hasSameName(as: pair, in: text) }) {
         parseError = .duplicateParameter
-      } else if pairs.count == Parameters.pairsMax || text.count > Parameters.bytesMax {
+      } else if pairs.count == Parameters.pairsMax || size > Parameters.bytesMax {
         parseError = .tooLarge
       } else {
-        pairs.append(Parameters.Pair(name: name, value: middle..<text.count))
+        pairs.append(pair)
       }
     }
   }
 
-  /// Appends a string's decoded contents or another value's literal text. Returns `false` for null,
-  /// which counts as absent.
-  private mutating func readValue(_ parser: inout JSONParser) throws(JSONValue.Failure) -> Bool {
-    if parser.next == UInt8(ascii: "\"") {
-      try parser.string(into: &text)
-      return true
-    }
+  /// Returns the position in `text` of a string's decoded contents or another value's literal text.
+  /// Returns `nil` for null, which counts as absent.
+  private mutating func readValue(
+    _ parser: inout JSONParser
+  ) throws(JSONValue.Failure) -> Range<Int>? {
+    if parser.next == UInt8(ascii: "\"") { return try readString(&parser) }
     let start = parser.offset
-    if try parser.value(depth: 4) == .null { return false }
-    text.append(contentsOf: parser.bytes[start..<parser.offset])
-    return true
+    try parser.skipValue(depth: 4)
+    return text[start] == UInt8(ascii: "n") ? nil : start..<parser.offset
+  }
+
+  private mutating func readString(
+    _ parser: inout JSONParser
+  ) throws(JSONValue.Failure) -> Range<Int> {
+    if let plain = parser.plainString() { return plain }
+    let start = text.count
+    try parser.string(into: &text)
+    return start..<text.count
   }
 
   /// The request's own API key, if any.
@@ -118,34 +125,41 @@ public struct WebSocketRequest: Sendable {
 
   /// Returns a parameter's bytes, or `nil` if absent.
   func value(_ name: StaticString) -> ArraySlice<UInt8>? {
-    pairs.first { Parameters.equal(name, text[$0.name]) }.map { text[$0.value] }
+    pairs.first { $0.isNamed(name, in: text) }.map { text[$0.value] }
   }
 
   /// Returns the operation's parameters, excluding those that the transport handles.
   func parameters(_ unit: TimeUnit, now: Int64) -> Parameters {
-    let own = pairs.filter { pair in
-      !Self.transportParameters.contains { Parameters.equal($0, text[pair.name]) }
+    var own = pairs
+    own.removeAll {
+      $0.isNamed("apiKey", in: text) || $0.isNamed("returnRateLimits", in: text)
+        || $0.isNamed("timeUnit", in: text)
     }
     return Parameters(text: text, pairs: own, timeUnit: unit, now: now)
   }
 
-  private static let transportParameters: [StaticString] = [
-    "apiKey", "returnRateLimits", "timeUnit",
-  ]
-
   /// Returns the signed text: all parameters except `signature` as `name=value`, sorted by name and
   /// joined by `&`.
   func signedText() -> [UInt8] {
-    let signed = pairs.filter { !Parameters.equal("signature", text[$0.name]) }
-      .sorted { text[$0.name].lexicographicallyPrecedes(text[$1.name]) }
-    var bytes: [UInt8] = []
-    bytes.reserveCapacity(text.count + 2 * signed.count)
-    for pair in signed {
-      if !bytes.isEmpty { bytes.append(UInt8(ascii: "&")) }
-      bytes.append(contentsOf: text[pair.name])
-      bytes.append(UInt8(ascii: "="))
-      bytes.append(contentsOf: text[pair.value])
+    var signed = pairs
+    signed.removeAll { $0.isNamed("signature", in: text) }
+    var bytes = [UInt8](repeating: 0, count: size + 2 * signed.count)
+    var count = 0
+    text.withUnsafeBytes { text in
+      signed.sort { text[$0.name].lexicographicallyPrecedes(text[$1.name]) }
+      bytes.withUnsafeMutableBytes { target in
+        guard let memory = target.baseAddress else { return }
+        var packer = Packer(memory: memory, capacity: target.count)
+        for pair in signed {
+          if packer.count > 0 { packer.u8(UInt8(ascii: "&")) }
+          packer.raw(UnsafeRawBufferPointer(rebasing: text[pair.name]))
+          packer.u8(UInt8(ascii: "="))
+          packer.raw(UnsafeRawBufferPointer(rebasing: text[pair.value]))
+        }
+        count = packer.count
+      }
     }
+    bytes.removeLast(bytes.count - count)
     return bytes
   }
 }

@@ -4,7 +4,7 @@ import Schema
 import Support
 
 extension JSONWriter {
-  public mutating func string(_ value: ShortText) { string(utf8: value.bytes) }
+  public mutating func string(_ value: ShortText) { value.withBytes { string(utf8: $0) } }
 
   @inlinable
   public mutating func field(_ name: StaticString, _ value: ShortText) {

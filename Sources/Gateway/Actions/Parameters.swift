@@ -26,9 +26,24 @@ public struct Parameters: Sendable {
       self.name = name
       self.value = value
     }
+
+    /// Returns whether the name in `text` is `expected`.
+    @inlinable @inline(__always)
+    package func isNamed(_ expected: StaticString, in text: [UInt8]) -> Bool {
+      guard name.count == expected.utf8CodeUnitCount else { return false }
+      let start = expected.utf8Start
+      return name.allSatisfy { text[$0] == start[$0 - name.lowerBound] }
+    }
+
+    /// Returns whether two pairs of `text` have the same name.
+    @inlinable @inline(__always)
+    package func hasSameName(as other: Pair, in text: [UInt8]) -> Bool {
+      name.count == other.name.count
+        && zip(name, other.name).allSatisfy { text[$0] == text[$1] }
+    }
   }
 
-  /// Decoded names and values, one after another.
+  /// The bytes that `pairs` refer to.
   var text: [UInt8] = []
   var pairs: [Pair] = []
   /// Whether symbol names are case-insensitive, as they are outside the Binance API.
@@ -64,7 +79,9 @@ public struct Parameters: Sendable {
   /// The decoded text of `name`, or `nil` if it was not sent.
   public func text(_ name: StaticString) throws(APIError) -> String? {
     guard let bytes = try bytes(name) else { return nil }
-    guard let valid = String(validating: bytes, as: UTF8.self) else { throw .illegalCharacters }
+    guard let valid = bytes.withUnsafeBufferPointer({ String(validUTF8: $0) }) else {
+      throw .illegalCharacters
+    }
     return valid
   }
 
@@ -77,7 +94,9 @@ public struct Parameters: Sendable {
 
   /// Returns an enumerated value in upper case, or `nil` if absent. Binance accepts any case.
   public func word(_ name: StaticString) throws(APIError) -> String? {
-    try text(name)?.uppercased()
+    guard let text = try text(name) else { return nil }
+    // Unicode case mapping is slow, and clients nearly always send upper case.
+    return text.utf8.allSatisfy { $0 < UInt8(ascii: "a") } ? text : text.uppercased()
   }
 
   /// A whole number of up to 20 digits, `nil` if not sent.
@@ -212,12 +231,8 @@ public struct Parameters: Sendable {
   /// Rejects unknown parameters: with -1101 if there are more parameters than the operation has,
   /// and otherwise with -1104. If `signed`, the three signing parameters are also known.
   package func checkNames(known: [StaticString], signed: Bool) throws(APIError) {
-    var read = 0
-    for pair in pairs {
-      let name = text[pair.name]
-      if known.contains(where: { Self.equal($0, name) }) || (signed && Self.isSigning(name)) {
-        read += 1
-      }
+    let read = pairs.count { pair in
+      known.contains { pair.isNamed($0, in: text) } || (signed && isSigning(pair))
     }
     guard read < pairs.count else { return }
     let most = known.count + (signed ? 3 : 0)
@@ -226,17 +241,12 @@ public struct Parameters: Sendable {
   }
 
   private func find(_ name: StaticString) -> Pair? {
-    pairs.first { Self.equal(name, text[$0.name]) }
+    pairs.first { $0.isNamed(name, in: text) }
   }
 
-  @inlinable
-  package static func equal(_ name: StaticString, _ bytes: ArraySlice<UInt8>) -> Bool {
-    guard name.utf8CodeUnitCount == bytes.count else { return false }
-    return name.withUTF8Buffer { $0.elementsEqual(bytes) }
-  }
-
-  private static func isSigning(_ name: ArraySlice<UInt8>) -> Bool {
-    equal("timestamp", name) || equal("recvWindow", name) || equal("signature", name)
+  private func isSigning(_ pair: Pair) -> Bool {
+    pair.isNamed("timestamp", in: text) || pair.isNamed("recvWindow", in: text)
+      || pair.isNamed("signature", in: text)
   }
 
   /// Parses a decimal integer. Returns `nil` if it contains non-digits, and `.some(nil)` on

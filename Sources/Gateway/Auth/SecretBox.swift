@@ -24,7 +24,8 @@ public final class SecretBox: Sendable {
   private let secrets: ClusterSecrets?
   /// Public keys are not secret, but are cached in the same way.
   package let publicKeys = PublicKeys()
-  private let signers = Mutex<[[UInt8]: HMACKey]>([:])
+  /// Decrypted keys, by the end of their authentication tag, which is cheaper to hash than all bytes.
+  private let signers = Mutex<[UInt64: (sealed: [UInt8], key: HMACKey)]>([:])
 
   /// Derives a fixed encryption key from `clusterKey`, which must have at least 16 bytes.
   public init(clusterKey: [UInt8]) {
@@ -84,12 +85,13 @@ public final class SecretBox: Sendable {
   ///
   /// - Complexity: about 0.1 us when cached, 10 us otherwise.
   public func signer(_ sealed: [UInt8]) -> HMACKey? {
-    if let known = signers.withLock({ $0[sealed] }) { return known }
+    let tag = sealed.suffix(8).reduce(0) { $0 << 8 | UInt64($1) }
+    if let known = signers.withLock({ $0[tag] }), known.sealed == sealed { return known.key }
     guard let secret = open(sealed) else { return nil }
     let signer = HMACKey(secret: secret)
     signers.withLock { cache in
       if cache.count >= Self.keysMax { cache.removeAll() }
-      cache[sealed] = signer
+      cache[tag] = (sealed, signer)
     }
     return signer
   }

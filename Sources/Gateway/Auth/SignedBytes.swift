@@ -70,8 +70,8 @@ package struct SignedBytes {
     var hash = SHA256()
     hash.update(key)
     hash.update(UInt64(method.utf8.count) << 32 | UInt64(path.utf8.count))
-    hash.update(method.utf8)
-    hash.update(path.utf8)
+    hash.update(text: method)
+    hash.update(text: path)
     for part in parts { hash.update(part) }
     return hash.finish()
   }

@@ -15,32 +15,41 @@ extension Parameters {
     self.timeUnit = timeUnit
     self.now = now
     guard query.count + body.count <= Self.bytesMax else { throw .tooLarge }
-    text.reserveCapacity(query.count + body.count)
     pairs.reserveCapacity(16)
     try add(query, known: 0)
     try add(body, known: pairs.count)
   }
 
   private mutating func add(_ raw: [UInt8], known: Int) throws(APIError) {
+    let offset = text.count
+    if text.isEmpty { text = raw } else { text += raw }
     var start = 0
     while start < raw.count {
       let end = raw[start...].firstIndex(of: UInt8(ascii: "&")) ?? raw.count
       defer { start = end + 1 }
       if start == end { continue }
       let equals = raw[start..<end].firstIndex(of: UInt8(ascii: "=")) ?? end
-      let name = try decode(raw[start..<equals])
-      let value = try decode(raw[min(equals + 1, end)..<end])
-      let twin = pairs.firstIndex { text[$0.name].elementsEqual(text[name]) }
-      if let twin {
+      let pair = Pair(
+        name: try decode(raw, start..<equals, offset),
+        value: try decode(raw, min(equals + 1, end)..<end, offset))
+      if let twin = pairs.firstIndex(where: { $0.hasSameName(as: pair, in: text) }) {
         if twin >= known { throw .duplicateParameter }
         continue
       }
       guard pairs.count < Self.pairsMax else { throw .tooLarge }
-      pairs.append(Pair(name: name, value: value))
+      pairs.append(pair)
     }
   }
 
-  private mutating func decode(_ raw: ArraySlice<UInt8>) throws(APIError) -> Range<Int> {
+  /// Returns the position in `text` of the decoded `range` of `encoded`, which `text` holds at
+  /// `offset`. Only a range with escapes needs a decoded copy.
+  private mutating func decode(
+    _ encoded: [UInt8], _ range: Range<Int>, _ offset: Int
+  ) throws(APIError) -> Range<Int> {
+    let raw = encoded[range]
+    guard raw.contains(where: { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") }) else {
+      return offset + range.lowerBound..<offset + range.upperBound
+    }
     let start = text.count
     var i = raw.startIndex
     while i < raw.endIndex {

@@ -110,8 +110,8 @@ public struct FrameReader: Sendable {
     bytes.withUnsafeBytes { source in
       let key = UInt64(source.loadUnaligned(fromByteOffset: mask, as: UInt32.self))
       let wide = key << 32 | key
-      return [UInt8](unsafeUninitializedCapacity: count) { target, written in
-        let raw = UnsafeMutableRawBufferPointer(target)
+      var payload = [UInt8](repeating: 0, count: count)
+      payload.withUnsafeMutableBytes { raw in
         var at = 0
         while at + 8 <= count {
           let word = source.loadUnaligned(fromByteOffset: mask + 4 + at, as: UInt64.self)
@@ -122,8 +122,8 @@ public struct FrameReader: Sendable {
           raw[at] = source[mask + 4 + at] ^ source[mask + at & 3]
           at += 1
         }
-        written = count
       }
+      return payload
     }
   }
 
@@ -146,7 +146,7 @@ public struct FrameReader: Sendable {
       throw Failure(code: 1009, reason: "Message has too many frames")
     }
     // Append in place; copying for each frame would take quadratic time.
-    partial += frame.payload
+    if partial.isEmpty { partial = frame.payload } else { partial += frame.payload }
     guard frame.isFinal else { return nil }
     let text = partial
     partial = []

@@ -101,7 +101,9 @@ public struct RequestID: Hashable, Sendable {
   /// Creates an id from 32 big-endian bytes, such as a SHA-256 hash. Traps on any other length.
   public init(bytes: [UInt8]) {
     precondition(bytes.count == 32, "a request id must have 32 bytes")
-    func word(_ i: Int) -> UInt64 { bytes[i..<i + 8].reduce(0) { $0 << 8 | UInt64($1) } }
+    func word(_ i: Int) -> UInt64 {
+      bytes.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: i, as: UInt64.self).bigEndian }
+    }
     words = (word(0), word(8), word(16), word(24))
   }
 

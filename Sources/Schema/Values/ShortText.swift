@@ -22,10 +22,16 @@ public struct ShortText: Hashable, Sendable {
   }
 
   /// Creates a text, or returns `nil` if the input is too long or not printable ASCII.
-  @inlinable public init?(_ text: some Collection<UInt8>) { self.init(bytes: Array(text)) }
+  @inlinable public init?(_ text: some Collection<UInt8>) {
+    let direct = text.withContiguousStorageIfAvailable { ShortText(bytes: $0) }
+    guard let text = direct ?? Array(text).withUnsafeBufferPointer({ ShortText(bytes: $0) }) else {
+      return nil
+    }
+    self = text
+  }
 
   /// A non-generic `init(_:)`. The generic version costs 3 microseconds per call across modules.
-  @usableFromInline init?(bytes: [UInt8]) {
+  @usableFromInline init?(bytes: UnsafeBufferPointer<UInt8>) {
     guard bytes.count <= Self.countMax, bytes.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
       return nil
     }
@@ -35,11 +41,9 @@ public struct ShortText: Hashable, Sendable {
   /// Creates a text, or returns `nil` if the input is too long or not printable ASCII.
   public init?(_ text: String) { self.init(Array(text.utf8)) }
 
-  private init(unchecked text: [UInt8]) {
+  private init(unchecked text: UnsafeBufferPointer<UInt8>) {
     var words: (UInt64, UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0, 0)
-    withUnsafeMutableBytes(of: &words) { p in
-      for (i, byte) in text.enumerated() { p[i] = byte }
-    }
+    withUnsafeMutableBytes(of: &words) { $0.copyMemory(from: UnsafeRawBufferPointer(text)) }
     w0 = words.0.bigEndian
     w1 = words.1.bigEndian
     w2 = words.2.bigEndian
@@ -51,11 +55,15 @@ public struct ShortText: Hashable, Sendable {
   @inlinable public var isEmpty: Bool { count == 0 }
 
   /// The bytes of the text.
-  public var bytes: [UInt8] {
-    var words = (
+  public var bytes: [UInt8] { withBytes { Array($0) } }
+
+  /// Calls `body` with the bytes of the text, without allocating.
+  @inlinable @inline(__always)
+  package func withBytes<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+    let words = (
       w0.bigEndian, w1.bigEndian, w2.bigEndian, w3.bigEndian, (UInt64(w4) << 32).bigEndian
     )
-    return withUnsafeBytes(of: &words) { Array($0.prefix(Int(count))) }
+    return withUnsafeBytes(of: words) { body(UnsafeRawBufferPointer(rebasing: $0[..<Int(count)])) }
   }
 
   /// The text as a `String`. This allocates above 15 bytes, so avoid it on the matching path.

@@ -4,6 +4,8 @@
 // rejected.
 // Not here: writing JSON (JSONWriter), message schemas.
 
+import Wire
+
 /// A parsed JSON value. Numbers stay text, because signatures cover the literal characters.
 public indirect enum JSONValue: Hashable, Sendable {
   case null
@@ -77,7 +79,7 @@ public indirect enum JSONValue: Hashable, Sendable {
 @usableFromInline
 package struct JSONParser {
   @usableFromInline package let bytes: [UInt8]
-  @usableFromInline package private(set) var offset = 0
+  @usableFromInline package internal(set) var offset = 0
 
   package init(bytes: [UInt8]) { self.bytes = bytes }
 
@@ -206,11 +208,15 @@ package struct JSONParser {
   }
 
   package mutating func string() throws(JSONValue.Failure) -> String {
-    var text: [UInt8] = []
-    try string(into: &text)
-    guard let valid = String(validating: text, as: UTF8.self) else {
-      throw failure("invalid UTF-8")
+    let valid: String?
+    if let plain = plainString() {
+      valid = bytes[plain].withUnsafeBufferPointer { String(validUTF8: $0) }
+    } else {
+      var text: [UInt8] = []
+      try string(into: &text)
+      valid = text.withUnsafeBufferPointer { String(validUTF8: $0) }
     }
+    guard let valid else { throw failure("invalid UTF-8") }
     return valid
   }
 

@@ -5,16 +5,17 @@
 // them.
 // Not here: parsing JSON (JSONValue), response schemas.
 
+import Wire
+
 /// A small JSON writer. Field order is the order of the calls.
 public struct JSONWriter: Sendable {
-  /// The JSON so far.
-  public private(set) var bytes: [UInt8]
+  private var buffer = PackedBytes()
   private var needsComma = false
 
-  public init(capacity: Int = 512) {
-    bytes = []
-    bytes.reserveCapacity(capacity)
-  }
+  public init(capacity: Int = 512) { buffer.pack(atMost: capacity) { _ in } }
+
+  /// A copy of the JSON so far.
+  public var bytes: [UInt8] { buffer[0..<buffer.count] }
 
   // MARK: Structure
 
@@ -38,26 +39,26 @@ public struct JSONWriter: Sendable {
 
   /// Writes the key of the next value.
   public mutating func key(_ name: StaticString) {
-    comma()
-    bytes.append(UInt8(ascii: "\""))
-    name.withUTF8Buffer { bytes.append(contentsOf: $0) }
-    bytes.append(UInt8(ascii: "\""))
-    bytes.append(UInt8(ascii: ":"))
+    token(atMost: name.utf8CodeUnitCount + 3) { packer in
+      packer.u8(Self.quote)
+      packer.raw(UnsafeRawBufferPointer(start: name.utf8Start, count: name.utf8CodeUnitCount))
+      packer.u8(Self.quote)
+      packer.u8(UInt8(ascii: ":"))
+    }
     needsComma = false
   }
 
   /// Writes a key that is not known at compile time.
   public mutating func key(dynamic name: String) {
-    comma()
-    quoted(name)
-    bytes.append(UInt8(ascii: ":"))
+    string(name)
+    buffer.pack(atMost: 1) { $0.u8(UInt8(ascii: ":")) }
     needsComma = false
   }
 
   // MARK: Values
 
-  public mutating func null() { token("null") }
-  public mutating func bool(_ value: Bool) { token(value ? "true" : "false") }
+  public mutating func null() { literal("null") }
+  public mutating func bool(_ value: Bool) { literal(value ? "true" : "false") }
 
   @inlinable
   public mutating func int(_ value: some FixedWidthInteger) {
@@ -65,33 +66,33 @@ public struct JSONWriter: Sendable {
   }
 
   public mutating func string(_ value: String) {
-    comma()
-    quoted(value)
-    needsComma = true
+    var value = value
+    value.withUTF8 { string(utf8: UnsafeRawBufferPointer($0)) }
   }
 
-  public mutating func string(utf8: [UInt8]) {
-    comma()
-    bytes.append(UInt8(ascii: "\""))
-    for byte in utf8 { escape(byte) }
-    bytes.append(UInt8(ascii: "\""))
-    needsComma = true
+  public mutating func string(utf8: [UInt8]) { utf8.withUnsafeBytes { string(utf8: $0) } }
+
+  package mutating func string(utf8: UnsafeRawBufferPointer) {
+    let escapes = utf8.count(where: Self.needsEscape)
+    token(atMost: utf8.count + 5 * escapes + 2) { packer in
+      packer.u8(Self.quote)
+      if escapes == 0 { packer.raw(utf8) } else { for byte in utf8 { Self.escape(byte, &packer) } }
+      packer.u8(Self.quote)
+    }
   }
 
   /// Writes `units` of 10^-scale as a decimal string with `decimals` digits after the point (Binance prints 8).
   public mutating func decimal(_ units: Int64, scale: Int, decimals: Int = 8) {
-    comma()
-    bytes.append(UInt8(ascii: "\""))
-    Decimal.append(units, scale: scale, decimals: decimals, to: &bytes)
-    bytes.append(UInt8(ascii: "\""))
-    needsComma = true
+    token(atMost: Decimal.bytesMax(decimals: decimals) + 2) { packer in
+      packer.u8(Self.quote)
+      Decimal.write(units, scale: scale, decimals: decimals, to: &packer)
+      packer.u8(Self.quote)
+    }
   }
 
   /// Appends already encoded JSON.
   public mutating func raw(_ json: [UInt8]) {
-    comma()
-    bytes.append(contentsOf: json)
-    needsComma = true
+    token(atMost: json.count) { packer in json.withUnsafeBytes { packer.raw($0) } }
   }
 
   // MARK: Key and value in one call
@@ -122,64 +123,53 @@ public struct JSONWriter: Sendable {
 
   // MARK: Bytes
 
+  private static var quote: UInt8 { UInt8(ascii: "\"") }
+
   @usableFromInline
   mutating func open(_ bracket: UInt8) {
-    comma()
-    bytes.append(bracket)
+    token(atMost: 1) { $0.u8(bracket) }
     needsComma = false
   }
 
   @usableFromInline
   mutating func close(_ bracket: UInt8) {
-    bytes.append(bracket)
+    buffer.pack(atMost: 1) { $0.u8(bracket) }
     needsComma = true
   }
 
   @usableFromInline
   mutating func int64(_ value: Int64) {
-    comma()
-    Decimal.append(value, scale: 0, decimals: 0, to: &bytes)
-    needsComma = true
-  }
-
-  private mutating func comma() {
-    if needsComma { bytes.append(UInt8(ascii: ",")) }
-  }
-
-  private mutating func token(_ text: StaticString) {
-    comma()
-    text.withUTF8Buffer { bytes.append(contentsOf: $0) }
-    needsComma = true
-  }
-
-  private mutating func quoted(_ text: String) {
-    bytes.append(UInt8(ascii: "\""))
-    let plain: Void? = text.utf8.withContiguousStorageIfAvailable { utf8 in
-      if utf8.contains(where: Self.needsEscape) {
-        for byte in utf8 { escape(byte) }
-      } else {
-        bytes.append(contentsOf: utf8)
-      }
+    token(atMost: Decimal.bytesMax(decimals: 0)) {
+      Decimal.write(value, scale: 0, decimals: 0, to: &$0)
     }
-    if plain == nil { for byte in text.utf8 { escape(byte) } }
-    bytes.append(UInt8(ascii: "\""))
   }
 
+  private mutating func literal(_ text: StaticString) {
+    token(atMost: text.utf8CodeUnitCount) {
+      $0.raw(UnsafeRawBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount))
+    }
+  }
+
+  /// Writes a comma if one is due, and then the at most `count` bytes that `body` writes.
+  @inline(__always)
+  private mutating func token(atMost count: Int, _ body: (inout Packer) -> Void) {
+    let comma = needsComma
+    buffer.pack(atMost: count + 1) { packer in
+      if comma { packer.u8(UInt8(ascii: ",")) }
+      body(&packer)
+    }
+    needsComma = true
+  }
+
+  @inline(__always)
   private static func needsEscape(_ byte: UInt8) -> Bool {
-    byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\")
+    byte < 0x20 || byte == quote || byte == UInt8(ascii: "\\")
   }
 
-  private mutating func escape(_ byte: UInt8) {
-    switch byte {
-    case UInt8(ascii: "\""), UInt8(ascii: "\\"):
-      bytes.append(UInt8(ascii: "\\"))
-      bytes.append(byte)
-    case 0..<0x20:
-      let digits = Array("0123456789abcdef".utf8)
-      bytes.append(contentsOf: "\\u00".utf8)
-      bytes.append(digits[Int(byte >> 4)])
-      bytes.append(digits[Int(byte & 15)])
-    default: bytes.append(byte)
-    }
+  private static func escape(_ byte: UInt8, _ packer: inout Packer) {
+    guard needsEscape(byte) else { return packer.u8(byte) }
+    packer.u8(UInt8(ascii: "\\"))
+    guard byte < 0x20 else { return packer.u8(byte) }
+    for digit in ("u00" + Hex.encode(byte)).utf8 { packer.u8(digit) }
   }
 }

@@ -3,6 +3,8 @@
 // Invariants: no floating point; text matches Binance's `[0-9]{1,20}(\.[0-9]{1,20})?`.
 // Not here: each parameter's precision (Parameters).
 
+import Wire
+
 /// Parses and formats decimal amounts, which are stored as integers in units of 10^-scale.
 public enum Decimal {
   /// The reason an amount could not be parsed.
@@ -51,36 +53,40 @@ public enum Decimal {
     return units
   }
 
-  /// Appends `units` of 10^-scale with exactly `decimals` digits after the point (and no point if
+  /// Formats `units` of 10^-scale with exactly `decimals` digits after the point (and no point if
   /// `decimals` is 0), truncating or padding with zeros as needed.
-  public static func append(
-    _ units: Int64, scale: Int, decimals: Int = 8, to bytes: inout [UInt8]
-  ) {
-    if units < 0 { bytes.append(UInt8(ascii: "-")) }
-    let shown = min(scale, decimals)
-    withUnsafeTemporaryAllocation(of: UInt8.self, capacity: max(20, scale + 1)) { digits in
-      var rest = units.magnitude
-      var start = digits.count
-      // Write the digits from right to left, padding with zeros so that at least one precedes the point.
-      while rest > 0 || digits.count - start <= scale {
-        let (quotient, digit) = rest.quotientAndRemainder(dividingBy: 10)
-        start -= 1
-        digits.initializeElement(at: start, to: UInt8(ascii: "0") + UInt8(digit))
-        rest = quotient
-      }
-      let point = digits.count - scale
-      bytes.append(contentsOf: UnsafeBufferPointer(rebasing: digits[start..<point]))
-      guard decimals > 0 else { return }
-      bytes.append(UInt8(ascii: "."))
-      bytes.append(contentsOf: UnsafeBufferPointer(rebasing: digits[point..<point + shown]))
+  public static func text(_ units: Int64, scale: Int, decimals: Int = 8) -> String {
+    let bytes = Packer.bytes(bytesMax(decimals: decimals)) {
+      write(units, scale: scale, decimals: decimals, to: &$0)
     }
-    for _ in 0..<max(0, decimals - shown) { bytes.append(UInt8(ascii: "0")) }
+    return String(decoding: bytes, as: UTF8.self)
   }
 
-  /// Like `append`, but returns a string.
-  public static func text(_ units: Int64, scale: Int, decimals: Int = 8) -> String {
-    var bytes: [UInt8] = []
-    append(units, scale: scale, decimals: decimals, to: &bytes)
-    return String(decoding: bytes, as: UTF8.self)
+  /// Returns the length of the longest text: a sign, 19 digits, the point and the decimals.
+  static func bytesMax(decimals: Int) -> Int { 21 + decimals }
+
+  /// Like `text`, but writes to a buffer that has space for `bytesMax(decimals:)` bytes.
+  static func write(_ units: Int64, scale: Int, decimals: Int, to packer: inout Packer) {
+    if units < 0 { packer.u8(UInt8(ascii: "-")) }
+    var rest = units.magnitude
+    var digits = 0
+    var power: UInt64 = 1
+    while digits < 19, power <= rest { (digits, power) = (digits + 1, power &* 10) }
+    let whole = max(1, digits - scale)
+    let count = decimals > 0 ? whole + 1 + decimals : whole
+    for _ in 0..<max(0, scale - decimals) { rest /= 10 }
+    packer.block(atMost: count) { memory in
+      let text = memory.initializeMemory(as: UInt8.self, repeating: UInt8(ascii: "0"), count: count)
+      if decimals > 0 { text[whole] = UInt8(ascii: ".") }
+      // Fill in the digits from right to left, skipping the point.
+      var position = whole + min(scale, decimals)
+      while rest > 0 {
+        if position == whole { position -= 1 }
+        text[position] |= UInt8(truncatingIfNeeded: rest % 10)
+        rest /= 10
+        position -= 1
+      }
+      return count
+    }
   }
 }

@@ -74,7 +74,9 @@ public struct ByteReader: Sendable {
   /// Reads a string with a 16-bit length prefix. Throws if it is not valid UTF-8.
   public mutating func text(limit: Int = 1024) throws(WireError) -> String {
     let utf8 = try blob16(limit: limit)
-    guard let text = String(validating: utf8, as: UTF8.self) else { throw .invalid("text") }
+    guard let text = utf8.withUnsafeBufferPointer({ String(validUTF8: $0) }) else {
+      throw .invalid("text")
+    }
     return text
   }
 

@@ -6,28 +6,22 @@
 public enum Hex {
   /// Returns the value of an upper- or lower-case hex digit, or `nil` for any other byte.
   @inlinable public static func value(_ byte: UInt8) -> UInt8? {
-    switch byte {
-    case UInt8(ascii: "0")...UInt8(ascii: "9"): byte - UInt8(ascii: "0")
-    case UInt8(ascii: "a")...UInt8(ascii: "f"): byte - UInt8(ascii: "a") + 10
-    case UInt8(ascii: "A")...UInt8(ascii: "F"): byte - UInt8(ascii: "A") + 10
-    default: nil
-    }
+    // Computed without branching on the kind of digit, which is unpredictable in a signature.
+    let isDigit = byte &- UInt8(ascii: "0") < 10
+    let isLetter = (byte | 0x20) &- UInt8(ascii: "a") < 6
+    return isDigit != isLetter ? (byte & 15) &+ (byte >> 6) &* 9 : nil
   }
 
   /// Decodes pairs of hex digits, or returns `nil` if the text is invalid.
   @inlinable public static func decode(_ text: some Collection<UInt8>) -> [UInt8]? {
     guard text.count.isMultiple(of: 2) else { return nil }
-    var bytes: [UInt8] = []
-    bytes.reserveCapacity(text.count / 2)
-    var high: UInt8?
-    for digit in text {
-      guard let value = value(digit) else { return nil }
-      if let first = high {
-        bytes.append(first << 4 | value)
-        high = nil
-      } else {
-        high = value
+    var bytes = [UInt8](repeating: 0, count: text.count / 2)
+    var digits = text.makeIterator()
+    for index in bytes.indices {
+      guard let high = digits.next().flatMap(value), let low = digits.next().flatMap(value) else {
+        return nil
       }
+      bytes[index] = high << 4 | low
     }
     return bytes
   }

@@ -16,6 +16,12 @@ public struct SHA256: Sendable {
     bytes.withUnsafeBytes { _ = SHA256_Update(&state, $0.baseAddress, $0.count) }
   }
 
+  /// Adds the UTF-8 bytes of `text` to the hash.
+  package mutating func update(text: String) {
+    var text = text
+    text.withUTF8 { _ = SHA256_Update(&state, $0.baseAddress, $0.count) }
+  }
+
   /// Adds `bytes` to the hash.
   public mutating func update(_ bytes: some Sequence<UInt8>) {
     let done: Void? = bytes.withContiguousStorageIfAvailable {
@@ -33,12 +39,21 @@ public struct SHA256: Sendable {
   }
 
   /// Returns the 32-byte digest of the input so far.
-  public func finish() -> [UInt8] {
+  public func finish() -> [UInt8] { withDigest { Array($0) } }
+
+  /// Calls `body` with the digest of the input so far, without allocating.
+  @inline(__always)
+  func withDigest<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
     var copy = state
-    return [UInt8](unsafeUninitializedCapacity: 32) { buffer, initialized in
-      SHA256_Final(buffer.baseAddress, &copy)
-      initialized = 32
+    var digest: (UInt64, UInt64, UInt64, UInt64) = (0, 0, 0, 0)
+    return withUnsafeMutableBytes(of: &digest) {
+      SHA256_Final($0.baseAddress?.assumingMemoryBound(to: UInt8.self), &copy)
+      return body(UnsafeRawBufferPointer($0))
     }
+  }
+
+  fileprivate mutating func update(digestOf other: SHA256) {
+    other.withDigest { _ = SHA256_Update(&state, $0.baseAddress, $0.count) }
   }
 
   /// Returns the digest of `bytes`.
@@ -68,19 +83,22 @@ public struct HMACKey: Sendable {
   /// Returns the 32-byte HMAC of the concatenated `parts`.
   public func sign(_ parts: ArraySlice<UInt8>...) -> [UInt8] { sign(parts) }
 
-  package func sign(_ parts: [ArraySlice<UInt8>]) -> [UInt8] {
-    var inner = self.inner
-    for part in parts { inner.update(part) }
-    var outer = self.outer
-    outer.update(inner.finish())
-    return outer.finish()
-  }
+  package func sign(_ parts: [ArraySlice<UInt8>]) -> [UInt8] { hasher(parts).finish() }
 
   /// Returns whether `hex` (upper or lower case) is the HMAC of `parts`. The comparison runs in
   /// constant time.
   package func verifies(hex: ArraySlice<UInt8>, _ parts: [ArraySlice<UInt8>]) -> Bool {
     guard hex.count == 64, let claimed = Hex.decode(hex) else { return false }
-    return ConstantTime.equal(claimed, sign(parts))
+    return hasher(parts).withDigest { CRYPTO_memcmp(claimed, $0.baseAddress, $0.count) == 0 }
+  }
+
+  /// Returns the outer hash, whose digest is the HMAC of `parts`.
+  private func hasher(_ parts: [ArraySlice<UInt8>]) -> SHA256 {
+    var inner = self.inner
+    for part in parts { inner.update(part) }
+    var outer = self.outer
+    outer.update(digestOf: inner)
+    return outer
   }
 }
 
