@@ -146,10 +146,8 @@ final class Cluster {
     throw BenchError(last)
   }
 
-  /// Opens an account with raised order limits and funds it.
-  func openAccount(_ name: String, funds: [(asset: String, amount: String)]) throws(BenchError)
-    -> Signer
-  {
+  /// Opens an account with raised order limits, and returns its key.
+  func openAccount(_ name: String) throws(BenchError) -> (apiKey: String, secret: String) {
     let body = """
       {"name":"\(name)","permissions":["trade"],"limits":{"per10Seconds":1000000,"perDay":1000000000}}
       """
@@ -157,6 +155,14 @@ final class Cluster {
     guard let key = account["apiKey"]?.text, let secret = account["secretKey"]?.text else {
       throw BenchError("the node opened account \(name) without a key")
     }
+    return (key, secret)
+  }
+
+  /// Opens an account with raised order limits and funds it.
+  func openAccount(_ name: String, funds: [(asset: String, amount: String)]) throws(BenchError)
+    -> Signer
+  {
+    let (key, secret) = try openAccount(name)
     for (asset, amount) in funds {
       try admin(
         "POST", "/admin/v1/deposits",

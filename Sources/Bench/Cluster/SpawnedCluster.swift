@@ -31,7 +31,7 @@ final class SpawnedCluster {
   /// The limits raised above their defaults, for the report.
   static let raised = """
     request weight 1000000000/min, raw requests 1000000000/5 min, stream messages 100000/s, \
-    WebSockets per address 1000000, stored outcomes 4000000
+    WebSockets per address 1000000
     """
 
   /// Writes the secrets and starts the nodes. `addedSyncMicroseconds` delays every log sync.
@@ -90,7 +90,6 @@ final class SpawnedCluster {
       "--stream-messages-per-second", "100000",
       "--websocket-connections-per-address", "1000000",
       "--websocket-attempts-per-5-minutes", "1000000000",
-      "--outcomes-max", "4000000",
     ]
     switch tls {
     case .none: break
