@@ -4,52 +4,62 @@
 # PARTS chooses: load, rate, sockets, streams, failover, stop, raft, engine, size (these without being asked; some ten
 # minutes); tls; history; steady and repair (a quarter of an hour each); match, which wants ORDERS, a workload that the
 # public referee's generator wrote, and PEERS, libraries with its C interface.
+#
+# The parts pipelined (ten minutes), rest, light, wide and mixed measure sustained load (bench-sustained.py). They take
+# DURATION, the seconds of each load; ROUNDS; and NODES, directories with an exnode to measure in alternating rounds.
+# CASTLE_BUILD names a directory of prebuilt binaries.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/common.sh
 
 parts=${PARTS:-load rate sockets streams failover stop raft engine size}
 dir=${BENCH_DIR:-data/bench}
+exbench=${CASTLE_BUILD:-.build/release}/exbench
 
 part() {
   local store=$dir/size
   case $1 in
-    load) .build/release/exbench load --spawn --data-dir "$dir" ;;
-    rate) .build/release/exbench load --spawn --data-dir "$dir" --rate 500 ;;
-    sockets) .build/release/exbench sockets --data-dir "$dir" ;;
-    streams) .build/release/exbench streams --data-dir "$dir" ;;
-    tls) .build/release/exbench tls --data-dir "$dir" ;;
-    failover) .build/release/exbench failover --spawn --data-dir "$dir" --kills 30 ;;
-    stop) .build/release/exbench failover --spawn --data-dir "$dir" --kills 30 --signal term ;;
-    raft) .build/release/exbench raft ;;
+    load) "$exbench" load --spawn --data-dir "$dir" ;;
+    rate) "$exbench" load --spawn --data-dir "$dir" --rate 500 ;;
+    sockets) "$exbench" sockets --data-dir "$dir" ;;
+    streams) "$exbench" streams --data-dir "$dir" ;;
+    tls) "$exbench" tls --data-dir "$dir" ;;
+    failover) "$exbench" failover --spawn --data-dir "$dir" --kills 30 ;;
+    stop) "$exbench" failover --spawn --data-dir "$dir" --kills 30 --signal term ;;
+    raft) "$exbench" raft ;;
     # The first round also pays for memory that the machine has not handed out before.
-    engine) .build/release/exbench engine --rounds 3 ;;
+    engine) "$exbench" engine --rounds 3 ;;
     size)
       rm -rf "$store"
-      .build/release/exbench size --dir "$store"
-      .build/release/exbench size --dir "$store" --start
+      "$exbench" size --dir "$store"
+      "$exbench" size --dir "$store" --start
       rm -rf "$store"
       ;;
     history)
       rm -rf "$store"
-      .build/release/exbench history --dir "$store"
+      "$exbench" history --dir "$store"
       rm -rf "$store"
       ;;
-    steady) .build/release/exbench steady ;;
-    repair) .build/release/exbench repair --spawn --data-dir "$dir" ;;
+    steady) "$exbench" steady ;;
+    repair) "$exbench" repair --spawn --data-dir "$dir" ;;
+    pipelined | rest | light | wide | mixed)
+      # shellcheck disable=SC2086 # NODES are several.
+      python3 -B scripts/bench-sustained.py "$1" --data-dir "$dir" --rounds "${ROUNDS:-1}" \
+        ${DURATION:+--seconds "$DURATION"} ${NODES:+--nodes $NODES}
+      ;;
     match)
       [[ -n ${ORDERS:-} ]] || die "ORDERS is not set; set it to the workload file for the match benchmark"
       swift build -c release --quiet --product castle-match || die "the build failed"
       # shellcheck disable=SC2086 # PEERS are several.
-      .build/release/exbench match --orders "$ORDERS" .build/release/libcastle-match.so ${PEERS:-}
+      "$exbench" match --orders "$ORDERS" .build/release/libcastle-match.so ${PEERS:-}
       ;;
     *) die "unknown benchmark '$1'; expected load, rate, sockets, streams, tls, failover, stop, raft, engine, size," \
-      "history, steady, repair or match" ;;
+      "history, steady, repair, match, pipelined, rest, light, wide or mixed" ;;
   esac
 }
 
-need_build_packages
-build_products
+need_build_packages python3
+[[ -n ${CASTLE_BUILD:-} ]] || build_products
 mkdir -p "$dir"
 for name in $parts; do
   echo "== $name" >&2

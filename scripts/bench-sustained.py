@@ -1,0 +1,197 @@
+#!/usr/bin/env python3
+"""Measures new three-node clusters with default settings, except for the limits per client. Prints JSON lines.
+
+With several directories of binaries, the rounds alternate between them. CASTLE_BUILD names the directory of exbench.
+"""
+
+import argparse
+import contextlib
+import json
+import pathlib
+import shutil
+import statistics
+import sys
+import tempfile
+import threading
+import time
+from collections.abc import Callable, Iterator
+
+from sustained import LIFTED_LIMITS, Load, QuietCustomer, Record, disk_bytes, running, summarise, url
+
+# isort: split
+from castle import BUILD, ROOT, Cluster, Customer, Unanswered, connection_to, exchange
+
+
+class Bench:
+    """The benchmarks for one directory of binaries."""
+
+    def __init__(self, nodes: pathlib.Path, seconds: int, settings: argparse.Namespace) -> None:
+        self.nodes, self.seconds, self.settings = nodes, seconds, settings
+
+    @contextlib.contextmanager
+    def load(self, *options: object) -> Iterator[tuple[Load, QuietCustomer]]:
+        """Starts a cluster, a quiet customer and a load. The files are kept if the body fails."""
+        folder = pathlib.Path(tempfile.mkdtemp(prefix="sustained-", dir=self.settings.data_dir))
+        cluster = Cluster(folder=folder, extra=LIFTED_LIMITS)
+        cluster.build = lambda node: self.nodes
+        try:
+            with running(cluster):
+                quiet = QuietCustomer(cluster)
+                with Load(cluster, ["--seconds", self.seconds, *options]) as load:
+                    load.wait_started()
+                    yield load, quiet
+        except Exception:
+            print(f"The benchmark failed; its files are in {folder}", file=sys.stderr)
+            raise
+        shutil.rmtree(folder)
+
+    def measure(self, *options: object) -> Record:
+        with self.load(*options) as (load, _):
+            return figures(load)
+
+    def pipelined(self) -> Record:
+        """Six WebSocket API connections with 256 requests in flight on each, beside a quiet customer."""
+        interval = 60 if self.seconds >= 120 else max(1, self.seconds // 5)
+        with self.load("--interval", interval) as (load, quiet):
+            with quiet:
+                result = figures(load)
+            rows = [summarise(load.samples[at:at + interval]) for at in range(1, self.seconds + 1, interval)]
+            first, last = summarise(load.samples[1:interval + 1]), summarise(load.samples[-interval:])
+            cluster, placed = load.cluster, max(1, load.wait()["placed"])
+            result |= {
+                "intervalSeconds": interval, "firstPerSecond": first["perSecond"], "lastPerSecond": last["perSecond"],
+                "lastToFirst": ratio(last["perSecond"], first["perSecond"]),
+                "perSecondByInterval": [row["perSecond"] for row in rows],
+                "memoryMiBByInterval": [row["memoryMiB"] for row in rows], "quiet": quiet.report(),
+                "newest500Ms": newest_orders_ms(load), "orders": placed,
+                "stateBytesPerOrder": disk_bytes(*(cluster.folder / "node1").glob("state*")) // placed,
+                "bytesPerOrderWithLogAndSnapshots": disk_bytes(cluster.folder / "node1") // placed}
+            if self.settings.check_orders:
+                result["checked"] = [load.check_orders(url(cluster, port))["orders"] for port in cluster.client_ports]
+            return result
+
+    def rest(self) -> Record:
+        """64 REST connections with one request in flight on each."""
+        return self.measure("--rest", "--connections", 64, "--window", 1)
+
+    def light(self) -> Record:
+        """500 REST requests per second."""
+        return self.measure("--rest", "--connections", 64, "--window", 1, "--rate", 500)
+
+    def wide(self) -> Record:
+        """The pipelined load on ten times the accounts and symbols."""
+        usual, wide = self.measure(), self.measure("--accounts", 320, "--symbols", 20)
+        return {"cpuRatio": ratio(wide["serverMicros"], usual["serverMicros"]), "usual": usual, "wide": wide}
+
+    def mixed(self) -> Record:
+        """The pipelined load alone, then with readers, then with readers at half of the first rate."""
+        alone = self.measure()
+        full, half = self.with_readers(), self.with_readers("--rate", max(1, alone["perSecond"] // 2))
+        return {
+            "throughputRatio": ratio(full["perSecond"] + full["readsPerSecond"], alone["perSecond"]),
+            "writeRatio": ratio(full["perSecond"], alone["perSecond"]),
+            "depthP99msAtHalfLoad": half["depth"]["p99ms"], "alone": alone, "full": full, "half": half}
+
+    def with_readers(self, *options: object) -> Record:
+        with self.load("--read-percent", 10, "--subscribers", self.settings.subscribers, *options) as (load, _):
+            statements = {"lines": 0, "errors": 0}
+            reader = threading.Thread(target=read_statements, args=(load, statements), daemon=True)
+            reader.start()
+            result = figures(load)
+            reader.join()
+            return result | {"statements": statements}
+
+
+PARTS: dict[str, tuple[Callable[[Bench], Record], int]] = {
+    "pipelined": (Bench.pipelined, 600), "rest": (Bench.rest, 10), "light": (Bench.light, 20),
+    "wide": (Bench.wide, 10), "mixed": (Bench.mixed, 20)}
+
+
+def ratio(value: float, base: float) -> float | None:
+    return round(value / base, 2) if base else None
+
+
+def figures(load: Load) -> Record:
+    """Waits for the load, and returns its rates, its latency and its CPU time per executed request."""
+    totals = load.wait()
+    first, *seconds = load.samples
+    executed, reads = (sum(one[name] for one in seconds) for name in ("executed", "reads"))
+
+    def micros(name: str) -> float:
+        return float(round((seconds[-1][name] - first[name]) / max(1, executed) * 1e6, 1))
+
+    kept = ("emptySeconds", "shed", "failed", "unanswered", "firstError", "p50ms", "p99ms", "maxms", "depth")
+    return {
+        "perSecond": round(executed / len(seconds)), "readsPerSecond": round(reads / len(seconds)),
+        "serverMicros": micros("serverCpuSeconds"), "clientMicros": micros("clientCpuSeconds"),
+        "peakMemoryMiB": max(one["memoryMiB"] for one in seconds),
+        **{name: totals[name] for name in kept if name in totals}}
+
+
+def newest_orders_ms(load: Load) -> float:
+    """Returns the median time to fetch an account's newest 500 orders, over all accounts and symbols."""
+    symbols, accounts = load.traders()
+    times = []
+    with contextlib.closing(connection_to(load.cluster.client_ports[0], timeout=60)) as connection:
+        for name, key, secret in accounts:
+            for symbol in symbols:
+                query = Customer(load.cluster, name, key, secret, None).sign({"symbol": symbol, "limit": 500})
+                began = time.perf_counter()
+                connection.request("GET", f"/api/v3/allOrders?{query}", headers={"X-MBX-APIKEY": key})
+                response = connection.getresponse()
+                body = response.read()
+                times.append(time.perf_counter() - began)
+                if response.status != 200:
+                    raise RuntimeError(f"allOrders failed: {body!r}")
+    return round(1000 * statistics.median(times), 2)
+
+
+def read_statements(load: Load, counts: dict[str, int]) -> None:
+    """Downloads the whole statement of a busy account from the subscribers' node, repeatedly, until the load ends."""
+    cluster, name, query = load.cluster, load.traders()[1][0][0], None
+    while load.reader.is_alive():
+        target = f"/admin/v1/accounts/{name}/statement?{query or 'days=1'}"
+        try:
+            status, headers, body = exchange(
+                cluster.admin_ports[0], "GET", target, headers={"Authorization": f"Bearer {cluster.token}"})
+        except Unanswered:
+            status, headers = 0, {}
+        if status == 200:
+            counts["lines"] += body.count(b"\n")
+        else:
+            counts["errors"] += 1
+        query = {key.lower(): value for key, value in headers.items()}.get("x-castle-next")
+        if not query:
+            time.sleep(1)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("part", choices=PARTS)
+    parser.add_argument("--nodes", type=pathlib.Path, nargs="+", default=[BUILD], help="directories with exnode")
+    parser.add_argument("--seconds", type=int, help="the duration of each load; the default depends on the part")
+    parser.add_argument("--rounds", type=int, default=1, help="with several, a last line gives the medians")
+    parser.add_argument("--subscribers", type=int, default=1000, help="the stream subscribers of the mixed part")
+    parser.add_argument("--check-orders", action="store_true", help="check the pipelined part's orders on every node")
+    parser.add_argument("--data-dir", type=pathlib.Path, default=ROOT / "data" / "bench")
+    settings = parser.parse_args()
+    for nodes in settings.nodes:
+        if not (nodes / "exnode").exists():
+            parser.error(f"{nodes} contains no exnode")
+    settings.data_dir.mkdir(parents=True, exist_ok=True)
+    part, seconds = PARTS[settings.part]
+    seconds = settings.seconds or seconds
+    results: dict[pathlib.Path, list[Record]] = {nodes: [] for nodes in settings.nodes}
+    for _ in range(settings.rounds):
+        for nodes, rounds in results.items():
+            rounds.append(part(Bench(nodes, seconds, settings)))
+            print(json.dumps({"part": settings.part, "nodes": str(nodes), "seconds": seconds} | rounds[-1]), flush=True)
+    if settings.rounds > 1:
+        for nodes, rounds in results.items():
+            numbers = [name for name in rounds[0] if all(isinstance(one[name], int | float) for one in rounds)]
+            medians = {name: round(statistics.median(one[name] for one in rounds), 3) for name in numbers}
+            print(json.dumps({"part": settings.part, "nodes": str(nodes), "medians": medians}))
+
+
+if __name__ == "__main__":
+    main()
