@@ -1,6 +1,6 @@
 # Entry points for building, testing and packaging. Most targets run a script in scripts/.
 
-.PHONY: help run test test-web test-upgrade test-packages deploy-check drill check build docs install deb bench compat sim mutants rules fuzz clean
+.PHONY: help run test test-web test-upgrade test-packages deploy-check drill soak check build docs install deb bench compat sim mutants rules fuzz clean
 
 help:
 	@echo "make run            start a local three-node demo with funded accounts and a market maker"
@@ -10,6 +10,7 @@ help:
 	@echo "make test-packages  test the package, archive, image and library on a clean Debian system"
 	@echo "make deploy-check   check the files in deploy/; PARTS=\"moto root\" runs the slow checks"
 	@echo "make drill          restore a backup into three new nodes and trade (PLACE=s3://... SECRET=FILE)"
+	@echo "make soak           run for 30 minutes under load with every feature on, killing nodes (MINUTES=n)"
 	@echo "make check          check formatting, lint and project rules"
 	@echo "make build          build exnode, exctl and exbench in release mode (.build/release)"
 	@echo "make docs           regenerate docs/reference from the help output of the binaries"
@@ -41,6 +42,9 @@ deploy-check:
 
 drill:
 	@PLACE="$(PLACE)" SECRET="$(SECRET)" TO="$(TO)" exec scripts/drill.sh
+
+soak:
+	@MINUTES=$(MINUTES) exec scripts/soak.sh
 
 test-packages:
 	@exec scripts/test-packages.sh $(PARTS)

@@ -4,10 +4,19 @@ import json
 import pathlib
 import shutil
 import subprocess
+import sys
+from xml.etree import ElementTree
 
 import pytest
 
-from castle import BUILD, ROOT
+from castle import BUILD, ROOT, Cluster
+from test_exctl import exctl
+
+sys.path.insert(0, str(ROOT / "scripts"))
+from soak_chart import chart
+from soak_checks import Kill, load_problems, quiet_problems
+from soak_events import check_events, page_name
+from sustained import LIFTED_LIMITS, Call, Load, summarise, url
 
 DATA = ROOT.parent / "shared" / "data"
 
@@ -108,3 +117,104 @@ def test_two_failovers_lose_nothing():
     assert code == 0, err
     result = json.loads(out)
     assert result["lost"] == 0 and result["kills"] == 2
+
+
+# -- sustained load and the soak test's checks
+
+
+@pytest.fixture(scope="module")
+def load():
+    """A finished run with a burst. It has only two accounts, so that their orders fill several pages."""
+    options = ["--seconds", 3, "--rate", 200, "--accounts", 2, "--symbols", 1, "--read-percent", 10, "--watchers", 1,
+               "--burst-every", 3, "--burst-seconds", 1.4, "--burst-requests", 3000, "--window", 500]
+    with Cluster(nodes=1, extra=LIFTED_LIMITS) as cluster, Load(cluster, options) as load:
+        load.wait()
+        yield load
+
+
+def check_orders(load):
+    return load.check_orders(url(load.cluster, load.cluster.client_ports[0]))
+
+
+def test_a_sustained_load_records_the_orders_that_the_node_has(load):
+    totals, found = load.wait(), check_orders(load)
+    assert totals["failed"] == totals["unanswered"] == totals["streamGaps"] == 0, totals
+    assert totals["reads"] > 0 and totals["userEvents"] > 0
+    assert found["orders"] == totals["placed"] and found["cancels"] > 0 and found["unacknowledged"] == 0
+    assert [sample["second"] for sample in load.samples] == [0, 1, 2, 3]
+
+
+def test_a_sustained_load_over_rest_has_no_failures():
+    code, out, err = exbench("sustain", "--rest", "--seconds", "1", "--window", "1", "--read-percent", "10")
+    assert code == 0, err
+    assert json.loads(out)["placed"] > 0
+
+
+@pytest.mark.parametrize(("field", "change", "words"), [
+    (2, 10**9, "was acknowledged but is missing"), (0, 1, "was acknowledged but is missing"),
+    (3, 1, "has another client order ID"), (4, 1, "has another price"), (5, 1, "has another quantity"),
+    (6, 1, "is not cancelled"), (1, 1, "not a journal record")])
+def test_the_order_check_fails_on_one_wrong_record(load, field, change, words):
+    journal = load.journal / "orders"
+    original = journal.read_text()
+    records = [list(map(int, line.split())) for line in original.splitlines()]
+    # The load never cancels a buy order above the mid price.
+    victim = [one for one in records if one[0] == 0 and one[4] > 6_000_000][-1]
+    victim[field] += change
+    try:
+        journal.write_text("".join(" ".join(map(str, one)) + "\n" for one in records))
+        with pytest.raises(RuntimeError, match=words):
+            check_orders(load)
+    finally:
+        journal.write_text(original)
+
+
+def test_the_event_check_finds_a_missing_or_repeated_event_entry_or_page(load, tmp_path):
+    assert exctl(load.cluster, "events", "export", "--to", str(tmp_path / "events"))[0] == 0
+    lines = (tmp_path / "events").read_bytes().splitlines(keepends=True)
+    numbers = [tuple(map(int, json.loads(line)["sequence"].split("-")[:2])) for line in lines]
+    first = (page_name(0, 0), b"".join(lines[:100]))
+    found = check_events([first, (page_name(*numbers[99]), b"".join(lines[100:]))])
+    assert (found["events"], found["orders"]) == (len(lines), load.wait()["placed"])
+    with pytest.raises(RuntimeError, match="does not follow"):
+        check_events([first, (page_name(*numbers[199]), b"".join(lines[200:]))])
+    # The second order, which is not the last event of its entry.
+    at = [at for at, line in enumerate(lines) if b'"orderAccepted"' in line][1]
+    later = next(number[0] for number, line in zip(numbers, lines, strict=True)
+                 if number[0] > numbers[at][0] and b'"orderAccepted"' in line)
+    without_entry = [line for number, line in zip(numbers, lines, strict=True) if number[0] != later]
+    for damaged in (lines[:at] + lines[at + 1:], lines[:at + 1] + lines[at:], without_entry):
+        with pytest.raises(RuntimeError, match="is followed by"):
+            check_events([(page_name(0, 0), b"".join(damaged))])
+
+
+def samples_with(second, **changes):
+    """Sixty healthy seconds from Unix time 0, with changes to one of them."""
+    healthy = {
+        "executed": 100, "shed": 0, "failed": 0, "unanswered": 0, "firstError": "", "lateMs": 0, "streamMessages": 1,
+        "streamGaps": 0, "userEvents": 1, "p50ms": 1, "p99ms": 2, "memoryMiB": 50}
+    return [healthy | {"second": at, "time": 1000 * at} | (changes if at == second else {}) for at in range(61)]
+
+
+def test_only_a_recent_kill_explains_a_freeze_or_an_error_and_none_a_shed_cancel():
+    kills = [Kill(0, "leader", time=20.5, ready=30)]
+    assert load_problems(samples_with(22, executed=0, unanswered=5), kills) == []
+    assert load_problems(samples_with(40, failed=1), kills) == []
+    for second in (20, 25):
+        assert load_problems(samples_with(second, executed=0), kills) == [
+            f"freeze: nothing was executed in second {second}"]
+    assert len(load_problems(samples_with(50, failed=1), kills)) == 1
+    assert len(load_problems(samples_with(22, streamGaps=1), kills)) == 1
+    assert quiet_problems([Call("cancel", 20.4, 0.2, "unanswered")], kills, 0) == []
+    for call in (Call("cancel", 21, 0.1, "-1008"), Call("cancel", 50, 0.1, "-1007"), Call("order", 1, 0.1, "ok")):
+        assert len(quiet_problems([call], kills, 0)) == 1
+
+
+def test_the_chart_draws_each_measure_to_scale():
+    samples = samples_with(40, executed=3100)
+    rows = [summarise(samples[at:at + 30]) | {"nodeGB": 0, "bucketGB": 0} for at in (1, 31)]
+    svg = ElementTree.fromstring(chart(rows, kills=[30]))
+    lines = [line.get("points") for line in svg.findall(".//{*}polyline")]
+    # The mean is 100 and then 200 requests per second, on an axis that ends at 4,000 and is 110 pixels high.
+    assert len(lines) == 7 and lines[0] == "162.5,107.2 325.0,104.5"
+    assert "4,000" in [text.text for text in svg.findall(".//{*}text")]
