@@ -8,7 +8,7 @@ import NIOCore
 import Support
 import Wire
 
-final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {
+final class MessageSocket: ChannelInboundHandler, @unchecked Sendable {  // confined to its loop
   typealias InboundIn = ByteBuffer
 
   private enum State { case closed, connecting, upgrading, open, closing }
