@@ -20,6 +20,7 @@ import time
 import traceback
 from collections.abc import Callable, Iterator, Sequence
 
+from soak_chain import ChainTraffic
 from soak_chart import chart
 from soak_checks import Kill, load_problems, quiet_problems, stalled_seconds
 from sustained import (
@@ -96,8 +97,8 @@ class Service:
 class Soak:
     """One run, with its measurements and problems."""
 
-    def __init__(self, plan: Plan, folder: pathlib.Path) -> None:
-        self.plan, self.folder = plan, folder
+    def __init__(self, plan: Plan, folder: pathlib.Path, has_chain: bool) -> None:
+        self.plan, self.folder, self.has_chain = plan, folder, has_chain
         self.rows: list[Record] = []
         self.kills: list[Kill] = []
         self.problems: list[str] = []
@@ -170,6 +171,9 @@ class Soak:
         self.cluster.variables = lambda node: {"EXNODE_DRILL_HISTORY_MS": str(1000 * plan.interval)}
         enter(running(self.cluster))
         self.quiet = QuietCustomer(self.cluster)
+        if self.has_chain:
+            self.chain = enter(
+                ChainTraffic(self.cluster, str(self.issuer.certificate), max(1, plan.interval / 12), self.attempt))
         every = 5 * plan.interval
         self.services: list[Service] = []
         for name, command in [
@@ -230,7 +234,9 @@ class Soak:
         if self.kills and self.kills[-1].ready is None:
             return self.fail(f"node {self.kills[-1].node + 1} was not ready in time for the next kill")
         count, leader = len(self.kills), self.cluster.leader()
-        node = leader if count % 2 == 0 else (leader + 1 + count // 2 % 2) % 3
+        last_killed = {kill.node: kill.time for kill in self.kills}
+        follower = min({0, 1, 2} - {leader}, key=lambda node: last_killed.get(node, 0))
+        node = leader if count % 2 == 0 else follower
         self.kills.append(Kill(node, "leader" if node == leader else "follower", time.time()))
         self.cluster.kill(node)
         if count % 3 == 2:
@@ -279,6 +285,8 @@ class Soak:
         with self.attempt("restart"):
             down = set(range(3)) - set(self.cluster.alive())
             self.cluster.serve(*down, seconds=300)
+        if self.has_chain:
+            self.check("chain", self.chain.check)
         self.check("state hashes", self.check_hashes)
         with concurrent.futures.ThreadPoolExecutor(5) as pool:
             pool.submit(self.check, "restored backup", self.check_restore)
@@ -382,6 +390,7 @@ def main() -> int:
     parser.add_argument("--kill-every", type=int, metavar="SECONDS", help="default: 120, or a quarter of a short run")
     parser.add_argument("--rate", type=int, default=1000, help="requests per second between bursts")
     parser.add_argument("--burst-requests", type=int, default=100_000, help="the maximum size of a burst")
+    parser.add_argument("--without-chain", action="store_true", help="leave out excustody and litecoind")
     parser.add_argument("--data-dir", type=pathlib.Path, default=ROOT / "data" / "soak")
     settings = parser.parse_args()
     if not 1 <= settings.minutes <= 1440:
@@ -392,6 +401,9 @@ def main() -> int:
         parser.error("--kill-every must be at least 10, and --rate and --burst-requests at least 1")
     if not HAS_MINIO:
         sys.exit("castle: MinIO is not installed in .build/tools; install micromamba and run 'make soak'")
+    for name in ("exnode", "exctl", "exbench", *([] if settings.without_chain else ["excustody"])):
+        if not (BUILD / name).exists():
+            sys.exit(f"castle: {BUILD} contains no {name}; run 'make build' or correct CASTLE_BUILD")
     plan = plan.capped()
     settings.data_dir.mkdir(parents=True, exist_ok=True)
     # The bucket is in .build.
@@ -401,7 +413,7 @@ def main() -> int:
                      "free some space, or lower MINUTES")
     folder = settings.data_dir.resolve() / time.strftime("%Y%m%d-%H%M%S")
     folder.mkdir(mode=0o700)
-    soak = Soak(plan, folder)
+    soak = Soak(plan, folder, has_chain=not settings.without_chain)
     soak.say(f"{seconds} s at {plan.rate} requests/s, with bursts of up to {plan.burst_requests} and a kill every "
              f"{plan.kill_every} s, in {folder}")
     signal.signal(signal.SIGTERM, signal.default_int_handler)

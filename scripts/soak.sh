@@ -8,7 +8,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . scripts/python.sh
 . scripts/tools.sh
 
-need_build_packages python3 python3-venv
+need_build_packages litecoind python3 python3-venv
 [[ -n ${CASTLE_BUILD:-} ]] || build_products
 need_python
 need_minio >/dev/null

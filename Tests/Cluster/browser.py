@@ -9,7 +9,7 @@ import json
 import struct
 import time
 
-from castle import Refused, Unanswered
+from castle import Refused, Unanswered, connection_to
 from people import LAG
 
 PASSWORD = "correct horse, 7 batteries"
@@ -48,8 +48,8 @@ class Browser:
         sent = {"X-Castle-CSRF": self.csrf, "User-Agent": "Test/1", **(headers or {})}
         if self.cookies:
             sent["Cookie"] = "; ".join(f"{k}={v}" for k, v in self.cookies.items())
-        connection = http.client.HTTPConnection(
-            "127.0.0.1", self.cluster.client_ports[node], timeout=timeout, source_address=(self.address, 0))
+        connection = connection_to(self.cluster.client_ports[node], timeout, self.cluster.tls)
+        connection.source_address = (self.address, 0)
         try:
             raw = json.dumps(body).encode() if body is not None else None
             connection.request(method, path, raw, {k: v for k, v in sent.items() if v is not None})
