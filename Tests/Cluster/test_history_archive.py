@@ -150,6 +150,17 @@ def test_answers_stay_the_same_when_old_rows_are_in_the_bucket(cluster, traders,
     assert cluster.metrics(0)["castle_history_fetches_total"] == metrics["castle_history_fetches_total"]
 
 
+def test_the_journal_reaches_into_the_bucket(cluster, store, before, tmp_path, monkeypatch):
+    for name, value in store.variables.items():
+        monkeypatch.setenv(name, value)
+    ok(cluster, "snapshot", "save", "--to", str(tmp_path / "backup"))
+    journal = ["report", "journal", "--from", "2001-01-01", "--snapshot", tmp_path / "backup", "--file", tmp_path / "j"]
+    assert "pass the nodes' --history-archive" in offline(*journal)[2]
+    code, _, error = offline(*journal, *ARCHIVE[:2])
+    assert code == DONE, error
+    assert (tmp_path / "j").read_text().count(",trade,") >= 4 * TRADES
+
+
 def test_a_query_over_too_many_blocks_is_refused_and_a_smaller_one_answered(scattered, before):
     trader, middle = scattered
     with pytest.raises(Refused) as refusal:

@@ -23,9 +23,9 @@ public struct Statement: Sendable {
     public var asset: AssetID
     /// Positive for credits and negative for debits. A closing balance is negated.
     public var amount: Int64
-    /// Set for `trade` and `fee` lines.
+    /// Set for trades and their commissions.
     public var trade: AccountTrade?
-    /// Set for on-chain deposits and withdrawals.
+    /// Set for on-chain deposits, and for withdrawals and their fees.
     public var network = ""
     public var address = ""
     public var transaction = ""
@@ -213,6 +213,10 @@ public struct StatementReader: Sendable {
     case .withdrawal(let withdrawal):
       (line.network, line.address, line.transaction) =
         (withdrawal.network, withdrawal.address, withdrawal.hashOnChain)
+      var fee = line
+      (fee.kind, fee.amount, line.amount) = (.fee, 0 - withdrawal.fee, 0 - withdrawal.amount)
+      // Lines are added newest first, so the fee follows its withdrawal.
+      if fee.amount != 0 { add(fee) }
     }
     add(line)
   }

@@ -142,6 +142,17 @@ extension SnapshotCatalog.Item {
     }
   }
 
+  /// Passes the snapshot's directory to `body`. A snapshot in a bucket or tar file is first copied
+  /// to a temporary folder under `scratch`.
+  func withDirectory<Value>(scratch: String, _ body: (String) throws -> Value) throws -> Value {
+    guard case .destination(let destination, let folder) = source else { return try body(name) }
+    let copy = DiskPath.join(scratch, "castle-\(Hex.encode(Random.u64()))")
+    defer { try? LinuxDisk().removeTree(copy) }
+    try LinuxDisk().makeDirectory(copy)
+    for file in manifest.files { try fetch(file, destination, folder, to: copy) }
+    return try body(copy)
+  }
+
   /// Recomputes the state hash and checks the files in parallel.
   private static func check(_ store: SnapshotStore, _ snapshot: Snapshot) -> Finding {
     let corruptions = Mutex<[Int: StorageError]>([:])

@@ -1,12 +1,14 @@
-// ReportCommands: accounting reports: fee income, account statements, and reserves against liabilities.
+// ReportCommands: accounting reports: fee income, account statements, reserves against liabilities,
+// balances at a cut-off time, and the journal.
 
 import ArgumentParser
+import Gateway
 import Support
 
 struct ReportCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "report", abstract: "Print accounting reports.",
-    subcommands: [Totals.self, Fees.self, Statement.self])
+    subcommands: [Totals.self, Fees.self, Statement.self, Balances.self, Journal.self])
 
   struct Fees: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -72,5 +74,117 @@ struct ReportCommand: ParsableCommand {
         return table.text
       }
     }
+  }
+}
+
+extension ReportCommand {
+  struct Balances: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Write the balances of all accounts at a cut-off time as CSV.",
+      discussion: LedgerOptions.discussion)
+    @Option(
+      help: ArgumentHelp(
+        "The cut-off time. A date means the end of that day. Default: the end of the snapshot.",
+        valueName: "time"))
+    var at: String?
+    @OptionGroup var ledger: LedgerOptions
+
+    func validate() throws { _ = try at.map { try LedgerOptions.time("--at", $0) } }
+
+    func run() throws {
+      let wanted = try at.map { try LedgerOptions.time("--at", $0) }
+      try ledger.write { reports in
+        let time = try reports.snapshot.cutOff(wanted)
+        return (try reports.writeBalances(at: time), ["at": time])
+      }
+    }
+  }
+
+  struct Journal: ParsableCommand {
+    static let configuration = CommandConfiguration(
+      abstract: "Write the double-entry journal of a period as CSV.",
+      discussion: LedgerOptions.discussion)
+    @Option(
+      help: ArgumentHelp(
+        "The start of the period. A date means the start of that day.", valueName: "time"))
+    var from: String
+    @Option(
+      help: ArgumentHelp(
+        """
+        The end of the period, which is excluded. A date means the end of that day. Default: the \
+        end of the snapshot.
+        """, valueName: "time"))
+    var to: String?
+    @OptionGroup var ledger: LedgerOptions
+
+    func validate() throws { _ = try period() }
+
+    func period() throws -> (from: Int64, to: Int64?) {
+      let start = try LedgerOptions.time("--from", from, isStart: true)
+      let end = try to.map { try LedgerOptions.time("--to", $0) }
+      guard start < end ?? .max else { throw ValidationError("--from must be before --to") }
+      return (start, end)
+    }
+
+    func run() throws {
+      let (start, wanted) = try period()
+      try ledger.write { reports in
+        let end = try reports.snapshot.cutOff(wanted)
+        // Rejects a period that starts after the snapshot.
+        _ = try reports.snapshot.cutOff(start)
+        let sorter = try RecordSorter(scratch: ledger.source.scratchFolder)
+        return (try reports.writeJournal(start..<end, sorter), ["from": start, "to": end])
+      }
+    }
+  }
+}
+
+/// The options of the reports that cover the whole ledger.
+struct LedgerOptions: ParsableArguments {
+  static let discussion = """
+    The report is computed from a snapshot, so it does not delay trading. The snapshot must be \
+    newer than the cut-off time. Times are in UTC (2030-12-31T18:00) or have an offset \
+    (2030-12-31T19:00+01:00).
+    """
+
+  @Option(help: "The CSV file to write. An existing file is replaced.") var file: String
+  @Option(
+    help: ArgumentHelp(
+      "The nodes' history archive, if the report reaches back into archived history.",
+      valueName: "s3://bucket/folder"))
+  var historyArchive: String?
+  @OptionGroup var source: SnapshotOptions
+
+  func validate() throws {
+    if let historyArchive, !historyArchive.lowercased().hasPrefix("s3://") {
+      throw ValidationError("--history-archive expects s3://BUCKET/FOLDER, not '\(historyArchive)'")
+    }
+  }
+
+  /// Parses a time. A date alone means the end of that day, or its start if `isStart`.
+  static func time(_ option: String, _ text: String, isStart: Bool = false) throws -> Int64 {
+    let trimmed = PlainText.trimmed(text)
+    guard let time = CivilTime.moment(trimmed) else {
+      throw ValidationError(
+        """
+        \(option) expects a time such as 2030-12-31, 2030-12-31T18:00 (UTC) or \
+        2030-12-31T19:00+01:00, not '\(text)'
+        """)
+    }
+    let isDate = Int64(trimmed) == nil && trimmed.firstMatch(of: #/[0-9][ Tt]+[0-9]{2}:/#) == nil
+    return max(0, isStart && isDate ? time - 86_400_000_000 : time)
+  }
+
+  /// Runs a report that returns its number of lines and its times, and prints a summary.
+  func write(_ report: (LedgerReports) throws -> (Int, KeyValuePairs<String, Int64>)) throws {
+    let fields = try source.read(into: file) { snapshot, output in
+      let (lines, times) = try report(
+        LedgerReports(snapshot: snapshot, archive: historyArchive, file: output))
+      return times.map { JSONValue.Field($0.key, .string(CSV.time($0.value))) } + [
+        .init("lines", .number("\(lines)")),
+        .init("snapshotIndex", .number("\(snapshot.model.appliedIndex)")),
+      ]
+    }
+    source.cluster.printing.show(.object([.init("file", .string(file))] + fields))
   }
 }

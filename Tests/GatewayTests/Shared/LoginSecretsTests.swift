@@ -264,7 +264,7 @@ import Wire
     ("\ta", "'\ta"), ("a,b", "\"a,b\""), ("a\"b", "\"a\"\"b\""), ("", ""),
   ])
   func `statement text cannot become a spreadsheet formula`(text: String, cell: String) {
-    #expect(StatementTable.cell(text) == cell)
+    #expect(CSV.cell(text) == cell)
   }
 
   @Test func `a QR code has its three finder patterns`() throws {

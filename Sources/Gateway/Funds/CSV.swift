@@ -1,0 +1,36 @@
+// CSV: formats the cells of statements and accounting reports (RFC 4180).
+//
+// Invariant: spreadsheets never interpret user-supplied text as a formula.
+// Not here: the columns (CustomerAPI's StatementTable, exctl's reports).
+
+import Support
+
+/// Formats CSV cells.
+package enum CSV {
+  /// Escapes text, including against formula injection. Do not pass a negative number.
+  package static func cell(_ text: String) -> String {
+    var text = text
+    if let first = text.utf8.first, "=+-@\t\r\0".utf8.contains(first) { text = "'" + text }
+    guard text.utf8.contains(where: { "\",\r\n".utf8.contains($0) }) else { return text }
+    // Work on scalars: a quote followed by a combining mark is not the Character `"`.
+    var quoted = "\"".unicodeScalars
+    for scalar in text.unicodeScalars {
+      quoted.append(scalar)
+      if scalar == "\"" { quoted.append(scalar) }
+    }
+    return String(quoted) + "\""
+  }
+
+  /// Formats an amount with all decimal places of its asset.
+  package static func decimal(_ units: Int64, scale: Int) -> String {
+    Decimal.text(units, scale: scale, decimals: scale)
+  }
+
+  /// Formats a time in ISO 8601, such as `2026-11-03T10:02:11.400120Z`.
+  package static func time(_ microseconds: Int64) -> String {
+    let rest = String(microseconds % 1_000_000)
+    let civil = CivilTime.text(microseconds)
+    return civil.prefix(10) + "T" + civil.suffix(8) + "."
+      + String(repeating: "0", count: 6 - rest.utf8.count) + rest + "Z"
+  }
+}

@@ -1,0 +1,249 @@
+// Postings: derives the ledger's double-entry postings from the stored history.
+//
+// Invariants: the postings of each entry sum to zero per asset; an account's postings sum to its
+// balance change. Locking funds for an order or a withdrawal is not a posting.
+// Not here: one account's statement (Statement), ordering and formatting (exctl).
+
+import Schema
+import Wire
+
+/// A change in one account's balance of one asset.
+public struct Posting: Hashable, Sendable {
+  /// The cause of a posting. Postings of one entry are listed in this order.
+  public enum Kind: UInt8, Sendable, CaseIterable {
+    case trade, commission, deposit, withdrawal, withdrawalFee, transfer, reversal, networkFee
+  }
+
+  /// Identifies the postings that were booked together.
+  public struct Entry: Hashable, Sendable {
+    /// The kind of history row that records an entry.
+    public enum Source: UInt8, Sendable { case movement, trade, prevented }
+
+    public var source: Source
+    /// The log index of a movement, or the symbol of a trade or a prevented match.
+    public var major: UInt64
+    /// The event ordinal of a movement, or the id of a trade or a prevented match.
+    public var minor: UInt64
+  }
+
+  public var time: Int64
+  public var entry: Entry
+  public var kind: Kind
+  public var account: AccountID
+  public var asset: AssetID
+  /// Positive for credits and negative for debits; never 0.
+  public var amount: Int64
+  /// Set for on-chain deposits, withdrawals and reversals.
+  public var network = ""
+  public var transaction = ""
+  /// The id of the funds movement, or of the account's order.
+  public var reference: String
+}
+
+/// Reads all accounts' postings from a given time on, in chunks and in no particular order.
+///
+/// The state must not change between calls, so use it on a snapshot.
+public struct PostingReader {
+  private typealias Row = (account: AccountID, record: Record)
+
+  private enum Record {
+    case movement(Transfer)
+    case trade(AccountTrade)
+    case prevented(AccountPreventedMatch)
+
+    var time: Int64 {
+      switch self {
+      case .movement(let movement): movement.time
+      case .trade(let trade): trade.time
+      case .prevented(let match): match.time
+      }
+    }
+  }
+
+  /// One account's part in a self-trade prevention of mode TRANSFER.
+  private struct Party {
+    var account: AccountID
+    var match: AccountPreventedMatch
+    /// The maker's order; `nil` if the account is the taker.
+    var maker: OrderView?
+  }
+
+  /// The start of the ids under which the engine charges network fees to the fee account.
+  private static let networkFeePrefix = "network-fee-"
+  private static let chunkMax = 500
+
+  private let start: Int64
+  /// The number of rows per call. It halves when a call throws, so that the archive blocks that the
+  /// repeated call needs fit in the cache.
+  private var chunk = chunkMax
+  /// The kinds of rows that remain to be read.
+  private var prefixes = [
+    MarketRows.transferPrefix, MarketRows.accountTradePrefix, MarketRows.preventedPrefix,
+  ]
+  /// The key below which reading continues; `nil` at the start of a kind.
+  private var cursor: [UInt8]?
+  /// Parties whose counterparty is still to be read. Neither row names the other account.
+  private var unpaired: [Posting.Entry: Party] = [:]
+
+  /// - Parameter start: microseconds since 1970.
+  public init(since start: Int64) { self.start = start }
+
+  /// Returns the next postings, which may be none, or `nil` at the end. A call that throws can be
+  /// repeated.
+  ///
+  /// - Complexity: over all calls, O(rows since `start`), plus one seek for each account and symbol
+  ///   that has older rows.
+  public mutating func read(_ model: ReadModel) throws -> [Posting]? {
+    guard let prefix = prefixes.last else { return nil }
+    let limit = chunk
+    chunk = max(1, limit / 2)
+    let (rows, next) = try scan(prefix, limit: limit, model)
+    var (postings, parties): ([Posting], [Party]) = ([], [])
+    for (account, record) in rows {
+      switch record {
+      case .movement(let movement): postings += try Self.postings(movement, account, model)
+      case .trade(let trade): postings += try Self.postings(trade, account, model.catalog)
+      case .prevented(let match):
+        guard match.mode == .transfer, match.group != .none else { continue }
+        let maker = try model.order(account, match.symbol, id: match.maker)
+        parties.append(Party(account: account, match: match, maker: maker))
+      }
+    }
+    for party in parties { postings += pair(party, model.catalog) }
+    (cursor, chunk) = (next, min(Self.chunkMax, 2 * limit))
+    if next == nil { prefixes.removeLast() }
+    return postings.filter { $0.amount != 0 }
+  }
+
+  /// Reads rows backwards. At the first row before `start`, it skips the rest of that row's series.
+  private func scan(
+    _ prefix: UInt8, limit: Int, _ model: ReadModel
+  ) throws -> ([Row], next: [UInt8]?) {
+    let first = RowKey.start(prefix).bytes
+    let seriesLength =
+      prefix == MarketRows.transferPrefix
+      ? MarketRows.afterAccount : MarketRows.afterAccountAndSymbol
+    var (rows, next, failure): ([Row], [UInt8]?, WireError?) = ([], nil, nil)
+    try model.rows.scan(from: first, upTo: cursor ?? RowKey.after(first), reverse: true) {
+      key, value in
+      do throws(WireError) {
+        let row = try Self.decode(key, value)
+        if row.record.time < start {
+          next = Array(key.prefix(seriesLength))
+        } else {
+          rows.append(row)
+          if rows.count == limit { next = key }
+        }
+      } catch {
+        failure = error
+      }
+      return next == nil && failure == nil
+    }
+    if let failure { throw failure }
+    return (rows, next)
+  }
+
+  private static func decode(_ key: [UInt8], _ value: [UInt8]) throws(WireError) -> Row {
+    let account = AccountID(UInt64(bitPattern: try MarketRows.number(key, at: 3)))
+    if key[0] == MarketRows.transferPrefix {
+      return (account, .movement(try Transfer(key: key, value: value)))
+    }
+    let symbol = try MarketRows.symbol(key)
+    if key[0] == MarketRows.accountTradePrefix {
+      return (account, .trade(try AccountTrade(symbol: symbol, key: key, value: value)))
+    }
+    return (account, .prevented(try AccountPreventedMatch(symbol: symbol, key: key, value: value)))
+  }
+
+  // MARK: Postings
+
+  /// Returns one side of a trade. The other side comes from the other account's row.
+  private static func postings(
+    _ trade: AccountTrade, _ account: AccountID, _ catalog: Catalog
+  ) throws(WireError) -> [Posting] {
+    guard let symbol = catalog.symbol(trade.symbol) else { throw .invalid("symbol of a trade") }
+    let sign: Int64 = trade.isBuyer ? 1 : -1
+    let base = Posting(
+      time: trade.time, entry: Posting.Entry(.trade, symbol.id, trade.id.value), kind: .trade,
+      account: account, asset: symbol.base, amount: sign * trade.quantity,
+      reference: String(trade.order.value))
+    var (quote, commission) = (base, base)
+    (quote.asset, quote.amount) = (symbol.quote, 0 - sign * trade.quoteQuantity)
+    (commission.kind, commission.asset) = (.commission, trade.commissionAsset)
+    commission.amount = 0 - trade.commission
+    return [base, quote] + commission.against(.fees)
+  }
+
+  private static func postings(
+    _ movement: Transfer, _ account: AccountID, _ model: ReadModel
+  ) throws -> [Posting] {
+    var posting = Posting(
+      time: movement.time,
+      entry: .init(source: .movement, major: movement.index, minor: UInt64(movement.ordinal)),
+      kind: movement.amount < 0 ? .withdrawal : .deposit, account: account, asset: movement.asset,
+      amount: movement.amount, reference: movement.id)
+    switch try model.origin(of: movement, account) {
+    case .account(let other):
+      posting.kind = .transfer
+      // The payer's row yields both postings.
+      return movement.amount < 0 ? posting.against(other) : []
+    case .deposit(let deposit):
+      (posting.network, posting.transaction) = (deposit.network, deposit.transaction)
+    case .withdrawal(let withdrawal):
+      (posting.network, posting.transaction) = (withdrawal.network, withdrawal.hashOnChain)
+      var fee = posting
+      (fee.kind, fee.amount) = (.withdrawalFee, 0 - withdrawal.fee)
+      posting.amount = 0 - withdrawal.amount
+      return posting.against(.custody) + fee.against(.fees)
+    case .manual:
+      guard movement.amount < 0 else { break }
+      if account == .fees, movement.id.hasPrefix(networkFeePrefix) {
+        posting.kind = .networkFee
+      } else if let reversal = try model.reversal(movement.id), reversal.asset == movement.asset {
+        posting.kind = .reversal
+        (posting.network, posting.transaction) = (reversal.network, reversal.transaction)
+      }
+    }
+    return posting.against(.custody)
+  }
+
+  /// Returns the postings of a prevented match once both parties are known. Funds moved only if
+  /// the maker's order also had mode TRANSFER.
+  private mutating func pair(_ party: Party, _ catalog: Catalog) -> [Posting] {
+    let match = party.match
+    let entry = Posting.Entry(.prevented, match.symbol, match.id.value)
+    guard let other = unpaired.removeValue(forKey: entry) else {
+      unpaired[entry] = party
+      return []
+    }
+    guard let maker = party.maker ?? other.maker, maker.selfTradePrevention == .transfer,
+      let symbol = catalog.symbol(match.symbol),
+      let quoteQuantity = Amounts.scaled(
+        match.price, times: match.makerQuantity,
+        over: Amounts.unit(scale: UInt8(catalog.baseScale(symbol))))
+    else { return [] }
+    let taker = party.maker == nil ? party.account : other.account
+    let sign: Int64 = maker.side == .buy ? 1 : -1
+    let base = Posting(
+      time: match.time, entry: entry, kind: .transfer, account: maker.account, asset: symbol.base,
+      amount: sign * match.makerQuantity, reference: String(maker.id.value))
+    var quote = base
+    (quote.asset, quote.amount) = (symbol.quote, 0 - sign * quoteQuantity)
+    return base.against(taker) + quote.against(taker)
+  }
+}
+
+extension Posting.Entry {
+  fileprivate init(_ source: Source, _ symbol: SymbolID, _ id: Int64) {
+    self.init(source: source, major: UInt64(symbol.value), minor: UInt64(bitPattern: id))
+  }
+}
+
+extension Posting {
+  /// Returns this posting and its counterpart on `other`.
+  fileprivate func against(_ other: AccountID) -> [Posting] {
+    var counterpart = self
+    (counterpart.account, counterpart.amount) = (other, 0 - amount)
+    return [self, counterpart]
+  }
+}

@@ -1,0 +1,112 @@
+// LedgerReports: writes the journal, and all balances at a cut-off time, as CSV.
+//
+// Invariant: a report that does not sum to zero for every asset is an error, not a result.
+// Not here: deriving postings and past balances (Market), the options (ReportCommands).
+
+import Gateway
+import Market
+import Schema
+import Wire
+
+/// The accounting reports of one snapshot.
+struct LedgerReports {
+  /// The length of the sort key that precedes each journal line.
+  private static let keyBytes = 26
+
+  let snapshot: LedgerSnapshot
+  /// The address of the history archive, if any.
+  let archive: String?
+  let file: OutputFile
+
+  private var catalog: Catalog { snapshot.model.catalog }
+
+  /// Writes every balance that was not zero just before `time`. Returns the number of lines.
+  func writeBalances(at time: Int64) throws -> Int {
+    var past = PastBalances()
+    try snapshot.postings(since: time, archive: archive) { past.undo($0) }
+    try file.append("time,account,name,parent,asset,balance\r\n".utf8)
+    let stamp = CSV.time(time)
+    var (sums, lines) = ([AssetID: Int64](), 0)
+    var owner = (id: AccountID.operator, cells: "")
+    try past.each(snapshot.model) { account, asset, balance in
+      guard balance > 0 || account == .custody else {
+        throw Self.inconsistent("account \(account.value) would have a negative balance")
+      }
+      if owner.id != account { owner = (account, try cells(account)) }
+      let (name, scale) = describe(asset)
+      try file.append(
+        "\(stamp),\(owner.cells),\(name),\(CSV.decimal(balance, scale: scale))\r\n".utf8)
+      sums[asset, default: 0] &+= balance
+      lines += 1
+    }
+    try requireZero(sums)
+    return lines
+  }
+
+  /// Writes the postings of a period in time order. Returns the number of lines.
+  func writeJournal(_ period: Range<Int64>, _ sorter: consuming RecordSorter) throws -> Int {
+    var (sums, lines) = ([AssetID: Int64](), 0)
+    try snapshot.postings(since: period.lowerBound, archive: archive) { posting in
+      guard period.contains(posting.time) else { return }
+      var record = ByteWriter(capacity: 160)
+      record.i64(posting.time)
+      record.u8(posting.entry.source.rawValue)
+      record.u64(posting.entry.major)
+      record.u64(posting.entry.minor)
+      record.u8(posting.kind.rawValue)
+      record.raw(line(posting).utf8)
+      try sorter.add(record.bytes)
+      sums[posting.asset, default: 0] &+= posting.amount
+      lines += 1
+    }
+    try requireZero(sums)
+    try file.append("time,entry,kind,account,asset,debit,credit,network,tx,reference\r\n".utf8)
+    try sorter.finish { try file.append($0[Self.keyBytes...]) }
+    return lines
+  }
+
+  private func line(_ posting: Posting) -> String {
+    let (asset, scale) = describe(posting.asset)
+    let amount = CSV.decimal(abs(posting.amount), scale: scale)
+    let cells = [
+      CSV.time(posting.time), name(posting.entry), "\(posting.kind)",
+      String(posting.account.value), asset, posting.amount < 0 ? amount : "",
+      posting.amount > 0 ? amount : "", CSV.cell(posting.network), CSV.cell(posting.transaction),
+      CSV.cell(posting.reference),
+    ]
+    return cells.joined(separator: ",") + "\r\n"
+  }
+
+  private func name(_ entry: Posting.Entry) -> String {
+    switch entry.source {
+    case .movement: return "movement-\(entry.major)-\(entry.minor)"
+    case .trade, .prevented:
+      let symbol = catalog.symbol(SymbolID(UInt32(entry.major)))?.name ?? ""
+      return CSV.cell("\(entry.source)-\(symbol)-\(entry.minor)")
+    }
+  }
+
+  /// Returns the cells `account`, `name` and `parent`.
+  private func cells(_ account: AccountID) throws -> String {
+    guard let info = try snapshot.account(account) else {
+      let name = account == .custody ? "custody" : account == .fees ? "fees" : ""
+      return "\(account.value),\(name),"
+    }
+    let parent = info.parent == .operator ? "" : String(info.parent.value)
+    return "\(account.value),\(CSV.cell(info.name)),\(parent)"
+  }
+
+  private func describe(_ asset: AssetID) -> (name: String, scale: Int) {
+    catalog.asset(asset).map { (CSV.cell($0.name), Int($0.scale)) } ?? ("", 0)
+  }
+
+  private func requireZero(_ sums: [AssetID: Int64]) throws(CtlFailure) {
+    for asset in catalog.assets where sums[asset.id, default: 0] != 0 {
+      throw Self.inconsistent("the amounts of \(asset.name) do not sum to zero")
+    }
+  }
+
+  private static func inconsistent(_ problem: String) -> CtlFailure {
+    CtlFailure("the snapshot's history is incomplete: \(problem); use another node's snapshot")
+  }
+}
