@@ -18,10 +18,10 @@ declare -A meant_in=(
 need_python ${ALL:+Tests/Compat/bots.txt}
 failed=()
 swift format lint --strict --parallel --recursive Package.swift Sources Tests || failed+=(swift-format)
-.venv/bin/ruff check --quiet scripts demo Tests || failed+=(ruff)
+.venv/bin/ruff check --quiet scripts demo web Tests || failed+=(ruff)
 # A script may use the helpers of the tests, which have no types.
 MYPYPATH=Tests/Cluster .venv/bin/mypy --strict --no-error-summary --cache-dir .build/mypy --follow-imports silent \
-  --untyped-calls-exclude castle --untyped-calls-exclude browser scripts/*.py demo/*.py || failed+=(mypy)
+  --untyped-calls-exclude castle --untyped-calls-exclude browser scripts/*.py demo/*.py web/*.py || failed+=(mypy)
 for script in scripts/*.sh demo/*.sh; do
   .venv/bin/shellcheck --shell bash --severity info --external-sources --source-path scripts \
     --exclude "$meant,${meant_in[${script##*/}]:-}" "$script" || failed+=("shellcheck($script)")

@@ -16,6 +16,9 @@ static const unsigned char css_app_css[] = {
 static const unsigned char css_operator_css[] = {
 #embed "../../web/css/operator.css"
 };
+static const unsigned char css_reserves_css[] = {
+#embed "../../web/css/reserves.css"
+};
 static const unsigned char css_tokens_css[] = {
 #embed "../../web/css/tokens.css"
 };
@@ -39,6 +42,9 @@ static const unsigned char js_core_shape_js[] = {
 };
 static const unsigned char js_core_store_js[] = {
 #embed "../../web/js/core/store.js"
+};
+static const unsigned char js_core_sumtree_js[] = {
+#embed "../../web/js/core/sumtree.js"
 };
 static const unsigned char js_core_time_js[] = {
 #embed "../../web/js/core/time.js"
@@ -166,14 +172,23 @@ static const unsigned char js_pages_files_js[] = {
 static const unsigned char js_pages_history_js[] = {
 #embed "../../web/js/pages/history.js"
 };
+static const unsigned char js_pages_inclusion_js[] = {
+#embed "../../web/js/pages/inclusion.js"
+};
 static const unsigned char js_pages_movements_js[] = {
 #embed "../../web/js/pages/movements.js"
 };
 static const unsigned char js_pages_payees_js[] = {
 #embed "../../web/js/pages/payees.js"
 };
+static const unsigned char js_pages_proof_js[] = {
+#embed "../../web/js/pages/proof.js"
+};
 static const unsigned char js_pages_qr_js[] = {
 #embed "../../web/js/pages/qr.js"
+};
+static const unsigned char js_pages_reserves_js[] = {
+#embed "../../web/js/pages/reserves.js"
 };
 static const unsigned char js_pages_security_js[] = {
 #embed "../../web/js/pages/security.js"
@@ -204,6 +219,9 @@ static const unsigned char js_text_en_js[] = {
 };
 static const unsigned char js_text_operator_js[] = {
 #embed "../../web/js/text/operator.js"
+};
+static const unsigned char js_text_reserves_js[] = {
+#embed "../../web/js/text/reserves.js"
 };
 static const unsigned char js_text_trail_js[] = {
 #embed "../../web/js/text/trail.js"
@@ -280,12 +298,16 @@ static const unsigned char js_views_ticket_js[] = {
 static const unsigned char operator_html[] = {
 #embed "../../web/operator.html"
 };
+static const unsigned char verify_reserves_py[] = {
+#embed "../../web/verify_reserves.py"
+};
 
 static const cweb_file files[] = {
   {"boot.js", boot_js, sizeof boot_js},
   {"castle.webmanifest", castle_webmanifest, sizeof castle_webmanifest},
   {"css/app.css", css_app_css, sizeof css_app_css},
   {"css/operator.css", css_operator_css, sizeof css_operator_css},
+  {"css/reserves.css", css_reserves_css, sizeof css_reserves_css},
   {"css/tokens.css", css_tokens_css, sizeof css_tokens_css},
   {"icon.svg", icon_svg, sizeof icon_svg},
   {"index.html", index_html, sizeof index_html},
@@ -294,6 +316,7 @@ static const cweb_file files[] = {
   {"js/core/dom.js", js_core_dom_js, sizeof js_core_dom_js},
   {"js/core/shape.js", js_core_shape_js, sizeof js_core_shape_js},
   {"js/core/store.js", js_core_store_js, sizeof js_core_store_js},
+  {"js/core/sumtree.js", js_core_sumtree_js, sizeof js_core_sumtree_js},
   {"js/core/time.js", js_core_time_js, sizeof js_core_time_js},
   {"js/core/typed.js", js_core_typed_js, sizeof js_core_typed_js},
   {"js/main.js", js_main_js, sizeof js_main_js},
@@ -336,9 +359,12 @@ static const cweb_file files[] = {
   {"js/pages/door.js", js_pages_door_js, sizeof js_pages_door_js},
   {"js/pages/files.js", js_pages_files_js, sizeof js_pages_files_js},
   {"js/pages/history.js", js_pages_history_js, sizeof js_pages_history_js},
+  {"js/pages/inclusion.js", js_pages_inclusion_js, sizeof js_pages_inclusion_js},
   {"js/pages/movements.js", js_pages_movements_js, sizeof js_pages_movements_js},
   {"js/pages/payees.js", js_pages_payees_js, sizeof js_pages_payees_js},
+  {"js/pages/proof.js", js_pages_proof_js, sizeof js_pages_proof_js},
   {"js/pages/qr.js", js_pages_qr_js, sizeof js_pages_qr_js},
+  {"js/pages/reserves.js", js_pages_reserves_js, sizeof js_pages_reserves_js},
   {"js/pages/security.js", js_pages_security_js, sizeof js_pages_security_js},
   {"js/pages/settings.js", js_pages_settings_js, sizeof js_pages_settings_js},
   {"js/pages/statement.js", js_pages_statement_js, sizeof js_pages_statement_js},
@@ -349,6 +375,7 @@ static const cweb_file files[] = {
   {"js/text/change.js", js_text_change_js, sizeof js_text_change_js},
   {"js/text/en.js", js_text_en_js, sizeof js_text_en_js},
   {"js/text/operator.js", js_text_operator_js, sizeof js_text_operator_js},
+  {"js/text/reserves.js", js_text_reserves_js, sizeof js_text_reserves_js},
   {"js/text/trail.js", js_text_trail_js, sizeof js_text_trail_js},
   {"js/views/alerts.js", js_views_alerts_js, sizeof js_views_alerts_js},
   {"js/views/averages.js", js_views_averages_js, sizeof js_views_averages_js},
@@ -374,6 +401,7 @@ static const cweb_file files[] = {
   {"js/views/tape.js", js_views_tape_js, sizeof js_views_tape_js},
   {"js/views/ticket.js", js_views_ticket_js, sizeof js_views_ticket_js},
   {"operator.html", operator_html, sizeof operator_html},
+  {"verify_reserves.py", verify_reserves_py, sizeof verify_reserves_py},
 };
 
 size_t cweb_count(void) { return sizeof files / sizeof files[0]; }

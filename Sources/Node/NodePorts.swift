@@ -59,7 +59,8 @@ struct NodePorts {
       CustomerService($0, settings: gateway, venue: venue, composer: composer)
     }
     let client = ClientService(
-      settings: gateway, secrets: secrets, customers: customers, shared: shared, queues: queues)
+      settings: gateway, secrets: secrets, customers: customers, shared: shared, queues: queues,
+      proofs: settings.web.reservesFile.map { ProofThread(path: $0, shared: shared) })
     api.authenticator = flow.flatMap { operatorAuthenticator(settings, $0, venue) }
     api.authenticator?.composer = composer
     api.vault = flow?.vault

@@ -36,6 +36,7 @@ import Glibc
       ServiceCommand.self, OrderCommand.self, AuditCommand.self, NetworkCommand.self,
       WithdrawalLimitCommand.self, AddressCommand.self, ReportCommand.self, DemoCommand.self,
       MailCommand.self, NoticeCommand.self, NodeCommand.self, DebugCommand.self, BackupCommand.self,
+      ReservesCommand.self,
     ])
 
   static func main() {

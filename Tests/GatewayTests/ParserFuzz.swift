@@ -111,7 +111,7 @@ enum ParserFuzz {
       try check(rejection)
     case .submit(let request, _): try check(request)
     case .readState(_, let failure), .hash(_, _, let failure): try check(failure)
-    case .read, .barrier, .mail: break
+    case .read, .readProof, .barrier, .mail: break
     }
   }
 

@@ -19,7 +19,7 @@ import { ticket } from './views/ticket.js';
 
 const { state } = store;
 const PAGES = ['trade', 'wallet', 'orders'];
-const ALL = [...PAGES, 'settings'];
+const ALL = [...PAGES, 'settings', 'reserves'];
 /** Addresses that open a question: signing up, a forgotten password, and the links that the exchange sends. */
 const DOORS = /^#(signup|recover|invitation|password|email|freeze)(?:=(.*))?$/;
 
@@ -56,6 +56,7 @@ const LATER = {
   wallet: async () => (await import('./pages/wallet.js')).wallet(),
   orders: async () => (await import('./pages/history.js')).history(),
   settings: async () => (await import('./pages/settings.js')).settings(),
+  reserves: async () => (await import('./pages/reserves.js')).reserves(),
 };
 /** @type {Map<string, Page>} */
 const opened = new Map();

@@ -20,6 +20,8 @@ public enum Endpoint: Sendable, Hashable, CaseIterable {
   case queryOrder, openOrders, allOrders, myTrades, account, accountCommission, rateLimitOrder
   case queryOrderList, openOrderLists, allOrderLists, preventedMatches, amendments, myFilters
   case pastOrders, pastTrades
+  // Proof of liabilities
+  case reserves, reservesProof
   // SAPI
   case systemStatus, allCoins, tradeFee, marginPairs, apiRestrictions, accountStatus
   case discountSwitch, setDiscountSwitch

@@ -210,6 +210,7 @@ struct RequestPipeline: Sendable {
     case .respond(let response): return .respond(response)
     case .read(let linearizable, let response):
       return Self.indexed(.read(linearizable: linearizable, answer: Self.catchingErrors(response)))
+    case .readProof(let response): return .readProof(response)
     case .write, .readState: throw .unexpected
     }
   }

@@ -21,6 +21,8 @@ enum HandlerResult: Sendable {
   case read(linearizable: Bool, @Sendable (ReadModel) throws -> Response)
   /// Reads the state, then continues with the returned result.
   case readState(@Sendable (ReadModel) throws -> HandlerResult)
+  /// Reads the proof of liabilities, which is `nil` if none is published.
+  case readProof(@Sendable (ProofFile?) throws -> Response)
   /// Submits a command. `success` renders a successful reply, or returns `nil` if the reply does
   /// not match the command.
   case write(Command, kind: RequestKind, success: @Sendable (Reply) -> Response?)

@@ -27,6 +27,8 @@ extension Endpoint {
         "exchangeFilters": .list(.shared("Filter")), "symbols": .list(.shared("Symbol")),
       ])
     case .openAPI: .object(["openapi": .text, "paths": .map(.object([:]))])
+    case .reserves: Reserves.summarySchema
+    case .reservesProof: Reserves.proofSchema
     case .systemStatus: .object(["status": .integer(), "msg": .text])
     case .noSymbols: .object(["symbols": .list(.shared("Symbol"))])
     case .marginPairs, .delistSchedule: .list(.object([:]))

@@ -16,6 +16,7 @@ enum SharedSchemas {
     "Filter": .object(["filterType": .text]),
     "Symbol": symbol,
     "Ticker": ticker,
+    "ProofLeaf": Reserves.leafSchema,
     "Price": .object(["symbol": .text, "price": .decimal]),
     "BookTicker": .object([
       "symbol": .text, "bidPrice": .decimal, "bidQty": .decimal, "askPrice": .decimal,

@@ -252,6 +252,10 @@ private let extensions: [Route] = [
   Route(
     "GET", "/castle/v1/trades", .pastTrades, .userData(HistoryQueries.trades), weight: 20,
     pastParameters),
+  Route("GET", "/castle/v1/reserves", .reserves, .open(Reserves.summary), weight: 5),
+  Route(
+    "GET", "/castle/v1/reserves/proof", .reservesProof, .userData(Reserves.proof), weight: 20,
+    ["accountId"]),
 ]
 
 private func unsupported(_ method: String, _ paths: [String]) -> [Route] {

@@ -20,6 +20,9 @@ public enum Action: Sendable {
   /// Verifies a signature off the event loop, because it is expensive. Continues with `then` if it
   /// is valid; otherwise responds with `failure`.
   indirect case check(PublicSignature, then: Action, failure: Response)
+  /// Builds the response from the proof of liabilities, on the thread that reads its file. The
+  /// argument is `nil` if no proof is published.
+  case readProof(@Sendable (ProofFile?) throws -> Response)
 
   // The remaining cases are steps of a multi-step request. Each continues with the action that
   // `then` returns, or responds with `failure` if the step cannot run.
@@ -44,6 +47,7 @@ extension Action {
     case .read(let linearizable, let result):
       .read(linearizable: linearizable) { change(result($0)) }
     case .barrier: .barrier
+    case .readProof(let result): .readProof { change(try result($0)) }
     case .check(let signature, let then, let failure):
       .check(signature, then: then.mapResponse(change), failure: change(failure))
     case .submit(let request, let then): .submit(request) { then($0).mapResponse(change) }

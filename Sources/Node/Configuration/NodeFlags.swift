@@ -264,11 +264,17 @@ struct WebFlags: ParsableArguments {
       the exchange (default: none).
       """)
   var nodeUrls: String?
+  @Option(
+    help: """
+      The proof of liabilities to serve, as written by 'exctl reserves build'. It can be replaced \
+      while the node runs (default: none).
+      """)
+  var reservesFile: String?
 
   var values: [(SettingName, String?)] {
     [
       (.web, web), (.webFolder, webDir), (.webVendorFolder, webVendorDir), (.webName, webName),
-      (.webLogo, webLogo), (.nodeURLs, nodeUrls),
+      (.webLogo, webLogo), (.nodeURLs, nodeUrls), (.reservesFile, reservesFile),
     ]
   }
 }

@@ -59,6 +59,7 @@ enum SettingName: String, CaseIterable {
   case webName = "web-name"
   case webLogo = "web-logo"
   case nodeURLs = "node-urls"
+  case reservesFile = "reserves-file"
   case tlsCertificate = "tls-certificate"
   case tlsKey = "tls-key"
   case publicURL = "public-url"

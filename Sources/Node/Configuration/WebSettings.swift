@@ -19,6 +19,8 @@ struct WebSettings {
   var logo: [UInt8]?
   /// The direct URL of each node, shown when the shared address does not respond.
   var nodeURLs: [String] = []
+  /// The proof of liabilities. The file may be created or replaced while the node runs.
+  var reservesFile: String?
 
   init(_ sources: SettingSources) throws(SettingError) {
     if let value = sources[.web] {
@@ -29,6 +31,7 @@ struct WebSettings {
     }
     folder = sources[.webFolder]?.text
     vendorFolder = sources[.webVendorFolder]?.text
+    reservesFile = sources[.reservesFile]?.text
     if let value = sources[.webName] {
       name = PlainText.trimmed(value.text)
       guard (1...40).contains(name.count) else {

@@ -28,6 +28,8 @@ final class Venue {
   var steps: [String] = []
   /// The emails that the gateway has sent.
   var mails: [Mail] = []
+  /// The published proof of liabilities.
+  var proof: ProofFile?
   /// The time used by the gateway and for entry timestamps.
   var time = RESTFixture.start
 
@@ -141,6 +143,7 @@ final class Venue {
     case .mail(let mail, _, let then):
       mails.append(mail)
       return finish(then(MailReceipt()))
+    case .readProof(let result): return (try? result(proof)) ?? Response(status: 503, body: [])
     case .barrier, .check: return Response(status: 0, body: [])
     }
   }
@@ -180,6 +183,7 @@ extension Action {
     case .respond: "respond"
     case .write: "write"
     case .read: "read"
+    case .readProof: "proof"
     case .barrier: "barrier"
     case .check: "check"
     case .submit: "submit"

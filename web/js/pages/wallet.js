@@ -1,5 +1,5 @@
 // wallet: what an account is worth, what it holds, and how money comes and goes.
-// Not here: each of the panels (pages/balances, pages/transfer, pages/movements).
+// Not here: each of the panels (pages/balances, pages/transfer, pages/movements, pages/inclusion).
 
 import { over, text } from '../core/decimal.js';
 import { el, mood, say } from '../core/dom.js';
@@ -11,6 +11,7 @@ import { holdings, priceIn, quote, usual } from '../market/worth.js';
 import { account } from '../text/account.js';
 import { words } from '../text/en.js';
 import { balances } from './balances.js';
+import { inclusion } from './inclusion.js';
 import { movements } from './movements.js';
 import { transfer } from './transfer.js';
 
@@ -28,6 +29,7 @@ export function wallet() {
   const month = el('figure', { class: 'wallet-month', 'aria-label': w.month, hidden: true }, curve.element);
   const ways = transfer();
   const held = balances((kind, asset) => ways.open(kind, asset));
+  const proof = inclusion();
   const main = el(
     'div',
     { class: 'wallet-main' },
@@ -40,8 +42,9 @@ export function wallet() {
     held.element,
     ways.element,
     movements().element,
+    proof.element,
   );
-  const closed = el('p', { class: 'page-closed soft' }, words.none.account);
+  const closed = el('p', { class: 'page-closed soft' }, words.none.account, proof.link);
   const element = el(
     'section',
     { class: 'page wallet', hidden: true, 'aria-label': words.pages.wallet },
@@ -106,6 +109,7 @@ export function wallet() {
     show() {
       paint();
       void refresh();
+      proof.show().catch(() => {});
     },
   };
 }

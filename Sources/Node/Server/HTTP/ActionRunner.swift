@@ -13,6 +13,8 @@ import Schema
 struct ActionRunner: Sendable {
   let queues: NodeQueues
   let metrics: Metrics
+  /// Reads the proof of liabilities; `nil` if no file is configured.
+  var proofs: ProofThread?
 
   /// Runs `action` and responds through `reply`. `retry` is called after a barrier.
   func run(
@@ -42,6 +44,14 @@ struct ActionRunner: Sendable {
       }
       guard let ticket = loop.issue(waiting) else { return loop.rejectOverloaded(waiting) }
       if !queues.signatures.offer(.check(signature, ticket: ticket)) {
+        loop.completeUnqueued(.response(ticket, ServiceReply.overloaded))
+      }
+    case .readProof(let answer):
+      guard let proofs else { return reply.send((try? answer(nil)) ?? ProofThread.unavailable) }
+      guard let ticket = loop.issue(.read(reply)) else {
+        return loop.rejectOverloaded(.read(reply))
+      }
+      if !proofs.offer(answer, ticket: ticket, on: loop) {
         loop.completeUnqueued(.response(ticket, ServiceReply.overloaded))
       }
     case .submit, .readState, .hash, .mail: runStep(action, reply, on: loop, retry: retry)

@@ -38,7 +38,7 @@ final class ClientService: HTTPService {
 
   init(
     settings: GatewaySettings, secrets: SecretBox, customers: CustomerService?, shared: NodeShared,
-    queues: NodeQueues
+    queues: NodeQueues, proofs: ProofThread? = nil
   ) {
     self.customers = customers
     loginAttempts = RateLimiter(settings: settings.loginAttempts)
@@ -46,7 +46,7 @@ final class ClientService: HTTPService {
     self.secrets = secrets
     limiter = RateLimiter(settings: settings)
     self.shared = shared
-    runner = ActionRunner(queues: queues, metrics: shared.metrics)
+    runner = ActionRunner(queues: queues, metrics: shared.metrics, proofs: proofs)
   }
 
   /// Applies new limits.

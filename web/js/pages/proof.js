@@ -1,0 +1,33 @@
+// proof: code that the public proof page and the wallet's panel share.
+// Not here: the page (pages/reserves), the panel (pages/inclusion).
+
+import { el } from '../core/dom.js';
+import { read } from '../net/cluster.js';
+
+// The trade page does not need these styles, so they load with this module.
+document.head.append(el('link', { rel: 'stylesheet', href: new URL('../../css/reserves.css', import.meta.url) }));
+
+/** @returns {Promise<any>} the response of `GET /castle/v1/reserves` */
+export const fetchSummary = async () => (await read('/castle/v1/reserves', { cache: 'no-store' })).body;
+
+/**
+ * Hands a JSON file to the browser.
+ * @param {string} name @param {unknown} value
+ */
+export function saveJSON(name, value) {
+  const href = URL.createObjectURL(new Blob([JSON.stringify(value, null, 1)], { type: 'application/json' }));
+  el('a', { href, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 10_000);
+}
+
+/**
+ * Returns a table whose first column names an asset and whose other columns are right-aligned.
+ * @param {string} label @param {string[]} columns @param {(Node | string)[][]} lines
+ */
+export function table(label, columns, lines) {
+  /** @param {number} column */
+  const kind = (column) => (column ? 'number' : undefined);
+  const head = columns.map((name, i) => el('th', { scope: 'col', class: kind(i) }, name));
+  const body = lines.map((cells) => el('tr', {}, ...cells.map((cell, i) => el('td', { class: kind(i) }, cell))));
+  return el('table', { 'aria-label': label }, el('thead', {}, el('tr', {}, ...head)), el('tbody', {}, ...body));
+}

@@ -1,0 +1,84 @@
+// reserves: the public page with each asset's liabilities, the reported holdings and the limits of the proof.
+// Not here: a customer's own check (pages/inclusion).
+
+import { text, units } from '../core/decimal.js';
+import { el, say } from '../core/dom.js';
+import { reserves as w } from '../text/reserves.js';
+import { fetchSummary, saveJSON, table } from './proof.js';
+
+/** @typedef {import('../core/sumtree.js').Tree & { held?: string, inFlight: string, reportedAt: string }} Asset */
+/** @typedef {{ network: string, blockHeight?: number, addresses: string[] }} Network */
+
+const SCRIPT = new URL('../../verify_reserves.py', import.meta.url);
+
+/** @param {string} title @param {...import('../core/dom.js').Child} children */
+const panel = (title, ...children) =>
+  el('section', { class: 'panel' }, el('div', { class: 'head' }, el('h2', {}, title)), ...children);
+
+/** @param {...import('../core/dom.js').Child} children */
+const prose = (...children) => el('div', { class: 'proof-text' }, ...children);
+
+/** @param {Asset} one @returns {(Node | string)[]} */
+function line(one) {
+  const owed = units(one.liabilities);
+  const start = [el('b', {}, one.asset), text(owed)];
+  if (!one.held) return [...start, el('span', { class: owed ? 'sell' : 'soft' }, w.unreported), '', '', ''];
+  const [held, inFlight] = [units(one.held), units(one.inFlight)];
+  // The division rounds down, so a shortfall never appears as 100%.
+  const percent = owed ? `${text(((held + inFlight) * 10n ** 10n) / owed, 2)}%` : '–';
+  const coverage = el('span', { class: held + inFlight < owed ? 'sell' : undefined }, percent);
+  return [...start, text(held), text(inFlight), coverage, w.when(one.reportedAt)];
+}
+
+/** @param {Asset} one */
+const root = (one) => [el('dt', {}, one.asset), el('dd', {}, el('code', {}, one.root))];
+
+/** @param {{ assets: Asset[], networks: Network[] }} summary */
+function published(summary) {
+  const wallets = summary.networks.map((one) =>
+    prose(el('h3', {}, w.network(one.network, one.blockHeight)), ...one.addresses.map((at) => el('code', {}, at))),
+  );
+  return [
+    panel(
+      w.table,
+      el('div', { class: 'proof-scroll', tabindex: 0 }, table(w.table, w.columns, summary.assets.map(line))),
+      prose(el('p', { class: 'soft' }, w.inFlight)),
+    ),
+    panel(w.limits, prose(el('ul', {}, ...w.limitList.map((limit) => el('li', {}, limit))))),
+    panel(
+      w.how,
+      prose(
+        el('p', {}, w.howText),
+        el('code', {}, w.command),
+        el(
+          'p',
+          { class: 'proof-actions' },
+          el('a', { href: '#wallet' }, w.toWallet),
+          el('button', { class: 'link', onclick: () => saveJSON('reserves.json', summary) }, w.summaryFile),
+          el('a', { href: SCRIPT, download: 'verify_reserves.py' }, w.script),
+        ),
+      ),
+    ),
+    panel(w.roots, prose(el('dl', {}, ...summary.assets.flatMap(root)))),
+    ...(wallets.length ? [panel(w.wallets, ...wallets)] : []),
+  ];
+}
+
+export function reserves() {
+  const status = el('p', { class: 'soft', role: 'status' });
+  const body = el('div', {});
+  const element = el(
+    'section',
+    { class: 'page reserves', hidden: true, 'aria-label': w.title },
+    el('h1', {}, w.title),
+    status,
+    body,
+  );
+
+  async function load() {
+    const summary = await fetchSummary().catch(() => undefined);
+    say(status, summary ? (summary.published ? w.snapshot(summary) : w.unpublished) : w.unreachable);
+    body.replaceChildren(...(summary?.published ? published(summary) : []));
+  }
+  return { element, show: () => void load() };
+}
